@@ -51,7 +51,8 @@ def curate_all(clips: list[Path], rules: Rules) -> list[Curation]:
             print(curations[-1].summary(), flush=True)
         except InputError as error:
             refused.append(str(error))
-            print(f"left out: {error}", flush=True)
+            if len(clips) > 1:
+                print(f"left out: {error}", flush=True)
     if not curations:
         raise InputError(refused[0] if len(refused) == 1 else f"None of {len(refused)} clips can be used.")
     return curations

@@ -14,6 +14,7 @@ COLOURS = {
     "blank": (120, 120, 120),
     "unreadable": (210, 50, 50),
     "alone": (220, 150, 40),
+    "unrelated": (60, 160, 190),
 }
 
 

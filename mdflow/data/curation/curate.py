@@ -15,6 +15,15 @@ from mdflow.data.video import Video
 from mdflow.errors import InputError
 
 Crop = tuple[int, int, int, int]
+FATES = {
+    "unreadable": "cannot be read",
+    "blank": "are blank",
+    "duplicate": "repeat the one before",
+    "static": "show no motion",
+    "unrelated": "have nothing in common with the next",
+    "alone": "stand alone between cuts",
+}
+"""Why frames are left out, and what such frames do."""
 
 
 @dataclass(frozen=True)
@@ -26,7 +35,8 @@ class Rules:
     last one. still: motion over REACH frames, as a share of the width, under which nothing moves. blank:
     deviation of the gray levels under which there is nothing to see. cut, cut_ratio: how much of the frame's
     contrast flow cannot explain, and how much that is above its neighbourhood, at a cut (between unrelated
-    clips 0.67 or more, within hand-held clips up to 0.3). pause: times the usual time between frames that end
+    clips 0.67 or more, within hand-held clips up to 0.3). unrelated: the same, in the median of a shot, where no frame
+    goes with the next. pause: times the usual time between frames that end
     a shot. border: the gray level that the borders around a picture never exceed.
     """
 
@@ -39,6 +49,7 @@ class Rules:
     cut_ratio: float = 2.5
     pause: float = 4.0
     border: float = 24.0
+    unrelated: float = 0.8
 
 
 @dataclass(frozen=True)
@@ -123,13 +134,19 @@ def curate(source: Path | str | Video | FrameFolder, rules: Rules = Rules()) -> 
     for numbers in split_shots(survey, frames.seconds, rules, left_out):
         if len(numbers) < 2:
             left_out[numbers[0]] = "alone"
+        elif np.median(survey.residual[numbers[1:]]) > rules.unrelated:
+            left_out |= dict.fromkeys(numbers, "unrelated")
         else:
             shots.append(make_shot(numbers, survey, rules))
     size = (len(survey.brightest_row), len(survey.brightest_column))
     crop = (*picture(survey.brightest_row, rules.border), *picture(survey.brightest_column, rules.border))
     curation = Curation(frames.path, len(frames), tuple(shots), left_out, crop, size, frames.notes())
     if not shots:
-        raise InputError(f"No usable pairs are left in {frames.path}: {curation.counts()}; relax the rules.")
+        fates = ", ".join(f"{count} {FATES[reason]}" for reason, count in curation.counts().items())
+        raise InputError(
+            f"No usable pairs are left in {frames.path}: of its {len(frames)} frame(s) {fates}; give footage in which "
+            "the camera or things move."
+        )
     return curation
 
 

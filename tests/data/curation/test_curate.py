@@ -158,14 +158,23 @@ def test_frames_of_any_size_are_surveyed(size):
     assert np.isfinite(survey_clip(frames, same=1, blank=1).motion).all()
 
 
-@pytest.mark.parametrize("kind", ["still", "black", "one"])
-def test_a_clip_with_nothing_to_learn_from_is_said(clip, kind):
+@pytest.mark.parametrize(
+    ("kind", "fate"),
+    [
+        ("still", "of its 20 .* 20 show no motion"),
+        ("black", "of its 5 .* 5 are blank"),
+        ("one", "of its 1 .* 1 stand alone"),
+        ("slides", "of its 12 .* 12 have nothing in common with the next"),
+    ],
+)
+def test_a_clip_with_nothing_to_learn_from_is_said(clip, kind, fate):
     frames = {
         "still": [noisy(scene(0, 1)[0], seed) for seed in range(20)],
         "black": [np.zeros((HEIGHT, WIDTH, 3), np.uint8)] * 5,
         "one": scene(0, 1),
+        "slides": [scene(seed, 1)[0] for seed in range(12)],
     }[kind]
-    with pytest.raises(InputError, match=r"No usable pairs are left in .*clip"):
+    with pytest.raises(InputError, match=f"No usable pairs are left in .*clip: {fate}"):
         curate(clip(frames))
 
 
