@@ -165,11 +165,10 @@ def test_a_folder_has_one_stretch_for_footage_and_training_and_says_it_once(tmp_
     assert [record.message.count("black to white") for record in caplog.records] == [1]
     brightness = [image.mean() for _, image, _ in pairs]
     assert np.all(np.diff(brightness) > 10)
-    caplog.clear()
     with caplog.at_level(logging.WARNING):
         dataset = open_dataset(tmp_path)
         samples = [dataset[index] for index in range(len(dataset))]
-    assert len(caplog.records) == 1
+    assert len(caplog.records) == 1  # opened twice, as by adapt
     for sample, (_, image1, image2) in zip(samples, pairs, strict=True):
         assert np.array_equal(sample.image1, image1) and np.array_equal(sample.image2, image2)
 
