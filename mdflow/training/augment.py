@@ -80,8 +80,10 @@ def draw_geometry(count: int, frame: Size, config: AugmentConfig, device: torch.
     stretch = 2 ** (uniform(count, -config.stretch, config.stretch) / 2)
     magnify = torch.stack([zoom * stretch, zoom / stretch], dim=1).maximum(size / full)
     flips = torch.stack([flip_signs(count, config.flip_horizontal), flip_signs(count, config.flip_vertical)], dim=1)
-    free = (full - size / magnify) / 2
-    center = (full - 1) / 2 + (2 * torch.rand(count, 2) - 1) * free
+    corner = (full - size / magnify) * torch.rand(count, 2)
+    # Between pixels a frame would be blurred, and the network never see a sharp one.
+    corner = torch.where(magnify == 1, corner.round(), corner)
+    center = corner + (size / magnify - 1) / 2
     angle = uniform(count, -config.rotation, config.rotation)
     to_source1 = source_matrix(center, 1 / magnify, angle, size) @ flip_matrix(flips, size)
     shift = config.relative * (2 * torch.rand(count, 2) - 1)

@@ -259,3 +259,14 @@ def test_weights_travel_like_a_picture_where_they_count():
     assert torch.allclose(found[whole], geometry.image1(weight)[whole], atol=1e-3)
     assert not found[~whole].any()
     assert set(geometry.mask1((weight > 0.3).float()).unique().tolist()) == {0.0, 1.0}
+
+
+def test_a_crop_that_is_neither_scaled_nor_turned_has_the_frame_s_own_pixels():
+    config = AugmentConfig(crop=(24, 32), zoom=(0, 0), stretch=0, rotation=0)
+    frames = torch.rand(8, 3, 41, 60)
+    geometry = draw_geometry(8, (41, 60), config, frames.device)
+    own = frames.unfold(2, 24, 1).unfold(3, 32, 1).permute(0, 2, 3, 1, 4, 5)
+    for crop, parts in zip(geometry.image1(frames), own, strict=True):
+        mirrored = torch.stack([crop, crop.flip(1), crop.flip(2), crop.flip(1, 2)])
+        nearest = min(float((parts - one).abs().amax((2, 3, 4)).min()) for one in mirrored)
+        assert nearest < 1e-3
