@@ -1,9 +1,10 @@
 """Flow of laboratory images: particles, cells and warm air of known motion, as a 16-bit TIFF stack.
 
-    python -m benchmarks.particles --network fastflownet --network dis [--keep FOLDER]
+    python -m benchmarks.particles --speed balanced --network dis [--keep FOLDER]
 
-prints each network's error in pixels, with OpenPIV's beside it where that is installed (pip install openpiv). All are
-compared at the centres of windows of 32 pixels, half of them shared, which is where OpenPIV has vectors.
+prints the error of each speed and network in pixels, with OpenPIV's beside it where that is installed (pip install
+openpiv). All are compared at the centres of windows of 32 pixels, half of them shared, which is where OpenPIV has
+vectors.
 """
 
 import argparse
@@ -18,6 +19,7 @@ import numpy as np
 from mdflow.commands.predictor import open_network
 from mdflow.data.footage import open_footage
 from mdflow.inference.predictor import Predictor
+from mdflow.inference.presets import PRESETS
 from mdflow.reports.tables import text_table
 
 SIZE, WINDOW = 256, 32
@@ -98,27 +100,29 @@ def openpiv(frames: list[np.ndarray]) -> np.ndarray | None:
     return np.nan_to_num(np.stack([x, y], axis=-1).reshape(-1, 2))
 
 
-def measure(frames: list[np.ndarray], path: Path, networks: dict[str, Flow]) -> dict[str, float]:
-    """The error of each network on two frames, which it reads from a TIFF stack."""
+def measure(frames: list[np.ndarray], path: Path, flows: dict[str, Flow]) -> dict[str, float]:
+    """The error of each way on two frames, which are read from a TIFF stack."""
     cv2.imwritemulti(str(path), frames)
     ((_, image1, image2),) = open_footage([path]).pairs()
-    found = {name: error(at_centres(flow(image1, image2))) for name, flow in networks.items()}
+    found = {name: error(at_centres(flow(image1, image2))) for name, flow in flows.items()}
     vectors = openpiv(frames)
     return found if vectors is None else found | {"OpenPIV": error(vectors)}
 
 
 def main() -> None:
-    """Measure every network on every scene."""
+    """Measure all on every scene."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--network", action="append", help="NAME; may be repeated (fastflownet and dis)")
+    parser.add_argument("--speed", action="append", choices=PRESETS, default=[], help="as of predict; may be repeated")
+    parser.add_argument("--network", action="append", default=[], help="NAME, not refined (fastflownet, dis)")
     parser.add_argument("--keep", type=Path, help="where the stacks go, to look at")
     arguments = parser.parse_args()
-    names = arguments.network or ["fastflownet", "dis"]
-    networks: dict[str, Flow] = {name: Predictor(open_network(name, None, [])) for name in names}
+    flows: dict[str, Flow] = {speed: Predictor(speed=speed) for speed in arguments.speed}
+    names = arguments.network or ([] if flows else ["fastflownet", "dis"])
+    flows |= {name: Predictor(open_network(name, None, [])) for name in names}
     with tempfile.TemporaryDirectory() as scratch:
         folder = arguments.keep or Path(scratch)
         folder.mkdir(parents=True, exist_ok=True)
-        found = {name: measure(film(scene), folder / f"{name}.tif", networks) for name, scene in SCENES.items()}
+        found = {name: measure(film(scene), folder / f"{name}.tif", flows) for name, scene in SCENES.items()}
     still = error(np.zeros_like(centres()))
     columns = list(next(iter(found.values())))
     rows = [[scene, f"{still:.2f}", *(f"{errors[name]:.2f}" for name in columns)] for scene, errors in found.items()]

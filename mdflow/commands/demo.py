@@ -8,13 +8,14 @@ from pathlib import Path
 import torch
 
 from mdflow.commands.predictor import STAGES, name_and_checkpoint, open_network, parse_size, require_empty_folder
-from mdflow.commands.speed import add_speed_argument, options_at
+from mdflow.commands.speed import add_speed_argument
 from mdflow.demo_page.desk import Desk, Networks, numbered
 from mdflow.demo_page.upload import Limits
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError, missing
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.presets import preset
+from mdflow.inference.presets import preset, shipped_network
+from mdflow.networks.network import FlowNetwork
 from mdflow.training.loop import pick_device
 
 NETWORKS = ("dis",)
@@ -82,14 +83,18 @@ def write_static(arguments: argparse.Namespace) -> None:
     """Write the page that runs in the visitor's browser."""
     from mdflow.demo_page.static_page import write_page
 
-    networks = {}
-    for text in arguments.network or [preset("fast").network]:
+    networks: dict[str, FlowNetwork] = {}
+    for text in arguments.network or []:
         name, file = name_and_checkpoint(text, None)
-        # As published: a browser takes several times as long as the machine could.
-        network = open_network(name, file, [] if arguments.network else options_at("fast", name, []))
+        network = open_network(name, file, [])
         if isinstance(network, OnnxPredictor):
             raise InputError(f"'{text}' is an ONNX file; --static takes a network, which it exports itself.")
         networks[numbered(name if file is None else f"{name}, {Path(file).stem}", networks)] = network
+    # The network of a speed alone: a browser has no refinement, and takes several times as long as the machine could.
+    for speed in arguments.speed:
+        networks[f"{preset(speed).network}, {speed}"] = shipped_network(speed)
+    if not networks:
+        networks[preset("fast").network] = shipped_network("fast")
     require_empty_folder(arguments.static, arguments.overwrite)
     write_page(arguments.static, networks, arguments.size, arguments.runtime)
     print(f"Wrote the page to {arguments.static}. Try it: python -m http.server -d {arguments.static}")

@@ -62,6 +62,16 @@ def test_a_folder_with_something_in_it_is_not_written_into(tmp_path, capsys):
     assert "--overwrite" in capsys.readouterr().err
 
 
+def test_the_page_has_the_networks_of_the_speeds_asked_for(tmp_path, monkeypatch):
+    written = {}
+    monkeypatch.setattr(static_page, "write_page", lambda folder, networks, *rest: written.update(networks))
+    assert main(["demo", "--static", str(tmp_path / "page"), "--speed", "fast", "--speed", "best"]) == 0
+    assert {name: network.fine_iterations for name, network in written.items()} == {
+        "fastflownet, fast": 0,
+        "fastflownet, best": 1,
+    }
+
+
 @pytest.mark.skipif(bool(MISSING), reason=f"not installed: {', '.join(MISSING)}")
 def test_the_browser_gives_the_flow_of_the_network(tmp_path):
     from playwright.sync_api import sync_playwright
