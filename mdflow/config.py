@@ -274,6 +274,8 @@ class AdaptConfig(RunConfig):
     """Most pairs of the footage that get labels."""
     scenes: Annotated[float, Field(ge=0, lt=1)] = 0.25
     """Share of synthetic scenes in what is learned, so that nothing is forgotten."""
+    moved: Annotated[float, Field(ge=0, lt=1)] = 0.25
+    """Share of the footage's frames that are moved by a known motion, so that it is found as exactly as before."""
     # Labels of the footage as it is: what augmentation adds, these frames do not have.
     augment: AugmentConfig = AugmentConfig(
         flip_vertical=0, zoom=(0, 0), stretch=0, rotation=0, colour=0, asymmetric=0, eraser=0

@@ -1,47 +1,57 @@
 """Fine-tune a network on your own footage without labels, and write a report that compares it with the original."""
 
 import argparse
-import json
 import shlex
-import shutil
 import time
 from pathlib import Path
 from typing import Any
 
-from mdflow.commands.adapt_labels import MINUTES, Plan, for_steps, learn_labels
-from mdflow.commands.curate import clips_of, curate_all
+from mdflow.commands.adapt_footage import (
+    FOOTAGE,  # noqa: F401 (imported from here too, as others below)
+    curated_once,
+    curation_row,  # noqa: F401
+    divided,
+    is_set,  # noqa: F401
+    refuse_clips_in,  # noqa: F401
+)
+from mdflow.commands.adapt_labels import MINUTES, Plan, learn_labels
+from mdflow.commands.adapt_settings import (
+    SIZE,  # noqa: F401
+    STEPS,  # noqa: F401
+    STUDENT,  # noqa: F401
+    AnyStage,
+    belongs,  # noqa: F401
+    config_of,
+    distill_settings,  # noqa: F401
+    pretrain_settings,  # noqa: F401
+    refuse_what_has_no_effect,
+    rounds_of,
+    stages_of,
+    student_start,  # noqa: F401
+)
 from mdflow.commands.predictor import parse_size
 from mdflow.commands.speed import add_speed_argument
 from mdflow.commands.training import make_network, open_training_data, origin_of
-from mdflow.config import SHIPPED, UNTRAINED, AdaptConfig, DistillConfig, NetworkConfig, PretrainConfig
-from mdflow.data import DATASETS, known_layout, open_dataset, recognise
+from mdflow.config import AdaptConfig, DistillConfig, NetworkConfig
+from mdflow.data import open_dataset
 from mdflow.data.batches import Cached
-from mdflow.data.curation.curate import Rules
-from mdflow.data.curation.curated import PAIRS_FILE, extract, require_apart
 from mdflow.data.io import write_image
 from mdflow.data.labelled import labelled_places
-from mdflow.data.pixels import write_bytes
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.evaluation.evaluate import evaluate
 from mdflow.evaluation.examine import Examiner
 from mdflow.inference.presets import preset
-from mdflow.inference.results import make_folder
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports.adapting import LABEL_FREE, Account, comparison, write_report
 from mdflow.reports.tables import figure_table
-from mdflow.system.settings import build, split_setting
+from mdflow.system.settings import split_setting
 from mdflow.training.adapt import Candidate, Shrunk, Stage, TrainingSplit, adapt, best, judged
-from mdflow.training.footage import STAGE, frame_for
-from mdflow.training.pretrain import trained_start
-from mdflow.training.runs.folder import check_run, open_run, run_config
-from teachers import has_shipped
+from mdflow.training.runs.folder import check_run, open_run
 
-STEPS, SIZE, JUDGED_WIDTH, STUDENT = 400, [192, 256], 640, "raft_small"
-AnyStage = PretrainConfig | DistillConfig | AdaptConfig
-FOOTAGE = ("video", "frames")  # of mdflow.data.DATASETS: what is curated
+JUDGED_WIDTH = 640
 TEXTS = ("network", "init", "student", "student_init", "minutes", "steps", "rounds", "batch_size", "seed", "device")
 
 
@@ -123,18 +133,6 @@ def parse_minutes(text: str) -> float:
     return minutes
 
 
-def stages_of(arguments: argparse.Namespace) -> list[type[AnyStage]]:
-    """The settings of each stage: learning the labels of a committee, or the images themselves and then a student.
-
-    The second way is that of weights that know nothing yet, of --rounds, and of settings that only it has.
-    """
-    if arguments.rounds:
-        return [PretrainConfig, DistillConfig]
-    images = arguments.init == UNTRAINED or not all(belongs(setting, AdaptConfig) for setting in arguments.set)
-    begun = arguments.resume and (arguments.out / "pretrain" / "config.yaml").exists()
-    return [PretrainConfig] if images or begun else [AdaptConfig]
-
-
 def learn_images(
     configs: list[AnyStage], networks: list[FlowNetwork], data: TrainingSplit, arguments: argparse.Namespace
 ) -> tuple[list[Stage], list[FlowNetwork], list[Candidate]]:
@@ -194,160 +192,9 @@ def table(rows: list[tuple[list[str], dict[str, float]]]) -> str:
     return figure_table(["network"], rows, LABEL_FREE)
 
 
-def rounds_of(arguments: argparse.Namespace) -> int:
-    """The rounds that were asked for; of a run that is resumed without --rounds, its own."""
-    record = arguments.out / "distill" / "config.yaml"
-    if arguments.rounds or not record.exists():
-        return arguments.rounds
-    return build(DistillConfig, record).rounds if arguments.resume else 0
-
-
-def refuse_what_has_no_effect(arguments: argparse.Namespace) -> None:
-    """Raise InputError for settings of rounds that are not asked for, and for folders of stages."""
-    keys = [split_setting(setting)[0] for setting in arguments.set]
-    if "out" in keys:
-        raise InputError("The run folder is set by -o; leave out --set out.")
-    if arguments.rounds:
-        return
-    given = {"--student": arguments.student, "--student-init": arguments.student_init}
-    flags = [flag for flag, value in given.items() if value]
-    foreign = [not belongs(setting, PretrainConfig) for setting in arguments.set]
-    flags += [f"--set {key}" for key, other in zip(keys, foreign, strict=True) if other]
-    if flags:
-        raise InputError(f"{', '.join(flags)} only applies to distillation; add --rounds 1 or more, or leave it out.")
-
-
-def student_start(arguments: argparse.Namespace) -> str:
-    """The weights that the student starts from, as a NetworkConfig's init."""
-    return arguments.student_init or (SHIPPED if has_shipped(arguments.student or STUDENT) else UNTRAINED)
-
-
 def padded(one_or_two: list[Any]) -> list[Any]:
     """The two entries of a list, the second None where there are no rounds."""
     return [*one_or_two, None][:2]
-
-
-def divided(sources: list[str]) -> tuple[list[Path], list[str]]:
-    """The clips to curate, and the data sets, which are used as they are."""
-    sets = [source for source in sources if is_set(source)]
-    return [clip for source in sources if source not in sets for clip in clips_of(Path(source))], sets
-
-
-def is_set(source: str) -> bool:
-    """Whether a source is no footage to curate: a data set by its layout, its name, or with options."""
-    path = Path(source)
-    if not path.exists():
-        return "?" in source or source.partition("=")[0] in DATASETS
-    return (recognise(path) if path.is_dir() else known_layout(path)) not in FOOTAGE
-
-
-def config_of(kind: type[AnyStage], arguments: argparse.Namespace, footage: bool, roots: list[str]) -> AnyStage:
-    """A stage's config: a budget that a CPU can bear, then the flags, then those of --set that it knows."""
-    pretraining, each_round = steps_of(arguments)
-    if kind is AdaptConfig:
-        folder, steps = STAGE, pretraining
-        own, typed = label_settings(arguments), typed_network(arguments)
-    elif kind is PretrainConfig:
-        folder, steps = "pretrain", pretraining
-        own, typed = pretrain_settings(arguments), typed_network(arguments)
-    else:
-        folder, steps = "distill", each_round
-        own, typed = distill_settings(arguments, arguments.rounds), typed_pair(arguments)
-    total = STEPS if arguments.steps is None else arguments.steps
-    height, width = arguments.size or SIZE
-    shared: dict[str, Any] = {
-        "steps": steps,
-        "batch_size": 2,
-        "score_every": max(total // 10, 1),
-        "panel_every": total,
-        "checkpoint_every": 50,
-        "data": {"frame": [3 * height // 2, 3 * width // 2]},
-        "augment": {"crop": [height, width]},
-    }
-    return run_config(
-        kind,
-        arguments.resume,
-        overrides=[setting for setting in arguments.set if belongs(setting, kind)],
-        base=shared | own,
-        out=arguments.out / folder,
-        steps=None if arguments.steps is None else steps,
-        batch_size=arguments.batch_size,
-        augment__crop=arguments.size,
-        seed=arguments.seed,
-        device=arguments.device,
-        data__sources=([str(arguments.out / "curated")] if footage else []) + roots,
-        **typed,
-    )
-
-
-def typed_network(arguments: argparse.Namespace) -> dict[str, Any]:
-    """What the flags say of the network to pretrain."""
-    return {"network__name": arguments.network, "network__init": arguments.init}
-
-
-def typed_pair(arguments: argparse.Namespace) -> dict[str, Any]:
-    """What the flags say of the networks that teach each other, and how often."""
-    return {
-        "rounds": arguments.rounds,
-        "teacher__name": arguments.network,
-        "teacher__init": arguments.init,
-        "student__name": arguments.student,
-        "student__init": arguments.student_init,
-    }
-
-
-def steps_of(arguments: argparse.Namespace) -> tuple[int, int]:
-    """The steps of pretraining, and of either network in a round: without rounds all, else half, are pretraining."""
-    total, rounds = STEPS if arguments.steps is None else arguments.steps, arguments.rounds
-    least = 2 * (1 + rounds)
-    if rounds < 0:
-        raise InputError(f"--rounds must be 0 or more, got {rounds}.")
-    if total < least:
-        shared = f"pretraining and {rounds} round(s)" if rounds else "pretraining"
-        raise InputError(f"--steps {total} is too few for {shared}; expected at least {least}.")
-    if not rounds:
-        return total, 0
-    return total // 2, (total - total // 2) // (2 * rounds)
-
-
-def belongs(setting: str, kind: type[AnyStage]) -> bool:
-    """Whether a --set is this stage's: one of the other stage alone is not."""
-    key = split_setting(setting)[0].partition(".")[0]
-    return key in kind.model_fields or key not in {**PretrainConfig.model_fields, **DistillConfig.model_fields}
-
-
-def label_settings(arguments: argparse.Namespace) -> dict[str, Any]:
-    """What learning the labels alone has: frames are shrunk to the crop, and judged twice."""
-    steps, (height, width) = STEPS if arguments.steps is None else arguments.steps, arguments.size or SIZE
-    return {"batch_size": 4, "data": {"frame": frame_for((height, width))}} | for_steps(steps)
-
-
-def pretrain_settings(arguments: argparse.Namespace) -> dict[str, Any]:
-    """What pretraining alone has.
-
-    Trained weights do not gain by their own flow on augmented frames in so few steps (docs/ablation.md); what
-    they know of the pixels that leave the frame is kept (docs/adapt.md).
-    """
-    start = arguments.init or SHIPPED
-    settings: dict[str, Any] = {"network": {"name": arguments.network or "fastflownet", "init": start}}
-    if start != UNTRAINED:
-        settings |= trained_start() | {"self_weight": 0.0}
-    return settings
-
-
-def distill_settings(arguments: argparse.Namespace, rounds: int) -> dict[str, Any]:
-    """What distillation alone has. After so few steps an untrained student knows less than its teacher."""
-    student, start = arguments.student or STUDENT, student_start(arguments)
-    teacher = {"name": arguments.network or "fastflownet", "init": arguments.init or SHIPPED}
-    known = start != UNTRAINED
-    options = {"iterations": 4} if "raft" in student and not known else {}
-    return {
-        "teacher": teacher,
-        "student": {"name": student, "init": start, "options": options},
-        "rounds": rounds,
-        "labels": 1.0 if known else 0.3,
-        "optimiser": {"learning_rate": 1e-4 if known else 4e-4},
-    }
 
 
 def start_sentence(network: NetworkConfig) -> str:
@@ -372,41 +219,6 @@ def open_labelled(root: str) -> Dataset:
     if not labelled_places(dataset):
         raise InputError(f"'{root}' has no ground truth to evaluate against; give a labelled dataset.")
     return dataset
-
-
-def curated_once(clips: list[Path], folder: Path, arguments: argparse.Namespace) -> list[list[str]]:
-    """Curate the clips into `folder` unless an earlier start did; a row of the report for each clip."""
-    record, names = folder / "clips.json", [str(clip) for clip in clips]
-    anew = arguments.overwrite and not arguments.resume
-    if anew or not (folder / PAIRS_FILE).exists():
-        require_apart(folder, clips)
-        refuse_clips_in(folder, clips)
-        curations = curate_all(clips, Rules())
-        if record.exists():
-            shutil.rmtree(folder)
-        make_folder(folder)
-        write_bytes(record, json.dumps(names).encode())
-        extract(curations, folder)
-    elif not record.exists() or json.loads(record.read_text()) != names:
-        raise InputError(f"'{folder}' was curated from other clips; to resume, repeat the original command.")
-    reports = [json.loads(path.read_text()) for path in folder.glob("*.json")]
-    found = {report["source"]: report for report in reports if "source" in report}
-    return [curation_row(name, found.get(name)) for name in names]
-
-
-def refuse_clips_in(folder: Path, clips: list[Path]) -> None:
-    """Raise InputError for a clip in the folder, which is removed where an adaptation starts anew."""
-    inside = [clip for clip in clips if clip.resolve().is_relative_to(folder.resolve())]
-    if inside:
-        raise InputError(f"'{inside[0]}' is inside '{folder}', where curated frames are written; choose another -o.")
-
-
-def curation_row(name: str, report: dict[str, Any] | None) -> list[str]:
-    """What curation kept of a clip."""
-    if report is None:
-        return [name, "", "0", "all of it: no usable pairs"]
-    reasons = ", ".join(f"{count} {reason}" for reason, count in sorted(report["counts"].items())) or "nothing"
-    return [name, str(report["length"]), str(report["pair_count"]), reasons]
 
 
 def measured(networks: list[Candidate], test: Dataset) -> dict[str, dict[str, float]]:

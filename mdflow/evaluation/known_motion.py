@@ -32,6 +32,22 @@ def moved(pair: Sample) -> tuple[Sample, np.ndarray]:
     return Sample(pair.name, image, pair.image2, flow12=flow, valid1=inside), flow
 
 
+class MovedFrames:
+    """A labelled dataset's second frames, moved so: their labels are exact, and can be learned from."""
+
+    name = "moved"
+
+    def __init__(self, labelled: Dataset) -> None:
+        self.labelled = labelled
+
+    def __len__(self) -> int:
+        return len(self.labelled)
+
+    def __getitem__(self, index: int) -> Sample:
+        pair, _ = moved(self.labelled[index])
+        return replace(pair, visible1=pair.valid1)
+
+
 @dataclass(frozen=True)
 class KnownMotion:
     """An examination that says too how far off a network is, in pixels, on up to `pairs` frames moved so."""

@@ -14,6 +14,7 @@ from mdflow.data.batches import Batch, Cached, batches
 from mdflow.data.mixture import Mixture
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.examine import Examiner
+from mdflow.evaluation.known_motion import MovedFrames
 from mdflow.networks.network import FlowNetwork
 from mdflow.training.augment import draw_window
 from mdflow.training.loop import pick_device, train
@@ -51,12 +52,14 @@ def frame_for(crop: tuple[int, int]) -> tuple[int, int]:
 
 
 def lessons(labels: Dataset, config: AdaptConfig) -> Dataset:
-    """The labelled footage, and among it synthetic scenes of what it may not show."""
+    """The labelled footage, its frames moved by a known motion, and synthetic scenes of what it may not show."""
     settings = config.data.synthetic.model_dump() | {"size": config.data.frame}
-    parts = [labels, open_dataset("synthetic", **settings)] if config.scenes else [labels]
-    if config.data.cache:
-        parts = [Cached(part) for part in parts]
-    return Mixture(parts, [1 - config.scenes, config.scenes]) if config.scenes else parts[0]
+    own = 1 - config.scenes
+    parts = [(labels, own * (1 - config.moved))]
+    parts += [(MovedFrames(labels), own * config.moved)] if config.moved else []
+    parts += [(open_dataset("synthetic", **settings), config.scenes)] if config.scenes else []
+    datasets, shares = zip(*parts, strict=True)
+    return Mixture([Cached(one) for one in datasets] if config.data.cache else datasets, shares)
 
 
 def steps_in(seconds: float, network: FlowNetwork, config: AdaptConfig) -> int:

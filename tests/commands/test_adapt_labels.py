@@ -7,7 +7,7 @@ from films import write_moving
 from safetensors.torch import load_file
 
 from mdflow.commands import adapt_labels, main
-from mdflow.commands.adapt import stages_of
+from mdflow.commands.adapt_settings import stages_of
 from mdflow.config import AdaptConfig, DistillConfig, PretrainConfig
 from mdflow.training.footage import crop_for
 
