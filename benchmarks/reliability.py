@@ -21,6 +21,7 @@ from mdflow.commands.predictor import name_and_checkpoint
 from mdflow.data.sample import Dataset, Sample
 from mdflow.data.synthetic import Synthetic
 from mdflow.inference.predictor import image_tensor
+from mdflow.inference.presets import DEFAULT
 from mdflow.ops.confidence import RIGHT_WITHIN, confidence, evidence
 from mdflow.ops.geometry import inside_frame
 from mdflow.reports.tables import text_table
@@ -36,12 +37,13 @@ SCENES = Synthetic(
 def main() -> None:
     """Print the table, or the coefficients."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--network", default="fastflownet", metavar="NAME[=FILE]")
+    parser.add_argument("--network", metavar="NAME[=FILE]", help="a network alone, in place of the default speed")
     parser.add_argument("--fit", action="store_true", help="print the coefficients that these scenes give")
     for name in ROOTS:
         parser.add_argument(f"--{name}", nargs="+", default=[], metavar="ROOT")
     arguments = parser.parse_args()
-    predictor = Predictor(load(*name_and_checkpoint(arguments.network, None)))
+    network = load(*name_and_checkpoint(arguments.network, None)) if arguments.network else None
+    predictor = Predictor(network, speed=None if network else DEFAULT)
     if arguments.fit:
         fit(predictor)
         return

@@ -53,7 +53,12 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--refine",
         action=argparse.BooleanOptionalAction,
-        help="refine the network's flow on the images; every --speed does",
+        help="refine the network's flow on the images",
+    )
+    parser.add_argument(
+        "--review",
+        action=argparse.BooleanOptionalAction,
+        help="also sharpen its edges and search for what it missed; every --speed does, behind its own network",
     )
     parser.add_argument(
         "--compile",
@@ -147,13 +152,15 @@ def make_predictor(
     device = pick_device(arguments.device)
     chosen = arguments.fit or (None if size or speed is None else preset(speed).fit) or fit
     refine = None if speed and arguments.refine else arguments.refine  # a speed knows how thoroughly
-    return Predictor(network, chosen, size, arguments.compile, device, arguments.precision, speed=speed, refine=refine)
+    review = getattr(arguments, "review", None)  # a program may have made the arguments itself
+    return Predictor(network, chosen, size, arguments.compile, device, arguments.precision, speed, refine, review)
 
 
 def refuse_flags_of_networks(arguments: argparse.Namespace, speed: str | None = None) -> None:
     """Raise InputError if a flag was given that an ONNX file, where all is settled, cannot follow."""
     given = {
         "--speed": speed,
+        "--review": getattr(arguments, "review", None),
         "--option": arguments.option,
         "--fit": arguments.fit not in (None, "pad"),
         "--size": arguments.size,

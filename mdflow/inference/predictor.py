@@ -12,6 +12,8 @@ from mdflow.errors import InputError
 from mdflow.inference.compiled import compiled
 from mdflow.inference.presets import preset, shipped_network
 from mdflow.inference.refinement import gray_levels, refine_planes
+from mdflow.inference.review import Grid, grid_of, reviewed
+from mdflow.kernels.review import has_review
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.directions import BothDirections, JudgedDirections
 from mdflow.ops.occlusion import forward_backward
@@ -32,7 +34,8 @@ class Predictor:
     `fit` names the way to meet the network's stride (mdflow.ops.padding.FITS): "pad", the default, as RAFT for Sintel,
     "pad-bottom" as RAFT for KITTI, "resize" as MDFlow, to `size` (height, width) or to the nearest multiples, "own",
     "small". With `refine` the flow is brought nearer to the images behind the network (mdflow.inference.refinement); 2
-    in place of True does a little more.
+    in place of True does a little more. `review` does much more in its place (mdflow.inference.review), as thoroughly
+    as the speed says, else as "best". A speed has it behind its own kind of network, unless `refine` is given.
     With `compile` the network runs through torch.compile (mdflow.inference.compiled). `precision` "bfloat16": its
     convolutions in half the bits, coordinates and flows in float32 (docs/speed.md says what that costs). The network is
     moved to `device`, if one is given, and to evaluation mode.
@@ -51,14 +54,19 @@ class Predictor:
         precision: str = "float32",
         speed: str | None = None,
         refine: bool | int | None = None,
+        review: bool | None = None,
     ) -> None:
         if network is None and speed is None:
             raise InputError("A predictor needs a network or a speed; give for example speed='balanced'.")
         if speed is not None:
             chosen = preset(speed)
             fit = fit or ("resize" if size else chosen.fit)
-            refine = chosen.refine if refine is None else refine
             network = network or shipped_network(speed)
+            if review is None and chosen.review:
+                review = refine is None and getattr(network, "name", None) == chosen.network and has_review()
+            refine = chosen.refine if refine is None else refine
+        if review and not has_review():
+            raise InputError("The review needs mdflow's kernels (Linux, AVX2, g++ or a wheel); leave it out here.")
         fit = fit or "pad"
         if fit not in FITS:
             raise InputError(f"Unknown fit '{fit}'; choose from {', '.join(FITS)}.")
@@ -70,9 +78,11 @@ class Predictor:
         if precision == "bfloat16":
             require_bfloat16(self._device())
         self.refine = int(refine or 0)
+        self.review = (speed or "best") if review else None
         self._fit = partial(resize, size=size) if size else FITS[fit]
         self._mixed = partial(torch.autocast, dtype=PRECISIONS[precision], enabled=precision != "float32")
         self._forward = compiled(network.forward) if compile else network.forward
+        self._sketch = compiled(network.sketch) if compile and review else network.sketch
         self._both_directions = compiled(network.both_directions) if compile else network.both_directions
 
     @torch.no_grad()
@@ -83,29 +93,52 @@ class Predictor:
         two (B,3,H,W) tensors, uint8 or float in [0,1], give a (B,2,H,W) tensor on the network's device. Raises
         InputError for anything else, and for NaN.
 
-        `before`: in a film, the flow to image1 from the frame before it, as this gave it. With `refine` it is taken
-        where it goes on so, which is nearer to the truth and steadier (mdflow.inference.carrying).
+        `before`: in a film, the flow to image1 from the frame before it, as this gave it. Refinement and review
+        take it where it goes on so, which is nearer to the truth and steadier (mdflow.inference.carrying).
         """
         pair, fit = self._prepare(image1, image2)
-        with self._mixed(self._device().type):
-            flows = self._forward(*(self._fitted(image, fit) for image in pair), last_only=True)
-        flow = self._refined(*pair, fit.undo(flows[-1].float()), before)
+        if self.review and has_review():
+            flow = self._reviewed(pair, fit, before)
+        else:
+            with self._mixed(self._device().type):
+                flows = self._forward(*(self._fitted(image, fit) for image in pair), last_only=True)
+            flow = self._refined(*pair, fit.undo(flows[-1].float()), before)
         return flow if isinstance(image1, Tensor) else _as_array(flow)
 
     @torch.no_grad()
     def both(self, image1: Image, image2: Image) -> JudgedDirections:
         """Flows in both directions, the visibility by their forward-backward check, and how likely they are right."""
         pair, fit = self._prepare(image1, image2)
-        with self._mixed(self._device().type):
-            flows12, flows21 = self._both_directions(*(self._fitted(image, fit) for image in pair), last_only=True)
-        flow12 = self._refined(*pair, fit.undo(flows12[-1].float()))
-        flow21 = self._refined(*pair[::-1], fit.undo(flows21[-1].float()))
+        if self.review and has_review():
+            flow12, flow21 = self._reviewed(pair, fit), self._reviewed(pair[::-1], fit)
+        else:
+            with self._mixed(self._device().type):
+                flows12, flows21 = self._both_directions(*(self._fitted(image, fit) for image in pair), last_only=True)
+            flow12 = self._refined(*pair, fit.undo(flows12[-1].float()))
+            flow21 = self._refined(*pair[::-1], fit.undo(flows21[-1].float()))
         both = flow12, flow21, forward_backward(flow12, flow21), forward_backward(flow21, flow12)
         if not isinstance(image1, Tensor):
             arrays = [_as_array(tensor) for tensor in both]
             found = BothDirections(*arrays[:2], *(mask[..., 0] > 0.5 for mask in arrays[2:]))
             return JudgedDirections.of(found, *pair)
         return JudgedDirections.of(BothDirections(*both), *pair)
+
+    @torch.no_grad()
+    def sketch(self, image1: np.ndarray, image2: np.ndarray) -> Grid:
+        """What the review of two arrays starts from."""
+        return self._sketches(*self._prepare(image1, image2))[0]
+
+    def _sketches(self, pair: list[Image], fit: Fit) -> list[Grid]:
+        with self._mixed(self._device().type):
+            flows = self._sketch(*(self._fitted(image, fit) for image in pair))
+        return [grid_of(flow, fit) for flow in flows.float().cpu().numpy()]
+
+    def _reviewed(self, pair: list[Image], fit: Fit, before: Image | None = None) -> Tensor:
+        """The flows (B,2,H,W) of the network after their review, which is on the processor."""
+        sketches = self._sketches(pair, fit)
+        earlier = flows_before(before, (len(sketches), 2, *fit.original))
+        found = [reviewed(self.review, *each) for each in zip(*map(rgb_batch, pair), sketches, earlier, strict=True)]
+        return torch.from_numpy(found[0][None] if len(found) == 1 else np.stack(found)).to(self._device())
 
     def _prepare(self, image1: Image, image2: Image) -> tuple[list[Image], Fit]:
         """Both images as (H,W,3) uint8, or (B,3,H,W) in [0,1] on the network's device, and how they meet its stride."""
@@ -123,7 +156,7 @@ class Predictor:
         if isinstance(image, Tensor):
             return fit.apply(image)
         if fit.by_area:
-            small = cv2.resize(image, fit.inner[::-1], interpolation=cv2.INTER_AREA)
+            small = shrunk_to(image, fit.inner)
             return fit.pad(image_tensor(small).to(self._device()))
         return fit.apply(image_tensor(image).to(self._device()))
 
@@ -132,9 +165,7 @@ class Predictor:
         if not self.refine:
             return flows
         grays, planes = [gray_batch(image) for image in (image1, image2)], flows.cpu().numpy()
-        earlier = [None] * len(planes) if before is None else flow_planes(before)
-        if before is not None and earlier.shape != planes.shape:
-            raise InputError(f"The flow before must have the images' size, got {tuple(before.shape)}.")
+        earlier = flows_before(before, planes.shape)
         found = [refine_planes(*each, self.refine, guess) for *each, guess in zip(*grays, planes, earlier, strict=True)]
         return torch.from_numpy(np.stack(found)).to(flows.device)
 
@@ -174,6 +205,11 @@ def _as_array(tensor: Tensor) -> np.ndarray:
     return tensor[0].permute(1, 2, 0).float().cpu().numpy()
 
 
+def shrunk_to(image: np.ndarray, size: Size) -> np.ndarray:
+    """An array at a size (height, width) a little below half of its own: by halves OpenCV is several times as fast."""
+    return cv2.resize(cv2.resize(image, [-(-side // 2) for side in image.shape[1::-1]]), size[::-1])
+
+
 def size_of(image: Image) -> Size:
     """(height, width) of an array (H,W,3) or a tensor (B,3,H,W)."""
     height, width = image.shape[-2:] if isinstance(image, Tensor) else image.shape[:2]
@@ -183,6 +219,23 @@ def size_of(image: Image) -> Size:
 def flow_planes(flow: Image) -> np.ndarray:
     """A flow (H,W,2) or a tensor of such (B,2,H,W) as an array (B,2,H,W)."""
     return flow.cpu().numpy() if isinstance(flow, Tensor) else flow.transpose(2, 0, 1)[None]
+
+
+def flows_before(before: Image | None, shape: tuple[int, ...]) -> list[np.ndarray | None]:
+    """For each flow of a batch (B,2,H,W) the one before it, if any; InputError for another shape."""
+    if before is None:
+        return [None] * shape[0]
+    planes = flow_planes(before)
+    if planes.shape != shape:
+        raise InputError(f"The flow before must have the images' size, got {tuple(before.shape)}.")
+    return list(planes)
+
+
+def rgb_batch(image: Image) -> list[np.ndarray]:
+    """An array, or each image of a tensor, as (H,W,3) uint8."""
+    if isinstance(image, Tensor):
+        return list((255 * image).round().clamp(0, 255).byte().permute(0, 2, 3, 1).contiguous().cpu().numpy())
+    return [image]
 
 
 def gray_batch(image: Image) -> list[np.ndarray]:

@@ -11,6 +11,7 @@ SMOOTHNESS = 1.2  # of a step of the flow from pixel to pixel, against a gradien
 SOFTNESS = 0.02  # pixels: smaller steps of the flow count by their square, larger ones by their length
 EDGE = 10.0  # gray levels: where the image has a larger step, so may the flow
 FLAT = 1.0  # gray levels: weaker gradients say less
+BEYOND = 1.8  # below 2: a sweep moves a pixel so many times as far as its neighbours ask
 
 
 def has_refinement(*images: Tensor) -> bool:
@@ -18,7 +19,16 @@ def has_refinement(*images: Tensor) -> bool:
     return runs_native(*images)
 
 
-def refine_flow(gray1: Tensor, gray2: Tensor, flow: Tensor, points: int, sweeps: int) -> Tensor:
+def refine_flow(
+    gray1: Tensor,
+    gray2: Tensor,
+    flow: Tensor,
+    points: int,
+    sweeps: int,
+    softness: float = SOFTNESS,
+    flat: float = FLAT,
+    beyond: float = BEYOND,
+) -> Tensor:
     """The flow (2,H,W) float32 in pixels, refined on images (H,W) float32 of 0 to 255, all on the CPU.
 
     `points`: how often the equations are made anew from the flow so far; `sweeps` over the image solve them each time.
@@ -31,5 +41,6 @@ def refine_flow(gray1: Tensor, gray2: Tensor, flow: Tensor, points: int, sweeps:
         raise InputError(f"Expected two images (H,W) of 2x2 pixels or more and a flow (2,H,W), got {shapes}.")
     maps = [each.float().contiguous() for each in (gray1, gray2, flow)]
     result = torch.empty_like(maps[-1])
-    call("refine_flow", [*maps, result], [height, width, points, sweeps], SMOOTHNESS, SOFTNESS, EDGE, FLAT)
+    settings = map(float, (SMOOTHNESS, softness, EDGE, flat, beyond))
+    call("refine_flow", [*maps, result], [height, width, points, sweeps], *settings)
     return result

@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Iterator
+from itertools import islice
 
 import torch
 import torch.nn.functional as F
@@ -166,17 +167,28 @@ class FastFlowNet(FlowNetwork):
         """
         pyramids1, enlarged1 = self.by_frame_size(features1)
         pyramids2, enlarged2 = self.by_frame_size(features2)
-        flow: Tensor | None = None
-        flows: list[Tensor] = []
-        for pyramid1, pyramid2 in zip(pyramids1[::-1], pyramids2[::-1], strict=True):
-            start = None if flow is None else from_smaller_frames(flow, pyramid1[-1])
-            for level, flow in self.decode(pyramid1, pyramid2, start):
-                flows.append(flow * (self.div_flow / 2**level))
-        assert flow is not None  # there is a pass at least
-        flows += [finer * (self.div_flow / 2**FINEST) for finer in self.refine(enlarged1, enlarged2, flow)]
+        found = list(self.decode_passes(pyramids1, pyramids2))
+        found += [(FINEST, finer) for finer in self.refine(enlarged1, enlarged2, found[-1][1])]
+        flows = [flow * (self.div_flow / 2**level) for level, flow in found]
         height, width = features1[0].shape[-2:]
         flows.append(resize_flow(flows[-1], (height * 2**FINEST, width * 2**FINEST)))
         return flows
+
+    def sketch(self, image1: Tensor, image2: Tensor) -> Tensor:
+        """The flow at 1/8, in half of the time; where fine iterations are asked for, theirs."""
+        if self.fine_stages():
+            return super().sketch(image1, image2)
+        pyramids1, pyramids2 = (self.by_frame_size(features)[0] for features in self.encode_pair(image1, image2))
+        *_, (level, flow) = islice(self.decode_passes(pyramids1, pyramids2), LEVELS * len(pyramids1) - 1)
+        return flow * (self.div_flow / 2**level)
+
+    def decode_passes(self, pyramids1: list[Features], pyramids2: list[Features]) -> Iterator[tuple[int, Tensor]]:
+        """`decode` of each pass, the smallest frames first."""
+        flow: Tensor | None = None
+        for pyramid1, pyramid2 in zip(pyramids1[::-1], pyramids2[::-1], strict=True):
+            start = None if flow is None else from_smaller_frames(flow, pyramid1[-1])
+            for level, flow in self.decode(pyramid1, pyramid2, start):
+                yield level, flow
 
     def by_frame_size(self, features: Features) -> tuple[list[Features], Features]:
         """What `encode` put into one list: a pyramid for each pass, the frames' own first; maps of enlarged frames."""

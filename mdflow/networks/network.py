@@ -55,6 +55,13 @@ class FlowNetwork(nn.Module, ABC):
         """The last flow of `estimate` alone; a network that saves work by it overrides this."""
         return self.estimate(features1, features2)[-1:]
 
+    def sketch(self, image1: Tensor, image2: Tensor) -> Tensor:
+        """A flow (B,2,h,w) in pixels of its own grid, for what adds the detail itself (mdflow.inference.review).
+
+        A network that saves work by stopping at a coarser one overrides this.
+        """
+        return self.forward(image1, image2, last_only=True)[-1]
+
     def grown(self, state: dict[str, Tensor]) -> dict[str, Tensor]:
         """The weights that training starts from where `state` is of this network with other options.
 

@@ -5,6 +5,10 @@
 #include <utility>
 
 #ifdef __AVX512F__
+#define WIDE_LANES  // tests define it to imitate such a processor
+#endif
+
+#ifdef WIDE_LANES
 constexpr int LANES = 16;
 #else
 constexpr int LANES = 8;

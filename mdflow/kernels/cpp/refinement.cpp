@@ -6,18 +6,17 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstring>
 #include <memory>
 
-#include "lanes.h"
-
-typedef int LaneBits __attribute__((vector_size(LANES * sizeof(int))));
+#include "arithmetic.h"
 
 static inline Lanes squared(Lanes values) { return values * values; }
 
 // 1 / sqrt(values) to five digits: a guess from their exponents and two of Newton's steps.
 static inline Lanes inverse_root(Lanes values)
 {
-    Lanes root = (Lanes)(0x5f3759df - ((LaneBits)values >> 1));
+    Lanes root = (Lanes)(0x5f3759df - ((Wholes)values >> 1));
     for (int i = 0; i < 2; i++) root *= 1.5f - 0.5f * values * root * root;
     return root;
 }
@@ -94,7 +93,7 @@ class Rows {
 };
 
 struct Energy {
-    float smoothness, softness, edge, flat;  // see mdflow/kernels/refinement.py
+    float smoothness, softness, edge, flat, beyond;  // see mdflow/kernels/refinement.py
 };
 
 struct Images {
@@ -138,7 +137,7 @@ class System {
           constant1(ring()),
           constant2(ring())
     {
-        const std::unique_ptr<float[]> means(new float[width]), changes(new float[width]);
+        const std::unique_ptr<float[]> means(new float[width + LANES]), changes(new float[width + LANES]);
         for (long y = low; y < high; y++) {
             const float *along = flow + y * width, *down = along + images.height * width;
             for (const Rows *map : {&u0, &u}) map->take(y, along, width);
@@ -177,22 +176,30 @@ class System {
     void look(long y, const float *along, const float *down, float *means, float *changes) const
     {
         const float *gray1 = images.gray1 + y * width, *gray2 = images.gray2;
-        const float right = width - 1, bottom = images.height - 1;
-        const int stride = width, last_column = width - 2, last_row = images.height - 2;
-#pragma omp simd
-        for (int x = 0; x < stride; x++) {
-            // In this order what is no number becomes zero.
-            const float column = std::min(std::max(0.0f, x + along[x]), right);
-            const float row = std::min(std::max(0.0f, y + down[x]), bottom);
-            const int left = std::min((int)column, last_column), top = std::min((int)row, last_row);
-            const float across = column - left, deep = row - top;
-            const float *pixel = gray2 + (long)top * stride + left;
-            const float above = pixel[0] + across * (pixel[1] - pixel[0]);
-            const float under = pixel[stride] + across * (pixel[stride + 1] - pixel[stride]);
-            const float value = above + deep * (under - above);
-            means[x] = 0.5f * (value + gray1[x]);
-            changes[x] = value - gray1[x];
-        }
+        typedef double Twos __attribute__((vector_size(sizeof(Lanes))));  // two neighbours in each lane
+        const auto some = [&](int x, size_t bytes) __attribute__((always_inline)) {
+            Lanes u = {}, v = {}, own = {};
+            std::memcpy(&u, along + x, bytes), std::memcpy(&v, down + x, bytes), std::memcpy(&own, gray1 + x, bytes);
+            const Lanes column = within(counted_from(x) + u, 0, width - 1), row = within(float(y) + v, 0, images.height - 1);
+            const Wholes left = wholes(within(column, 0, width - 2)), top = wholes(within(row, 0, images.height - 2));
+            const auto between = [&](const float *image) {
+                Twos twos[2];
+#pragma GCC unroll 16
+                for (int i = 0; i < LANES; i++) {
+                    double two;
+                    std::memcpy(&two, image + top[i] * width + left[i], sizeof two);
+                    twos[2 * i / LANES][i % (LANES / 2)] = two;
+                }
+                const Lanes first = every_other<0>((Lanes)twos[0], (Lanes)twos[1], EVERY_LANE);
+                return first +
+                       (column - floats(left)) * (every_other<1>((Lanes)twos[0], (Lanes)twos[1], EVERY_LANE) - first);
+            };
+            const Lanes above = between(gray2), value = above + (row - floats(top)) * (between(gray2 + width) - above);
+            store(means + x, 0.5f * (value + own)), store(changes + x, value - own);
+        };
+        int x = 0;
+        for (; x + LANES <= width; x += LANES) some(x, sizeof(Lanes));
+        if (x < width) some(x, (width - x) * sizeof(float));
     }
 
     void tie(long y) const
@@ -267,7 +274,7 @@ class System {
     // Every other pixel of the row goes beyond what its neighbours ask of it.
     void relax(long y, int odd) const
     {
-        constexpr float BEYOND = 1.8f;
+        const float beyond = energy.beyond;
         const long above = std::max(y - 1, low), under = std::min(y + 1, high - 1);
         const float *u1 = u.at(y, odd, -1), *u2 = u.at(y, odd, 1), *u3 = u.at(above, odd), *u4 = u.at(under, odd);
         const float *v1 = v.at(y, odd, -1), *v2 = v.at(y, odd, 1), *v3 = v.at(above, odd), *v4 = v.at(under, odd);
@@ -281,8 +288,8 @@ class System {
             const Lanes pull1 = load(c1 + i) + w1 * load(u1 + i) + w2 * load(u2 + i) + w3 * load(u3 + i) + w4 * load(u4 + i);
             const Lanes pull2 = load(c2 + i) + w1 * load(v1 + i) + w2 * load(v2 + i) + w3 * load(v3 + i) + w4 * load(v4 + i);
             const Lanes a = load(along + i), b = load(down + i), across = load(i12 + i);
-            store(along + i, a + BEYOND * (load(i11 + i) * pull1 + across * pull2 - a));
-            store(down + i, b + BEYOND * (across * pull1 + load(i22 + i) * pull2 - b));
+            store(along + i, a + beyond * (load(i11 + i) * pull1 + across * pull2 - a));
+            store(down + i, b + beyond * (across * pull1 + load(i22 + i) * pull2 - b));
         }
     }
 };
@@ -291,7 +298,7 @@ class System {
 // more on both sides as sweeps can reach over: the result is the same by any number of threads.
 extern "C" void refine_flow(const float *gray1, const float *gray2, const float *flow, float *result, long height,
                             long width, long points, long sweeps, float smoothness, float softness, float edge, float flat,
-                            int threads)
+                            float beyond, int threads)
 {
     const Images images{gray1, gray2, height, width};
     threads = std::clamp<long>(height / (4 * sweeps + 1), 1, threads);
@@ -300,7 +307,7 @@ extern "C" void refine_flow(const float *gray1, const float *gray2, const float 
         const long first = height * part / threads, last = height * (part + 1) / threads;
         const long reach = 2 * sweeps * points + 2;
         const long low = std::max(0l, first - reach), high = std::min(height, last + reach);
-        const System system(images, Energy{smoothness, softness, edge, flat}, flow, low, high, sweeps);
+        const System system(images, Energy{smoothness, softness, edge, flat, beyond}, flow, low, high, sweeps);
         for (long point = 0; point < points; point++) system.solve();
         system.give(result, first, last);
     }

@@ -1,0 +1,122 @@
+"""The steps that the review (mdflow.inference.review) takes at each speed, and the weights of their votes.
+
+Weights belong to their plan: after a change, scripts/train_review.py makes new ones.
+"""
+
+from functools import cache
+from pathlib import Path
+from typing import NamedTuple
+
+import numpy as np
+from safetensors.numpy import load_file
+
+from mdflow.kernels.refinement import SOFTNESS
+from mdflow.kernels.review import CAMERA, FLOW, MATCHES, Candidate
+
+EARLIER, NETWORK = CAMERA + 1, CAMERA + 2  # more fields: the flow before the last step, and as the network gave it
+WEIGHTS = Path(__file__).with_name("weights")
+
+
+class Search(NamedTuple):
+    """Matches for cells of so many pixels a side, from those so far: in each sweep so many trials a cell."""
+
+    cell: int
+    sweeps: int
+    trials: int
+
+
+class Vote(NamedTuple):
+    """Cells of so many pixels a side choose among candidates, by a scorer whose first layer is `hidden` wide.
+
+    calm: to save time, a cell has no vote where its neighbours all move like it within so many pixels.
+    """
+
+    cell: int
+    candidates: tuple[Candidate, ...]
+    hidden: int = 16
+    calm: float = 0.0
+
+
+class Solve(NamedTuple):
+    """The variational refinement on cells of so many pixels a side, with the arguments of `refine_flow`."""
+
+    cell: int
+    points: int = 1
+    sweeps: int = 10
+    softness: float = SOFTNESS
+
+
+Step = Search | Vote | Solve
+
+
+def own(last: int) -> tuple[Candidate, ...]:
+    """What the fields up to this one have at the cell itself."""
+    return tuple(map(Candidate, range(last + 1)))
+
+
+def sides(away: int, field: int = FLOW) -> tuple[Candidate, ...]:
+    """The four neighbours that are so many cells away in its row and column."""
+    return tuple(Candidate(field, *way) for way in ((away, 0), (-away, 0), (0, away), (0, -away)))
+
+
+def corners(away: int, field: int = FLOW) -> tuple[Candidate, ...]:
+    """The four on its diagonals."""
+    return tuple(Candidate(field, right, down) for down in (away, -away) for right in (away, -away))
+
+
+PLANS: dict[str, tuple[Step, ...]] = {
+    "fast": (
+        Search(16, 3, 8),
+        Search(8, 1, 4),
+        Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6)),
+        Solve(4, 2),
+        Vote(8, own(MATCHES) + corners(1) + sides(3)),
+        Solve(4, 1),
+        Solve(2, 2, 7),
+        Solve(1, 1, 6, softness=0.04),
+    ),
+    "balanced": (
+        Search(16, 4, 8),
+        Search(8, 2, 8),
+        Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES), 24),
+        Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(8), 24),
+        Solve(4, 2),
+        Search(4, 2, 3),
+        Vote(4, own(EARLIER) + sides(1) + corners(3) + sides(8), calm=0.5),
+        Solve(2, 2),
+        Vote(4, own(MATCHES) + corners(1) + sides(3) + corners(12), calm=1),
+        Solve(2, 1),
+        Vote(2, own(FLOW) + corners(1) + sides(4), calm=1.5),
+        Solve(1, 2),
+    ),
+    "best": (
+        Search(16, 4, 8),
+        Search(8, 4, 8),
+        Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + corners(12) + sides(1, MATCHES), 32),
+        Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(6) + sides(16), 32),
+        Search(4, 4, 8),
+        Vote(4, own(NETWORK) + sides(1) + corners(3) + sides(8) + corners(1, MATCHES), 32),
+        Solve(2, 2),
+        Vote(4, own(NETWORK) + corners(1) + sides(3) + corners(8) + sides(24), 32),
+        Search(4, 2, 8),
+        Vote(4, own(CAMERA) + sides(1) + corners(2) + sides(6) + corners(16) + sides(2, MATCHES), 32),
+        Vote(4, own(MATCHES) + corners(1) + sides(2) + corners(4) + sides(10), 32),
+        Solve(2, 2),
+        Search(2, 2, 4),
+        Vote(2, own(NETWORK) + sides(1) + corners(2) + sides(6) + corners(12), 24),
+        Solve(1, 2),
+        Vote(2, own(EARLIER) + corners(1) + sides(3) + corners(6), 24),
+        Solve(1, 2),
+    ),
+}
+
+
+def weights_file(speed: str, folder: Path = WEIGHTS) -> Path:
+    """Where the weights of a plan are."""
+    return folder / f"{speed}.safetensors"
+
+
+@cache
+def weights_of(speed: str) -> dict[str, np.ndarray]:
+    """The weights of each vote of a plan, by its place in it."""
+    return load_file(weights_file(speed))

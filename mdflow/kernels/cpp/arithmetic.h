@@ -1,0 +1,42 @@
+// Functions of whole registers.
+
+#pragma once
+
+#include <immintrin.h>
+
+#include "lanes.h"
+
+typedef int Wholes __attribute__((vector_size(LANES * sizeof(int))));
+
+static inline Lanes floats(Wholes values) { return __builtin_convertvector(values, Lanes); }
+static inline Wholes wholes(Lanes values) { return __builtin_convertvector(values, Wholes); }
+static inline Lanes absolute(Lanes values) { return (Lanes)((Wholes)values & 0x7fffffff); }
+static inline Lanes apart(Lanes u, Lanes v) { return absolute(u) + absolute(v); }
+
+// What is no number becomes `low`.
+static inline Lanes within(Lanes values, float low, float high)
+{
+#ifdef WIDE_LANES
+    values = values > low ? values : low;
+    return values < high ? values : high;
+#else  // where compilers make four instructions of the same
+    return _mm256_min_ps(_mm256_max_ps(values, _mm256_set1_ps(low)), _mm256_set1_ps(high));
+#endif
+}
+
+// log2, exact at powers of two and straight between them: the bits of a float, read as a number.
+static inline Lanes octaves(Lanes values) { return floats((Wholes)values) * 0x1p-23f - 127; }
+
+static inline Lanes counted_from(int first)
+{
+    Lanes numbers;
+    for (int i = 0; i < LANES; i++) numbers[i] = i;
+    return numbers + float(first);
+}
+
+// Whether a comparison holds in some lane.
+static inline bool any(Wholes holds)
+{
+    const __m256 *eights = (const __m256 *)&holds;
+    return _mm256_movemask_ps(_mm256_or_ps(eights[0], eights[LANES / 8 - 1]));
+}

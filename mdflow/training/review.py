@@ -1,0 +1,116 @@
+"""Training the scorers of a review (mdflow.inference.review), one vote after the other, on pairs with exact flow."""
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+import numpy as np
+import torch
+from torch import Tensor, nn
+from tqdm import tqdm
+
+from mdflow.inference.plans import Step, Vote
+from mdflow.inference.review import Grid, Review, shrunk
+from mdflow.kernels.review import FEATURES, SECOND
+
+CELLS, BATCH = 500, 256  # cells that are taken of a pair, and for a step
+RATE = 1e-2
+DECIDED = 0.1  # weight of the candidates' own errors: a right mean of wrong motions is luck
+SMALL = 0.3  # pixels of mean error: beyond it a pair counts less, so that a few lost ones do not decide
+
+
+class Lesson(NamedTuple):
+    """A review under way, the true flow (2,H,W) in pixels, and where that is known (H,W)."""
+
+    review: Review
+    truth: np.ndarray
+    known: np.ndarray
+
+
+class Examples(NamedTuple):
+    """Of n cells with K candidates: evidence (n,K,FEATURES), motion less the truth (n,K,2) in pixels, weight (n,)."""
+
+    evidence: Tensor
+    errors: Tensor
+    weights: Tensor
+
+
+class Scorer(nn.Module):
+    """The plain twin of the scorer in vote.cpp; it standardises its inputs as those of `typical` (n,K,FEATURES)."""
+
+    def __init__(self, typical: Tensor, hidden: int) -> None:
+        super().__init__()
+        self.mean, self.deviation = typical.mean((0, 1)), typical.std((0, 1)) + 1e-3
+        self.of_candidate, self.of_own = (nn.Linear(FEATURES, hidden, bias=False) for _ in range(2))
+        self.biases = nn.Parameter(torch.zeros(typical.shape[1], hidden))
+        self.second, self.last = nn.Linear(hidden, SECOND), nn.Linear(SECOND, 1, bias=False)
+        nn.init.constant_(self.second.bias, 0.5)  # of so few units none may start dead
+
+    def forward(self, evidence: Tensor) -> Tensor:
+        """The share (n,K) of each candidate."""
+        evidence = (evidence - self.mean).div_(self.deviation)
+        # Candidates differ little from the cell's own motion, so the difference is learned from.
+        own = evidence[:, :1]
+        units = self.of_candidate(evidence - own) + self.of_own(own) + self.biases
+        return self.last(self.second(units.relu_()).relu())[..., 0].softmax(1)
+
+    @torch.no_grad()
+    def packed(self) -> np.ndarray:
+        """The weights as the kernel reads them, for evidence as it comes."""
+        candidate, own = self.of_candidate.weight / self.deviation, self.of_own.weight / self.deviation
+        parts = candidate.T, (own - candidate).T, self.second.weight.T, self.second.bias, self.last.weight
+        return torch.cat([part.flatten() for part in (*parts, self.biases - own @ self.mean)]).numpy()
+
+
+def examples_of(lesson: Lesson, vote: Vote, count: int, rng: np.random.Generator) -> Examples:
+    """About so many cells of a pair: wrong ones are drawn more often, and count as much less."""
+    review = lesson.review
+    fields, back = review.fields(vote)
+    truth = review.on(vote.cell, Grid(lesson.truth.astype(np.float32), 1))
+    known = shrunk(lesson.known.astype(np.float32), vote.cell) == 1
+    error = vote.cell * np.linalg.norm(fields[0] - truth, axis=0) * known
+    need = (error + 0.5 * error.mean() + 0.01) ** 0.8
+    chance = np.minimum(count * need / need.sum(), 1)
+    chosen = known & (rng.random(chance.shape, np.float32) < chance)
+    motions, evidence = review.pair(vote.cell).evidence(fields, back, vote.candidates, vote.calm / vote.cell, chosen)
+    errors = vote.cell * (motions - truth[:, chosen].T[:, None])
+    weights = count / (chance[chosen] * chance.size * (error.mean() + SMALL) ** 0.5)
+    votes = np.isfinite(errors[:, 0, 0])
+    seen, off, counts = (torch.from_numpy(each[votes]) for each in (evidence, errors, weights))
+    return Examples(seen.half(), off, counts)
+
+
+def fit(parts: Sequence[Examples], hidden: int, steps: int) -> Scorer:
+    """A scorer that brings the vote near to the truth."""
+    evidence, errors, weights = (torch.cat(column) for column in zip(*parts, strict=True))
+    alone, errors = errors.norm(dim=2), errors.transpose(1, 2).contiguous()
+    scorer = Scorer(evidence[:: len(evidence) // 10_000 + 1].float(), hidden)
+    optimiser = torch.optim.AdamW(scorer.parameters(), RATE, betas=(0.9, 0.99), weight_decay=0.01, fused=True)
+    for step in range(steps):
+        optimiser.param_groups[0]["lr"] = RATE * min((step + 1) / 100, 1 - step / steps)
+        batch = torch.randint(len(evidence), (BATCH,))
+        shares = scorer(evidence.index_select(0, batch).float())
+        voted = (shares[:, None] * errors.index_select(0, batch)).sum(2).norm(dim=1)
+        loss = weights[batch] * (voted + DECIDED * (shares * alone.index_select(0, batch)).sum(1))
+        optimiser.zero_grad()
+        loss.mean().backward()
+        nn.utils.clip_grad_norm_(scorer.parameters(), 0.5, foreach=True)
+        optimiser.step()
+    return scorer
+
+
+def train_review(plan: Sequence[Step], lessons: Sequence[Lesson], steps: int, seed: int = 0) -> dict[str, np.ndarray]:
+    """The weights of each vote by its place in the plan, each learned in so many steps from what those before left."""
+    rng = np.random.default_rng(seed)
+    torch.manual_seed(seed)
+    weights: dict[str, np.ndarray] = {}
+    done = 0
+    for place, vote in enumerate(plan):
+        if not isinstance(vote, Vote):
+            continue
+        parts = []
+        for lesson in tqdm(lessons, desc=f"step {place + 1} of {len(plan)}", disable=None):
+            lesson.review.follow(plan[:place], weights, done)
+            parts.append(examples_of(lesson, vote, CELLS, rng))
+            lesson.review.forget_images()
+        weights[str(place)], done = fit(parts, vote.hidden, steps).packed(), place
+    return weights

@@ -1,0 +1,76 @@
+"""Train the votes of the review on synthetic scenes: SPEED.safetensors in a folder, as mdflow/inference/weights has.
+
+python scripts/train_review.py FOLDER [--speed SPEED ...] [--textures FOLDER]
+"""
+
+import argparse
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+import cv2
+import numpy as np
+import torch
+from safetensors.numpy import save
+from tqdm import trange
+
+from mdflow import Predictor
+from mdflow.data.synthetic import Synthetic
+from mdflow.inference.plans import PLANS, weights_file
+from mdflow.inference.review import Review
+from mdflow.system.memory import keep_pages
+from mdflow.system.storage import write_whole
+from mdflow.training.intruders import with_intruder
+from mdflow.training.review import Lesson, train_review
+
+GRAY = 10  # one of so many pairs has no colour
+INTRUDED = 0.3  # the share of pairs with one to three intruders
+
+
+def pairs_of(count: int, textures: Path | None, seed: int) -> Iterator[tuple[np.ndarray, ...]]:
+    """Two images, their flow (2,H,W) and where it is known, of scenes that the shipped networks have not seen."""
+    scenes = Synthetic(
+        count, (320, 448), (0.5, 56), 211 + seed, camera=0.5, hard=0.45, regular=0.05, filmed=0.2, still=0.03,
+        textures=textures, texture_count=min(count, 256),
+    )  # fmt: skip
+    for index in trange(count, desc="scenes", disable=None):
+        pair = scenes[index]
+        assert pair.flow12 is not None  # it is rendered
+        images = [pair.image1, pair.image2]
+        if index % GRAY == 0:
+            images = [cv2.cvtColor(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY), cv2.COLOR_GRAY2RGB) for image in images]
+        yield *images, np.ascontiguousarray(pair.flow12.transpose(2, 0, 1)), pair.known1
+
+
+def lessons_of(pairs: Sequence[tuple[np.ndarray, ...]], speed: str, seed: int) -> Iterator[Lesson]:
+    """Each pair with the flow that the network of a speed gives to the review."""
+    sketch, rng = Predictor(speed=speed, review=True).sketch, np.random.default_rng(seed)
+    for one, two, truth, known in pairs:
+        lesson = Lesson(Review(one, two, sketch(one, two)), truth, known)
+        for _ in range(rng.integers(1, 4) if rng.random() < INTRUDED else 0):
+            lesson = with_intruder(lesson, pairs[int(rng.integers(len(pairs)))][0], rng)
+        yield lesson
+
+
+def main(words: Sequence[str] | None = None) -> None:
+    """Write the weights."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("folder", type=Path)
+    parser.add_argument("--speed", action="append", choices=PLANS, help="may be repeated (default: all)")
+    parser.add_argument("--textures", type=Path, help="images for half of the surfaces, see video_textures.py")
+    parser.add_argument("--pairs", type=int, default=800, help="each takes up to 6 MB of memory")
+    parser.add_argument("--steps", type=int, default=6000, help="of each vote")
+    parser.add_argument("--seed", type=int, default=0)
+    arguments = parser.parse_args(words)
+    arguments.folder.mkdir(parents=True, exist_ok=True)
+    pairs = list(pairs_of(arguments.pairs, arguments.textures, arguments.seed))
+    for speed in arguments.speed or PLANS:
+        lessons = list(lessons_of(pairs, speed, arguments.seed))
+        path = weights_file(speed, arguments.folder)
+        write_whole(path, save(train_review(PLANS[speed], lessons, arguments.steps, arguments.seed)))
+        print(f"Wrote {path}.", flush=True)
+
+
+if __name__ == "__main__":
+    keep_pages()
+    torch.set_flush_denormal(True)  # the shares of hopeless candidates would slow every step
+    main()

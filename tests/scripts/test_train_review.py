@@ -1,0 +1,47 @@
+"""The review's training: its scenes are as their labels say, and it learns."""
+
+import cv2
+import numpy as np
+import pytest
+from safetensors.numpy import load_file
+
+from mdflow.inference.plans import PLANS, weights_of
+from mdflow.inference.review import Grid, Review
+from mdflow.kernels.review import has_review
+from mdflow.ops.directions import warp
+from mdflow.training import intruders
+from mdflow.training.review import Lesson
+from scripts import train_review
+
+pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_an_intruder_moves_as_its_label_says(monkeypatch, seed):
+    monkeypatch.setattr(intruders, "SHINE", 0)
+    rng, black = np.random.default_rng(seed), np.zeros((320, 448, 3), np.uint8)
+    texture = cv2.resize(rng.integers(0, 256, (80, 112, 3), np.uint8), (448, 320))
+    review = Review(black, black, Grid(np.zeros((2, 40, 56), np.float32), 8))
+    lesson = intruders.with_intruder(Lesson(review, np.zeros((2, 320, 448)), black[..., 0] > 0), texture, rng)
+    one, two = lesson.review.images
+    assert np.median(np.abs(warp(two, lesson.truth.transpose(1, 2, 0)) - one)[lesson.known]) < 4
+    assert not lesson.truth[:, ~lesson.known].any()
+
+
+@pytest.mark.slow
+def test_trained_votes_bring_their_scenes_nearer_to_the_truth(tmp_path):
+    train_review.main([str(tmp_path), "--speed", "fast", "--pairs", "4", "--steps", "300"])
+    weights = load_file(tmp_path / "fast.safetensors")
+    assert {key: one.shape for key, one in weights.items()} == {
+        key: one.shape for key, one in weights_of("fast").items()
+    }
+    pairs = list(train_review.pairs_of(4, None, 0))
+
+    def error(weights):
+        total = 0
+        for review, truth, known in train_review.lessons_of(pairs, "fast", 0):
+            review.follow(PLANS["fast"], weights)
+            total += np.linalg.norm(review.on(1, review.flow) - truth, axis=0)[known].mean()
+        return total
+
+    assert error(weights) < 0.8 * error({key: 0 * one for key, one in weights.items()})
