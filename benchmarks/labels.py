@@ -22,7 +22,7 @@ def main() -> None:
     parser.add_argument("roots", nargs="+", metavar="ROOT", help="a labelled data set")
     sets = {root: open_dataset(root) for root in parser.parse_args().roots}
     networks = {name: load(name, **options) for name, options in COMMITTEE.items()}
-    rows = {f"{name}, refined": Committee([network]) for name, network in networks.items()}
+    rows = {f"{name}, reviewed": Committee([network]) for name, network in networks.items()}
     rows["together"] = Committee(list(networks.values()))
     lines = [[name, *(f"{error(one, dataset):.2f}" for dataset in sets.values())] for name, one in rows.items()]
     print(text_table(["labels by", *sets], lines, 1))

@@ -272,8 +272,12 @@ class AdaptConfig(RunConfig):
     supervised: SupervisedConfig = SupervisedConfig(exponent=0.7)
     pairs: Count = 128
     """Most pairs of the footage that get labels."""
-    scenes: Annotated[float, Field(ge=0, lt=1)] = 0.25
-    """Share of synthetic scenes in what is learned, so that nothing is forgotten."""
+    wide: Weight = 1.0
+    """Weight of a nearly whole frame at its own size, learned in each step beside the crops of shrunk frames."""
+    close: Weight = 4.0
+    """Weight of a small part of one, learned through FastFlowNet's fine iterations."""
+    scenes: Annotated[float, Field(ge=0, lt=1)] = 0.5
+    """Share of synthetic scenes among the crops, so that nothing is forgotten."""
     moved: Annotated[float, Field(ge=0, lt=1)] = 0.25
     """Share of the footage's frames that are moved by a known motion, so that it is found as exactly as before."""
     # Labels of the footage as it is: what augmentation adds, these frames do not have.

@@ -72,7 +72,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         default=0,
         help="rounds of mutual distillation with a second network after that (default 0)",
     )
-    parser.add_argument("--batch-size", type=int, help="image pairs per step (default 4; learning from images alone 2)")
+    parser.add_argument("--batch-size", type=int, help="cropped image pairs per step (default 2)")
     parser.add_argument("--size", type=parse_size, metavar="HxW", help="training crop size (default: by the footage)")
     parser.add_argument("--seed", type=int)
     parser.add_argument("--device", help="cpu, cuda, or auto")

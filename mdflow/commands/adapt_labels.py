@@ -10,8 +10,9 @@ from mdflow.evaluation.known_motion import KnownMotion
 from mdflow.networks.network import FlowNetwork
 from mdflow.training import footage
 from mdflow.training.adapt import Candidate, Stage, TrainingSplit, judged, kept
-from mdflow.training.pseudo_labels.committee import Committee, label
+from mdflow.training.pseudo_labels.committee import Committee, Covering, label
 from mdflow.training.runs.folder import begun, open_run
+from mdflow.training.views import size_for
 from teachers import load
 
 MINUTES = 10.0
@@ -20,7 +21,7 @@ LABELLING = 0.25  # the share of the time in which pairs are labelled
 # Who sees the footage beside the network itself: what costs least for its labels (docs/ablation.md).
 COMMITTEE: dict[str, dict[str, Any]] = {
     "fastflownet": {"fine_iterations": 1},
-    "raft_small": {"iterations": 8, "fine_iterations": 2, "finest_iterations": 0},
+    "raft_small": {"iterations": 8, "fine_iterations": 0, "finest_iterations": 0},
 }
 
 
@@ -47,21 +48,25 @@ def learn_labels(
     place = config.out.parent / "labels"
     if not plan.resume and place.exists():
         shutil.rmtree(place)
+    frame = data.training[0].image1.shape[:2]
     if not goes_on and not plan.sized:
-        config = for_frames(config, data.training[0].image1.shape[:2], network.stride)
+        config = for_frames(config, frame, network.stride)
     others = [load(name, **options) for name, options in COMMITTEE.items() if name != network.name]
     limit = None if plan.minutes is None else LABELLING * 60 * plan.minutes
     committee = Committee([network, *others])
-    labels = label(data.training, committee, place, config.data.frame, config.pairs, limit)
+    labels = label(
+        data.training, committee, place, max(size_for(frame), config.data.frame), config.pairs, limit, finer=1
+    )
     judging = time.monotonic()
-    examine = KnownMotion(Examiner(data.held_out, config.score_pairs), labels, config.score_pairs)
+    small = Covering(labels, config.data.frame)
+    examine = KnownMotion(Examiner(data.held_out, config.score_pairs), small, config.score_pairs)
     candidates = [judged("start", network, examine)]
     judging = time.monotonic() - judging
 
     if not goes_on:
         if plan.minutes is not None:
             left = 60 * plan.minutes - (time.monotonic() - plan.began) - REPORTING * judging
-            config = config.model_copy(update=for_steps(footage.steps_in(left, network, config)))
+            config = config.model_copy(update=for_steps(footage.steps_in(left, network, config, labels)))
         folder = open_run(config, plan.resume, plan.overwrite)
         folder.keep_start(network=network)
     footage.run(config, network, labels, data.held_out, folder)

@@ -129,7 +129,7 @@ def typed_pair(arguments: argparse.Namespace) -> dict[str, Any]:
 def label_settings(arguments: argparse.Namespace) -> dict[str, Any]:
     """What learning the labels alone has: frames are shrunk to the crop, and judged twice."""
     steps, (height, width) = STEPS if arguments.steps is None else arguments.steps, arguments.size or SIZE
-    return {"batch_size": 4, "data": {"frame": frame_for((height, width))}} | for_steps(steps)
+    return {"data": {"frame": frame_for((height, width))}} | for_steps(steps)
 
 
 def pretrain_settings(arguments: argparse.Namespace) -> dict[str, Any]:

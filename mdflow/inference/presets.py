@@ -29,7 +29,7 @@ class Preset(NamedTuple):
         options = " and ".join(f"{name}={value}" for name, value in self.options.items())
         parts = [f"{self.network} with {options}" if options else self.network]
         parts += ["on smaller frames"] if self.fit == "small" else []
-        parts += ["its flow refined"] if self.refine else []
+        parts += ["its flow reviewed"] if self.review else ["its flow refined"] if self.refine else []
         return ", ".join(parts)
 
 

@@ -3,7 +3,7 @@
 import copy
 import math
 import time
-from functools import partial
+from collections.abc import Iterator
 
 import torch
 from torch import Tensor
@@ -17,9 +17,11 @@ from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import MovedFrames
 from mdflow.networks.network import FlowNetwork
 from mdflow.training.augment import draw_window
-from mdflow.training.loop import pick_device, train
+from mdflow.training.loop import pick_device, to_device, total, train
+from mdflow.training.pseudo_labels.committee import Covering
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.supervise import labelled_loss
+from mdflow.training.views import view_losses, views
 
 STAGE = "footage"
 PIXELS = 64 * 1024  # of a crop, at most: a step then takes a third of a second on two cores
@@ -54,7 +56,7 @@ def frame_for(crop: tuple[int, int]) -> tuple[int, int]:
 def lessons(labels: Dataset, config: AdaptConfig) -> Dataset:
     """The labelled footage, its frames moved by a known motion, and synthetic scenes of what it may not show."""
     settings = config.data.synthetic.model_dump() | {"size": config.data.frame}
-    own = 1 - config.scenes
+    own, labels = 1 - config.scenes, Covering(labels, config.data.frame)
     parts = [(labels, own * (1 - config.moved))]
     parts += [(MovedFrames(labels), own * config.moved)] if config.moved else []
     parts += [(open_dataset("synthetic", **settings), config.scenes)] if config.scenes else []
@@ -62,17 +64,22 @@ def lessons(labels: Dataset, config: AdaptConfig) -> Dataset:
     return Mixture([Cached(one) for one in datasets] if config.data.cache else datasets, shares)
 
 
-def steps_in(seconds: float, network: FlowNetwork, config: AdaptConfig) -> int:
-    """How many steps a training of so many seconds has on this machine, by a few steps of a copy."""
+def steps_in(seconds: float, network: FlowNetwork, config: AdaptConfig, labels: Dataset | None = None) -> int:
+    """How many steps a training of so many seconds has on this machine, by a few steps of a copy.
+
+    Without `labels` their views are not counted.
+    """
     learner = copy.deepcopy(network).train()
     shape, device = (config.batch_size, 3, *config.augment.crop), pick_device(config.device)
     images = torch.rand(shape, device=device)
     batch = {"coloured1": images, "coloured2": images, "flow12": images[:, :2], "valid1": images[:, :1] > 0}
     batch["rendered"] = images[:, 0, 0, 0] > 0
+    if labels is not None:
+        batch |= to_device(next(views(labels, config, network.stride, 0)), device)
     times = []
     for _ in range(1 + TIMED):
         began = time.monotonic()
-        loss_of(learner, config, batch).backward()
+        (loss_of(learner, config, batch) if labels is None else total(terms_of(learner, config, batch))).backward()
         times.append(time.monotonic() - began)
     return min(max(int(seconds / (1.3 * min(times[1:]))), FEWEST), MOST)
 
@@ -88,12 +95,26 @@ def loss_of(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> Tensor:
     return labelled_loss(network, crops, config.augment, config.supervised, leaving)
 
 
+def terms_of(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> dict[str, Tensor]:
+    """The loss of a step: of its crops, and of its views.
+
+    Their roots, or the error of one fast synthetic scene would drown all that slow footage has to teach.
+    """
+    terms = {"supervised": loss_of(network, config, batch)} | view_losses(network, config, batch)
+    return {name: (term + 1e-3).sqrt() for name, term in terms.items()}
+
+
 def run(config: AdaptConfig, network: FlowNetwork, labels: Dataset, held_out: Dataset, folder: RunFolder) -> None:
     """Train `network` in place on labelled footage, judged on `held_out` without labels."""
+
+    def stream(start: int) -> Iterator[Batch]:
+        crops = batches(lessons(labels, config), config, start, labels=True)
+        return (one | more for one, more in zip(crops, views(labels, config, network.stride, start), strict=True))
+
     train(
         learner=network,
-        step=lambda batch, progress: {"supervised": loss_of(network, config, batch)},
-        stream=partial(batches, lessons(labels, config), config, labels=True),
+        step=lambda batch, progress: terms_of(network, config, batch),
+        stream=stream,
         examine=Examiner(held_out, config.score_pairs),
         config=config,
         steps=config.steps,

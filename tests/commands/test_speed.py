@@ -5,9 +5,10 @@ import pytest
 
 from mdflow.commands import main
 from mdflow.commands.speed import how_long, options_at
-from mdflow.data.io import read_flow, write_image
+from mdflow.data.io import read_flow, read_image, write_image
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import PRESETS, Preset
+from mdflow.kernels.review import has_review
 
 
 @pytest.fixture
@@ -79,3 +80,11 @@ def test_evaluate_compares_speeds(presets, frames, capsys):
 )
 def test_how_long_in_words(seconds, pairs, said):
     assert said in how_long(seconds, pairs)
+
+
+@pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
+@pytest.mark.parametrize(("flags", "review"), [([], True), (["--refine"], True), (["--no-review"], False)])
+def test_the_review_can_be_left_out(frames, tmp_path, flags, review):
+    assert main(["predict", frames, "--speed", "fast", *flags, "-o", str(tmp_path / "out")]) == 0
+    expected = Predictor(speed="fast", review=review)(*(read_image(f"{frames}/{number}.png") for number in (0, 1)))
+    assert np.array_equal(read_flow(tmp_path / "out" / "flow" / "0.flo")[0], expected)

@@ -17,7 +17,10 @@ from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation.examine import image_planes
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.inference.refinement import refine
+from mdflow.inference.review import grid_of, reviewed
+from mdflow.kernels.review import has_review
 from mdflow.networks.network import FlowNetwork
+from mdflow.ops.padding import pad
 from mdflow.ops.selection import select
 from mdflow.system.storage import write_whole, writing
 
@@ -33,9 +36,12 @@ class Committee:
         self.predictors = [Predictor(network) for network in networks]
 
     def __call__(self, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
-        """Flow (H,W,2) from image1 to image2, (H,W,3) uint8 RGB: the one that fits best at each place, refined."""
+        """Flow (H,W,2) from image1 to image2, (H,W,3) uint8 RGB: the one that fits best at each place, reviewed."""
         flows = [image_planes(np.asarray(predictor(image1, image2))) for predictor in self.predictors]
         chosen = select(image_tensor(image1), image_tensor(image2), flows)
+        if has_review():
+            sketch = grid_of(chosen[0].numpy(), pad(image1.shape[:2], 1))
+            return np.ascontiguousarray(reviewed("best", image1, image2, sketch).transpose(1, 2, 0))
         return refine(image1, image2, chosen[0].permute(1, 2, 0).numpy(), 2)
 
 
@@ -56,6 +62,19 @@ class Labelled:
             return Sample(self.files[index].stem, **{name: arrays[name] for name in IMAGES}, **flows)
 
 
+class Covering:
+    """A dataset whose pairs are shrunk until they just cover a size (height, width)."""
+
+    def __init__(self, dataset: Dataset, size: tuple[int, int]) -> None:
+        self.name, self.dataset, self.size = dataset.name, dataset, size
+
+    def __len__(self) -> int:
+        return len(self.dataset)
+
+    def __getitem__(self, index: int) -> Sample:
+        return covering(self.dataset[index], self.size)
+
+
 def label(
     dataset: Dataset,
     committee: Callable[[np.ndarray, np.ndarray], np.ndarray],
@@ -63,11 +82,12 @@ def label(
     size: tuple[int, int],
     most: int,
     seconds: float | None = None,
+    finer: float = FINER,
 ) -> Labelled:
     """The labels of up to `most` pairs that are spread over a dataset, as many as can be made in `seconds`.
 
     They are kept in `folder`, shrunk until they just cover `size` (height, width). What is there already is not made
-    again, so that a stopped run goes on.
+    again, so that a stopped run goes on. The committee sees up to `finer` times as many pixels.
     """
     with writing(folder):
         folder.mkdir(parents=True, exist_ok=True)
@@ -78,7 +98,7 @@ def label(
             break
         path = folder / f"{place:06d}.npz"
         if not path.exists():
-            write_labels(labelled(dataset[place], committee, size), path)
+            write_labels(labelled(dataset[place], committee, size, finer), path)
     return Labelled(folder)
 
 
@@ -95,16 +115,20 @@ def spread_places(length: int, count: int) -> Iterator[int]:
         step //= 2
 
 
-def labelled(pair: Sample, committee: Callable[[np.ndarray, np.ndarray], np.ndarray], size: tuple[int, int]) -> Sample:
+def labelled(
+    pair: Sample, committee: Callable[[np.ndarray, np.ndarray], np.ndarray], size: tuple[int, int], finer: float = FINER
+) -> Sample:
     """The pair at the training's size, with flows that the committee found in larger frames."""
-    pair = Sample(pair.name, pair.image1, pair.image2)
+    large = round(size[0] * finer**0.5), round(size[1] * finer**0.5)
+    pair = covering(Sample(pair.name, pair.image1, pair.image2), large)
+    flows = committee(pair.image1, pair.image2), committee(pair.image2, pair.image1)
+    return covering(Sample(pair.name, pair.image1, pair.image2, flow12=flows[0], flow21=flows[1]), size)
+
+
+def covering(pair: Sample, size: tuple[int, int]) -> Sample:
+    """The pair, shrunk until it just covers a size."""
     height, width = pair.image1.shape[:2]
     cover = max(size[0] / height, size[1] / width)
-    large = min(1.0, cover * FINER**0.5)
-    if large < 1:
-        pair = scaled(pair, round(height * large), round(width * large))
-    flows = committee(pair.image1, pair.image2), committee(pair.image2, pair.image1)
-    pair = Sample(pair.name, pair.image1, pair.image2, flow12=flows[0], flow21=flows[1])
     if cover >= 1:
         return pair
     return scaled(pair, max(size[0], round(height * cover)), max(size[1], round(width * cover)))

@@ -1,0 +1,47 @@
+"""The views of footage that adaptation learns from."""
+
+from itertools import islice
+
+import numpy as np
+import pytest
+import torch
+
+from mdflow.config import AdaptConfig
+from mdflow.data.sample import Sample
+from mdflow.ops.geometry import warp
+from mdflow.training.loop import to_device
+from mdflow.training.views import size_for, view_losses, views
+from teachers import load
+
+IMAGE = np.random.default_rng(0).integers(0, 256, (200, 320, 3), np.uint8)
+FLOW = np.tile(np.float32([3, 0]), (200, 320, 1))
+LABELS = [Sample("pair", IMAGE, np.roll(IMAGE, 3, 1), flow12=FLOW, flow21=-FLOW)]
+CONFIG = AdaptConfig(scenes=0)
+
+
+@pytest.mark.parametrize(("frame", "size"), [((375, 1242), (375, 1242)), ((1080, 1920), (526, 935))])
+def test_only_large_footage_is_shrunk(frame, size):
+    assert size_for(frame) == size
+
+
+@pytest.mark.parametrize(("name", "size"), [("wide", (192, 256)), ("close", (128, 192))])
+def test_views_are_as_their_labels_say_in_both_directions(name, size):
+    batches = list(islice(views(LABELS, CONFIG, 64, 0), 8))
+    one, two, flow = (torch.cat([b[f"{name}_{part}"] for b in batches]) for part in ("image1", "image2", "flow12"))
+    assert one.shape[2:] == size
+    assert flow[:, 0].unique().tolist() == [-3, 3]
+    assert (warp(two.float(), flow) - one)[..., 3:-3].abs().max() < 0.1
+
+
+def test_a_resumed_run_sees_what_it_would_have_seen():
+    later, resumed = next(islice(views(LABELS, CONFIG, 64, 0), 3, None)), next(views(LABELS, CONFIG, 64, 3))
+    assert all(torch.equal(value, resumed[name]) for name, value in later.items())
+
+
+def test_the_close_view_alone_goes_through_fine_iterations():
+    batch = to_device(next(views(LABELS, CONFIG, 64, 0)), torch.device("cpu"))
+    networks = [load("fastflownet", fine_iterations=count).train() for count in (0, 1)]
+    plain, fine = (view_losses(network, CONFIG, batch) for network in networks)
+    assert plain["wide"] == fine["wide"] and plain["close"] != fine["close"]
+    assert fine["close"].requires_grad and networks[1].training
+    assert not view_losses(networks[1], AdaptConfig(wide=0, close=0), batch)
