@@ -1,7 +1,7 @@
 """How likely a flow is right: calibrated, so that of the pixels with 0.9 nine in ten are right within a pixel.
 
 A logistic regression on what tells a wrong vector without labels: how far the backward flow misses the start, and how
-unlike the pixels are that the flow joins. It was fitted to the exact flow of synthetic scenes alone
+unlike the pixels are that the flow joins. It was fitted to the default speed on synthetic scenes alone
 (`python -m benchmarks.reliability --fit`). What gives the same flow whatever the frames show agrees with itself, and
 is trusted too much.
 """
@@ -16,8 +16,8 @@ from mdflow.ops.losses import census
 RIGHT_WITHIN = 1.0  # pixels
 CENSUS_RADIUS = 3
 MISS_OFFSET, CENSUS_OFFSET, SPEED_OFFSET = 0.05, 0.5, 0.3  # keep the logarithms finite
-INSIDE = (0.353, -1.681, -0.204)  # constant, log of the miss in pixels, log of the census distance
-LEAVES = (3.722, -1.518)  # where the flow leaves the frame: constant, log of the speed in pixels
+INSIDE = (0.41, -1.651, -0.444)  # constant, log of the miss in pixels, log of the census distance
+LEAVES = (3.576, -1.479)  # where the flow leaves the frame: constant, log of the speed in pixels
 
 
 def evidence(image1: Tensor, image2: Tensor, flow12: Tensor, flow21: Tensor) -> tuple[Tensor, Tensor, Tensor]:

@@ -24,7 +24,7 @@ from mdflow.training.supervise import labelled_loss
 from mdflow.training.views import view_losses, views
 
 STAGE = "footage"
-PIXELS = 64 * 1024  # of a crop, at most: a step then takes a third of a second on two cores
+PIXELS = 64 * 1024  # of a crop, at most
 # Sides of the frames that crops are cut from, by the crop's: what always sees its footage whole forgets other scenes.
 ROOM = 4 / 3
 LEAVING = 0.2  # how much a label counts that leads out of a crop: the committee saw there what the network does not see
@@ -57,7 +57,7 @@ def lessons(labels: Dataset, config: AdaptConfig) -> Dataset:
     """The labelled footage, its frames moved by a known motion, and synthetic scenes of what it may not show."""
     settings = config.data.synthetic.model_dump() | {"size": config.data.frame}
     own, labels = 1 - config.scenes, Covering(labels, config.data.frame)
-    parts = [(labels, own * (1 - config.moved))]
+    parts: list[tuple[Dataset, float]] = [(labels, own * (1 - config.moved))]
     parts += [(MovedFrames(labels), own * config.moved)] if config.moved else []
     parts += [(open_dataset("synthetic", **settings), config.scenes)] if config.scenes else []
     datasets, shares = zip(*parts, strict=True)

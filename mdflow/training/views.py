@@ -38,7 +38,8 @@ def views(labels: Dataset, config: AdaptConfig, stride: int, start: int) -> Iter
     stride = math.lcm(stride, 64)
     slow = Cached(Synthetic(96, CLOSE, (0.5, 6), config.seed, texture_count=32))
     for number in count(start):
-        rng, batch = np.random.default_rng([config.seed, number, 11]), {}
+        rng = np.random.default_rng([config.seed, number, 11])
+        batch: Batch = {}
         for name in ("wide", "close"):
             pair = labels[int(rng.integers(len(labels)))]
             # Never all of a frame: what always lies at the same place is learned by heart.
