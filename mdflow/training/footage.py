@@ -29,6 +29,7 @@ PIXELS = 64 * 1024  # of a crop, at most
 ROOM = 4 / 3
 LEAVING = 0.2  # how much a label counts that leads out of a crop: the committee saw there what the network does not see
 TIMED = 3  # steps that say how long one takes
+SLOWER = 1.5  # times the fastest of those takes a step of the training, with its loader, optimiser and checkpoints
 FEWEST, MOST = 50, 4000  # steps
 
 
@@ -81,7 +82,7 @@ def steps_in(seconds: float, network: FlowNetwork, config: AdaptConfig, labels: 
         began = time.monotonic()
         (loss_of(learner, config, batch) if labels is None else total(terms_of(learner, config, batch))).backward()
         times.append(time.monotonic() - began)
-    return min(max(int(seconds / (1.3 * min(times[1:]))), FEWEST), MOST)
+    return min(max(int(seconds / (SLOWER * min(times[1:]))), FEWEST), MOST)
 
 
 def loss_of(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> Tensor:
