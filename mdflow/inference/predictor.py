@@ -10,6 +10,7 @@ from torch import Tensor
 from mdflow.data.arrays import rgb_arrays
 from mdflow.errors import InputError
 from mdflow.inference.compiled import compiled
+from mdflow.inference.plans import PLANS
 from mdflow.inference.presets import preset, shipped_network
 from mdflow.inference.refinement import gray_levels, refine_planes
 from mdflow.inference.review import Grid, grid_of, reviewed
@@ -62,7 +63,7 @@ class Predictor:
             chosen = preset(speed)
             fit = fit or ("resize" if size else chosen.fit)
             network = network or shipped_network(speed)
-            if review is None and chosen.review:
+            if review is None and chosen.review and speed in PLANS:
                 review = refine is None and getattr(network, "name", None) == chosen.network and has_review()
             refine = chosen.refine if refine is None else refine
         if review and not has_review():
@@ -82,7 +83,7 @@ class Predictor:
         self._fit = partial(resize, size=size) if size else FITS[fit]
         self._mixed = partial(torch.autocast, dtype=PRECISIONS[precision], enabled=precision != "float32")
         self._forward = compiled(network.forward) if compile else network.forward
-        self._sketch = compiled(network.sketch) if compile and review else network.sketch
+        self._sketch = compiled(network.sketch) if compile and review else None
         self._both_directions = compiled(network.both_directions) if compile else network.both_directions
 
     @torch.no_grad()
@@ -130,7 +131,7 @@ class Predictor:
 
     def _sketches(self, pair: list[Image], fit: Fit) -> list[Grid]:
         with self._mixed(self._device().type):
-            flows = self._sketch(*(self._fitted(image, fit) for image in pair))
+            flows = (self._sketch or self.network.sketch)(*(self._fitted(image, fit) for image in pair))
         return [grid_of(flow, fit) for flow in flows.float().cpu().numpy()]
 
     def _reviewed(self, pair: list[Image], fit: Fit, before: Image | None = None) -> Tensor:

@@ -14,15 +14,18 @@ class Preset(NamedTuple):
 
     network: one whose weights come with mdflow, with these options. fit: how frames meet its stride
     (mdflow.ops.padding.FITS), None for the usual way. refine: how thoroughly its flow is refined behind it, 0: not at
-    all (the `points` of mdflow.inference.refinement). review: whether its plan in mdflow.inference.plans takes the
-    place of that, on a machine with kernels.
+    all (the `points` of mdflow.inference.refinement).
     """
 
     network: str
     options: Mapping[str, object]
     fit: str | None
     refine: int
-    review: bool = False
+
+    @property
+    def review(self) -> bool:
+        """Whether the review takes the refinement's place where there are kernels: its votes know FastFlowNet."""
+        return self.network == "fastflownet" and self.refine > 0
 
     def describe(self) -> str:
         """In words, for people."""
@@ -35,9 +38,9 @@ class Preset(NamedTuple):
 
 # What each costs and how far off it is: python -m benchmarks.frontier, docs/speed.md.
 PRESETS = {
-    "fast": Preset("fastflownet", {"fine_iterations": 0}, "small", 1, review=True),
-    "balanced": Preset("fastflownet", {"fine_iterations": 0}, None, 2, review=True),
-    "best": Preset("fastflownet", {"fine_iterations": 1}, None, 2, review=True),
+    "fast": Preset("fastflownet", {"fine_iterations": 0}, "small", 1),
+    "balanced": Preset("fastflownet", {"fine_iterations": 0}, None, 2),
+    "best": Preset("fastflownet", {"fine_iterations": 1}, None, 2),
 }
 DEFAULT = "balanced"
 
