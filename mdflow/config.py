@@ -113,6 +113,8 @@ class OptimiserConfig(Settings):
     """Shares of the run at each of which the rate is halved."""
     decoupled: bool = True
     """false: Adam instead of AdamW, with weight decay as a part of the gradient."""
+    orthogonal: bool = False
+    """Whether convolutions learn by Muon in place of AdamW, which takes them further in the same steps."""
     decay_biases: bool = True
     """Whether biases decay too."""
     clip: Annotated[float, Field(gt=0)] = 1.0
@@ -263,6 +265,8 @@ class SuperviseConfig(RunConfig):
     loss: SupervisedConfig = SupervisedConfig()
     freeze_batch_norm: bool = False
     """Whether batch normalisation keeps its statistics, for fine-tuning with small batches."""
+    collages: bool = False
+    """In place of `augment`: pairs are shaken, get things pasted in and are halved, to the size `augment.crop`."""
 
 
 class AdaptConfig(RunConfig):

@@ -20,6 +20,7 @@ from mdflow.evaluation.examine import Examination
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import processor, ranks
 from mdflow.system.stopping import Stopped, stop_signal
+from mdflow.training.orthogonal import Orthogonal
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.watch import Watch
 
@@ -111,13 +112,13 @@ def learn(
 
 
 def make_optimiser(learner: FlowNetwork, config: OptimiserConfig) -> torch.optim.Optimizer:
-    """AdamW, or Adam if not config.decoupled, for what of the network learns."""
+    """AdamW, Adam or Muon, as the config says, for what of the network learns."""
     learning = {name: parameter for name, parameter in learner.named_parameters() if parameter.requires_grad}
     free = [name for name in learning if name.endswith("bias") and not config.decay_biases]
     groups: list[dict[str, Any]] = [{"params": [parameter for name, parameter in learning.items() if name not in free]}]
     if free:
         groups.append({"params": [learning[name] for name in free], "weight_decay": 0.0})
-    kind = torch.optim.AdamW if config.decoupled else torch.optim.Adam
+    kind = Orthogonal if config.orthogonal else torch.optim.AdamW if config.decoupled else torch.optim.Adam
     # Fused: one pass over each weight in place of eight.
     return kind(groups, lr=config.learning_rate, weight_decay=config.weight_decay, fused=True)
 

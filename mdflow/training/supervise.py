@@ -1,10 +1,13 @@
 """Training with labels: a network's own published recipe, or the synthetic set's exact flow."""
 
+from functools import partial
+
 import torch
 from torch import Tensor, nn
 
 from mdflow.config import AugmentConfig, SuperviseConfig, SupervisedConfig
 from mdflow.data.batches import Batch, batches
+from mdflow.data.collages import collage_batches
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.examine import Examiner
 from mdflow.networks.network import FlowNetwork
@@ -19,6 +22,9 @@ def supervised_step(network: FlowNetwork, config: SuperviseConfig, batch: Batch)
     """The loss of the augmented batch against its labels, augmented alike."""
     if config.freeze_batch_norm:
         freeze_batch_norm(network)
+    if config.collages:
+        images, weight = (batch["image1"], batch["image2"]), batch["valid1"].float()
+        return {"supervised": judged_loss(network, *images, batch["flow12"], weight, config.loss)}
     return {"supervised": labelled_loss(network, batch, config.augment, config.loss)}
 
 
@@ -51,7 +57,7 @@ def run(config: SuperviseConfig, network: FlowNetwork, dataset: Dataset, held_ou
     train(
         learner=network,
         step=lambda batch, progress: supervised_step(network, config, batch),
-        stream=lambda start: batches(dataset, config, start, labels=True),
+        stream=partial(collage_batches if config.collages else partial(batches, labels=True), dataset, config),
         examine=Examiner(held_out, config.score_pairs, by_labels=True),
         config=config,
         steps=config.steps,
