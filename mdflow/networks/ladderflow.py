@@ -7,9 +7,12 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.errors import InputError
+from mdflow.kernels.ladder import HIDDEN, LAYERS, climb
+from mdflow.kernels.native import computes
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.fastflownet import DISPLACEMENTS, RADIUS
 from mdflow.networks.layers import (
+    Activated,
     activated_cost,
     chained,
     convolution,
@@ -21,7 +24,7 @@ from mdflow.networks.layers import (
     start_near_zero,
     subtract_mean,
 )
-from mdflow.networks.network import Features, FlowNetwork
+from mdflow.networks.network import Features, FlowNetwork, check_images
 from mdflow.networks.upsampling import ConvexUpsampling
 from mdflow.ops.correlation import LocalCorrelation
 from mdflow.ops.geometry import resize_flow, warp
@@ -98,12 +101,39 @@ class LadderFlow(FlowNetwork):
         """Features of centred images, each level at half the size of the one before."""
         levels = [self.finest_features(images)]
         levels.append(chained(levels[0], self.eighth1, self.eighth2, self.eighth3))
-        while len(levels) < max(LEVELS, 1 + math.ceil(math.log2(max(levels[0].shape[-2:]) / WIDEST))):
+        while len(levels) < levels_for(max(levels[0].shape[-2:])):
             levels.append(halved(levels[-1]))
         return levels
 
     def estimate(self, features1: Features, features2: Features) -> list[Tensor]:
         """Flows of every step, from the coarsest level to the finest, then one at full resolution."""
+        flows, state = self.climbed(features1, features2)
+        return [*flows, self.at_full_size(flows[-1], state, features1)]
+
+    def sketch(self, image1: Tensor, image2: Tensor) -> Tensor:
+        """The flow at 1/2 of what it looks at; in integers where there is a kernel (mdflow.kernels.ladder)."""
+        if self.fine_steps:
+            return super().sketch(image1, image2)
+        layers = self.for_kernel(image1, image2)
+        if not layers:
+            flows, state = self.climbed(*self.encode_pair(image1, image2))
+            return self.upsampling(flows[-1], state)
+        check_images(image1, image2, self.stride)
+        image1, image2 = self.shrunk(image1), self.shrunk(image2)
+        levels = levels_for(max(image1.shape[-2:]) // QUARTER)
+        return self.upsampling(*climb(image1, image2, layers, levels, self.coarse_steps, self.finest_steps))
+
+    def for_kernel(self, image1: Tensor, image2: Tensor) -> list[Convolution]:
+        """The layers that the kernel takes; none where it cannot do this network, or such images."""
+        if self.hidden != HIDDEN or image1.dtype != torch.float32 or torch.compiler.is_compiling():
+            return []
+        blocks = [getattr(self, name) for name in LAYERS]
+        layers = [block[0] if isinstance(block, Activated) else block for block in blocks]
+        plain = all(type(layer) is Convolution for layer in layers)
+        return layers if plain and computes(image1, image2, *(layer.weight for layer in layers)) else []
+
+    def climbed(self, features1: Features, features2: Features) -> tuple[list[Tensor], Tensor]:
+        """The flow of every step, and the last hidden state."""
         flow, state = self.start(features1[-1])
         finest = [self.fine_steps, self.finest_steps] if self.has_fine(features1) else [self.finest_steps]
         levels = [(self.context_finest, steps) for steps in finest]
@@ -115,7 +145,7 @@ class LadderFlow(FlowNetwork):
             for _ in range(steps):
                 flow, state = self.step(feature1, feature2, context, flow, state)
                 flows.append(flow)
-        return [*flows, self.at_full_size(flow, state, features1)]
+        return flows, state
 
     def start(self, coarsest: Tensor) -> tuple[Tensor, Tensor]:
         """No motion, and an empty state."""
@@ -148,6 +178,11 @@ class LadderFlow(FlowNetwork):
         state = torch.tanh(chained(motion, self.motion1, self.motion2, self.motion3, self.update, parts=(1, 3, 3, 1)))
         correction = chained(state, self.head1, self.head2).float()
         return flow + correction, state
+
+
+def levels_for(cells: int) -> int:
+    """How many levels there are where the finest has so many cells along its longer side."""
+    return max(LEVELS, 1 + math.ceil(math.log2(cells / WIDEST)))
 
 
 def handed_on(flow: Tensor, state: Tensor, size: torch.Size) -> tuple[Tensor, Tensor]:

@@ -40,3 +40,35 @@ static inline bool any(Wholes holds)
     const __m256 *eights = (const __m256 *)&holds;
     return _mm256_movemask_ps(_mm256_or_ps(eights[0], eights[LANES / 8 - 1]));
 }
+
+static inline Lanes squared(Lanes values) { return values * values; }
+
+// 1 / sqrt(values) to five digits: a guess from their exponents and two of Newton's steps.
+static inline Lanes inverse_root(Lanes values)
+{
+    Lanes root = (Lanes)(0x5f3759df - ((Wholes)values >> 1));
+    for (int i = 0; i < 2; i++) root *= 1.5f - 0.5f * values * root * root;
+    return root;
+}
+
+// Every other lane of two registers in a row, from lane `odd` on.
+template <int odd, int... lane> static inline Lanes every_other(Lanes a, Lanes b, std::integer_sequence<int, lane...>)
+{
+    return SHUFFLED(a, b, (2 * lane + odd)...);
+}
+// The lanes of a and of b by turns, from lane `first` on.
+template <int first, int... lane> static inline Lanes by_turns(Lanes a, Lanes b, std::integer_sequence<int, lane...>)
+{
+    return SHUFFLED(a, b, (first + lane / 2 + (lane & 1) * LANES)...);
+}
+
+// sums += inputs · weights (count, stride), for eight outputs.
+static inline void accumulate(Lanes (&sums)[8], const Lanes *inputs, const float *weights, int count, int stride)
+{
+#pragma GCC unroll 2
+    for (int i = 0; i < count; i++)
+#pragma GCC unroll 8
+        for (int j = 0; j < 8; j++) sums[j] += inputs[i] * weights[i * stride + j];
+}
+
+static inline Lanes positive(Lanes values) { return (Lanes)((Wholes)values > 0 ? (Wholes)values : 0); }

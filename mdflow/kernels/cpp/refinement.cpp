@@ -11,27 +11,6 @@
 
 #include "arithmetic.h"
 
-static inline Lanes squared(Lanes values) { return values * values; }
-
-// 1 / sqrt(values) to five digits: a guess from their exponents and two of Newton's steps.
-static inline Lanes inverse_root(Lanes values)
-{
-    Lanes root = (Lanes)(0x5f3759df - ((Wholes)values >> 1));
-    for (int i = 0; i < 2; i++) root *= 1.5f - 0.5f * values * root * root;
-    return root;
-}
-
-// Every other lane of two registers in a row, from lane `odd` on.
-template <int odd, int... lane> static inline Lanes every_other(Lanes a, Lanes b, std::integer_sequence<int, lane...>)
-{
-    return SHUFFLED(a, b, (2 * lane + odd)...);
-}
-// The lanes of a and of b by turns, from lane `first` on.
-template <int first, int... lane> static inline Lanes by_turns(Lanes a, Lanes b, std::integer_sequence<int, lane...>)
-{
-    return SHUFFLED(a, b, (first + lane / 2 + (lane & 1) * LANES)...);
-}
-
 // Rows of numbers from `low` on, with room on both sides for the neighbours of each; of a ring the oldest are replaced.
 class Rows {
     long half, count, low;  // half: of a row, its even or its odd columns

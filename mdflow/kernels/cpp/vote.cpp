@@ -140,17 +140,6 @@ class Ballot {
     }
 };
 
-// sums += inputs · weights (count, stride), for eight outputs.
-inline void accumulate(Lanes (&sums)[8], const Lanes *inputs, const float *weights, int count, int stride)
-{
-#pragma GCC unroll 2
-    for (int i = 0; i < count; i++)
-#pragma GCC unroll 8
-        for (int j = 0; j < 8; j++) sums[j] += inputs[i] * weights[i * stride + j];
-}
-
-inline Lanes positive(Lanes values) { return (Lanes)((Wholes)values > 0 ? (Wholes)values : 0); }
-
 // exp(-values) of values from 0 on, to four digits: a whole power of two, times the series of what is left.
 inline Lanes falling(Lanes values)
 {
