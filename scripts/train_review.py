@@ -1,4 +1,4 @@
-"""Train the votes of the review on synthetic scenes: SPEED.safetensors in a folder, as mdflow/inference/weights has.
+"""Train the review on synthetic scenes: SPEED.safetensors in a folder, as mdflow/inference/weights has.
 
 python scripts/train_review.py FOLDER [--speed SPEED ...] [--textures FOLDER]
 """
@@ -19,29 +19,47 @@ from mdflow.inference.plans import PLANS, weights_file
 from mdflow.inference.review import Review
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
+from mdflow.training.clutter import Labelled, cluttered, encoded, with_decoys
 from mdflow.training.intruders import with_intruder
 from mdflow.training.review import Lesson, train_review
 
-GRAY = 10  # one of so many pairs has no colour
+SIZE = (320, 448)
+GRAY = 10  # one of so many hard scenes has no colour
+ENCODED = 0.15  # the share of pairs that go through H.264
 INTRUDED = 0.3  # the share of pairs with one to three intruders
 
 
-def pairs_of(count: int, textures: Path | None, seed: int) -> Iterator[tuple[np.ndarray, ...]]:
-    """Two images, their flow (2,H,W) and where it is known, of scenes that the shipped networks have not seen."""
-    scenes = Synthetic(
-        count, (320, 448), (0.5, 56), 211 + seed, camera=0.5, hard=0.45, regular=0.05, filmed=0.2, still=0.03,
-        textures=textures, texture_count=min(count, 256),
-    )  # fmt: skip
-    for index in trange(count, desc="scenes", disable=None):
+def rendered(scenes: Synthetic) -> Iterator[Labelled]:
+    """Two images, their flow (2,H,W) and where it is known, of each scene."""
+    for index in trange(len(scenes), desc="scenes", disable=None):
         pair = scenes[index]
         assert pair.flow12 is not None  # it is rendered
         images = [pair.image1, pair.image2]
-        if index % GRAY == 0:
+        if scenes.appearance and index % GRAY == 0:
             images = [cv2.cvtColor(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY), cv2.COLOR_GRAY2RGB) for image in images]
         yield *images, np.ascontiguousarray(pair.flow12.transpose(2, 0, 1)), pair.known1
 
 
-def lessons_of(pairs: Sequence[tuple[np.ndarray, ...]], speed: str, seed: int) -> Iterator[Lesson]:
+def pairs_of(count: int, textures: Path | None, seed: int) -> Iterator[Labelled]:
+    """Pairs that the shipped networks have not seen: of six, three are hard, one has decoys too, two are cluttered."""
+    sixth, rng = -(-count // 6), np.random.default_rng(seed)
+    hard = rendered(Synthetic(
+        4 * sixth, SIZE, (0.5, 56), 211 + seed, camera=0.5, hard=0.45, regular=0.05, filmed=0.2, still=0.03,
+        textures=textures, texture_count=min(count, 256),
+    ))  # fmt: skip
+    clear = list(rendered(Synthetic(
+        sixth, SIZE, (0.5, 10), 77 + seed, camera=0.6, hard=0.2, appearance=False,
+        textures=textures, texture_count=min(count, 64),
+    )))  # fmt: skip
+    surfaces = [pair[0] for pair in clear]
+    for index in range(count):
+        pair = cluttered(clear[index // 6], surfaces, rng) if index % 3 == 1 else next(hard)
+        if index % 6 == 2:
+            pair = with_decoys(pair, surfaces, rng)
+        yield encoded(pair, int(rng.integers(18, 32))) if rng.random() < ENCODED else pair
+
+
+def lessons_of(pairs: Sequence[Labelled], speed: str, seed: int) -> Iterator[Lesson]:
     """Each pair with the flow that the network of a speed gives to the review."""
     sketch, rng = Predictor(speed=speed, review=True).sketch, np.random.default_rng(seed)
     for one, two, truth, known in pairs:
@@ -57,8 +75,8 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("folder", type=Path)
     parser.add_argument("--speed", action="append", choices=PLANS, help="may be repeated (default: all)")
     parser.add_argument("--textures", type=Path, help="images for half of the surfaces, see video_textures.py")
-    parser.add_argument("--pairs", type=int, default=800, help="each takes up to 6 MB of memory")
-    parser.add_argument("--steps", type=int, default=6000, help="of each vote")
+    parser.add_argument("--pairs", type=int, default=1200, help="each takes up to 6 MB of memory")
+    parser.add_argument("--steps", type=int, default=6000, help="of each vote; a settling takes a quarter")
     parser.add_argument("--seed", type=int, default=0)
     arguments = parser.parse_args(words)
     arguments.folder.mkdir(parents=True, exist_ok=True)

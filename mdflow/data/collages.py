@@ -1,6 +1,6 @@
 """Ever new small pairs from a few labelled ones: turned, shaken, with things pasted in, and halved.
 
-A small network learns from a pair in a tenth of the time that a scene takes to render. A collage takes less than that,
+A small network learns from a pair in a fifth of the time that a scene takes to render. A collage takes less than that,
 and looks as a shrunk frame does: sharp, and full of small things.
 """
 
@@ -26,12 +26,12 @@ BACKWARDS = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
 
 
 class Collages:
-    """Pairs of `size` (height, width) from labelled ones of a little over twice that; a number gives always the same."""
+    """Pairs of `size` (height, width) from labelled ones of a little over twice that; one for each number."""
 
     def __init__(self, dataset: Dataset, size: tuple[int, int], seed: int) -> None:
         self.dataset, self.seed = dataset, seed
         self.sides = np.array([2 * size[1], 2 * size[0]])
-        self.places = np.dstack(np.indices((2 * size[0], 2 * size[1]), np.float32)[::-1])
+        self.places = np.dstack(list(np.indices((2 * size[0], 2 * size[1]), np.float32)[::-1]))
 
     @cached_property
     def outlines(self) -> np.ndarray:
@@ -112,7 +112,7 @@ class Collages:
             image[box] = cv2.blendLinear(lit, image[box], share, 1 - share)
             if image is images[0]:
                 motion = cv2.transform(self.places[box], placed(change, middle, end)) - self.places[box]
-                cv2.copyTo(motion, alpha & 128, flow[box])
+                cv2.copyTo(motion, (alpha > 127).view(np.uint8), flow[box])
                 known[box][alpha > 127] = 255
 
 

@@ -11,12 +11,12 @@ def waves(size: tuple[int, ...], length: float, rng: np.random.Generator) -> np.
 
 
 def add_wall(images: list[np.ndarray], flow: np.ndarray, period: float, rng: np.random.Generator) -> None:
-    """Cover a side of two images (H,W,3) uint8 and their flow (H,W,2), in place, with a wall that moves as the rest does.
+    """Cover a side of two images (H,W,3) uint8 and their flow (H,W,2), in place, with a wall that moves as the rest.
 
     Its pattern repeats about every `period` pixels and may be too faint to see.
     """
     height, width = flow.shape[:2]
-    places = np.dstack(np.indices((height, width), np.float32)[::-1])
+    places = np.dstack(list(np.indices((height, width), np.float32)[::-1]))
     starts = places[::24, ::24].reshape(-1, 2)
     onwards, _ = cv2.estimateAffine2D(starts, starts + flow[::24, ::24].reshape(-1, 2), method=cv2.LMEDS)
     if onwards is None:

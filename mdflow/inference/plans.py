@@ -46,7 +46,16 @@ class Solve(NamedTuple):
     softness: float = SOFTNESS
 
 
-Step = Search | Vote | Solve
+class Settle(NamedTuple):
+    """A solve in so many sweeps whose weights a network gives: `hidden` wide, with `depth` layers between its ends."""
+
+    cell: int
+    hidden: int = 16
+    depth: int = 2
+    sweeps: int = 8
+
+
+Step = Search | Vote | Solve | Settle
 
 
 def own(last: int) -> tuple[Candidate, ...]:
@@ -79,33 +88,37 @@ PLANS: dict[str, tuple[Step, ...]] = {
         Search(16, 4, 8),
         Search(8, 2, 8),
         Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES), 24),
+        Settle(8, 32, 4, 14),
         Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(8), 24),
-        Solve(4, 2),
+        Settle(8, 32, 4, 14),
+        Settle(4, 16, 4, 16),
         Search(4, 2, 3),
         Vote(4, own(EARLIER) + sides(1) + corners(3) + sides(8), calm=0.5),
-        Solve(2, 2),
+        Settle(4, 16, 4, 16),
         Vote(4, own(MATCHES) + corners(1) + sides(3) + corners(12), calm=1),
-        Solve(2, 1),
-        Vote(2, own(FLOW) + corners(1) + sides(4), calm=1.5),
-        Solve(1, 2),
+        Settle(4, 16, 3, 16),
+        Settle(2, 16, 1, 16),
+        Solve(1, 1),
     ),
     "best": (
         Search(16, 4, 8),
         Search(8, 4, 8),
         Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + corners(12) + sides(1, MATCHES), 32),
+        Settle(8, 32, 4, 14),
         Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(6) + sides(16), 32),
         Search(4, 4, 8),
         Vote(4, own(NETWORK) + sides(1) + corners(3) + sides(8) + corners(1, MATCHES), 32),
-        Solve(2, 2),
+        Settle(4, 32, 4, 20),
         Vote(4, own(NETWORK) + corners(1) + sides(3) + corners(8) + sides(24), 32),
+        Settle(4, 32, 4, 20),
         Search(4, 2, 8),
         Vote(4, own(CAMERA) + sides(1) + corners(2) + sides(6) + corners(16) + sides(2, MATCHES), 32),
-        Vote(4, own(MATCHES) + corners(1) + sides(2) + corners(4) + sides(10), 32),
-        Solve(2, 2),
+        Settle(4, 32, 4, 20),
+        Settle(2, 32, 3, 20),
         Search(2, 2, 4),
         Vote(2, own(NETWORK) + sides(1) + corners(2) + sides(6) + corners(12), 24),
-        Solve(1, 2),
-        Vote(2, own(EARLIER) + corners(1) + sides(3) + corners(6), 24),
+        Settle(2, 32, 3, 20),
+        Settle(2, 32, 3, 20),
         Solve(1, 2),
     ),
 }

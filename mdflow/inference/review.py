@@ -14,10 +14,11 @@ import numpy as np
 import torch
 
 from mdflow.inference.carrying import better_of, carried
-from mdflow.inference.plans import PLANS, Search, Solve, Step, Vote, weights_of
+from mdflow.inference.plans import PLANS, Search, Settle, Solve, Step, Vote, weights_of
 from mdflow.inference.refinement import SMALLEST, gray_levels
 from mdflow.kernels.refinement import refine_flow
 from mdflow.kernels.review import CAMERA, Pair
+from mdflow.kernels.settling import Overlay, rimmed
 from mdflow.ops.padding import Fit
 
 BLUR = 0.7  # pixels, of the frames for a solve: sharper ones draw the flow to whole pixels
@@ -45,6 +46,7 @@ class Review:
     def forget_images(self) -> None:
         """Free what was made of the images; it is made again where a step needs it."""
         self._pixels: dict[int, list[np.ndarray]] = {}
+        self._rimmed: dict[int, list[np.ndarray]] = {}
         self._pairs: dict[int, Pair] = {}
 
     def follow(self, plan: Sequence[Step], weights: Mapping[str, np.ndarray], first: int = 0) -> None:
@@ -60,7 +62,7 @@ class Review:
         self.flow = Grid(better_of(gray1, gray2, self.on(cell, self.flow), guess), cell)
 
     def take(self, step: Step, weights: np.ndarray | None = None) -> None:
-        """One step; a vote needs the weights of its scorer."""
+        """One step; those that were learned need their weights."""
         if isinstance(step, Search):
             flow = self.on(step.cell, self.flow)
             guesses = np.stack([flow, -flow]) if self.matches is None else self.on(step.cell, self.matches, sharp=True)
@@ -69,6 +71,11 @@ class Review:
         if isinstance(step, Vote):
             assert weights is not None
             found = self.pair(step.cell).vote(*self.fields(step), step.candidates, step.calm / step.cell, weights)
+        elif isinstance(step, Settle):
+            assert weights is not None
+            found = self.on(step.cell, self.flow)
+            if min(found.shape[1:]) > 1:
+                found = self.overlay(step.cell, found).settled(step.hidden, step.depth, step.sweeps, weights)
         else:
             found = self.solved(step)
         self.earlier, self.flow = self.flow, Grid(found, step.cell)
@@ -83,14 +90,25 @@ class Review:
             gray1, gray2, torch.from_numpy(flow), step.points, step.sweeps, step.softness, FLAT, BEYOND
         ).numpy()
 
+    def overlay(self, cell: int, flow: np.ndarray) -> Overlay:
+        """What a settling of a flow on such cells sees."""
+        if cell not in self._rimmed:
+            self._rimmed[cell] = [rimmed(image) for image in self.pixels(cell)]
+        return Overlay(self.pixels(2 * cell), self._rimmed[cell], flow, self.camera(cell, flow))
+
+    def camera(self, cell: int, flow: np.ndarray) -> np.ndarray:
+        """`camera_model` of the first flow on such cells."""
+        if cell not in self._cameras:
+            self._cameras[cell] = camera_model(flow)
+        return self._cameras[cell]
+
     def fields(self, vote: Vote) -> tuple[np.ndarray, np.ndarray]:
         """The flows that a vote's candidates are taken from, and the matches of image 2."""
         assert self.matches is not None  # a plan begins with a search
         flow, (forth, back) = self.on(vote.cell, self.flow), self.on(vote.cell, self.matches, sharp=True)
-        if vote.cell not in self._cameras:
-            self._cameras[vote.cell] = camera_motion(flow)
+        camera = affine_flow(self.camera(vote.cell, flow), flow.shape[1:])
         more = [self.earlier, self.network][: max(0, *(one.field - CAMERA for one in vote.candidates))]
-        return np.stack([flow, forth, self._cameras[vote.cell], *(self.on(vote.cell, grid) for grid in more)]), back
+        return np.stack([flow, forth, camera, *(self.on(vote.cell, grid) for grid in more)]), back
 
     def on(self, cell: int, grid: Grid, sharp: bool = False) -> np.ndarray:
         """Flows on cells of another size; `sharp`: finer ones repeat their cell's, so that no motion is made up."""
@@ -146,7 +164,7 @@ def grid_of(flow: np.ndarray, fit: Fit) -> Grid:
     inner, original = np.array(fit.inner[::-1]), np.array(fit.original[::-1])
     first, last = np.array([fit.left, fit.top]), np.array([fit.right, fit.bottom])
     across = (first + inner + last) / flow.shape[:0:-1]  # fitted pixels from one of its vectors to the next
-    cell = 8 if across.min() >= 8 else 2
+    cell = 8 if across.min() >= 8 or (across * original / inner).min() > 6 else 2
     step = cell * inner / original / across
     to_source = np.column_stack([np.diag(step), first / across + (step - 1) / 2])
     size, flags = (-(-original // cell)).tolist(), cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
@@ -170,7 +188,19 @@ def shrunk(image: np.ndarray, times: int) -> np.ndarray:
 
 
 def camera_motion(flow: np.ndarray) -> np.ndarray:
-    """The affine flow (2,h,w) that most of a flow follows, by reweighted least squares."""
+    """The affine flow (2,h,w) that most of a flow follows."""
+    return affine_flow(camera_model(flow), flow.shape[1:])
+
+
+def affine_flow(model: np.ndarray, size: tuple[int, ...]) -> np.ndarray:
+    """The flow (2,h,w) of a `camera_model`."""
+    corner, across, downwards = model[..., None, None]
+    down, right = (np.arange(side, dtype=np.float32) for side in size)
+    return corner + across * right + downwards * down[:, None]
+
+
+def camera_model(flow: np.ndarray) -> np.ndarray:
+    """The factors (3,2) of 1, column and row in `camera_motion`, by reweighted least squares."""
     step = max(int((flow[0].size / SAMPLES) ** 0.5), 1)
     down, right = (np.linspace(-1, 1, side, dtype=np.float32) for side in flow.shape[1:])
     places = np.stack(np.broadcast_arrays(1.0, right[::step], down[::step, None])).reshape(3, -1)
@@ -181,5 +211,6 @@ def camera_motion(flow: np.ndarray) -> np.ndarray:
         weighted /= weighted[0].sum()
         model = np.linalg.solve(weighted @ places.T + 1e-6 * np.eye(3), weighted @ motions.T)
         off = motions - model.T @ places
-    middle, across, downwards = model.astype(np.float32)[..., None, None]
-    return middle + across * right + downwards * down[:, None]
+    middle, across, downwards = model
+    rows, columns = (max(side - 1, 1) / 2 for side in flow.shape[1:])
+    return np.array([middle - across - downwards, across / columns, downwards / rows], np.float32)

@@ -41,7 +41,7 @@ class Pair:
         self.cells = -(-height // 2), -(-width // 2)
         self.looks = [torch.empty(height + 2 * MARGIN, width + 2 * MARGIN, 8, dtype=torch.uint8) for _ in range(2)]
         for image, looks in zip((image1, image2), self.looks, strict=True):
-            pixels = _tensor("an image", image, (height, width, 4), torch.uint8)
+            pixels = checked("an image", image, (height, width, 4), torch.uint8)
             call("describe_looks", [pixels, looks], self.size)
 
     def search(self, flow: np.ndarray, guesses: np.ndarray, sweeps: int, trials: int) -> np.ndarray:
@@ -49,7 +49,7 @@ class Pair:
 
         It starts from a flow and from `guesses` of the result; in each sweep a cell makes so many trials at random.
         """
-        starts = _tensor("a flow", flow, (2, *self.cells)), _tensor("guesses", guesses, (2, 2, *self.cells))
+        starts = checked("a flow", flow, (2, *self.cells)), checked("guesses", guesses, (2, 2, *self.cells))
         result = torch.empty_like(starts[1])
         call("search_matches", [*self.looks, *starts, result], [*self.size, sweeps, trials])
         return result.numpy()
@@ -67,7 +67,7 @@ class Pair:
         if rest or hidden not in range(8, MOST + 1, 8):
             raise InputError(f"{weights.size} weights are no scorer of {len(candidates)} candidates; train one.")
         result = torch.empty(2, *self.cells, dtype=torch.float32)
-        maps = [*given, _tensor("weights", weights, (weights.size,)), result]
+        maps = [*given, checked("weights", weights, (weights.size,)), result]
         call("vote_flow", maps, [*self.size, len(fields), len(candidates), hidden], float(calm))
         return result.numpy()
 
@@ -79,21 +79,22 @@ class Pair:
         Both are NaN for a cell that has no vote.
         """
         given = self._ballots(fields, back, candidates)
-        mask = _tensor("a mask", chosen, self.cells, torch.bool).flatten()
+        mask = checked("a mask", chosen, self.cells, torch.bool).flatten()
         places = torch.where(mask, mask.cumsum(0) - 1, -1).int()
         result = torch.full((int(mask.sum()), len(candidates), 2 + FEATURES), torch.nan, dtype=torch.float32)
         call("vote_evidence", [*given, places, result], [*self.size, len(fields), len(candidates)], float(calm))
         return result.numpy()[..., :2], result.numpy()[..., 2:]
 
     def _ballots(self, fields: np.ndarray, back: np.ndarray, candidates: Sequence[Candidate]) -> list[torch.Tensor]:
-        flows = _tensor("fields", fields, (max(len(fields), CAMERA + 1), 2, *self.cells))
+        flows = checked("fields", fields, (max(len(fields), CAMERA + 1), 2, *self.cells))
         if not 0 < len(candidates) <= MOST or not all(0 <= one.field < len(fields) for one in candidates):
             raise InputError(f"The kernel needs 1 to {MOST} candidates of {len(fields)} fields, got {candidates}.")
         table = torch.tensor(candidates, dtype=torch.int16).int()
-        return [*self.looks, flows, _tensor("matches", back, (2, *self.cells)), table]
+        return [*self.looks, flows, checked("matches", back, (2, *self.cells)), table]
 
 
-def _tensor(name: str, array: np.ndarray, shape: Sequence[int], kind: torch.dtype = torch.float32) -> torch.Tensor:
+def checked(name: str, array: np.ndarray, shape: Sequence[int], kind: torch.dtype = torch.float32) -> torch.Tensor:
+    """An array as a kernel reads it; InputError for another shape or type."""
     tensor = torch.from_numpy(np.ascontiguousarray(array))
     require(name, tensor, shape, kind)
     return tensor

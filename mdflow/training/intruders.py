@@ -11,7 +11,7 @@ from mdflow.data.scenes.scenery import random_direction, shape
 from mdflow.inference.review import Grid, Review, shrunk
 from mdflow.training.review import Lesson
 
-NOTICED = 0.35  # the share of intruders whose motion the network is said to have found
+NOTICED = 0.5  # the share of intruders whose motion the network is said to have found
 SHINE = 0.5  # the strongest reflections, which do not move with an intruder
 
 
@@ -19,8 +19,8 @@ def with_intruder(lesson: Lesson, texture: np.ndarray, rng: np.random.Generator)
     """A lesson that has not begun, with a shape in front that is cut from `texture`, an image of the same size."""
     height, width = lesson.review.size
     side = min(height, width)
-    thing = shape(rng, [texture[:side, :side]], side * np.exp(rng.uniform(np.log(0.05), np.log(0.2))))
-    way = random_direction(rng) * np.exp(rng.uniform(np.log(8), np.log(100)))
+    thing = shape(rng, [texture[:side, :side]], side * np.exp(rng.uniform(np.log(0.06), np.log(0.3))))
+    way = random_direction(rng) * np.exp(rng.uniform(np.log(12), np.log(150)))
     middle, turn = rng.uniform(0.1, 0.9, 2) * [width, height], rng.normal(0, rng.uniform(0, 0.12), (2, 2))
     corner = middle - len(thing) / 2
     first = np.column_stack([np.eye(2), corner])
@@ -34,7 +34,8 @@ def with_intruder(lesson: Lesson, texture: np.ndarray, rng: np.random.Generator)
     motion = (way[:, None, None] + np.tensordot(turn, from_middle, 1)).astype(np.float32)
     flows, cell = lesson.review.flow
     if rng.random() < NOTICED:
-        share = cv2.GaussianBlur(shrunk(covered.astype(np.float32), cell), (0, 0), rng.uniform(3, 8) / cell)
+        share = cv2.GaussianBlur(shrunk(covered.astype(np.float32), cell), (0, 0), rng.uniform(3, 14) / cell)
+        share = share * min(rng.uniform(0.5, 1.5), 1)  # or only a part of the way
         flows = flows + share * (lesson.review.on(cell, Grid(motion, 1)) - flows)
     truth = np.where(covered, motion, lesson.truth)
     return Lesson(Review(image1, image2, Grid(flows, cell)), truth, lesson.known | covered)

@@ -27,7 +27,7 @@ class Orthogonal(torch.optim.AdamW):
                     continue
                 state = self.state[weight]
                 if not state:
-                    state.update(step=torch.zeros(()), exp_avg=torch.zeros_like(weight))  # AdamW loads none without step
+                    state.update(step=torch.zeros(()), exp_avg=torch.zeros_like(weight))  # AdamW asks for a step
                 ahead = weight.grad.lerp(state["exp_avg"].lerp_(weight.grad, 1 - MOMENTUM), MOMENTUM).flatten(1)
                 weight.mul_(1 - group["lr"] * group["weight_decay"])
                 weight.sub_(evened(ahead).reshape(weight.shape), alpha=group["lr"] * TYPICAL * max(ahead.shape) ** 0.5)

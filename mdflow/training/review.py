@@ -1,6 +1,6 @@
-"""Training the scorers of a review (mdflow.inference.review), one vote after the other, on pairs with exact flow."""
+"""Training the networks of a review (mdflow.inference.review), one step after the other, on pairs with exact flow."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 import numpy as np
@@ -8,12 +8,16 @@ import torch
 from torch import Tensor, nn
 from tqdm import tqdm
 
-from mdflow.inference.plans import Step, Vote
+from mdflow.inference.plans import Settle, Step, Vote
 from mdflow.inference.review import Grid, Review, shrunk
 from mdflow.kernels.review import FEATURES, SECOND
+from mdflow.kernels.settling import EVIDENCE
+from mdflow.training.orthogonal import Orthogonal
+from mdflow.training.settling import Settler
 
 CELLS, BATCH = 500, 256  # cells that are taken of a pair, and for a step
 RATE = 1e-2
+PATCH, PATCHES, AT_ONCE = 40, 2, 6  # for a settling: cells a side, how many such of a pair, and for a step
 DECIDED = 0.1  # weight of the candidates' own errors: a right mean of wrong motions is luck
 SMALL = 0.3  # pixels of mean error: beyond it a pair counts less, so that a few lost ones do not decide
 
@@ -84,33 +88,82 @@ def fit(parts: Sequence[Examples], hidden: int, steps: int) -> Scorer:
     evidence, errors, weights = (torch.cat(column) for column in zip(*parts, strict=True))
     alone, errors = errors.norm(dim=2), errors.transpose(1, 2).contiguous()
     scorer = Scorer(evidence[:: len(evidence) // 10_000 + 1].float(), hidden)
-    optimiser = torch.optim.AdamW(scorer.parameters(), RATE, betas=(0.9, 0.99), weight_decay=0.01, fused=True)
-    for step in range(steps):
-        optimiser.param_groups[0]["lr"] = RATE * min((step + 1) / 100, 1 - step / steps)
+
+    def loss() -> Tensor:
         batch = torch.randint(len(evidence), (BATCH,))
         shares = scorer(evidence.index_select(0, batch).float())
         voted = (shares[:, None] * errors.index_select(0, batch)).sum(2).norm(dim=1)
-        loss = weights[batch] * (voted + DECIDED * (shares * alone.index_select(0, batch)).sum(1))
-        optimiser.zero_grad()
-        loss.mean().backward()
-        nn.utils.clip_grad_norm_(scorer.parameters(), 0.5, foreach=True)
-        optimiser.step()
+        return weights[batch] * (voted + DECIDED * (shares * alone.index_select(0, batch)).sum(1))
+
+    descend(scorer, loss, steps, RATE)
     return scorer
 
 
+def descend(network: nn.Module, loss: Callable[[], Tensor], steps: int, rate: float) -> None:
+    """Lower the mean of a loss; gradients are all clipped to one length, since a few are very large."""
+    optimiser = Orthogonal(network.parameters(), rate, betas=(0.9, 0.99), weight_decay=0.01, fused=True)
+    for step in range(steps):
+        optimiser.param_groups[0]["lr"] = rate * min((step + 1) / 30, 1 - step / steps)
+        optimiser.zero_grad()
+        loss().mean().backward()
+        nn.utils.clip_grad_norm_(network.parameters(), 0.1, foreach=True)
+        optimiser.step()
+
+
+def patches_of(lesson: Lesson, step: Settle, rng: np.random.Generator) -> list[Tensor]:
+    """Parts (C,PATCH,PATCH) of a pair: evidence, flow, truth, and how much each cell counts.
+
+    Fine cells are for the last part of a pixel, so there a pair with large errors counts still less.
+    """
+    review = lesson.review
+    flow, truth = (review.on(step.cell, grid) for grid in (review.flow, Grid(lesson.truth.astype(np.float32), 1)))
+    known = shrunk(lesson.known.astype(np.float32), step.cell) == 1
+    error = step.cell * np.linalg.norm(flow - truth, axis=0) * known
+    weights = step.cell * known[None] / np.float32(error.mean() + SMALL) ** (0.5 if step.cell > 4 else 0.75)
+    maps = review.overlay(step.cell, flow).evidence(), flow, truth, weights.astype(np.float32)
+    room = np.maximum(np.array(known.shape) - PATCH, 0)
+    corners = rng.integers(-PATCH // 4, room + PATCH // 4, (PATCHES, 2)).clip(0, room)  # or the rim would be rare
+    return [
+        torch.from_numpy(np.concatenate([one[:, y : y + PATCH, x : x + PATCH] for one in maps])) for y, x in corners
+    ]
+
+
+def fit_settler(patches: Sequence[Tensor], step: Settle, steps: int) -> Settler:
+    """A settler that brings the flow near to the truth."""
+    settler = Settler(step, torch.stack(list(patches[:: len(patches) // 200 + 1]), 1))
+
+    def loss() -> Tensor:
+        batch = torch.stack([patches[index] for index in torch.randint(len(patches), (AT_ONCE,))], 1)
+        evidence, flow, truth, weights = batch.split([sum(EVIDENCE), 2, 2, 1])
+        return weights * ((settler(evidence, flow) - truth).square().sum(0) + 1e-6).sqrt()
+
+    descend(settler, loss, steps, 2 * RATE)
+    return settler
+
+
 def train_review(plan: Sequence[Step], lessons: Sequence[Lesson], steps: int, seed: int = 0) -> dict[str, np.ndarray]:
-    """The weights of each vote by its place in the plan, each learned in so many steps from what those before left."""
+    """The weights of a plan by their places, each learned from what those before left.
+
+    A vote learns in so many steps, a settling in a quarter of them; one that comes again keeps its weights.
+    """
     rng = np.random.default_rng(seed)
     torch.manual_seed(seed)
     weights: dict[str, np.ndarray] = {}
     done = 0
-    for place, vote in enumerate(plan):
-        if not isinstance(vote, Vote):
-            continue
-        parts = []
+
+    def brought_to(place: int) -> Iterator[Lesson]:
         for lesson in tqdm(lessons, desc=f"step {place + 1} of {len(plan)}", disable=None):
             lesson.review.follow(plan[:place], weights, done)
-            parts.append(examples_of(lesson, vote, CELLS, rng))
+            yield lesson
             lesson.review.forget_images()
-        weights[str(place)], done = fit(parts, vote.hidden, steps).packed(), place
+
+    for place, step in enumerate(plan):
+        if isinstance(step, Vote):
+            parts = [examples_of(lesson, step, CELLS, rng) for lesson in brought_to(place)]
+            weights[str(place)], done = fit(parts, step.hidden, steps).packed(), place
+        elif isinstance(step, Settle) and step in plan[:place]:
+            weights[str(place)] = weights[str(plan.index(step))]
+        elif isinstance(step, Settle):
+            patches = [patch for lesson in brought_to(place) for patch in patches_of(lesson, step, rng)]
+            weights[str(place)], done = fit_settler(patches, step, steps // 4).packed(), place
     return weights
