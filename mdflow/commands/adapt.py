@@ -60,7 +60,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("sources", nargs="+", metavar="VIDEO", help="videos, folders of frames, datasets")
     parser.add_argument("-o", "--out", type=Path, required=True, metavar="RUN", help="the run folder")
     parser.add_argument("--network", metavar="NAME", help="the network to adapt (default fastflownet)")
-    add_speed_argument(parser, "adapt the network that predict uses at this speed")
+    add_speed_argument(parser, "adapt the network that predict takes a --checkpoint of at this speed")
     parser.add_argument("--init", metavar="FILE", help="initial weights: a file, shipped (default) or untrained")
     parser.add_argument("--student", metavar="NAME", help="the second network for --rounds (default raft_small)")
     parser.add_argument("--student-init", metavar="FILE", help="its initial weights: a file, shipped or untrained")

@@ -5,18 +5,23 @@ import time
 from typing import Any, NamedTuple
 
 from mdflow.config import AdaptConfig
+from mdflow.evaluation.composed import Composed
 from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import KnownMotion
 from mdflow.networks.network import FlowNetwork
+from mdflow.system.settings import dump
+from mdflow.system.storage import write_whole
 from mdflow.training import footage
-from mdflow.training.adapt import Candidate, Stage, TrainingSplit, judged, kept
+from mdflow.training.adapt import Candidate, Stage, TrainingSplit, best, between, judged
+from mdflow.training.deadline import Deadline
+from mdflow.training.loop import Examine
 from mdflow.training.pseudo_labels.committee import Committee, Covering, label
 from mdflow.training.runs.folder import begun, open_run
 from mdflow.training.views import size_for
 from teachers import load
 
 MINUTES = 10.0
-REPORTING = 4  # times as long as one judgement takes all that comes after the training
+REPORTING = 3  # times as long as one judgement takes all that comes after the training
 LABELLING = 0.25  # the share of the time in which pairs are labelled
 # Who sees the footage beside the network itself: what costs least for its labels (docs/ablation.md).
 COMMITTEE: dict[str, dict[str, Any]] = {
@@ -59,18 +64,35 @@ def learn_labels(
     )
     judging = time.monotonic()
     small = Covering(labels, config.data.frame)
-    examine = KnownMotion(Examiner(data.held_out, config.score_pairs), small, config.score_pairs)
-    candidates = [judged("start", network, examine)]
+    known = KnownMotion(Examiner(data.held_out, config.score_pairs), small, config.score_pairs)
+    examine = Composed(known, data.held_out, -(-config.score_pairs // 2), network)
+    start = judged("start", network, examine)
     judging = time.monotonic() - judging
 
+    deadline = None
     if not goes_on:
         if plan.minutes is not None:
             left = 60 * plan.minutes - (time.monotonic() - plan.began) - REPORTING * judging
-            config = config.model_copy(update=for_steps(footage.steps_in(left, network, config, labels)))
+            deadline = Deadline(left, config.steps, footage.FEWEST, footage.MOST)
+            deadline.steps = footage.steps_in(left, network, config, labels)
+            config = config.model_copy(update=for_steps(deadline.steps))
         folder = open_run(config, plan.resume, plan.overwrite)
         folder.keep_start(network=network)
-    footage.run(config, network, labels, data.held_out, folder)
-    return Stage(config, folder), candidates + kept(folder, footage.STAGE, "adapted to the footage", examine)
+    try:
+        footage.run(config, network, labels, data.held_out, folder, deadline)
+    finally:
+        if deadline:  # a resumed run goes on to as many steps
+            config = config.model_copy(update={"steps": deadline.steps})
+            write_whole(folder.path / "config.yaml", dump(config).encode())
+    return Stage(config, folder), candidates_of(start, network, config.trust, examine)
+
+
+def candidates_of(start: Candidate, trained: FlowNetwork, trust: float, examine: Examine) -> list[Candidate]:
+    """The start, the adapted network, and where that is no better one that goes half as far."""
+    found = [start, judged("adapted to the footage", between(start.network, trained, trust), examine)]
+    if best(found) is start:
+        found.append(judged("adapted half as far", between(start.network, trained, trust / 2), examine))
+    return found
 
 
 def for_frames(config: AdaptConfig, frame: tuple[int, int], stride: int) -> AdaptConfig:

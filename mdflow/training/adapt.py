@@ -6,9 +6,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
+import torch
+
 from mdflow.config import AdaptConfig, DistillConfig, PretrainConfig
 from mdflow.data.batches import scaled
+from mdflow.data.previous import before
 from mdflow.data.sample import Dataset, Sample
+from mdflow.evaluation.composed import COMPOSED
 from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import KNOWN
 from mdflow.networks.checkpoint import load_network
@@ -18,6 +22,7 @@ from mdflow.training.loop import Examine
 from mdflow.training.runs.folder import RunFolder
 
 WORSE, TINY = 1.05, 0.1  # times the start's error, and pixels: less is noise, or mended by the refinement behind it
+TOGETHER = 1.01  # times the sum of the start's errors at known and composed motion
 
 StageConfig = TypeVar("StageConfig", PretrainConfig, DistillConfig, AdaptConfig)
 
@@ -66,6 +71,10 @@ class Shrunk:
             return pair
         return scaled(pair, max(round(height * self.width / width), 1), self.width)
 
+    def before(self, index: int) -> int | None:
+        """The pair whose second frame is the first of this pair."""
+        return before(self.dataset, index)
+
 
 def adapt(
     pretraining: Stage[PretrainConfig],
@@ -95,11 +104,33 @@ def adapt(
 def best(candidates: Sequence[Candidate]) -> Candidate:
     """The candidate with the lowest label-free score; of equal ones the first.
 
-    None that has become worse than the first, the start, at finding the footage's own frames moved by a known motion.
+    None that is `harmed` against the first, the start.
     """
-    limit = WORSE * candidates[0].figures.get(KNOWN, math.inf) + TINY
-    harmless = [one for one in candidates if one.figures.get(KNOWN, 0) <= limit] or candidates
-    return min(harmless, key=lambda candidate: candidate.figures["score"])
+    harmless = [one for one in candidates if not harmed(one, candidates[0])]
+    return min(harmless or candidates, key=lambda candidate: candidate.figures["score"])
+
+
+def harmed(candidate: Candidate, start: Candidate) -> bool:
+    """Whether it is clearly worse at a known motion, or in a film at all worse at that and composed flows together."""
+    now, then = candidate.figures, start.figures
+    if not now.get(KNOWN, 0) <= WORSE * then.get(KNOWN, math.inf) + TINY:
+        return True
+    if COMPOSED not in now or COMPOSED not in then:
+        return False
+    return now[COMPOSED] + now.get(KNOWN, 0) > TOGETHER * (then[COMPOSED] + then.get(KNOWN, 0))
+
+
+@torch.no_grad()
+def between(start: FlowNetwork, trained: FlowNetwork, share: float) -> FlowNetwork:
+    """The network a share of the way from its start to its trained weights.
+
+    It keeps more of what was learned than of what was forgotten (Wortsman et al., CVPR 2022).
+    """
+    network, first = copy.deepcopy(trained), start.state_dict()
+    for name, value in network.state_dict().items():
+        if value.is_floating_point():
+            value.copy_(first[name].to(value.device).lerp(value, share))
+    return network
 
 
 def judged(name: str, network: FlowNetwork, examine: Examine) -> Candidate:

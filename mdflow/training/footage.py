@@ -13,10 +13,11 @@ from mdflow.data import open_dataset
 from mdflow.data.batches import Batch, Cached, batches
 from mdflow.data.mixture import Mixture
 from mdflow.data.sample import Dataset
-from mdflow.evaluation.examine import Examiner
+from mdflow.evaluation.examine import PANEL_ROWS, Examiner
 from mdflow.evaluation.known_motion import MovedFrames
 from mdflow.networks.network import FlowNetwork
 from mdflow.training.augment import draw_window
+from mdflow.training.deadline import Deadline
 from mdflow.training.loop import pick_device, to_device, total, train
 from mdflow.training.pseudo_labels.committee import Covering
 from mdflow.training.runs.folder import RunFolder
@@ -28,7 +29,7 @@ PIXELS = 64 * 1024  # of a crop, at most
 # Sides of the frames that crops are cut from, by the crop's: what always sees its footage whole forgets other scenes.
 ROOM = 4 / 3
 LEAVING = 0.2  # how much a label counts that leads out of a crop: the committee saw there what the network does not see
-TIMED = 3  # steps that say how long one takes
+TIMED = 1  # steps that give a first guess of how long one takes
 SLOWER = 1.5  # times the fastest of those takes a step of the training, with its loader, optimiser and checkpoints
 FEWEST, MOST = 50, 4000  # steps
 
@@ -105,8 +106,15 @@ def terms_of(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> dict[st
     return {name: (term + 1e-3).sqrt() for name, term in terms.items()}
 
 
-def run(config: AdaptConfig, network: FlowNetwork, labels: Dataset, held_out: Dataset, folder: RunFolder) -> None:
-    """Train `network` in place on labelled footage, judged on `held_out` without labels."""
+def run(
+    config: AdaptConfig,
+    network: FlowNetwork,
+    labels: Dataset,
+    held_out: Dataset,
+    folder: RunFolder,
+    deadline: Deadline | None = None,
+) -> None:
+    """Train `network` in place on labelled footage, with pictures of `held_out`."""
 
     def stream(start: int) -> Iterator[Batch]:
         crops = batches(lessons(labels, config), config, start, labels=True)
@@ -116,9 +124,10 @@ def run(config: AdaptConfig, network: FlowNetwork, labels: Dataset, held_out: Da
         learner=network,
         step=lambda batch, progress: terms_of(network, config, batch),
         stream=stream,
-        examine=Examiner(held_out, config.score_pairs),
+        examine=Examiner(held_out, min(config.score_pairs, PANEL_ROWS)),
         config=config,
         steps=config.steps,
         folder=folder,
         stage=STAGE,
+        replan=deadline,
     )

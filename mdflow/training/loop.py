@@ -40,6 +40,7 @@ def train(
     steps: int,
     folder: RunFolder,
     stage: str,
+    replan: Callable[[int], int] | None = None,
 ) -> None:
     """Train `learner` for `steps` steps; it leaves with the averaged weights (EMA).
 
@@ -47,6 +48,7 @@ def train(
     with the same config it ends with the same weights as a run that was never stopped.
     A step whose loss or gradient is not finite changes nothing; many in a row raise InputError. SIGTERM or Ctrl+C
     saves after the step at hand and raises mdflow.system.stopping.Stopped.
+    replan(finished) gives the number of steps anew after each; the learning rate follows it.
     """
     device = pick_device(config.device)
     optimiser = make_optimiser(learner, config.optimiser)
@@ -58,7 +60,9 @@ def train(
     batches = stream(start)
     bar = tqdm(total=steps, initial=start, desc=stage, disable=not folder.writes)
     with stop_signal() as asked_to_stop, same_bits(config.deterministic), bar, logging_redirect_tqdm():
-        for number in range(start, steps):
+        finished = start
+        while finished < steps:
+            number = finished
             batch = to_device(next(batches), device)  # before the seed: a loader that starts draws a number
             torch.manual_seed(config.seed * 1_000_003 + number)
             set_rate(optimiser, config.optimiser, number, steps)
@@ -69,6 +73,8 @@ def train(
             bar.update()
 
             finished = number + 1
+            if replan:
+                steps = bar.total = replan(finished)
             if number % LOG_EVERY == 0 or finished == steps:
                 report(bar, folder, stage, number, terms)
             if is_due(config.score_every, finished, steps):

@@ -10,6 +10,7 @@ from mdflow.commands import adapt_labels, main
 from mdflow.commands.adapt_settings import stages_of
 from mdflow.config import AdaptConfig, DistillConfig, PretrainConfig
 from mdflow.training.footage import crop_for
+from mdflow.training.runs.folder import read_checkpoint
 
 FEW = ["--steps", "2", "--size", "64x64", "--set", "score_pairs=1", "--set", "data.workers=0", "--set", "scenes=0"]
 
@@ -84,3 +85,13 @@ def test_commands_of_earlier_releases_go_their_own_way(tmp_path, given, stages):
 )
 def test_the_crop_has_the_shape_of_the_footage(frame, crop):
     assert crop_for(frame, 64) == crop
+
+
+def test_the_clock_ends_a_training_that_was_planned_too_long(tmp_path, frames, monkeypatch):
+    monkeypatch.setattr(adapt_labels.footage, "steps_in", lambda *_: 3000)
+    monkeypatch.setattr(adapt_labels.footage, "FEWEST", 10)
+    command = ["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW[2:], "--set", "close=0", "--minutes", "0.001"]
+    for words in (command, [*command, "--resume"]):
+        assert main(words) == 0
+        assert read_checkpoint(tmp_path / "run/footage/checkpoints/last_footage")["step"] == 10
+    assert "composed px" in (tmp_path / "run" / "report.html").read_text()

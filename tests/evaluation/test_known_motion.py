@@ -6,10 +6,11 @@ import pytest
 from toy import Pairs, Translation
 
 from mdflow.data.sample import Sample
+from mdflow.evaluation.composed import COMPOSED, Composed
 from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import KNOWN, KnownMotion, moved
 from mdflow.networks import NETWORKS
-from mdflow.training.adapt import Candidate, best
+from mdflow.training.adapt import Candidate, best, between
 
 
 def film(motion: tuple[float, float]) -> Sample:
@@ -38,3 +39,30 @@ def test_weights_that_have_lost_the_known_motion_are_not_the_result():
     candidates = [Candidate(name, Translation(), {"score": score, KNOWN: known}) for name, score, known in named]
     assert best(candidates).name == "adapted"
     assert best(candidates[:2]).name == "start"
+
+
+class Film(list):
+    name = "film"
+
+    def before(self, index):
+        return index - 1 if index else None
+
+
+def test_a_flow_that_is_no_longer_over_two_frames_is_off_by_its_length():
+    plain = Examiner(Pairs(), 1)
+    examine = Composed(plain, Film([film((0, 0))] * 3), 2, Translation(0, 0))
+    assert examine(Translation(1, 0)).figures[COMPOSED] == pytest.approx(1, abs=0.02)
+    assert COMPOSED not in Composed(plain, Film([film((0, 0))]), 2, Translation())(Translation()).figures
+
+
+@pytest.mark.parametrize(("composed", "result"), [(0.45, "adapted"), (0.5, "start")])
+def test_in_a_film_known_and_composed_motion_together_may_not_get_worse(composed, result):
+    start = Candidate("start", Translation(), {"score": 2, KNOWN: 0.1, COMPOSED: 0.5})
+    adapted = Candidate("adapted", Translation(), {"score": 1, KNOWN: 0.12, COMPOSED: composed})
+    assert best([start, adapted]).name == result
+
+
+def test_a_share_of_the_way_to_the_trained_weights():
+    trained, examine = Translation(5, 0), KnownMotion(Examiner(Pairs(), 1), [film((4, 0))], 1)
+    assert examine(between(Translation(1, 0), trained, 0.75)).figures[KNOWN] == pytest.approx(0, abs=1e-4)
+    assert examine(trained).figures[KNOWN] == pytest.approx(1, abs=1e-4)

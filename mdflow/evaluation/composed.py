@@ -1,0 +1,47 @@
+"""Two flows in a row against the one that skips the frame between: a measure without labels that sees edges of motion.
+
+No motion at all passes it perfectly, so it counts only beside a known motion (mdflow.evaluation.known_motion).
+"""
+
+from collections.abc import Callable
+from dataclasses import replace
+
+import numpy as np
+
+from mdflow.data.previous import WithPrevious, before
+from mdflow.data.sample import Dataset
+from mdflow.evaluation.examine import Examination
+from mdflow.evaluation.metrics import endpoint_error
+from mdflow.inference.predictor import Predictor
+from mdflow.networks.network import FlowNetwork
+from mdflow.ops.directions import warp
+
+COMPOSED = "composed"  # the figure's name
+
+
+class Composed:
+    """An examination that says too how far the two differ, in pixels, at up to `count` places of a film.
+
+    All networks are judged on the same pixels: those that `start` sees in the frame between.
+    """
+
+    def __init__(
+        self, examine: Callable[[FlowNetwork], Examination], film: Dataset, count: int, start: FlowNetwork
+    ) -> None:
+        self.examine = examine
+        self.triples: list[tuple[np.ndarray, ...]] = []
+        places = [index for index in range(len(film)) if before(film, index) is not None]
+        for which in np.linspace(0, len(places) - 1, min(count, len(places))).astype(int):
+            pair = WithPrevious(film)[places[which]]
+            if pair.image0 is not None:
+                seen = np.asarray(Predictor(start).both(pair.image0, pair.image1).visible1)
+                self.triples += [(pair.image0, pair.image1, pair.image2, seen)] if seen.any() else []
+
+    def __call__(self, network: FlowNetwork) -> Examination:
+        """The examination, with one more figure where the film has three frames in a row."""
+        predictor, errors = Predictor(network), []
+        for one, two, three, seen in self.triples:
+            first, second, whole = (np.asarray(predictor(*pair)) for pair in ((one, two), (two, three), (one, three)))
+            errors.append(endpoint_error(first + warp(second, first), whole)[seen].mean())
+        found = self.examine(network)
+        return replace(found, figures=found.figures | {COMPOSED: float(np.mean(errors))}) if errors else found
