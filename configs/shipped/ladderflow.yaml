@@ -24,4 +24,12 @@ stages:
            data.synthetic.length: 2800, data.synthetic.motion: [0.3, 56], data.synthetic.hard: 0.3,
            data.synthetic.regular: 0.04, data.synthetic.texture_count: 320, optimiser.constant: 0.5,
            optimiser.final: 0.15}
-  ladderflow: {mean: [stage2]}
+  # Whole scenes at a quarter of a frame's size, as the speed "fast" shows them.
+  stage3: {seed: 3, data.synthetic.seed: 301, steps: 19000, batch_size: 8, collages: true, augment.crop: [96, 128],
+           precision: float32, score_every: 1000, panel_every: 19000, score_pairs: 8,
+           data.synthetic.size: [224, 304], data.synthetic.length: 3000, data.synthetic.motion: [1, 44],
+           data.synthetic.camera: 0.55, data.synthetic.hard: 0.45, data.synthetic.regular: 0.06,
+           data.synthetic.filmed: 0.06, data.synthetic.still: 0.04, data.synthetic.texture_count: 320,
+           optimiser.orthogonal: true, optimiser.learning_rate: 1.0e-3, optimiser.weight_decay: 0.03,
+           optimiser.constant: 0.25, optimiser.final: 0.02, optimiser.ema: 0.998}
+  ladderflow: {mean: [stage3]}

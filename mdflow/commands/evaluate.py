@@ -18,7 +18,7 @@ from mdflow.commands.predictor import (
     require_new_file,
     stage_file,
 )
-from mdflow.commands.speed import add_speed_argument, options_at
+from mdflow.commands.speed import add_speed_argument, network_at, options_at
 from mdflow.commands.training import HELD_OUT_SEED
 from mdflow.data import DATASETS, for_source, open_dataset, recognise, split_options
 from mdflow.data.known import place_of
@@ -194,7 +194,8 @@ def chosen_networks(arguments: argparse.Namespace) -> Iterator[Chosen]:
         raise InputError("--checkpoint works with a single --network; for several, use --network NAME=FILE.")
     if arguments.network and len(speeds) > 1:
         raise InputError("--network takes a single --speed; leave out --network to compare several.")
-    rows = [(text, text, *speeds) for text in arguments.network] or [(one, preset(one).network, one) for one in speeds]
+    rows = [(text, text, *speeds) for text in arguments.network]
+    rows = rows or [(one, network_at(one, arguments), one) for one in speeds]
     for label, text, *speed in rows:
         name, checkpoint = name_and_checkpoint(text, arguments.checkpoint)
         if not arguments.stage:
@@ -216,7 +217,7 @@ def measure(arguments: argparse.Namespace, sets: list[tuple[str, str, Dataset]])
     for set_name, source, dataset in sets:
         usual = FITS_OF_SETS.get(set_name, "pad")
         for one, network in networks:
-            fit = arguments.fit or (one.speed and preset(one.speed).fit) or usual
+            fit = arguments.fit or (one.speed and preset(one.speed, one.name).fit) or usual
             predictor = make_predictor(network, arguments, usual, one.speed)
             results = list(evaluate_pairs(predictor, dataset, arguments.label_free, progress=True))
             yield Measured(set_name, source, one.label, shown_fit(predictor, fit, arguments.size), results)

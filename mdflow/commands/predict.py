@@ -27,7 +27,7 @@ from mdflow.commands.predictor import (
     require_empty_folder,
     stage_file,
 )
-from mdflow.commands.speed import add_speed_argument, how_long, options_at, say_speed, speed_of
+from mdflow.commands.speed import add_speed_argument, how_long, network_at, options_at, say_speed, speed_of
 from mdflow.data.choice import Choice, parse_moment
 from mdflow.data.clips import clips_among
 from mdflow.data.files import entries
@@ -37,7 +37,7 @@ from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
 from mdflow.inference.carrying import Following
 from mdflow.inference.gray_flow import GrayFlow
-from mdflow.inference.presets import DEFAULT, preset
+from mdflow.inference.presets import DEFAULT
 from mdflow.inference.results import Results
 
 if TYPE_CHECKING:
@@ -176,14 +176,16 @@ def choose_predictor(arguments: argparse.Namespace) -> "Predictor | OnnxPredicto
             raise InputError("An ONNX file is a network with its weights; leave out --network, --checkpoint, --stage.")
         return make_predictor(OnnxPredictor(arguments.onnx), arguments)
     speed = speed_of(arguments)
-    default = preset(speed).network if speed else NETWORK
+    default = network_at(speed, arguments) if speed else NETWORK
     name, checkpoint = name_and_checkpoint(arguments.network or default, arguments.checkpoint)
     if checkpoint is None:
         name = with_weights(name)
-    if speed:
-        print(say_speed(speed), flush=True)
     options = options_at(speed, name, arguments.option)
-    return make_predictor(open_network(name, stage_file(checkpoint, arguments.stage), options), arguments, speed=speed)
+    network = open_network(name, stage_file(checkpoint, arguments.stage), options)
+    predictor = make_predictor(network, arguments, speed=speed)
+    if speed and not isinstance(predictor, OnnxPredictor):
+        print(say_speed(speed, predictor), flush=True)
+    return predictor
 
 
 def with_weights(name: str) -> str:

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor
     from mdflow.networks.network import FlowNetwork
 
-FITS = ("pad", "pad-bottom", "resize", "own", "small")  # mdflow.ops.padding.FITS
+FITS = ("pad", "pad-bottom", "resize", "own", "small", "quarter")  # mdflow.ops.padding.FITS
 PRECISIONS = ("float32", "bfloat16")  # mdflow.inference.predictor.PRECISIONS
 STAGES = {
     "float": "float.safetensors",
@@ -150,7 +150,9 @@ def make_predictor(
 
     size = tuple(arguments.size) if arguments.size else None
     device = pick_device(arguments.device)
-    chosen = arguments.fit or (None if size or speed is None else preset(speed).fit) or fit
+    chosen = (
+        arguments.fit or (None if size or speed is None else preset(speed, getattr(network, "name", None)).fit) or fit
+    )
     refine = None if speed and arguments.refine else arguments.refine  # a speed knows how thoroughly
     review = getattr(arguments, "review", None)  # a program may have made the arguments itself
     return Predictor(network, chosen, size, arguments.compile, device, arguments.precision, speed, refine, review)

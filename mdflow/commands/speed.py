@@ -1,10 +1,13 @@
 """--speed: a preset in place of options, and what predict says of it."""
 
 import argparse
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from mdflow.commands.predictor import parse_option
-from mdflow.inference.presets import DEFAULT, PRESETS, preset
+from mdflow.inference.presets import DEFAULT, PRESETS, preset, usual_network
+
+if TYPE_CHECKING:
+    from mdflow.inference.predictor import Predictor
 
 
 def add_speed_argument(parser: argparse.ArgumentParser, does: str, **settings: Any) -> None:
@@ -18,6 +21,14 @@ def speed_of(arguments: argparse.Namespace) -> str | None:
     return arguments.speed or (None if chosen else DEFAULT)
 
 
+def network_at(speed: str, arguments: argparse.Namespace) -> str:
+    """The network of a speed where none is named. Weights, options and fits that are given are for the preset's."""
+    given = vars(arguments)
+    changed = any(given.get(flag) for flag in ("checkpoint", "option", "fit", "size", "compile"))
+    unreviewed = given.get("review") is False or given.get("refine") is False
+    return preset(speed).network if changed or unreviewed else usual_network(speed)
+
+
 def options_at(speed: str | None, name: str, options: list[str]) -> list[str]:
     """The options of a network at a speed: those of --option, and the preset's if it has this very network."""
     if speed is None or preset(speed).network != name:
@@ -26,10 +37,16 @@ def options_at(speed: str | None, name: str, options: list[str]) -> list[str]:
     return [f"{key}={value}" for key, value in preset(speed).options.items() if key not in given] + options
 
 
-def say_speed(speed: str) -> str:
-    """What a speed takes, and which others there are."""
+def say_speed(speed: str, predictor: "Predictor | None" = None) -> str:
+    """What a speed takes, or what the flags have made of it in a predictor, and which others there are."""
     others = " or ".join(other for other in PRESETS if other != speed)
-    return f"Speed {speed}: {preset(speed).describe()}; --speed {others} for another."
+    words = preset(speed).describe()
+    if predictor is not None:
+        name = predictor.network.name
+        chosen = preset(speed, name)
+        options = {key: predictor.network.options[key] for key in chosen.options} if name == chosen.network else {}
+        words = chosen._replace(network=name, options=options, refine=predictor.refine).describe(bool(predictor.review))
+    return f"Speed {speed}: {words}; --speed {others} for another."
 
 
 def how_long(seconds: float, pairs: int | None) -> str:

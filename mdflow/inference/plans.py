@@ -77,11 +77,11 @@ PLANS: dict[str, tuple[Step, ...]] = {
     "fast": (
         Search(16, 3, 8),
         Search(8, 1, 4),
-        Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6)),
-        Solve(4, 2),
-        Vote(8, own(MATCHES) + corners(1) + sides(3)),
-        Solve(4, 1),
-        Solve(2, 2, 7),
+        Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6), 24),
+        Settle(8, 32, 4, 14),
+        Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(8)),
+        Settle(4, 16, 4, 16),
+        Settle(2, 8, 1, 12),
         Solve(1, 1, 6, softness=0.04),
     ),
     "balanced": (

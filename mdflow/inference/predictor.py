@@ -11,7 +11,7 @@ from mdflow.data.arrays import rgb_arrays
 from mdflow.errors import InputError
 from mdflow.inference.compiled import compiled
 from mdflow.inference.plans import PLANS
-from mdflow.inference.presets import preset, shipped_network
+from mdflow.inference.presets import preset, shipped_network, usual_network
 from mdflow.inference.refinement import gray_levels, refine_planes
 from mdflow.inference.review import Grid, grid_of, reviewed
 from mdflow.kernels.review import has_review
@@ -34,7 +34,8 @@ class Predictor:
 
     `fit` names the way to meet the network's stride (mdflow.ops.padding.FITS): "pad", the default, as RAFT for Sintel,
     "pad-bottom" as RAFT for KITTI, "resize" as MDFlow, to `size` (height, width) or to the nearest multiples, "own",
-    "small". With `refine` the flow is brought nearer to the images behind the network (mdflow.inference.refinement); 2
+    "small", "quarter".
+    With `refine` the flow is brought nearer to the images behind the network (mdflow.inference.refinement); 2
     in place of True does a little more. `review` does much more in its place (mdflow.inference.review), as thoroughly
     as the speed says, else as "best". A speed has it behind its own kind of network, unless `refine` is given.
     With `compile` the network runs through torch.compile (mdflow.inference.compiled). `precision` "bfloat16": its
@@ -60,9 +61,10 @@ class Predictor:
         if network is None and speed is None:
             raise InputError("A predictor needs a network or a speed; give for example speed='balanced'.")
         if speed is not None:
-            chosen = preset(speed)
+            as_it_is = not (fit or size or compile) and refine is None and review is not False
+            network = network or shipped_network(speed, usual_network(speed) if as_it_is else None)
+            chosen = preset(speed, getattr(network, "name", None))
             fit = fit or ("resize" if size else chosen.fit)
-            network = network or shipped_network(speed)
             if review is None and chosen.review and speed in PLANS:
                 review = refine is None and getattr(network, "name", None) == chosen.network and has_review()
             refine = chosen.refine if refine is None else refine
@@ -207,8 +209,11 @@ def _as_array(tensor: Tensor) -> np.ndarray:
 
 
 def shrunk_to(image: np.ndarray, size: Size) -> np.ndarray:
-    """An array at a size (height, width) a little below half of its own: by halves OpenCV is several times as fast."""
-    return cv2.resize(cv2.resize(image, [-(-side // 2) for side in image.shape[1::-1]]), size[::-1])
+    """An array at a size (height, width) of a quarter to half of its own: by halves OpenCV is several times as fast."""
+    half = cv2.resize(image, [-(-side // 2) for side in image.shape[1::-1]])
+    if len(half) > 1.5 * size[0]:  # or fine patterns would turn into coarse ones
+        half = cv2.GaussianBlur(half, (3, 3), 0, borderType=cv2.BORDER_REPLICATE)
+    return cv2.resize(half, size[::-1])
 
 
 def size_of(image: Image) -> Size:

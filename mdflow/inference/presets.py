@@ -24,15 +24,16 @@ class Preset(NamedTuple):
 
     @property
     def review(self) -> bool:
-        """Whether the review takes the refinement's place where there are kernels: its votes know FastFlowNet."""
-        return self.network == "fastflownet" and self.refine > 0
+        """Whether the review takes the refinement's place where there are kernels: it knows the light networks."""
+        return self.network in ("fastflownet", "ladderflow") and self.refine > 0
 
-    def describe(self) -> str:
-        """In words, for people."""
+    def describe(self, review: bool | None = None) -> str:
+        """In words, for people; `review`: whether there is one after all."""
+        review = self.review if review is None else review
         options = " and ".join(f"{name}={value}" for name, value in self.options.items())
         parts = [f"{self.network} with {options}" if options else self.network]
-        parts += ["on smaller frames"] if self.fit == "small" else []
-        parts += ["its flow reviewed"] if self.review else ["its flow refined"] if self.refine else []
+        parts += ["on smaller frames"] if self.fit in ("small", "quarter") else []
+        parts += ["its flow reviewed"] if review else ["its flow refined"] if self.refine else []
         return ", ".join(parts)
 
 
@@ -42,20 +43,29 @@ PRESETS = {
     "balanced": Preset("fastflownet", {"fine_iterations": 0}, None, 2),
     "best": Preset("fastflownet", {"fine_iterations": 1}, None, 2),
 }
+# In their place where the review follows and nothing is said of the network: coarser, and time for a longer review.
+SKETCHERS = {"fast": Preset("ladderflow", {}, "quarter", 1)}
 DEFAULT = "balanced"
 
 
-def preset(speed: str) -> Preset:
-    """The preset of that name; InputError for another."""
+def preset(speed: str, network: str | None = None) -> Preset:
+    """The preset of that name, or its form for that network if it has one; InputError for another."""
     if speed not in PRESETS:
         raise InputError(f"Unknown speed '{speed}'; choose from {', '.join(PRESETS)}.")
-    return PRESETS[speed]
+    return SKETCHERS[speed] if speed in SKETCHERS and SKETCHERS[speed].network == network else PRESETS[speed]
 
 
-def shipped_network(speed: str) -> "FlowNetwork":
+def usual_network(speed: str) -> str:
+    """The network that a speed takes on this machine where nothing else is asked for."""
+    from mdflow.kernels.review import has_review  # which needs PyTorch, and an exported network does not
+
+    return (SKETCHERS[speed] if speed in SKETCHERS and has_review() else preset(speed)).network
+
+
+def shipped_network(speed: str, network: str | None = None) -> "FlowNetwork":
     """The network of a preset, with the weights that come with mdflow."""
     # The one place below the commands that knows the weights: a speed is a network, so it must be able to open it.
     from teachers import load
 
-    chosen = preset(speed)
+    chosen = preset(speed, network)
     return load(chosen.network, **chosen.options)

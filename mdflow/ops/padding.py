@@ -87,7 +87,16 @@ def own(original: Size, stride: int) -> Fit:
 
 def small(original: Size, stride: int) -> Fit:
     """`pad`, of frames at SMALL of their size: a seventh of the time, for a flow that is refined behind the network."""
-    inner = tuple(max(round(SMALL * length), 1) for length in original)
+    return _shrunk(original, stride, SMALL)
+
+
+def quarter(original: Size, stride: int) -> Fit:
+    """`pad`, of frames at a quarter of their size, for a flow that is reviewed behind the network."""
+    return _shrunk(original, stride, 0.25)
+
+
+def _shrunk(original: Size, stride: int, share: float) -> Fit:
+    inner = tuple(max(round(share * length), 1) for length in original)
     height, width = _missing(inner, stride)
     return Fit(original, inner, width // 2, width - width // 2, height // 2, height - height // 2, by_area=True)
 
@@ -98,6 +107,7 @@ FITS: dict[str, Callable[..., Fit]] = {
     "resize": resize,
     "own": own,
     "small": small,
+    "quarter": quarter,
 }
 
 

@@ -7,8 +7,9 @@ from mdflow.commands import main
 from mdflow.commands.speed import how_long, options_at
 from mdflow.data.io import read_flow, read_image, write_image
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.presets import PRESETS, Preset
+from mdflow.inference.presets import PRESETS, SKETCHERS, Preset
 from mdflow.kernels.review import has_review
+from teachers import WEIGHTS, load
 
 
 @pytest.fixture
@@ -32,7 +33,7 @@ def frames(tmp_path):
 
 
 def test_every_speed_is_a_network_that_comes_with_mdflow():
-    for speed, preset in PRESETS.items():
+    for speed, preset in (PRESETS | (SKETCHERS if has_review() else {})).items():
         predictor = Predictor(speed=speed)
         assert predictor.network.name == preset.network
         assert predictor.network.options.items() >= preset.options.items()
@@ -84,7 +85,19 @@ def test_how_long_in_words(seconds, pairs, said):
 
 @pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
 @pytest.mark.parametrize(("flags", "review"), [([], True), (["--refine"], True), (["--no-review"], False)])
-def test_the_review_can_be_left_out(frames, tmp_path, flags, review):
+def test_the_review_can_be_left_out(frames, tmp_path, capsys, flags, review):
     assert main(["predict", frames, "--speed", "fast", *flags, "-o", str(tmp_path / "out")]) == 0
+    assert ("reviewed" in capsys.readouterr().out) == review
     expected = Predictor(speed="fast", review=review)(*(read_image(f"{frames}/{number}.png") for number in (0, 1)))
     assert np.array_equal(read_flow(tmp_path / "out" / "flow" / "0.flo")[0], expected)
+
+
+@pytest.mark.parametrize(
+    "flags", [["--checkpoint", str(WEIGHTS / "fastflownet.safetensors")], ["--option", "fine_iterations=0"]]
+)
+def test_weights_and_options_that_are_given_at_fast_are_fastflownets(frames, tmp_path, flags):
+    assert main(["predict", frames, "--speed", "fast", *flags, "-o", str(tmp_path / "out")]) == 0
+    predict = Predictor(load("fastflownet", fine_iterations=0), "small", speed="fast", review=has_review())
+    expected = predict(*(read_image(f"{frames}/{number}.png") for number in (0, 1)))
+    assert np.array_equal(read_flow(tmp_path / "out" / "flow" / "0.flo")[0], expected)
+    assert main(["evaluate", "--speed", "fast", *flags, "--data", frames]) == 0
