@@ -10,12 +10,12 @@ from pathlib import Path
 import cv2
 import numpy as np
 import torch
-from safetensors.numpy import save
+from safetensors.numpy import load_file, save
 from tqdm import trange
 
 from mdflow import Predictor
 from mdflow.data.synthetic import Synthetic
-from mdflow.inference.plans import PLANS, weights_file
+from mdflow.inference.plans import PLANS, Step, weights_file
 from mdflow.inference.review import Review
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
@@ -69,6 +69,18 @@ def lessons_of(pairs: Sequence[Labelled], speed: str, seed: int) -> Iterator[Les
         yield lesson
 
 
+def borrowed(speed: str, folder: Path) -> dict[Step, np.ndarray]:
+    """The steps that "fast" takes from "balanced", in the folder or as shipped.
+
+    Trained behind its own coarse sketch they learn to distrust it, and erase fast things that it found in real frames.
+    """
+    if speed != "fast":
+        return {}
+    path = weights_file("balanced", folder)
+    weights = load_file(path if path.exists() else weights_file("balanced"))
+    return {PLANS["balanced"][int(place)]: values for place, values in weights.items()}
+
+
 def main(words: Sequence[str] | None = None) -> None:
     """Write the weights."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -81,10 +93,10 @@ def main(words: Sequence[str] | None = None) -> None:
     arguments = parser.parse_args(words)
     arguments.folder.mkdir(parents=True, exist_ok=True)
     pairs = list(pairs_of(arguments.pairs, arguments.textures, arguments.seed))
-    for speed in arguments.speed or PLANS:
+    for speed in sorted(arguments.speed or PLANS, key=lambda speed: speed == "fast"):
         lessons = list(lessons_of(pairs, speed, arguments.seed))
-        path = weights_file(speed, arguments.folder)
-        write_whole(path, save(train_review(PLANS[speed], lessons, arguments.steps, arguments.seed)))
+        path, known = weights_file(speed, arguments.folder), borrowed(speed, arguments.folder)
+        write_whole(path, save(train_review(PLANS[speed], lessons, arguments.steps, arguments.seed, known)))
         print(f"Wrote {path}.", flush=True)
 
 

@@ -1,4 +1,4 @@
-"""The steps that the review (mdflow.inference.review) takes at each speed, and the weights of their votes.
+"""The steps that the review (mdflow.inference.review) takes at each speed, and the weights of those that learn.
 
 Weights belong to their plan: after a change, scripts/train_review.py makes new ones.
 """
@@ -77,9 +77,9 @@ PLANS: dict[str, tuple[Step, ...]] = {
     "fast": (
         Search(16, 3, 8),
         Search(8, 1, 4),
-        Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6), 24),
+        Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES), 24),
         Settle(8, 32, 4, 14),
-        Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(8)),
+        Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(8), 24),
         Settle(4, 16, 4, 16),
         Settle(2, 8, 1, 12),
         Solve(1, 1, 6, softness=0.04),
@@ -131,5 +131,5 @@ def weights_file(speed: str, folder: Path = WEIGHTS) -> Path:
 
 @cache
 def weights_of(speed: str) -> dict[str, np.ndarray]:
-    """The weights of each vote of a plan, by its place in it."""
+    """The weights of each vote and settling of a plan, by its place in it."""
     return load_file(weights_file(speed))

@@ -1,6 +1,6 @@
 """Training the networks of a review (mdflow.inference.review), one step after the other, on pairs with exact flow."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 import numpy as np
@@ -141,15 +141,22 @@ def fit_settler(patches: Sequence[Tensor], step: Settle, steps: int) -> Settler:
     return settler
 
 
-def train_review(plan: Sequence[Step], lessons: Sequence[Lesson], steps: int, seed: int = 0) -> dict[str, np.ndarray]:
+def train_review(
+    plan: Sequence[Step],
+    lessons: Sequence[Lesson],
+    steps: int,
+    seed: int = 0,
+    borrowed: Mapping[Step, np.ndarray] | None = None,
+) -> dict[str, np.ndarray]:
     """The weights of a plan by their places, each learned from what those before left.
 
-    A vote learns in so many steps, a settling in a quarter of them; one that comes again keeps its weights.
+    A vote learns in so many steps, a settling in a quarter of them. One that comes again keeps its weights, and so
+    does one that is `borrowed`.
     """
     rng = np.random.default_rng(seed)
     torch.manual_seed(seed)
     weights: dict[str, np.ndarray] = {}
-    done = 0
+    known, done = dict(borrowed or {}), 0
 
     def brought_to(place: int) -> Iterator[Lesson]:
         for lesson in tqdm(lessons, desc=f"step {place + 1} of {len(plan)}", disable=None):
@@ -158,12 +165,12 @@ def train_review(plan: Sequence[Step], lessons: Sequence[Lesson], steps: int, se
             lesson.review.forget_images()
 
     for place, step in enumerate(plan):
-        if isinstance(step, Vote):
+        if isinstance(step, Vote) and step not in known:
             parts = [examples_of(lesson, step, CELLS, rng) for lesson in brought_to(place)]
-            weights[str(place)], done = fit(parts, step.hidden, steps).packed(), place
-        elif isinstance(step, Settle) and step in plan[:place]:
-            weights[str(place)] = weights[str(plan.index(step))]
-        elif isinstance(step, Settle):
+            known[step], done = fit(parts, step.hidden, steps).packed(), place
+        elif isinstance(step, Settle) and step not in known:
             patches = [patch for lesson in brought_to(place) for patch in patches_of(lesson, step, rng)]
-            weights[str(place)], done = fit_settler(patches, step, steps // 4).packed(), place
+            known[step], done = fit_settler(patches, step, steps // 4).packed(), place
+        if step in known:
+            weights[str(place)] = known[step]
     return weights

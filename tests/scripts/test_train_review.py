@@ -28,8 +28,15 @@ def test_an_intruder_moves_as_its_label_says(monkeypatch, seed):
     assert not lesson.truth[:, ~lesson.known].any()
 
 
+def test_fast_has_the_weights_of_balanced_where_it_has_its_steps(tmp_path):
+    weights = train_review.train_review(PLANS["fast"][:6], [], 0, borrowed=train_review.borrowed("fast", tmp_path))
+    assert len(weights) == 4
+    assert all(np.array_equal(values, weights_of("fast")[place]) for place, values in weights.items())
+
+
 @pytest.mark.slow
-def test_trained_votes_bring_their_scenes_nearer_to_the_truth(tmp_path):
+def test_trained_votes_bring_their_scenes_nearer_to_the_truth(tmp_path, monkeypatch):
+    monkeypatch.setattr(train_review, "borrowed", lambda *_: {})
     train_review.main([str(tmp_path), "--speed", "fast", "--pairs", "4", "--steps", "300"])
     weights = load_file(tmp_path / "fast.safetensors")
     assert {key: one.shape for key, one in weights.items()} == {
