@@ -11,6 +11,7 @@ from torch import Tensor
 from mdflow.config import AdaptConfig
 from mdflow.data import open_dataset
 from mdflow.data.batches import Batch, Cached, batches
+from mdflow.data.collages import WithThings
 from mdflow.data.mixture import Mixture
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.examine import PANEL_ROWS, Examiner
@@ -117,7 +118,7 @@ def run(
     """Train `network` in place on labelled footage, with pictures of `held_out`."""
 
     def stream(start: int) -> Iterator[Batch]:
-        crops = batches(lessons(labels, config), config, start, labels=True)
+        crops = batches(WithThings(lessons(labels, config), config.data.frame, config.seed), config, start, labels=True)
         return (one | more for one, more in zip(crops, views(labels, config, network.stride, start), strict=True))
 
     train(
