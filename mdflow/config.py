@@ -114,7 +114,7 @@ class OptimiserConfig(Settings):
     decoupled: bool = True
     """false: Adam instead of AdamW, with weight decay as a part of the gradient."""
     orthogonal: bool = False
-    """Whether convolutions learn by Muon in place of AdamW, which takes them further in the same steps."""
+    """Whether convolutions learn by Muon in place of AdamW, at the same learning rates."""
     decay_biases: bool = True
     """Whether biases decay too."""
     clip: Annotated[float, Field(gt=0)] = 1.0

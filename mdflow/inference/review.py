@@ -1,9 +1,10 @@
 """The review of a network's flow: edges put where the images have them, and small fast things found.
 
 A light network blurs motion across edges, and loses what is smaller than the way it moves. So, from coarse cells to
-fine ones, three kinds of step take turns: a *search* for each cell's best match however far off, a *vote* in which a
-learned scorer chooses among a cell's own motion, its neighbours' and that match, and a variational *solve* for the last
-part of a pixel. Which steps a speed takes is its plan (mdflow.inference.plans).
+fine ones, four kinds of step take turns: a *search* for each cell's best match however far off, a *vote* in which a
+learned scorer chooses among a cell's own motion, its neighbours' and that match, a variational step that *settles* the
+flow by learned weights, and a plain *solve* for the last part of a pixel.
+Which steps a speed takes is its plan (mdflow.inference.plans).
 """
 
 from collections.abc import Mapping, Sequence
@@ -50,7 +51,7 @@ class Review:
         self._pairs: dict[int, Pair] = {}
 
     def follow(self, plan: Sequence[Step], weights: Mapping[str, np.ndarray], first: int = 0) -> None:
-        """Take the steps of a plan from the place `first` on; `weights` are those of its votes, by their places."""
+        """Take the steps of a plan from the place `first` on; `weights` are those of its learned steps, by their places."""
         for place in range(first, len(plan)):
             self.take(plan[place], weights.get(str(place)))
 
