@@ -51,7 +51,7 @@ class Review:
         self._pairs: dict[int, Pair] = {}
 
     def follow(self, plan: Sequence[Step], weights: Mapping[str, np.ndarray], first: int = 0) -> None:
-        """Take the steps of a plan from the place `first` on; `weights` are those of its learned steps, by their places."""
+        """Take the steps of a plan from the place `first` on; `weights` are those of its steps, by their places."""
         for place in range(first, len(plan)):
             self.take(plan[place], weights.get(str(place)))
 
