@@ -24,7 +24,9 @@ def test_an_intruder_moves_as_its_label_says(monkeypatch, seed):
     review = Review(black, black, Grid(np.zeros((2, 40, 56), np.float32), 8))
     lesson = intruders.with_intruder(Lesson(review, np.zeros((2, 320, 448)), black[..., 0] > 0), texture, rng)
     one, two = lesson.review.images
-    assert np.median(np.abs(warp(two, lesson.truth.transpose(1, 2, 0)) - one)[lesson.known]) < 4
+    x, y = np.indices((320, 448))[::-1] + lesson.truth
+    stays = lesson.known & (x >= 0) & (x < 447) & (y >= 0) & (y < 319)
+    assert np.median(np.abs(warp(two, lesson.truth.transpose(1, 2, 0)) - one)[stays]) < 4
     assert not lesson.truth[:, ~lesson.known].any()
 
 
