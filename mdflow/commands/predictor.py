@@ -150,9 +150,8 @@ def make_predictor(
 
     size = tuple(arguments.size) if arguments.size else None
     device = pick_device(arguments.device)
-    chosen = (
-        arguments.fit or (None if size or speed is None else preset(speed, getattr(network, "name", None)).fit) or fit
-    )
+    of_speed = None if size or speed is None else preset(speed, getattr(network, "name", None)).fit
+    chosen = arguments.fit or of_speed or fit
     refine = None if speed and arguments.refine else arguments.refine  # a speed knows how thoroughly
     review = getattr(arguments, "review", None)  # a program may have made the arguments itself
     return Predictor(network, chosen, size, arguments.compile, device, arguments.precision, speed, refine, review)

@@ -44,7 +44,7 @@ def say_speed(speed: str, predictor: "Predictor | None" = None) -> str:
     if predictor is not None:
         name = predictor.network.name
         chosen = preset(speed, name)
-        options = {key: predictor.network.options[key] for key in chosen.options} if name == chosen.network else {}
+        options = {key: value for key, value in predictor.network.options.items() if key in chosen.options}
         words = chosen._replace(network=name, options=options, refine=predictor.refine).describe(bool(predictor.review))
     return f"Speed {speed}: {words}; --speed {others} for another."
 
