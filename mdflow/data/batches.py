@@ -151,6 +151,11 @@ def reverse(pair: Sample) -> Sample:
     )
 
 
+def either_way(pair: Sample, rng: np.random.Generator) -> Sample:
+    """A labelled pair, half of the time played backwards if its flow is known that way too."""
+    return reverse(pair) if rng.random() < 0.5 and pair.flow21 is not None else pair
+
+
 def cut(pair: Sample, size: tuple[int, int], resize: bool, rng: np.random.Generator) -> Sample:
     """A random part of `size` (height, width), after shrinking to just cover it if `resize`; smaller frames grow."""
     pair = replace(pair, fine12=None)

@@ -13,7 +13,7 @@ import numpy as np
 from torch.utils.data import default_collate
 
 from mdflow.config import RunConfig
-from mdflow.data.batches import Batch, cut, planes, reverse
+from mdflow.data.batches import Batch, cut, either_way, planes
 from mdflow.data.decoys import add_wall, shadowed, vignetted
 from mdflow.data.sample import Dataset, Sample
 from mdflow.data.scenes.scenery import draw_outline, random_direction
@@ -61,8 +61,7 @@ class Collages:
     def ground(self, rng: np.random.Generator) -> tuple[list[np.ndarray], np.ndarray, np.ndarray]:
         """A part of a pair as a shaking camera sees it: the images, their flow, and 255 where that is known."""
         pair = self.dataset[int(rng.integers(len(self.dataset)))]
-        if rng.random() < 0.5 and pair.flow21 is not None:
-            pair = reverse(pair)
+        pair = either_way(pair, rng)
         assert pair.flow12 is not None  # the set is labelled
         whole = np.array(pair.image1.shape[1::-1])
         scales = min(whole / self.sides) * rng.uniform(0.7, 1) * rng.uniform(0.85, 1, 2)
@@ -131,8 +130,7 @@ class WithThings:
 
     def __getitem__(self, index: int) -> Sample:
         rng, pair = np.random.default_rng([self.seed, index, 17]), self.dataset[index // self.TIMES]
-        if rng.random() < 0.5 and pair.flow21 is not None:
-            pair = reverse(pair)
+        pair = either_way(pair, rng)
         pair = cut(pair, self.collages.places.shape[:2], True, rng)
         assert pair.flow12 is not None  # the set is labelled
         images, flow, known = [pair.image1.copy(), pair.image2.copy()], pair.flow12.copy(), pair.known1.astype(np.uint8)

@@ -29,6 +29,11 @@ class Lesson(NamedTuple):
     truth: np.ndarray
     known: np.ndarray
 
+    def on(self, cell: int) -> tuple[np.ndarray, np.ndarray]:
+        """The true flow on such cells, and those where all of it is known."""
+        truth = self.review.on(cell, Grid(self.truth.astype(np.float32), 1))
+        return truth, shrunk(self.known.astype(np.float32), cell) == 1
+
 
 class Examples(NamedTuple):
     """Of n cells with K candidates: evidence (n,K,FEATURES), motion less the truth (n,K,2) in pixels, weight (n,)."""
@@ -69,8 +74,7 @@ def examples_of(lesson: Lesson, vote: Vote, count: int, rng: np.random.Generator
     """About so many cells of a pair: wrong ones are drawn more often, and count as much less."""
     review = lesson.review
     fields, back = review.fields(vote)
-    truth = review.on(vote.cell, Grid(lesson.truth.astype(np.float32), 1))
-    known = shrunk(lesson.known.astype(np.float32), vote.cell) == 1
+    truth, known = lesson.on(vote.cell)
     error = vote.cell * np.linalg.norm(fields[0] - truth, axis=0) * known
     need = (error + 0.5 * error.mean() + 0.01) ** 0.8
     chance = np.minimum(count * need / need.sum(), 1)
@@ -116,8 +120,8 @@ def patches_of(lesson: Lesson, step: Settle, rng: np.random.Generator) -> list[T
     Fine cells are for the last part of a pixel, so there a pair with large errors counts still less.
     """
     review = lesson.review
-    flow, truth = (review.on(step.cell, grid) for grid in (review.flow, Grid(lesson.truth.astype(np.float32), 1)))
-    known = shrunk(lesson.known.astype(np.float32), step.cell) == 1
+    flow = review.on(step.cell, review.flow)
+    truth, known = lesson.on(step.cell)
     error = step.cell * np.linalg.norm(flow - truth, axis=0) * known
     weights = step.cell * known[None] / np.float32(error.mean() + SMALL) ** (0.5 if step.cell > 4 else 0.75)
     maps = review.overlay(step.cell, flow).evidence(), flow, truth, weights.astype(np.float32)

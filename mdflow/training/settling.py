@@ -25,9 +25,8 @@ class Settler(nn.Module):
         clues = typical[:CLUES].flatten(1)
         self.mean, self.deviation = clues.mean(1), clues.std(1) + 0.1
         self.first, self.last = nn.Linear(CLUES, step.hidden), nn.Linear(2 * step.hidden, VERDICTS)
-        self.between = [nn.Linear(2 * step.hidden, step.hidden) for _ in range(step.depth)]
-        self.registered = nn.ModuleList(self.between)
-        self.beyond = nn.Parameter(torch.linspace(-2 * step.sweeps, -1, 2 * step.sweeps).neg().log().clamp(max=2.8))
+        self.between = nn.ModuleList(nn.Linear(2 * step.hidden, step.hidden) for _ in range(step.depth))
+        self.beyond = nn.Parameter(torch.arange(2.0 * step.sweeps, 0, -1).log().clamp(max=2.8))
         nn.init.constant_(self.first.bias, 0.5)  # of so few units none may start dead
         nn.init.zeros_(self.last.weight)
         self.last.bias.data = torch.tensor(START) / LOUD
@@ -35,7 +34,7 @@ class Settler(nn.Module):
     def layers(self) -> list[tuple[Tensor, Tensor]]:
         """Biases and weights of each layer, for clues as they come."""
         first = self.first.weight / self.deviation
-        between = [(layer.bias, layer.weight) for layer in self.between]
+        between = [(layer.get_parameter("bias"), layer.get_parameter("weight")) for layer in self.between]
         return [
             (self.first.bias - first @ self.mean, first),
             *between,
@@ -103,7 +102,7 @@ def relaxed(equations: Tensor, beyond: Tensor) -> Tensor:
 
 
 class Sweeps(torch.autograd.Function):
-    """Equations (2 colours,9,n) to their solution (2 colours,2,n). Autograd would take three times as long."""
+    """Equations (2 colours,9,n) to their solution (2 colours,2,n), with gradients that are summed in place."""
 
     @staticmethod
     def forward(ctx: Any, equations: Tensor, beyond: Tensor, half_row: int) -> Tensor:

@@ -11,7 +11,7 @@ import numpy as np
 from torch import Tensor
 
 from mdflow.config import AdaptConfig
-from mdflow.data.batches import Batch, Cached, cut, label_planes, planes, reverse
+from mdflow.data.batches import Batch, Cached, cut, either_way, label_planes, planes
 from mdflow.data.sample import Dataset
 from mdflow.data.synthetic import Synthetic
 from mdflow.networks.fastflownet import FastFlowNet
@@ -48,8 +48,7 @@ def views(labels: Dataset, config: AdaptConfig, stride: int, start: int) -> Iter
                 height, width = min(height, CLOSE[0]), min(width, CLOSE[1])
                 if rng.random() < config.scenes / 2:
                     pair = slow[int(rng.integers(len(slow)))]
-            if rng.random() < 0.5 and pair.flow21 is not None:
-                pair = reverse(pair)
+            pair = either_way(pair, rng)
             pair = cut(pair, (height, width), False, rng)
             parts = {"image1": planes(pair.image1), "image2": planes(pair.image2)} | label_planes(pair)
             batch |= {f"{name}_{part}": parts[part][None] for part in PARTS}
