@@ -20,7 +20,7 @@ SOURCES = Path(__file__).with_name("cpp")
 PREBUILT = Path(__file__).with_name("prebuilt")  # the libraries that came with a wheel
 FLAGS = {"AVX2": ["-mavx2", "-mfma"], "AVX512": ["-mavx512f", "-mfma"]}  # by the name that PyTorch gives a processor
 MATRIX_FLAGS = ["-mavx512bw", "-mavx512vl", "-mavx512bf16", "-mamx-tile", "-mamx-bf16"]  # also, with a matrix unit
-OPTIONS = ["-O3", "-std=c++17", "-fopenmp", "-shared", "-fPIC"]
+OPTIONS = ["-O3", "-fno-trapping-math", "-std=c++17", "-fopenmp", "-shared", "-fPIC"]
 VARIANTS = [*FLAGS.values(), FLAGS["AVX512"] + MATRIX_FLAGS]  # those that a wheel has
 
 
