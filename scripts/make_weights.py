@@ -1,6 +1,7 @@
 """Train the weights that ship with mdflow by a recipe in configs/shipped/: all of its stages, one after the other.
 
-python scripts/make_weights.py configs/shipped/fastflownet.yaml --videos CLIPS [-o OUT] [--only STAGE ...] [--dry-run]
+python scripts/make_weights.py configs/shipped/fastflownet.yaml --videos CLIPS [-o OUT] [--only STAGE ...]
+    [--set KEY=VALUE ...] [--dry-run]
 
 The same command continues after a stop. Finished stages are skipped: remove the result of one to make it again. The
 last stage gives the weights; copy its file to teachers/weights/ to ship them.
@@ -19,7 +20,7 @@ from pydantic import Field
 from mdflow.commands import main as mdflow
 from mdflow.config import AUTO, SHIPPED, UNTRAINED, PretrainConfig, RunConfig, SuperviseConfig
 from mdflow.errors import InputError
-from mdflow.system.settings import Settings, build
+from mdflow.system.settings import Settings, build, split_setting
 
 VERBS: dict[str, type[RunConfig]] = {"pretrain": PretrainConfig, "supervise": SuperviseConfig}
 
@@ -55,6 +56,7 @@ def main() -> int:
     parser.add_argument("-o", "--out", type=Path, help="the folder of all stages (default runs/NAME of the recipe)")
     parser.add_argument("--videos", type=Path, default=Path("data/clips"), help="the folder of the recipe's videos")
     parser.add_argument("--only", nargs="+", metavar="STAGE", help="run these stages alone")
+    parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of every training")
     parser.add_argument("--dry-run", action="store_true", help="print the commands")
     arguments = parser.parse_args()
     try:
@@ -113,7 +115,7 @@ def steps_of(recipe: Recipe, arguments: argparse.Namespace) -> Iterator[Step]:
         yield Step("textures", ["python", "scripts/video_textures.py", str(textures), *map(str, clips)], None)
         shared["data.synthetic.textures"] = str(textures)
     results: dict[str, Path] = {}
-    before = UNTRAINED
+    before, given = UNTRAINED, dict(map(split_setting, getattr(arguments, "set", ())))
     for stage, own in recipe.stages.items():
         if "mean" in own:
             command, result = mean(recipe.network, own, results), out / f"{stage}.safetensors"
@@ -122,7 +124,7 @@ def steps_of(recipe: Recipe, arguments: argparse.Namespace) -> Iterator[Step]:
             result = out / f"{stage}.safetensors"
             command = ["python", "scripts/borrow_encoder.py", weights(before, results), "-o", str(result)]
         else:
-            settings = {"network.init": before} | shared | own
+            settings = {"network.init": before} | shared | own | given
             command, result = training(settings, out / stage, results), out / stage / "network.safetensors"
         yield Step(stage, command, result)
         results[stage], before = result, stage

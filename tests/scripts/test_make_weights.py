@@ -56,6 +56,13 @@ def test_a_shipped_recipe_is_valid_and_ends_with_its_network(name, make, capsys)
     assert commands[-1].endswith(f"-o OUT/{name}.safetensors")
 
 
+def test_settings_of_the_command_win_over_the_recipe(make, capsys):
+    flags = "--dry-run", "--only", "stage3", "--set", "seed=7", "--set", "network.init=shipped"
+    assert make(ROOT / "configs" / "shipped" / "ladderflow.yaml", *flags) == 0
+    words = capsys.readouterr().out.split()
+    assert {"seed=7", "network.init=shipped"} < set(words) and "seed=3" not in words
+
+
 def test_a_recipe_runs_and_skips_what_is_finished(tmp_path, make, capsys):
     recipe = tmp_path / "tiny.yaml"
     recipe.write_text(yaml.safe_dump(TINY, sort_keys=False))
