@@ -16,6 +16,7 @@ from tqdm import trange
 from mdflow import Predictor
 from mdflow.data.synthetic import Synthetic
 from mdflow.inference.plans import PLANS, Step, weights_file
+from mdflow.inference.presets import shipped_network
 from mdflow.inference.review import Review
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
@@ -60,8 +61,9 @@ def pairs_of(count: int, textures: Path | None, seed: int) -> Iterator[Labelled]
 
 
 def lessons_of(pairs: Sequence[Labelled], speed: str, seed: int) -> Iterator[Lesson]:
-    """Each pair with the flow that the network of a speed gives to the review."""
-    sketch, rng = Predictor(speed=speed, review=True).sketch, np.random.default_rng(seed)
+    """Each pair with the flow that the network of a speed gives to the review; for "balanced" the finer FastFlowNet."""
+    network = shipped_network(speed) if speed == "balanced" else None
+    sketch, rng = Predictor(network, speed=speed, review=True).sketch, np.random.default_rng(seed)
     for one, two, truth, known in pairs:
         lesson = Lesson(Review(one, two, sketch(one, two)), truth, known)
         for _ in range(rng.integers(1, 4) if rng.random() < INTRUDED else 0):
@@ -70,11 +72,11 @@ def lessons_of(pairs: Sequence[Labelled], speed: str, seed: int) -> Iterator[Les
 
 
 def borrowed(speed: str, folder: Path) -> dict[Step, np.ndarray]:
-    """The steps that "fast" takes from "balanced", in the folder or as shipped.
+    """The steps that the other speeds take from "balanced", in the folder or as shipped.
 
-    Trained behind its own coarse sketch they learn to distrust it, and erase fast things that it found in real frames.
+    Trained behind a coarse sketch they learn to distrust it, and erase fast things that it found in real frames.
     """
-    if speed != "fast":
+    if speed == "balanced":
         return {}
     path = weights_file("balanced", folder)
     weights = load_file(path if path.exists() else weights_file("balanced"))
@@ -87,13 +89,13 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("folder", type=Path)
     parser.add_argument("--speed", action="append", choices=PLANS, help="may be repeated (default: all)")
     parser.add_argument("--textures", type=Path, help="images for half of the surfaces, see video_textures.py")
-    parser.add_argument("--pairs", type=int, default=1200, help="each takes up to 6 MB of memory")
+    parser.add_argument("--pairs", type=int, default=1200, help="each takes up to 12 MB of memory")
     parser.add_argument("--steps", type=int, default=6000, help="of each vote; a settling takes a quarter")
     parser.add_argument("--seed", type=int, default=0)
     arguments = parser.parse_args(words)
     arguments.folder.mkdir(parents=True, exist_ok=True)
     pairs = list(pairs_of(arguments.pairs, arguments.textures, arguments.seed))
-    for speed in sorted(arguments.speed or PLANS, key=lambda speed: speed == "fast"):
+    for speed in sorted(arguments.speed or PLANS, key=lambda speed: speed != "balanced"):
         lessons = list(lessons_of(pairs, speed, arguments.seed))
         path, known = weights_file(speed, arguments.folder), borrowed(speed, arguments.folder)
         write_whole(path, save(train_review(PLANS[speed], lessons, arguments.steps, arguments.seed, known)))

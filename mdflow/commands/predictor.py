@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor
     from mdflow.networks.network import FlowNetwork
 
-FITS = ("pad", "pad-bottom", "resize", "own", "small", "quarter")  # mdflow.ops.padding.FITS
+FITS = ("pad", "pad-bottom", "resize", "own", "half", "small", "quarter")  # mdflow.ops.padding.FITS
 PRECISIONS = ("float32", "bfloat16")  # mdflow.inference.predictor.PRECISIONS
 STAGES = {
     "float": "float.safetensors",

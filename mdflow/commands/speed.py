@@ -31,10 +31,10 @@ def network_at(speed: str, arguments: argparse.Namespace) -> str:
 
 def options_at(speed: str | None, name: str, options: list[str]) -> list[str]:
     """The options of a network at a speed: those of --option, and the preset's if it has this very network."""
-    if speed is None or preset(speed).network != name:
+    if speed is None or preset(speed, name).network != name:
         return options
     given = {parse_option(option)[0] for option in options}
-    return [f"{key}={value}" for key, value in preset(speed).options.items() if key not in given] + options
+    return [f"{key}={value}" for key, value in preset(speed, name).options.items() if key not in given] + options
 
 
 def say_speed(speed: str, predictor: "Predictor | None" = None) -> str:

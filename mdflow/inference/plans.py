@@ -55,12 +55,25 @@ class Settle(NamedTuple):
     sweeps: int = 8
 
 
-Step = Search | Vote | Solve | Settle
+class Reverse(NamedTuple):
+    """From here on the way back takes every step too. It starts from LadderFlow's flow on such cells."""
+
+    cell: int
 
 
-def own(last: int) -> tuple[Candidate, ...]:
-    """What the fields up to this one have at the cell itself."""
-    return tuple(map(Candidate, range(last + 1)))
+class Meet(NamedTuple):
+    """Each way gets the other's flow on such cells in place of its matches; at the `last` meeting the way back ends."""
+
+    cell: int
+    last: bool = False
+
+
+Step = Search | Vote | Solve | Settle | Reverse | Meet
+
+
+def own(last: int, *more: int) -> tuple[Candidate, ...]:
+    """What the fields up to this one, and `more`, have at the cell itself."""
+    return tuple(map(Candidate, [*range(last + 1), *more]))
 
 
 def sides(away: int, field: int = FLOW) -> tuple[Candidate, ...]:
@@ -73,6 +86,20 @@ def corners(away: int, field: int = FLOW) -> tuple[Candidate, ...]:
     return tuple(Candidate(field, right, down) for down in (away, -away) for right in (away, -away))
 
 
+COARSE: tuple[Step, ...] = (
+    Search(16, 4, 8),
+    Search(8, 2, 8),
+    Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES), 24),
+    Settle(8, 32, 4, 14),
+    Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(8), 24),
+    Settle(8, 32, 4, 14),
+    Settle(4, 16, 4, 16),
+    Search(4, 2, 3),
+    Vote(4, own(EARLIER) + sides(1) + corners(3) + sides(8), calm=0.5),
+    Settle(4, 16, 4, 16),
+    Vote(4, own(MATCHES) + corners(1) + sides(3) + corners(12), calm=1),
+    Settle(4, 16, 3, 16),
+)
 PLANS: dict[str, tuple[Step, ...]] = {
     "fast": (
         Search(16, 3, 8),
@@ -84,42 +111,24 @@ PLANS: dict[str, tuple[Step, ...]] = {
         Settle(2, 8, 1, 12),
         Solve(1, 1, 6, softness=0.04),
     ),
-    "balanced": (
-        Search(16, 4, 8),
-        Search(8, 2, 8),
-        Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES), 24),
-        Settle(8, 32, 4, 14),
-        Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(8), 24),
-        Settle(8, 32, 4, 14),
-        Settle(4, 16, 4, 16),
-        Search(4, 2, 3),
-        Vote(4, own(EARLIER) + sides(1) + corners(3) + sides(8), calm=0.5),
-        Settle(4, 16, 4, 16),
-        Vote(4, own(MATCHES) + corners(1) + sides(3) + corners(12), calm=1),
-        Settle(4, 16, 3, 16),
-        Settle(2, 16, 1, 16),
-        Solve(1, 1),
-    ),
+    "balanced": (*COARSE, Settle(2, 16, 1, 16), Solve(1, 1)),
     "best": (
-        Search(16, 4, 8),
-        Search(8, 4, 8),
-        Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + corners(12) + sides(1, MATCHES), 32),
-        Settle(8, 32, 4, 14),
-        Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(6) + sides(16), 32),
-        Search(4, 4, 8),
-        Vote(4, own(NETWORK) + sides(1) + corners(3) + sides(8) + corners(1, MATCHES), 32),
+        Reverse(4),
+        *COARSE,
+        Meet(4),
+        Vote(4, own(CAMERA, NETWORK) + corners(1) + sides(3) + corners(8) + sides(24) + sides(2, MATCHES), 32),
         Settle(4, 32, 4, 20),
-        Vote(4, own(NETWORK) + corners(1) + sides(3) + corners(8) + sides(24), 32),
+        Search(4, 3, 8),
+        Vote(4, own(CAMERA) + sides(1) + corners(2) + sides(6) + corners(16) + corners(1, MATCHES), 32),
         Settle(4, 32, 4, 20),
-        Search(4, 2, 8),
-        Vote(4, own(CAMERA) + sides(1) + corners(2) + sides(6) + corners(16) + sides(2, MATCHES), 32),
-        Settle(4, 32, 4, 20),
+        Settle(2, 16, 1, 16),
+        Meet(2),
+        Vote(2, own(CAMERA) + sides(1) + corners(2) + sides(6) + corners(12), 24),
         Settle(2, 32, 3, 20),
-        Search(2, 2, 4),
-        Vote(2, own(NETWORK) + sides(1) + corners(2) + sides(6) + corners(12), 24),
-        Settle(2, 32, 3, 20),
-        Settle(2, 32, 3, 20),
-        Solve(1, 2),
+        Solve(1, 1),
+        Meet(1, last=True),
+        Vote(1, own(MATCHES, EARLIER) + sides(1) + corners(2) + sides(4), 24),
+        Vote(1, own(FLOW) + corners(1) + sides(2) + corners(6), calm=0.5),
     ),
 }
 

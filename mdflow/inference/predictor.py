@@ -34,7 +34,7 @@ class Predictor:
 
     `fit` names the way to meet the network's stride (mdflow.ops.padding.FITS): "pad", the default, as RAFT for Sintel,
     "pad-bottom" as RAFT for KITTI, "resize" as MDFlow, to `size` (height, width) or to the nearest multiples, "own",
-    "small", "quarter".
+    "half", "small", "quarter".
     With `refine` the flow is brought nearer to the images behind the network (mdflow.inference.refinement); 2
     in place of True does a little more. `review` does much more in its place (mdflow.inference.review), as thoroughly
     as the speed says, else as "best". A speed has it behind its own kind of network, unless `refine` is given.

@@ -32,7 +32,7 @@ class Preset(NamedTuple):
         review = self.review if review is None else review
         options = " and ".join(f"{name}={value}" for name, value in self.options.items())
         parts = [f"{self.network} with {options}" if options else self.network]
-        parts += ["on smaller frames"] if self.fit in ("small", "quarter") else []
+        parts += ["on smaller frames"] if self.fit in ("half", "small", "quarter") else []
         parts += ["its flow reviewed"] if review else ["its flow refined"] if self.refine else []
         return ", ".join(parts)
 
@@ -44,7 +44,11 @@ PRESETS = {
     "best": Preset("fastflownet", {"fine_iterations": 1}, None, 2),
 }
 # In their place where the review follows and nothing is said of the network: coarser, and time for a longer review.
-SKETCHERS = {"fast": Preset("ladderflow", {}, "quarter", 1)}
+SKETCHERS = {
+    "fast": Preset("ladderflow", {}, "quarter", 1),
+    "balanced": Preset("ladderflow", {"coarse_steps": 3, "finest_steps": 2}, "half", 2),
+    "best": Preset("ladderflow", {"coarse_steps": 3, "finest_steps": 2}, "half", 2),
+}
 DEFAULT = "balanced"
 
 
@@ -62,10 +66,10 @@ def usual_network(speed: str) -> str:
     return (SKETCHERS[speed] if speed in SKETCHERS and has_review() else preset(speed)).network
 
 
-def shipped_network(speed: str, network: str | None = None) -> "FlowNetwork":
+def shipped_network(speed: str, network: str | None = None, **options: object) -> "FlowNetwork":
     """The network of a preset, with the weights that come with mdflow."""
     # The one place below the commands that knows the weights: a speed is a network, so it must be able to open it.
     from teachers import load
 
     chosen = preset(speed, network)
-    return load(chosen.network, **chosen.options)
+    return load(chosen.network, **{**chosen.options, **options})

@@ -4,6 +4,7 @@ A light network blurs motion across edges, and loses what is smaller than the wa
 fine ones, four kinds of step take turns: a *search* for each cell's best match however far off, a *vote* in which a
 learned scorer chooses among a cell's own motion, its neighbours' and that match, a variational step that *settles* the
 flow by learned weights, and a plain *solve* for the last part of a pixel.
+The way back may take the same steps and *meet* the way there: each then knows what the other has found.
 Which steps a speed takes is its plan (mdflow.inference.plans).
 """
 
@@ -15,8 +16,9 @@ import numpy as np
 import torch
 
 from mdflow.inference.carrying import better_of, carried
-from mdflow.inference.plans import PLANS, Search, Settle, Solve, Step, Vote, weights_of
+from mdflow.inference.plans import PLANS, Meet, Reverse, Search, Settle, Solve, Step, Vote, weights_of
 from mdflow.inference.refinement import SMALLEST, gray_levels
+from mdflow.inference.way_back import inverse, sketch_back
 from mdflow.kernels.refinement import refine_flow
 from mdflow.kernels.review import CAMERA, Pair
 from mdflow.kernels.settling import Overlay, rimmed
@@ -24,6 +26,7 @@ from mdflow.ops.padding import Fit
 
 BLUR = 0.7  # pixels, of the frames for a solve: sharper ones draw the flow to whole pixels
 FLAT, BEYOND = 0.5, 1.9  # of a solve: bolder than behind a network alone, since it starts from coarser cells
+MOST_VOTERS = 9_000_000  # in larger frames than 4K single pixels have no vote: it would take gigabytes
 SAMPLES = 400  # cells that say how the camera moves
 
 
@@ -41,6 +44,7 @@ class Review:
         self.images, self.size = (image1, image2), image1.shape[:2]
         self.flow = self.earlier = self.network = flow
         self.matches: Grid | None = None
+        self.back: Review | None = None
         self._cameras: dict[int, np.ndarray] = {}
         self.forget_images()
 
@@ -49,6 +53,8 @@ class Review:
         self._pixels: dict[int, list[np.ndarray]] = {}
         self._rimmed: dict[int, list[np.ndarray]] = {}
         self._pairs: dict[int, Pair] = {}
+        if self.back is not None:
+            self.back.forget_images()
 
     def follow(self, plan: Sequence[Step], weights: Mapping[str, np.ndarray], first: int = 0) -> None:
         """Take the steps of a plan from the place `first` on; `weights` are those of its steps, by their places."""
@@ -64,6 +70,25 @@ class Review:
 
     def take(self, step: Step, weights: np.ndarray | None = None) -> None:
         """One step; those that were learned need their weights."""
+        if step.cell == 1 and not isinstance(step, Solve) and self.size[0] * self.size[1] > MOST_VOTERS:
+            return
+        if isinstance(step, Reverse):
+            sketch = Grid(sketch_back(self.pixels(step.cell)), step.cell)
+            self.back = Review(self.images[1], self.images[0], sketch)
+        elif isinstance(step, Meet):
+            assert self.back is not None  # a plan reverses first
+            self.meet(self.back, step.cell)
+            if step.last:
+                self.back = None
+            else:
+                self.back.meet(self, step.cell)
+        else:
+            self.advance(step, weights)
+            if self.back is not None:
+                self.back.advance(step, weights)
+
+    def advance(self, step: Search | Vote | Settle | Solve, weights: np.ndarray | None) -> None:
+        """A step of this way alone."""
         if isinstance(step, Search):
             flow = self.on(step.cell, self.flow)
             guesses = np.stack([flow, -flow]) if self.matches is None else self.on(step.cell, self.matches, sharp=True)
@@ -80,6 +105,11 @@ class Review:
         else:
             found = self.solved(step)
         self.earlier, self.flow = self.flow, Grid(found, step.cell)
+
+    def meet(self, other: "Review", cell: int) -> None:
+        """Take the flow of the other way as the matches of image 2, and its inverse as those of image 1."""
+        back = other.on(cell, other.flow)
+        self.matches = Grid(np.stack([inverse(back, self.on(cell, self.flow)), back]), cell)
 
     def solved(self, step: Solve) -> np.ndarray:
         """The flow after a solve."""
@@ -138,6 +168,8 @@ class Review:
         if cell not in self._pixels:
             if cell == 2:
                 self._pixels[cell] = [cv2.cvtColor(image, cv2.COLOR_RGB2RGBA) for image in self.images]
+            elif cell == 1:
+                self._pixels[cell] = [cv2.resize(image, None, fx=2, fy=2) for image in self.pixels(2)]
             else:
                 self._pixels[cell] = [halved(image) for image in self.pixels(cell // 2)]
         return self._pixels[cell]
@@ -158,6 +190,15 @@ def reviewed(
         review.recall(before)
     review.follow(PLANS[speed], weights_of(speed))
     return review.on(1, review.flow)
+
+
+def reviewed_both_ways(image1: np.ndarray, image2: np.ndarray, forth: Grid, back: Grid) -> list[np.ndarray]:
+    """The flows there and back after the plan of "best", from a sketch of each: in two thirds of the time of two."""
+    review, other = Review(image1, image2, forth), Review(image2, image1, back)
+    review.back = other
+    plan = [Meet(step.cell) if isinstance(step, Meet) else step for step in PLANS["best"]]
+    review.follow(plan, weights_of("best"), first=1)  # behind its Reverse
+    return [way.on(1, way.flow) for way in (review, other)]
 
 
 def grid_of(flow: np.ndarray, fit: Fit) -> Grid:

@@ -90,6 +90,11 @@ def small(original: Size, stride: int) -> Fit:
     return _shrunk(original, stride, SMALL)
 
 
+def half(original: Size, stride: int) -> Fit:
+    """`pad`, of frames at half of their size, for a flow that is reviewed behind the network."""
+    return _shrunk(original, stride, 0.5)
+
+
 def quarter(original: Size, stride: int) -> Fit:
     """`pad`, of frames at a quarter of their size, for a flow that is reviewed behind the network."""
     return _shrunk(original, stride, 0.25)
@@ -106,6 +111,7 @@ FITS: dict[str, Callable[..., Fit]] = {
     "pad-bottom": pad_bottom,
     "resize": resize,
     "own": own,
+    "half": half,
     "small": small,
     "quarter": quarter,
 }
