@@ -280,6 +280,12 @@ class AdaptConfig(RunConfig):
     """Weight of a nearly whole frame at its own size, learned in each step beside the crops of shrunk frames."""
     close: Weight = 4.0
     """Weight of a small part of one, learned through FastFlowNet's fine iterations."""
+    focus: Share = 0.7
+    """Share of those two that show where the network differs most from the labels."""
+    near: Weight = 0.7
+    """If FastFlowNet starts within so many pixels of the labels, only detail is learned: `wide` 0, `coarse` false."""
+    coarse: bool = True
+    """Whether its three coarsest decoders learn; on slow footage they only forget fast motion."""
     scenes: Annotated[float, Field(ge=0, lt=1)] = 0.5
     """Share of synthetic scenes among the crops, so that nothing is forgotten."""
     moved: Annotated[float, Field(ge=0, lt=1)] = 0.25
@@ -290,7 +296,7 @@ class AdaptConfig(RunConfig):
     augment: AugmentConfig = AugmentConfig(
         flip_vertical=0, zoom=(0, 0), stretch=0, rotation=0, colour=0, asymmetric=0, eraser=0
     )
-    optimiser: OptimiserConfig = OptimiserConfig(learning_rate=3e-4, warm_up=0.1, constant=0.1, final=0, ema=0.98)
+    optimiser: OptimiserConfig = OptimiserConfig(warm_up=0.1, constant=0.1, final=0, ema=0.98, orthogonal=True)
     data: DataConfig = DataConfig(cache=True, synthetic=SyntheticConfig(length=128, motion=(0.5, 64.0), hard=0.3))
 
 

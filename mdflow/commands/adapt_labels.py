@@ -5,17 +5,20 @@ import time
 from typing import Any, NamedTuple
 
 from mdflow.config import AdaptConfig
+from mdflow.data.batches import Cached
 from mdflow.evaluation.composed import Composed
 from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import KnownMotion
+from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import dump
 from mdflow.system.storage import write_whole
 from mdflow.training import footage
 from mdflow.training.adapt import Candidate, Stage, TrainingSplit, best, between, judged
 from mdflow.training.deadline import Deadline
+from mdflow.training.disagreement import Disputed
 from mdflow.training.loop import Examine
-from mdflow.training.pseudo_labels.committee import Committee, Covering, label
+from mdflow.training.pseudo_labels.committee import Committee, Confirmed, Covering, label
 from mdflow.training.runs.folder import begun, open_run
 from mdflow.training.views import size_for
 from teachers import load
@@ -27,6 +30,7 @@ LABELLING = 0.25  # the share of the time in which pairs are labelled
 COMMITTEE: dict[str, dict[str, Any]] = {
     "fastflownet": {"fine_iterations": 1},
     "raft_small": {"iterations": 8, "fine_iterations": 0, "finest_iterations": 0},
+    "ladderflow": {"coarse_steps": 3, "finest_steps": 2, "shrink": 2},
 }
 
 
@@ -59,9 +63,10 @@ def learn_labels(
     others = [load(name, **options) for name, options in COMMITTEE.items() if name != network.name]
     limit = None if plan.minutes is None else LABELLING * 60 * plan.minutes
     committee = Committee([network, *others])
-    labels = label(
-        data.training, committee, place, max(size_for(frame), config.data.frame), config.pairs, limit, finer=1
-    )
+    size = max(size_for(frame), config.data.frame)
+    found = label(data.training, committee, place, size, config.pairs, limit, finer=1)
+    labels = Disputed(Cached(Confirmed(found)), network)
+    print(f"{len(labels)} pairs are labelled; {network.name} differs from them by {labels.mean:.2f} px.", flush=True)
     judging = time.monotonic()
     small = Covering(labels, config.data.frame)
     known = KnownMotion(Examiner(data.held_out, config.score_pairs), small, config.score_pairs)
@@ -71,6 +76,9 @@ def learn_labels(
 
     deadline = None
     if not goes_on:
+        if labels.mean < config.near and config.close and isinstance(network, FastFlowNet):
+            print("That is near, so only detail is learned.", flush=True)
+            config = config.model_copy(update={"wide": 0.0, "coarse": False})
         if plan.minutes is not None:
             left = 60 * plan.minutes - (time.monotonic() - plan.began) - REPORTING * judging
             deadline = Deadline(left, config.steps, footage.FEWEST, footage.MOST)

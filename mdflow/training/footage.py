@@ -4,6 +4,7 @@ import copy
 import math
 import time
 from collections.abc import Iterator
+from contextlib import contextmanager
 
 import torch
 from torch import Tensor
@@ -16,6 +17,7 @@ from mdflow.data.mixture import Mixture
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.examine import PANEL_ROWS, Examiner
 from mdflow.evaluation.known_motion import MovedFrames
+from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.training.augment import draw_window
 from mdflow.training.deadline import Deadline
@@ -107,6 +109,26 @@ def terms_of(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> dict[st
     return {name: (term + 1e-3).sqrt() for name, term in terms.items()}
 
 
+def coarse_weights(network: FlowNetwork) -> list[Tensor]:
+    """Those by which FastFlowNet finds fast motion; none of another network."""
+    if not isinstance(network, FastFlowNet):
+        return []
+    parts = [network.get_submodule(f"{part}{level}") for part in ("decoder", "rconv", "up") for level in (4, 5, 6)]
+    return [weight for part in parts for weight in part.parameters() if weight.requires_grad]
+
+
+@contextmanager
+def resting(weights: list[Tensor]) -> Iterator[None]:
+    """Within, these weights do not learn."""
+    for weight in weights:
+        weight.requires_grad_(False)
+    try:
+        yield
+    finally:
+        for weight in weights:
+            weight.requires_grad_(True)
+
+
 def run(
     config: AdaptConfig,
     network: FlowNetwork,
@@ -121,14 +143,15 @@ def run(
         crops = batches(WithThings(lessons(labels, config), config.data.frame, config.seed), config, start, labels=True)
         return (one | more for one, more in zip(crops, views(labels, config, network.stride, start), strict=True))
 
-    train(
-        learner=network,
-        step=lambda batch, progress: terms_of(network, config, batch),
-        stream=stream,
-        examine=Examiner(held_out, min(config.score_pairs, PANEL_ROWS)),
-        config=config,
-        steps=config.steps,
-        folder=folder,
-        stage=STAGE,
-        replan=deadline,
-    )
+    with resting([] if config.coarse else coarse_weights(network)):
+        train(
+            learner=network,
+            step=lambda batch, progress: terms_of(network, config, batch),
+            stream=stream,
+            examine=Examiner(held_out, min(config.score_pairs, PANEL_ROWS)),
+            config=config,
+            steps=config.steps,
+            folder=folder,
+            stage=STAGE,
+            replan=deadline,
+        )

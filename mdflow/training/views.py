@@ -12,15 +12,19 @@ from torch import Tensor
 
 from mdflow.config import AdaptConfig
 from mdflow.data.batches import Batch, Cached, cut, either_way, label_planes, planes
+from mdflow.data.collages import WithThings
 from mdflow.data.sample import Dataset
 from mdflow.data.synthetic import Synthetic
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame
+from mdflow.training.disagreement import Disputed, around
 from mdflow.training.pseudo_labels.uncertainty import judged_loss
 
 PIXELS = 480 * 1024  # of a frame, at most: larger footage is shrunk, or too few pairs would be seen
 CLOSE = (128, 192)  # the part that goes through the fine iterations, which cost four times as much
+ALONE = (192, 256)  # the same where no time goes to whole frames
+WIDE = (320, 448)  # of the synthetic scenes among the whole frames
 PARTS = ("image1", "image2", "flow12", "valid1")
 
 
@@ -34,21 +38,31 @@ def views(labels: Dataset, config: AdaptConfig, stride: int, start: int) -> Iter
     """For each step from `start` on a "wide" and a "close" view, each of one pair: wide_image1 and so on.
 
     Some close views are of slow synthetic scenes: from labels alone the last tenth of a pixel would be lost.
+    Some wide ones are of fast scenes, or the coarsest levels would expect the footage's motion in every large frame.
     """
-    stride = math.lcm(stride, 64)
-    slow = Cached(Synthetic(96, CLOSE, (0.5, 6), config.seed, texture_count=32))
+    stride, close = math.lcm(stride, 64), CLOSE if config.wide else ALONE
+    slow = Cached(Synthetic(96, close, (0.5, 6), config.seed, texture_count=32))
+    scenes = Synthetic(40, WIDE, (2, 56), config.seed + 1, hard=0.3, texture_count=32)
+    fast = WithThings(Cached(scenes), WIDE, config.seed)
     for number in count(start):
         rng = np.random.default_rng([config.seed, number, 11])
         batch: Batch = {}
         for name in ("wide", "close"):
-            pair = labels[int(rng.integers(len(labels)))]
+            if isinstance(labels, Disputed) and rng.random() < config.focus:
+                pair, place = labels.draw(rng)
+            else:
+                pair, place = either_way(labels[int(rng.integers(len(labels)))], rng), None
             # Never all of a frame: what always lies at the same place is learned by heart.
             height, width = (max((side - 1) // stride, 1) * stride for side in pair.image1.shape[:2])
             if name == "close":
-                height, width = min(height, CLOSE[0]), min(width, CLOSE[1])
+                height, width = min(height, close[0]), min(width, close[1])
                 if rng.random() < config.scenes / 2:
-                    pair = slow[int(rng.integers(len(slow)))]
-            pair = either_way(pair, rng)
+                    pair = either_way(slow[int(rng.integers(len(slow)))], rng)
+                elif place is not None:
+                    pair = around(pair, place, (height, width), rng)
+            elif config.wide and rng.random() < config.scenes / 2:
+                pair = fast[int(rng.integers(len(fast)))]
+                height, width = min(height, WIDE[0]), min(width, WIDE[1])
             pair = cut(pair, (height, width), False, rng)
             parts = {"image1": planes(pair.image1), "image2": planes(pair.image2)} | label_planes(pair)
             batch |= {f"{name}_{part}": parts[part][None] for part in PARTS}

@@ -7,8 +7,10 @@ than the best of them, and a light network that learns these gets ahead of its t
 import io
 import time
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
 
+import cv2
 import numpy as np
 from tqdm import tqdm
 
@@ -17,7 +19,7 @@ from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation.examine import image_planes
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.inference.refinement import refine
-from mdflow.inference.review import grid_of, reviewed
+from mdflow.inference.review import grid_of, reviewed_both_ways
 from mdflow.kernels.review import has_review
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.padding import pad
@@ -26,6 +28,7 @@ from mdflow.system.storage import write_whole, writing
 
 FINER = 4.0  # a label is made of frames of up to so many times the pixels that the training sees: it shows more
 FEWEST = 8  # pairs that are labelled, however long it takes
+NEAR, SHARE = 3.0, 0.05  # pixels, and of its length: so far the way back may miss the start of a label
 IMAGES, FLOWS = ("image1", "image2"), ("flow12", "flow21")
 
 
@@ -37,12 +40,24 @@ class Committee:
 
     def __call__(self, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
         """Flow (H,W,2) from image1 to image2, (H,W,3) uint8 RGB: the one that fits best at each place, reviewed."""
+        return self.both(image1, image2)[0]
+
+    def both(self, image1: np.ndarray, image2: np.ndarray) -> list[np.ndarray]:
+        """That flow, and the one back."""
+        forth, back = self.chosen(image1, image2), self.chosen(image2, image1)
+        if not has_review():
+            return [
+                refine(image1, image2, forth.transpose(1, 2, 0), 2),
+                refine(image2, image1, back.transpose(1, 2, 0), 2),
+            ]
+        fit = pad(image1.shape[:2], 1)
+        flows = reviewed_both_ways(image1, image2, grid_of(forth, fit), grid_of(back, fit))
+        return [np.ascontiguousarray(flow.transpose(1, 2, 0)) for flow in flows]
+
+    def chosen(self, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
+        """The flow (2,H,W) before its review."""
         flows = [image_planes(np.asarray(predictor(image1, image2))) for predictor in self.predictors]
-        chosen = select(image_tensor(image1), image_tensor(image2), flows)
-        if has_review():
-            sketch = grid_of(chosen[0].numpy(), pad(image1.shape[:2], 1))
-            return np.ascontiguousarray(reviewed("best", image1, image2, sketch).transpose(1, 2, 0))
-        return refine(image1, image2, chosen[0].permute(1, 2, 0).numpy(), 2)
+        return select(image_tensor(image1), image_tensor(image2), flows)[0].numpy()
 
 
 class Labelled:
@@ -60,6 +75,30 @@ class Labelled:
         with np.load(self.files[index]) as arrays:
             flows = {name: arrays[name].astype(np.float32) for name in FLOWS}
             return Sample(self.files[index].stem, **{name: arrays[name] for name in IMAGES}, **flows)
+
+
+class Confirmed:
+    """Labels in both directions, without those that the other direction clearly contradicts."""
+
+    def __init__(self, labels: Dataset) -> None:
+        self.name, self.labels = labels.name, labels
+
+    def __len__(self) -> int:
+        return len(self.labels)
+
+    def __getitem__(self, index: int) -> Sample:
+        pair = self.labels[index]
+        assert pair.flow12 is not None  # it is labelled
+        assert pair.flow21 is not None
+        return replace(pair, valid1=confirmed(pair.flow12, pair.flow21), valid2=confirmed(pair.flow21, pair.flow12))
+
+
+def confirmed(flow: np.ndarray, back: np.ndarray) -> np.ndarray:
+    """Where (H,W) the flow back leads near to the start; for what leaves the frame its border speaks."""
+    rows, columns = np.indices(flow.shape[:2], np.float32)
+    ends = columns + flow[..., 0], rows + flow[..., 1]
+    off = flow + cv2.remap(back, *ends, cv2.INTER_LINEAR, borderMode=cv2.BORDER_REPLICATE)
+    return np.linalg.norm(off, axis=2) < NEAR + SHARE * np.linalg.norm(flow, axis=2)
 
 
 class Covering:
@@ -121,7 +160,10 @@ def labelled(
     """The pair at the training's size, with flows that the committee found in larger frames."""
     large = round(size[0] * finer**0.5), round(size[1] * finer**0.5)
     pair = covering(Sample(pair.name, pair.image1, pair.image2), large)
-    flows = committee(pair.image1, pair.image2), committee(pair.image2, pair.image1)
+    if isinstance(committee, Committee):
+        flows = committee.both(pair.image1, pair.image2)
+    else:
+        flows = [committee(pair.image1, pair.image2), committee(pair.image2, pair.image1)]
     return covering(Sample(pair.name, pair.image1, pair.image2, flow12=flows[0], flow21=flows[1]), size)
 
 
