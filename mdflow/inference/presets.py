@@ -63,7 +63,8 @@ def usual_network(speed: str) -> str:
     """The network that a speed takes on this machine where nothing else is asked for."""
     from mdflow.kernels.review import has_review  # which needs PyTorch, and an exported network does not
 
-    return (SKETCHERS[speed] if speed in SKETCHERS and has_review() else preset(speed)).network
+    chosen = preset(speed)
+    return (SKETCHERS.get(speed, chosen) if chosen.review and has_review() else chosen).network
 
 
 def shipped_network(speed: str, network: str | None = None, **options: object) -> "FlowNetwork":

@@ -108,6 +108,7 @@ def test_without_kernels_a_speed_refines():
     with without_kernels():
         refined = Predictor(speed="balanced", review=False)(*crossing(6))
         assert np.array_equal(Predictor(speed="balanced")(*crossing(6)), refined)
-        assert np.median(np.abs(made_before(*crossing(6)) - refined)) < 0.1
+        same_network = Predictor(made_before.network, speed="balanced", review=False)
+        assert np.array_equal(made_before(*crossing(6)), same_network(*crossing(6)))
         with pytest.raises(InputError, match="needs mdflow's kernels"):
             Predictor(speed="fast", review=True)
