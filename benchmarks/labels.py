@@ -11,6 +11,7 @@ from mdflow.commands.adapt_labels import COMMITTEE
 from mdflow.data import open_dataset
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.metrics import endpoint_error
+from mdflow.inference.predictor import Predictor
 from mdflow.reports.tables import text_table
 from mdflow.training.pseudo_labels.committee import Committee
 from teachers import load
@@ -28,13 +29,13 @@ def main() -> None:
     print(text_table(["labels by", *sets], lines, 1))
 
 
-def error(committee: Committee, dataset: Dataset) -> float:
+def error(committee: Committee | Predictor, dataset: Dataset) -> float:
     """The mean over the labelled pairs of their mean EPE."""
     errors = []
     for index in range(len(dataset)):
         pair = dataset[index]
         if pair.flow12 is not None and pair.known1.any():
-            flow = committee(pair.image1, pair.image2)
+            flow = np.asarray(committee(pair.image1, pair.image2))
             errors.append(endpoint_error(flow, np.nan_to_num(pair.flow12))[pair.known1].mean())
     return float(np.mean(errors))
 

@@ -273,15 +273,17 @@ class AdaptConfig(RunConfig):
     """`mdflow adapt`: a network learns what several networks together see in the footage."""
 
     network: NetworkConfig = NetworkConfig(init=Path(SHIPPED))
-    supervised: SupervisedConfig = SupervisedConfig(exponent=0.7)
+    supervised: SupervisedConfig = SupervisedConfig(exponent=0.7, gamma=0.4)
     pairs: Count = 128
     """Most pairs of the footage that get labels."""
     wide: Weight = 1.0
     """Weight of a nearly whole frame at its own size, learned in each step beside the crops of shrunk frames."""
     close: Weight = 4.0
-    """Weight of a small part of one, learned through FastFlowNet's fine iterations."""
+    """Weight of small parts of one, learned through FastFlowNet's fine iterations."""
     focus: Share = 0.7
     """Share of those two that show where the network differs most from the labels."""
+    exact: Share = 0.6
+    """Share of the whole frames that get exact labels: things are pasted in, and half are bent by their flow."""
     near: Weight = 0.7
     """If FastFlowNet starts within so many pixels of the labels, only detail is learned: `wide` 0, `coarse` false."""
     coarse: bool = True

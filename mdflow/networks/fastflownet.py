@@ -230,10 +230,14 @@ class FastFlowNet(FlowNetwork):
             start = upsampled
             warped2 = warp(feature2, upsampled * (self.div_flow / 2**level))
         matched1, matched2 = normalize_features(feature1, warped2) if self.normalize else (feature1, warped2)
+        flow = self.correction(level, feature1, matched1, matched2, start)
+        return flow if upsampled is None else flow + upsampled
+
+    def correction(self, level: int, feature1: Tensor, matched1: Tensor, matched2: Tensor, start: Tensor) -> Tensor:
+        """What the level's decoder adds to the flow `start`, along which the matched maps lie on each other."""
         cost = activated_cost(self.correlate(matched1, matched2))
         decoder = getattr(self, f"decoder{level}")
-        flow = decoder(joined(cost, chained(feature1, getattr(self, f"rconv{level}")), start)).float()
-        return flow if upsampled is None else flow + upsampled
+        return decoder(joined(cost, chained(feature1, getattr(self, f"rconv{level}")), start)).float()
 
 
 def from_smaller_frames(flow: Tensor, coarsest: Tensor) -> Tensor:

@@ -14,6 +14,7 @@ from mdflow.networks.network import FlowNetwork
 
 CELL = 16  # pixels a side
 LEAST, MOST = 0.01, 4.0  # pixels: every place has a chance, and a small view cannot mend what is further off
+BACKWARDS = 0.4  # how often a pair is drawn in reverse, against forwards, which is what people ask for
 
 
 class Disputed:
@@ -23,13 +24,15 @@ class Disputed:
         self.name, self.labels, network = labels.name, labels, copy.deepcopy(network)
         if isinstance(network, FastFlowNet):  # a quarter of the time for much the same places
             network.fine_iterations = network.finest_iterations = 0
-        predict, self.maps = Predictor(network), []
+        predict, distances, self.maps = Predictor(network), [], []
         for pair in map(self.way, range(2 * len(labels))):
             assert pair.flow12 is not None  # it is labelled
             distance = endpoint_error(np.asarray(predict(pair.image1, pair.image2)), pair.flow12)
-            self.maps.append(shrunk(np.nan_to_num(distance, posinf=0), CELL).astype(float) + LEAST)
+            distance = np.nan_to_num(distance, posinf=0)
+            distances.append(distance.mean())
+            self.maps.append(shrunk(distance * pair.known1, CELL).astype(float) + LEAST)
         self.means = np.array([one.mean() for one in self.maps])
-        self.mean = float(self.means.mean())
+        self.mean = float(np.mean(distances))
 
     def __len__(self) -> int:
         return len(self.labels)
@@ -43,7 +46,8 @@ class Disputed:
 
     def draw(self, rng: np.random.Generator) -> tuple[Sample, np.ndarray]:
         """A pair and a place (row, column) in it, the likelier the more they are disputed."""
-        number = rng.choice(len(self.maps), p=self.means / self.means.sum())
+        chances = self.means * np.tile([1, BACKWARDS], len(self))
+        number = rng.choice(len(self.maps), p=chances / chances.sum())
         weights = np.minimum(self.maps[number], MOST)
         cell = np.unravel_index(rng.choice(weights.size, p=weights.ravel() / weights.sum()), weights.shape)
         return self.way(number), CELL * (np.array(cell) + 0.5)

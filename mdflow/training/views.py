@@ -8,18 +8,22 @@ from collections.abc import Iterator
 from itertools import count
 
 import numpy as np
+import torch
 from torch import Tensor
 
 from mdflow.config import AdaptConfig
 from mdflow.data.batches import Batch, Cached, cut, either_way, label_planes, planes
 from mdflow.data.collages import WithThings
-from mdflow.data.sample import Dataset
+from mdflow.data.sample import Dataset, Sample
 from mdflow.data.synthetic import Synthetic
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame
+from mdflow.ops.losses import supervised_loss
 from mdflow.training.disagreement import Disputed, around
 from mdflow.training.pseudo_labels.uncertainty import judged_loss
+from mdflow.training.restaging import restaged
+from mdflow.training.windows import Coarse, fair
 
 PIXELS = 480 * 1024  # of a frame, at most: larger footage is shrunk, or too few pairs would be seen
 CLOSE = (128, 192)  # the part that goes through the fine iterations, which cost four times as much
@@ -46,39 +50,53 @@ def views(labels: Dataset, config: AdaptConfig, stride: int, start: int) -> Iter
     fast = WithThings(Cached(scenes), WIDE, config.seed)
     for number in count(start):
         rng = np.random.default_rng([config.seed, number, 11])
-        batch: Batch = {}
-        for name in ("wide", "close"):
-            if isinstance(labels, Disputed) and rng.random() < config.focus:
-                pair, place = labels.draw(rng)
-            else:
-                pair, place = either_way(labels[int(rng.integers(len(labels)))], rng), None
-            # Never all of a frame: what always lies at the same place is learned by heart.
-            height, width = (max((side - 1) // stride, 1) * stride for side in pair.image1.shape[:2])
-            if name == "close":
-                height, width = min(height, close[0]), min(width, close[1])
-                if rng.random() < config.scenes / 2:
-                    pair = either_way(slow[int(rng.integers(len(slow)))], rng)
-                elif place is not None:
-                    pair = around(pair, place, (height, width), rng)
-            elif config.wide and rng.random() < config.scenes / 2:
-                pair = fast[int(rng.integers(len(fast)))]
-                height, width = min(height, WIDE[0]), min(width, WIDE[1])
-            pair = cut(pair, (height, width), False, rng)
-            parts = {"image1": planes(pair.image1), "image2": planes(pair.image2)} | label_planes(pair)
-            batch |= {f"{name}_{part}": parts[part][None] for part in PARTS}
-        yield batch
+        rendered = rng.random() < config.scenes / 2
+        wide, place = drawn(labels, config.focus, rng)
+        # Never all of a frame: what always lies at the same place is learned by heart.
+        height, width = (max((side - 1) // stride, 1) * stride for side in wide.image1.shape[:2])
+        size = min(height, close[0]), min(width, close[1])
+        part = wide if place is None else around(wide, place, size, rng)
+        if rendered:
+            part = either_way(slow[int(rng.integers(len(slow)))], rng)
+        if rendered and config.wide:
+            wide, height, width = fast[int(rng.integers(len(fast)))], min(height, WIDE[0]), min(width, WIDE[1])
+        wide = cut(wide, (height, width), False, rng)
+        if config.wide and not rendered and rng.random() < config.exact:
+            wide = restaged(wide, rng)
+        yield named("wide", wide) | named("close", cut(part, size, False, rng)) | {"own": torch.tensor(not rendered)}
+
+
+def drawn(labels: Dataset, focus: float, rng: np.random.Generator) -> tuple[Sample, np.ndarray | None]:
+    """Any pair, or with the chance `focus` a disputed one and a place in it."""
+    if not isinstance(labels, Disputed):
+        return either_way(labels[int(rng.integers(len(labels)))], rng), None
+    return labels.draw(rng) if rng.random() < focus else (labels[int(rng.integers(len(labels)))], None)
+
+
+def named(view: str, pair: Sample) -> Batch:
+    """A batch of one pair, under a view's name."""
+    parts = {"image1": planes(pair.image1), "image2": planes(pair.image2)} | label_planes(pair)
+    return {f"{view}_{part}": parts[part][None] for part in PARTS}
 
 
 def view_losses(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> dict[str, Tensor]:
-    """The weighted distance from the labels in each view."""
+    """The weighted distance from the labels in each view. Windows of a wide one of the footage stand for the close."""
     plain, terms = config.supervised.model_copy(update={"exponent": 1.0}), {}
+    last = config.supervised.model_copy(update={"level_weights": ()})
     if config.wide:
-        image1, image2, flow, known = (batch[f"wide_{part}"] for part in PARTS)
-        terms["wide"] = config.wide * judged_loss(network, image1, image2, flow, known.float(), plain)
+        image1, image2, flow, known = (batch[f"wide_{part}"].float() for part in PARTS)
+        if config.close and isinstance(network, FastFlowNet) and batch.get("own") and not plain.level_weights:
+            coarse = Coarse(network, image1, image2)
+            first, second = coarse.windows(flow, known, config.focus > 0)
+            weight = first.cut(known) * fair(flow, first, second)
+            return {
+                "wide": config.wide * supervised_loss(coarse.flows, flow, known, plain),
+                "close": config.close * supervised_loss(coarse.finish(first, second), first.cut(flow), weight, last),
+            }
+        terms["wide"] = config.wide * judged_loss(network, image1, image2, flow, known, plain)
     # Of other networks the fine iterations would take most of the time.
     if config.close and isinstance(network, FastFlowNet):
         image1, image2, flow, known = (batch[f"close_{part}"] for part in PARTS)
-        last = config.supervised.model_copy(update={"gamma": 0.5, "level_weights": ()})
         weight = known * inside_frame(flow)
         terms["close"] = config.close * judged_loss(network.eval(), image1, image2, flow, weight, last)
         network.train()

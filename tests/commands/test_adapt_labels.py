@@ -95,3 +95,12 @@ def test_the_clock_ends_a_training_that_was_planned_too_long(tmp_path, frames, m
         assert main(words) == 0
         assert read_checkpoint(tmp_path / "run/footage/checkpoints/last_footage")["step"] == 10
     assert "composed px" in (tmp_path / "run" / "report.html").read_text()
+
+
+@pytest.mark.parametrize(("setting", "coarse"), [("near=100", False), ("near=0", True), ("wide=1", True)])
+def test_near_its_labels_a_network_learns_only_detail_unless_it_is_told_otherwise(tmp_path, frames, setting, coarse):
+    assert main(["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW, "--set", setting]) == 0
+    folder = tmp_path / "run/footage/checkpoints"
+    start, end = (load_file(folder / f"{name}.safetensors") for name in ("start_network", "best_footage"))
+    learned = {name.split(".")[0] for name in start if not torch.equal(start[name], end[name])}
+    assert "decoder2" in learned and ("decoder5" in learned) == coarse

@@ -16,7 +16,7 @@ from teachers import load
 IMAGE = np.random.default_rng(0).integers(0, 256, (200, 320, 3), np.uint8)
 FLOW = np.tile(np.float32([3, 0]), (200, 320, 1))
 LABELS = [Sample("pair", IMAGE, np.roll(IMAGE, 3, 1), flow12=FLOW, flow21=-FLOW)]
-CONFIG = AdaptConfig(scenes=0)
+CONFIG = AdaptConfig(scenes=0, exact=0)
 
 
 @pytest.mark.parametrize(("frame", "size"), [((375, 1242), (375, 1242)), ((1080, 1920), (526, 935))])
@@ -45,3 +45,7 @@ def test_the_close_view_alone_goes_through_fine_iterations():
     assert plain["wide"] == fine["wide"] and plain["close"] != fine["close"]
     assert fine["close"].requires_grad and networks[1].training
     assert not view_losses(networks[1], AdaptConfig(wide=0, close=0), batch)
+
+
+def test_exact_views_have_things_that_the_footage_has_not():
+    assert next(views(LABELS, AdaptConfig(scenes=0, exact=1), 64, 0))["wide_flow12"][:, 1].any()
