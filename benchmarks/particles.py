@@ -16,7 +16,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from mdflow.commands.predictor import open_network
+from mdflow.commands.predictor import name_and_checkpoint, open_network
 from mdflow.data.footage import open_footage
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import PRESETS
@@ -113,12 +113,12 @@ def main() -> None:
     """Measure all on every scene."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--speed", action="append", choices=PRESETS, default=[], help="as of predict; may be repeated")
-    parser.add_argument("--network", action="append", default=[], help="NAME, not refined (fastflownet, dis)")
+    parser.add_argument("--network", action="append", default=[], help="NAME[=FILE], not refined (fastflownet, dis)")
     parser.add_argument("--keep", type=Path, help="where the stacks go, to look at")
     arguments = parser.parse_args()
     flows: dict[str, Flow] = {speed: Predictor(speed=speed) for speed in arguments.speed}
     names = arguments.network or ([] if flows else ["fastflownet", "dis"])
-    flows |= {name: Predictor(open_network(name, None, [])) for name in names}
+    flows |= {name: Predictor(open_network(*name_and_checkpoint(name, None), [])) for name in names}
     with tempfile.TemporaryDirectory() as scratch:
         folder = arguments.keep or Path(scratch)
         folder.mkdir(parents=True, exist_ok=True)

@@ -18,7 +18,7 @@ from mdflow.training.adapt import Candidate, Stage, TrainingSplit, best, between
 from mdflow.training.deadline import Deadline
 from mdflow.training.disagreement import Disputed
 from mdflow.training.loop import Examine
-from mdflow.training.pseudo_labels.committee import Committee, Confirmed, Covering, label
+from mdflow.training.pseudo_labels.committee import Committee, Confirmed, label
 from mdflow.training.runs.folder import begun, open_run
 from mdflow.training.views import size_for
 from teachers import load
@@ -68,8 +68,7 @@ def learn_labels(
     labels = Disputed(Cached(Confirmed(found)), network)
     print(f"{len(labels)} pairs are labelled; {network.name} differs from them by {labels.mean:.2f} px.", flush=True)
     judging = time.monotonic()
-    small = Covering(labels, config.data.frame)
-    known = KnownMotion(Examiner(data.held_out, config.score_pairs), small, config.score_pairs)
+    known = KnownMotion(Examiner(data.held_out, config.score_pairs), labels, config.score_pairs)
     examine = Composed(known, data.held_out, -(-config.score_pairs // 2), network)
     start = judged("start", network, examine)
     judging = time.monotonic() - judging

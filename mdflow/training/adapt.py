@@ -22,7 +22,7 @@ from mdflow.training.loop import Examine
 from mdflow.training.runs.folder import RunFolder
 
 WORSE, TINY = 1.05, 0.1  # times the start's error, and pixels: less is noise, or mended by the refinement behind it
-TOGETHER = 1.01  # times the sum of the start's errors at known and composed motion
+TOGETHER = 1.01  # times the start's error, where known and composed motion are both measured
 
 StageConfig = TypeVar("StageConfig", PretrainConfig, DistillConfig, AdaptConfig)
 
@@ -111,13 +111,13 @@ def best(candidates: Sequence[Candidate]) -> Candidate:
 
 
 def harmed(candidate: Candidate, start: Candidate) -> bool:
-    """Whether it is clearly worse at a known motion, or in a film at all worse at that and composed flows together."""
+    """Whether it is clearly worse at a known motion, or in a film at all worse at that or at composed flows."""
     now, then = candidate.figures, start.figures
     if not now.get(KNOWN, 0) <= WORSE * then.get(KNOWN, math.inf) + TINY:
         return True
     if COMPOSED not in now or COMPOSED not in then:
         return False
-    return now[COMPOSED] + now.get(KNOWN, 0) > TOGETHER * (then[COMPOSED] + then.get(KNOWN, 0))
+    return any(now.get(name, 0) > TOGETHER * then.get(name, math.inf) for name in (KNOWN, COMPOSED))
 
 
 @torch.no_grad()

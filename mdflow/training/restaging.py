@@ -9,7 +9,7 @@ from functools import lru_cache
 import cv2
 import numpy as np
 
-from mdflow.data.collages import Collages
+from mdflow.data.collages import Things
 from mdflow.data.sample import Sample
 
 EVEN = 31  # pixels over which a label is evened out, so that the frame bends where it would tear
@@ -41,6 +41,6 @@ def bent(pair: Sample, speed: float) -> Sample:
 
 
 @lru_cache(8)
-def paster(height: int, width: int) -> Collages:
+def paster(height: int, width: int) -> Things:
     """What pastes things into frames of these even sides."""
-    return Collages([], (height // 2, width // 2), 1)
+    return Things((height // 2, width // 2), 1)

@@ -55,10 +55,12 @@ def test_a_flow_that_is_no_longer_over_two_frames_is_off_by_its_length():
     assert COMPOSED not in Composed(plain, Film([film((0, 0))]), 2, Translation())(Translation()).figures
 
 
-@pytest.mark.parametrize(("composed", "result"), [(0.45, "adapted"), (0.5, "start")])
-def test_in_a_film_known_and_composed_motion_together_may_not_get_worse(composed, result):
+@pytest.mark.parametrize(
+    ("known", "composed", "result"), [(0.1, 0.502, "adapted"), (0.102, 0.3, "start"), (0.05, 0.51, "start")]
+)
+def test_in_a_film_neither_known_nor_composed_motion_may_get_worse(known, composed, result):
     start = Candidate("start", Translation(), {"score": 2, KNOWN: 0.1, COMPOSED: 0.5})
-    adapted = Candidate("adapted", Translation(), {"score": 1, KNOWN: 0.12, COMPOSED: composed})
+    adapted = Candidate("adapted", Translation(), {"score": 1, KNOWN: known, COMPOSED: composed})
     assert best([start, adapted]).name == result
 
 
