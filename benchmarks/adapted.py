@@ -16,17 +16,21 @@ import numpy as np
 
 from benchmarks.labels import error
 from mdflow.data import open_dataset
+from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset, Sample
+from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.evaluation.composed import COMPOSED, Composed
 from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import KNOWN, KnownMotion
+from mdflow.inference.adapted import RESULT
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import PRESETS
+from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import text_table
 from mdflow.training.adapt import Shrunk
 from teachers import load
 
-NETWORK, WEIGHTS = "fastflownet", "network.safetensors"
+NETWORK = "fastflownet"
 WIDTH, PLACES = 768, 11
 
 
@@ -49,20 +53,26 @@ def change(before: float, after: float) -> str:
     return f"{after:.3f} px, {100 * (after / before - 1):+.1f} %"
 
 
-def on_clip(run: Path) -> list[str]:
+def used(speed: str | None, run: Path | None = None) -> FlowNetwork:
+    """The network alone, or what predict runs at a speed; with the shipped weights, or with those of a run."""
+    if speed is None:
+        return load(NETWORK, run and run / RESULT)
+    return AtSpeed(Predictor(speed=speed, checkpoint=run).network, speed)
+
+
+def on_clip(run: Path, speed: str | None) -> list[str]:
     """The changes at known motion and composed flows."""
-    film, start = Shrunk(open_dataset(str(run / "curated")), WIDTH), load(NETWORK)
-    examine = Composed(KnownMotion(Examiner(film, 1), ByDis(film), PLACES), film, PLACES, start)
-    before, after = examine(start).figures, examine(load(NETWORK, run / WEIGHTS)).figures
+    film, start = Shrunk(open_dataset(str(run / "curated")), WIDTH), used(speed)
+    examine = Composed(KnownMotion(Examiner(film, 1), Cached(ByDis(film)), PLACES), film, PLACES, start)
+    before, after = examine(start).figures, examine(used(speed, run)).figures
     return [change(before[name], after[name]) if name in before else "" for name in (KNOWN, COMPOSED)]
 
 
 def on_sets(runs: list[Path], sets: list[Dataset], speed: str | None) -> Iterator[list[str]]:
-    """For each run the changes of the network alone, or at a speed against what that takes by default."""
-    start = Predictor(speed=speed) if speed else Predictor(load(NETWORK))
-    before = [error(start, one) for one in sets]
+    """For each run the changes on labelled sets."""
+    before = [error(Predictor(used(speed)), one) for one in sets]
     for run in runs:
-        adapted = Predictor(load(NETWORK, run / WEIGHTS, **(PRESETS[speed].options if speed else {})), speed=speed)
+        adapted = Predictor(used(speed, run))
         yield [change(first, error(adapted, one)) for first, one in zip(before, sets, strict=True)]
 
 
@@ -71,11 +81,11 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("runs", nargs="+", type=Path, metavar="RUN")
     parser.add_argument("--on", nargs="+", default=[], metavar="ROOT", help="labelled data sets")
-    parser.add_argument("--speed", choices=PRESETS, help="with --on: as predict would use the weights")
+    parser.add_argument("--speed", choices=PRESETS, help="as predict uses the run (default: FastFlowNet alone)")
     arguments = parser.parse_args()
-    sets = [open_dataset(root) for root in arguments.on]
-    found = on_sets(arguments.runs, sets, arguments.speed) if sets else map(on_clip, arguments.runs)
-    rows = [[str(run), *row] for run, row in zip(arguments.runs, found, strict=True)]
+    runs, speed, sets = arguments.runs, arguments.speed, [open_dataset(root) for root in arguments.on]
+    found = on_sets(runs, sets, speed) if sets else (on_clip(run, speed) for run in runs)
+    rows = [[str(run), *row] for run, row in zip(runs, found, strict=True)]
     print(text_table(["run", *(arguments.on or ["known motion", "composed"])], rows, 1))
 
 

@@ -292,6 +292,8 @@ class AdaptConfig(RunConfig):
     """Share of synthetic scenes among the crops, so that nothing is forgotten."""
     moved: Annotated[float, Field(ge=0, lt=1)] = 0.25
     """Share of the footage's frames that are moved by a known motion, so that it is found as exactly as before."""
+    speeds: Annotated[float, Field(ge=0, lt=1)] = 0.25
+    """Share of the minutes in which LadderFlow learns the labels too, for the speeds; 0: it does not."""
     trust: Share = 0.75
     """The result lies this share of the way from the start to the trained weights; 1 gains and forgets more."""
     # Labels of the footage as it is: what augmentation adds, these frames do not have.

@@ -3,6 +3,7 @@
 import argparse
 import shlex
 import time
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -29,6 +30,7 @@ from mdflow.commands.adapt_settings import (
     stages_of,
     student_start,  # noqa: F401
 )
+from mdflow.commands.adapt_speeds import forget_speeds, learn_speeds, save_speeds, speeds_of
 from mdflow.commands.predictor import parse_size
 from mdflow.commands.speed import add_speed_argument
 from mdflow.commands.training import make_network, open_training_data, origin_of
@@ -41,18 +43,40 @@ from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.evaluation.evaluate import evaluate
 from mdflow.evaluation.examine import Examiner
+from mdflow.inference.adapted import RESULT
 from mdflow.inference.presets import preset
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
-from mdflow.reports.adapting import LABEL_FREE, Account, comparison, write_report
+from mdflow.reports.adapting import (
+    AT_SPEED,
+    LABEL_FREE,
+    Account,
+    comparison,
+    epe_key,
+    speed_leads,
+    speed_rows,
+    write_report,
+)
 from mdflow.reports.tables import figure_table
 from mdflow.system.settings import split_setting
 from mdflow.training.adapt import Candidate, Shrunk, Stage, TrainingSplit, adapt, best, judged
 from mdflow.training.runs.folder import check_run, open_run
 
 JUDGED_WIDTH = 640
-TEXTS = ("network", "init", "student", "student_init", "minutes", "steps", "rounds", "batch_size", "seed", "device")
+TEXTS = (
+    "network",
+    "speed",
+    "init",
+    "student",
+    "student_init",
+    "minutes",
+    "steps",
+    "rounds",
+    "batch_size",
+    "seed",
+    "device",
+)
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -60,7 +84,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("sources", nargs="+", metavar="VIDEO", help="videos, folders of frames, datasets")
     parser.add_argument("-o", "--out", type=Path, required=True, metavar="RUN", help="the run folder")
     parser.add_argument("--network", metavar="NAME", help="the network to adapt (default fastflownet)")
-    add_speed_argument(parser, "adapt the network that predict takes a --checkpoint of at this speed")
+    add_speed_argument(parser, "make weights for this speed alone (default: for all)")
     parser.add_argument("--init", metavar="FILE", help="initial weights: a file, shipped (default) or untrained")
     parser.add_argument("--student", metavar="NAME", help="the second network for --rounds (default raft_small)")
     parser.add_argument("--student-init", metavar="FILE", help="its initial weights: a file, shipped or untrained")
@@ -104,22 +128,24 @@ def run(arguments: argparse.Namespace) -> None:
         check_run(config, arguments.resume, arguments.overwrite)
     if arguments.overwrite and not arguments.rounds:
         (arguments.out / "distill" / "config.yaml").unlink(missing_ok=True)  # of rounds that the new run has none of
+    if not arguments.resume:
+        forget_speeds(arguments.out)
 
     curated = curated_once(clips, arguments.out / "curated", arguments) if clips else []
     data, starts = open_data(configs[0]), [start_sentence(learner_of(config)) for config in configs]
     print("\n".join(starts), flush=True)
     if isinstance(configs[0], AdaptConfig):
-        sized = bool(arguments.size) or any(split_setting(one)[0] == "augment.crop" for one in arguments.set)
-        minutes = None if arguments.steps else arguments.minutes or MINUTES
-        plan = Plan(began, minutes, sized, arguments.resume, arguments.overwrite)
-        stage, candidates = learn_labels(configs[0], networks[0], data, plan)
+        stage, candidates, speeds = learn_in_time(configs[0], networks[0], data, arguments, began)
         stages = [stage]
     else:
+        speeds = {}
         stages, networks, candidates = learn_images(configs, networks, data, arguments)
     others = for_comparison(networks[1:], Examiner(data.held_out, configs[0].score_pairs))
     scores = {root: measured([*others, *candidates], test) for root, test in tests.items()}
-    account = Account(command_of(arguments), starts, candidates, others, curated, scores)
+    speeds = {speed: [with_errors(one, tests) for one in found] for speed, found in speeds.items()}
+    account = Account(command_of(arguments), starts, candidates, others, curated, scores, speeds)
     write_outcome(arguments.out, account, stages, {"the footage": data.held_out} | tests)
+    print(f"Use it:  {use_of(arguments, clips)}")
 
 
 def parse_minutes(text: str) -> float:
@@ -133,6 +159,19 @@ def parse_minutes(text: str) -> float:
     return minutes
 
 
+def learn_in_time(
+    config: AdaptConfig, network: FlowNetwork, data: TrainingSplit, arguments: argparse.Namespace, began: float
+) -> tuple[Stage, list[Candidate], dict[str, list[Candidate]]]:
+    """Let the network learn labels, and in the last part of the minutes that of the speeds; the candidates of both."""
+    sized = bool(arguments.size) or any(split_setting(one)[0] == "augment.crop" for one in arguments.set)
+    minutes = None if arguments.steps else arguments.minutes or MINUTES
+    plan = Plan(began, minutes, sized, arguments.resume, arguments.overwrite)
+    speeds = speeds_of(config, arguments.speed)
+    first = plan._replace(minutes=minutes * (1 - config.speeds)) if minutes and speeds else plan
+    stage, candidates = learn_labels(config, network, data, first)
+    return stage, candidates, learn_speeds(stage.config, speeds, data, plan) if speeds else {}
+
+
 def learn_images(
     configs: list[AnyStage], networks: list[FlowNetwork], data: TrainingSplit, arguments: argparse.Namespace
 ) -> tuple[list[Stage], list[FlowNetwork], list[Candidate]]:
@@ -140,6 +179,8 @@ def learn_images(
 
     Each of the two stages trains one more network: the lists have an entry for each.
     """
+    if arguments.minutes:
+        print("Learning from the images alone goes by --steps; --minutes has no effect here.", flush=True)
     for sentence in enlarged(data.training, configs[0].augment.crop):
         print(sentence, flush=True)
     opened = [open_stage(config, network, arguments) for config, network in zip(configs, networks, strict=True)]
@@ -180,11 +221,23 @@ def write_outcome(out: Path, account: Account, stages: list[Stage], shown: dict[
     write_image(out / "before_after.png", picture)
     rows = [([one.name], one.figures) for one in (*account.others, *account.candidates)]
     print(f"\nOn the footage, without ground truth (lower is better, except for the visible share):\n\n{table(rows)}\n")
-    save_network(out / "network.safetensors", result.network)
+    if account.speeds:
+        print(f"At the speeds:\n\n{figure_table(['speed', 'network'], speed_rows(account), AT_SPEED)}\n")
+    save_speeds(out, account.speeds)
+    save_network(out / RESULT, result.network)
     write_report(out / "report.html", account, [stage.folder.path for stage in stages], shown)
     before, after = start.figures["score"], result.figures["score"]
     print(f"The result is '{result.name}': label-free score {before:.2f} at the start, {after:.2f} now.")
+    for sentence in speed_leads(account):
+        print(sentence)
     print(f"Wrote {out}/network.safetensors, report.html and before_after.png.")
+
+
+def use_of(arguments: argparse.Namespace, clips: list[Path]) -> str:
+    """The command that gives the flow of the first clip with what was learned."""
+    speed = ["--speed", arguments.speed] if arguments.speed else []
+    clip = str(clips[0]) if clips else "CLIP"
+    return shlex.join(["mdflow", "predict", clip, "-o", "flow", "--checkpoint", str(arguments.out), *speed])
 
 
 def table(rows: list[tuple[list[str], dict[str, float]]]) -> str:
@@ -224,6 +277,12 @@ def open_labelled(root: str) -> Dataset:
 def measured(networks: list[Candidate], test: Dataset) -> dict[str, dict[str, float]]:
     """The figures of each network on a labelled set."""
     return {one.name: evaluate(one.network, test, label_free=True) for one in networks}
+
+
+def with_errors(candidate: Candidate, tests: dict[str, Dataset]) -> Candidate:
+    """A candidate that has its EPE on each labelled set among its figures, under `epe_key`."""
+    errors = {epe_key(root): evaluate(candidate.network, test)["epe"] for root, test in tests.items()}
+    return replace(candidate, figures=candidate.figures | errors)
 
 
 def command_of(arguments: argparse.Namespace) -> str:

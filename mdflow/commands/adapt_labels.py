@@ -2,6 +2,9 @@
 
 import shutil
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
 from typing import Any, NamedTuple
 
 from mdflow.config import AdaptConfig
@@ -25,7 +28,7 @@ from teachers import load
 
 MINUTES = 10.0
 REPORTING = 3  # times as long as one judgement takes all that comes after the training
-LABELLING = 0.25  # the share of the time in which pairs are labelled
+LABELLING = 0.3  # the share of this stage's time in which pairs are labelled
 # Who sees the footage beside the network itself: what costs least for its labels (docs/ablation.md).
 COMMITTEE: dict[str, dict[str, Any]] = {
     "fastflownet": {"fine_iterations": 1},
@@ -46,6 +49,11 @@ class Plan(NamedTuple):
     resume: bool
     overwrite: bool
 
+    def left(self) -> float:
+        """The seconds until its minutes are over."""
+        assert self.minutes is not None  # asked only where the clock decides
+        return 60 * self.minutes - (time.monotonic() - self.began)
+
 
 def learn_labels(
     config: AdaptConfig, network: FlowNetwork, data: TrainingSplit, plan: Plan
@@ -54,7 +62,7 @@ def learn_labels(
     goes_on = plan.resume and begun(config.out)
     folder = open_run(config, plan.resume, plan.overwrite)
     (network,) = folder.keep_start(network=network)
-    place = config.out.parent / "labels"
+    place = labels_folder(config)
     if not plan.resume and place.exists():
         shutil.rmtree(place)
     frame = data.training[0].image1.shape[:2]
@@ -62,6 +70,8 @@ def learn_labels(
         config = for_frames(config, frame, network.stride)
     others = [load(name, **options) for name, options in COMMITTEE.items() if name != network.name]
     limit = None if plan.minutes is None else LABELLING * 60 * plan.minutes
+    if limit and goes_on and place.exists():
+        limit = 0  # a training goes on with the labels that it began with
     committee = Committee([network, *others])
     size = max(size_for(frame), config.data.frame)
     found = label(data.training, committee, place, size, config.pairs, limit, finer=1)
@@ -79,25 +89,43 @@ def learn_labels(
             print("That is near, so only detail is learned.", flush=True)
             config = config.model_copy(update={"wide": 0.0, "coarse": False})
         if plan.minutes is not None:
-            left = 60 * plan.minutes - (time.monotonic() - plan.began) - REPORTING * judging
+            left = plan.left() - REPORTING * judging
             deadline = Deadline(left, config.steps, footage.FEWEST, footage.MOST)
             deadline.steps = footage.steps_in(left, network, config, labels)
             config = config.model_copy(update=for_steps(deadline.steps))
         folder = open_run(config, plan.resume, plan.overwrite)
         folder.keep_start(network=network)
-    try:
+    with on_time(config, deadline):
         footage.run(config, network, labels, data.held_out, folder, deadline)
+    return Stage(as_run(config, deadline), folder), candidates_of(start, network, config.trust, examine)
+
+
+def labels_folder(config: AdaptConfig) -> Path:
+    """Where the labels of a run are."""
+    return config.out.parent / "labels"
+
+
+def as_run(config: AdaptConfig, deadline: Deadline | None) -> AdaptConfig:
+    """The config with the steps that there was time for."""
+    return config.model_copy(update={"steps": deadline.steps}) if deadline else config
+
+
+@contextmanager
+def on_time(config: AdaptConfig, deadline: Deadline | None) -> Iterator[None]:
+    """Around a training by the clock: however it ends its steps are recorded, and a resumed run goes on to as many."""
+    try:
+        yield
     finally:
-        if deadline:  # a resumed run goes on to as many steps
-            config = config.model_copy(update={"steps": deadline.steps})
-            write_whole(folder.path / "config.yaml", dump(config).encode())
-    return Stage(config, folder), candidates_of(start, network, config.trust, examine)
+        if deadline:
+            write_whole(config.out / "config.yaml", dump(as_run(config, deadline)).encode())
 
 
-def candidates_of(start: Candidate, trained: FlowNetwork, trust: float, examine: Examine) -> list[Candidate]:
-    """The start, the adapted network, and where that is no better one that goes half as far."""
+def candidates_of(
+    start: Candidate, trained: FlowNetwork, trust: float, examine: Examine, by: str = "score"
+) -> list[Candidate]:
+    """The start, the adapted network, and where that is no better `by` a figure one that goes half as far."""
     found = [start, judged("adapted to the footage", between(start.network, trained, trust), examine)]
-    if best(found) is start:
+    if best(found, by) is start:
         found.append(judged("adapted half as far", between(start.network, trained, trust / 2), examine))
     return found
 

@@ -18,7 +18,7 @@ from mdflow.commands.predictor import (
     require_new_file,
     stage_file,
 )
-from mdflow.commands.speed import add_speed_argument, network_at, options_at
+from mdflow.commands.speed import add_speed_argument, chosen_at, options_at
 from mdflow.commands.training import HELD_OUT_SEED
 from mdflow.data import DATASETS, for_source, open_dataset, recognise, split_options
 from mdflow.data.known import place_of
@@ -30,6 +30,7 @@ from mdflow.errors import InputError
 from mdflow.evaluation.evaluate import PairResult, evaluate_pairs, figures_of
 from mdflow.evaluation.metrics import HOW_AVERAGED
 from mdflow.evaluation.submission import SUBMISSIONS, write_submission
+from mdflow.inference.adapted import is_run
 from mdflow.inference.presets import preset
 from mdflow.networks import options_of
 from mdflow.reports.tables import ERRORS, LABEL_FREE, REGIONS, figure_table
@@ -190,14 +191,14 @@ def chosen_networks(arguments: argparse.Namespace) -> Iterator[Chosen]:
     speeds = arguments.speed
     if not arguments.network and not speeds:
         raise InputError("No network was given; use --network NAME, or --speed.")
-    if arguments.checkpoint and len(arguments.network or speeds) > 1:
+    for_speeds = is_run(arguments.checkpoint) and not arguments.network
+    if arguments.checkpoint and not for_speeds and len(arguments.network or speeds) > 1:
         raise InputError("--checkpoint works with a single --network; for several, use --network NAME=FILE.")
     if arguments.network and len(speeds) > 1:
         raise InputError("--network takes a single --speed; leave out --network to compare several.")
-    rows = [(text, text, *speeds) for text in arguments.network]
-    rows = rows or [(one, network_at(one, arguments), one) for one in speeds]
-    for label, text, *speed in rows:
-        name, checkpoint = name_and_checkpoint(text, arguments.checkpoint)
+    rows = [(text, name_and_checkpoint(text, arguments.checkpoint), *speeds) for text in arguments.network]
+    rows = rows or [(one, chosen_at(one, arguments), one) for one in speeds]
+    for label, (name, checkpoint), *speed in rows:
         if not arguments.stage:
             yield Chosen(label, name, checkpoint, *speed)
         for stage in arguments.stage:

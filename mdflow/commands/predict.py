@@ -27,7 +27,7 @@ from mdflow.commands.predictor import (
     require_empty_folder,
     stage_file,
 )
-from mdflow.commands.speed import add_speed_argument, how_long, network_at, options_at, say_speed, speed_of
+from mdflow.commands.speed import add_speed_argument, chosen_at, how_long, options_at, say_speed, speed_of
 from mdflow.data.choice import Choice, parse_moment
 from mdflow.data.clips import clips_among
 from mdflow.data.files import entries
@@ -35,6 +35,7 @@ from mdflow.data.footage import Footage, expanded, open_footage
 from mdflow.data.piped import PIPE, PipedFootage
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
+from mdflow.inference.adapted import is_run
 from mdflow.inference.carrying import Following
 from mdflow.inference.gray_flow import GrayFlow
 from mdflow.inference.presets import DEFAULT
@@ -176,8 +177,10 @@ def choose_predictor(arguments: argparse.Namespace) -> "Predictor | OnnxPredicto
             raise InputError("An ONNX file is a network with its weights; leave out --network, --checkpoint, --stage.")
         return make_predictor(OnnxPredictor(arguments.onnx), arguments)
     speed = speed_of(arguments)
-    default = network_at(speed, arguments) if speed else NETWORK
-    name, checkpoint = name_and_checkpoint(arguments.network or default, arguments.checkpoint)
+    if speed and not arguments.network:
+        name, checkpoint = chosen_at(speed, arguments)
+    else:
+        name, checkpoint = name_and_checkpoint(arguments.network or NETWORK, arguments.checkpoint)
     if checkpoint is None:
         name = with_weights(name)
     options = options_at(speed, name, arguments.option)
@@ -185,6 +188,8 @@ def choose_predictor(arguments: argparse.Namespace) -> "Predictor | OnnxPredicto
     predictor = make_predictor(network, arguments, speed=speed)
     if speed and not isinstance(predictor, OnnxPredictor):
         print(say_speed(speed, predictor), flush=True)
+        if is_run(arguments.checkpoint):
+            print(f"Its weights are {checkpoint}.", flush=True)
     return predictor
 
 

@@ -35,7 +35,9 @@ STAGES = {
 def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
     """The flags about using a network."""
     parser.add_argument(
-        "--checkpoint", metavar="FILE", help="weights of the network (default: those that come with mdflow)"
+        "--checkpoint",
+        metavar="FILE",
+        help="weights of the network; at a speed also a folder of mdflow adapt (default: those that come with mdflow)",
     )
     parser.add_argument(
         "--option",

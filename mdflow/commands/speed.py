@@ -4,7 +4,8 @@ import argparse
 from typing import TYPE_CHECKING, Any
 
 from mdflow.commands.predictor import parse_option
-from mdflow.inference.presets import DEFAULT, PRESETS, preset, usual_network
+from mdflow.inference.adapted import is_run
+from mdflow.inference.presets import DEFAULT, PRESETS, preset, usual_network, weights_at
 
 if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor
@@ -16,8 +17,12 @@ def add_speed_argument(parser: argparse.ArgumentParser, does: str, **settings: A
 
 
 def speed_of(arguments: argparse.Namespace) -> str | None:
-    """The preset that predict takes: where a network or its options are given, only one that is asked for."""
-    chosen = arguments.network or arguments.checkpoint or arguments.stage or arguments.option
+    """The preset that predict takes: where a network or its options are given, only one that is asked for.
+
+    The folder of an adaptation is no network: it has weights for the speeds.
+    """
+    file = arguments.checkpoint and not is_run(arguments.checkpoint)
+    chosen = arguments.network or file or arguments.stage or arguments.option
     return arguments.speed or (None if chosen else DEFAULT)
 
 
@@ -27,6 +32,15 @@ def network_at(speed: str, arguments: argparse.Namespace) -> str:
     changed = any(given.get(flag) for flag in ("checkpoint", "option", "fit", "size", "compile"))
     unreviewed = given.get("review") is False or given.get("refine") is False
     return preset(speed).network if changed or unreviewed else usual_network(speed)
+
+
+def chosen_at(speed: str, arguments: argparse.Namespace) -> tuple[str, str | None]:
+    """The network of a speed where none is named, and its weights; a --checkpoint says itself whose it is."""
+    if not arguments.checkpoint or arguments.stage:
+        return network_at(speed, arguments), arguments.checkpoint
+    usual = network_at(speed, argparse.Namespace(**vars(arguments) | {"checkpoint": None}))
+    name, path = weights_at(speed, arguments.checkpoint, usual)
+    return name, str(path)
 
 
 def options_at(speed: str | None, name: str, options: list[str]) -> list[str]:

@@ -1,6 +1,7 @@
 """Using a network: flow of images of any size, as arrays or tensors, on any device."""
 
 from functools import partial
+from pathlib import Path
 
 import cv2
 import numpy as np
@@ -11,7 +12,7 @@ from mdflow.data.arrays import rgb_arrays
 from mdflow.errors import InputError
 from mdflow.inference.compiled import compiled
 from mdflow.inference.plans import PLANS
-from mdflow.inference.presets import preset, shipped_network, usual_network
+from mdflow.inference.presets import own_network, preset, shipped_network, usual_network
 from mdflow.inference.refinement import gray_levels, refine_planes
 from mdflow.inference.review import Grid, grid_of, reviewed
 from mdflow.kernels.review import has_review
@@ -31,6 +32,7 @@ class Predictor:
 
     `speed` names a preset (mdflow.inference.presets.PRESETS): "fast", "balanced" or "best". Without a `network` that is
     the one that comes with mdflow for it, else it settles the fit and the refinement, where they are not given.
+    `checkpoint` takes the place of those shipped weights: a folder of `mdflow adapt`, or a file.
 
     `fit` names the way to meet the network's stride (mdflow.ops.padding.FITS): "pad", the default, as RAFT for Sintel,
     "pad-bottom" as RAFT for KITTI, "resize" as MDFlow, to `size` (height, width) or to the nearest multiples, "own",
@@ -43,7 +45,7 @@ class Predictor:
     moved to `device`, if one is given, and to evaluation mode.
 
     Raises InputError for an unknown `speed`, `fit` or `precision`, with neither a network nor a speed, for bfloat16
-    where the device has none, or a `size` with another fit than "resize".
+    where the device has none, a `size` with another fit than "resize", or a `checkpoint` beside a network.
     """
 
     def __init__(
@@ -57,12 +59,19 @@ class Predictor:
         speed: str | None = None,
         refine: bool | int | None = None,
         review: bool | None = None,
+        checkpoint: Path | str | None = None,
     ) -> None:
+        if network is not None and checkpoint is not None:
+            raise InputError(
+                f"A network has its weights already; give a speed in its place, or leave out '{checkpoint}'."
+            )
         if network is None and speed is None:
             raise InputError("A predictor needs a network or a speed; give for example speed='balanced'.")
         if speed is not None:
             as_it_is = not (fit or size or compile) and refine is None and review is not False
-            network = network or shipped_network(speed, usual_network(speed) if as_it_is else None)
+            if network is None:
+                usual = usual_network(speed) if as_it_is else preset(speed).network
+                network = shipped_network(speed, usual) if checkpoint is None else own_network(speed, checkpoint, usual)
             chosen = preset(speed, getattr(network, "name", None))
             fit = fit or ("resize" if size else chosen.fit)
             if review is None and chosen.review and speed in PLANS:

@@ -1,9 +1,11 @@
 """How fast or how exact: a network, its options, how it meets the frames, and whether its flow is refined."""
 
 from collections.abc import Mapping
+from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 from mdflow.errors import InputError
+from mdflow.inference.adapted import file_at
 
 if TYPE_CHECKING:
     from mdflow.networks.network import FlowNetwork
@@ -69,8 +71,30 @@ def usual_network(speed: str) -> str:
 
 def shipped_network(speed: str, network: str | None = None, **options: object) -> "FlowNetwork":
     """The network of a preset, with the weights that come with mdflow."""
-    # The one place below the commands that knows the weights: a speed is a network, so it must be able to open it.
+    # The one file below the commands that knows the weights: a speed is a network, so it must be able to open it.
     from teachers import load
 
     chosen = preset(speed, network)
     return load(chosen.network, **{**chosen.options, **options})
+
+
+def weights_at(speed: str, checkpoint: Path | str, usual: str) -> tuple[str, Path]:
+    """The network and the file that a speed takes of a checkpoint; `usual`: the network that it takes without one.
+
+    A checkpoint is a folder of `mdflow adapt` or a file. One that does not name its network is of the preset's.
+    """
+    path = file_at(Path(checkpoint), speed, usual)
+    if path.suffix != ".safetensors" or not path.is_file():
+        return preset(speed).network, path
+    from mdflow.networks.checkpoint import read_network  # which needs PyTorch
+
+    return read_network(path)[0], path
+
+
+def own_network(speed: str, checkpoint: Path | str, usual: str) -> "FlowNetwork":
+    """The network of `weights_at`, with the options that the speed has for it."""
+    from teachers import load
+
+    name, path = weights_at(speed, checkpoint, usual)
+    chosen = preset(speed, name)
+    return load(name, path, **(chosen.options if chosen.network == name else {}))

@@ -8,6 +8,7 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.sample import Dataset, Sample
+from mdflow.evaluation.at_speed import FROM_LABELS
 from mdflow.evaluation.composed import COMPOSED
 from mdflow.evaluation.examine import image_planes, shrunk
 from mdflow.evaluation.known_motion import KNOWN
@@ -18,7 +19,7 @@ from mdflow.inference.visualize import error_image, flow_to_colour, panel, typic
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports import page
 from mdflow.reports.chart import Line, line_chart
-from mdflow.reports.tables import Column
+from mdflow.reports.tables import Column, Row
 from mdflow.training.adapt import Candidate, best
 from mdflow.training.runs.history import Curve, read_metrics
 
@@ -36,6 +37,7 @@ LABEL_FREE = (
     Column(KNOWN, "known motion px", ".3f"),
     Column(COMPOSED, "composed px", ".3f"),
 )
+AT_SPEED = (Column(FROM_LABELS, "from the labels px", ".3f"), *LABEL_FREE[-2:])
 LABELLED = (Column("epe", "EPE px", ".2f"), Column("fl", "Fl-all %", ".1f"), Column("score", "score", ".2f"))
 Figures = Mapping[str, float]
 
@@ -46,7 +48,8 @@ class Account:
 
     starts: sentences on the weights that the networks started from. candidates: the start first. others: networks
     shown for comparison. curated: one row a clip, as CURATION heads them. judged: for each labelled root the
-    figures of the candidates and others, by name.
+    figures of the candidates and others, by name. speeds: the candidates of each speed that has weights of its own,
+    with their EPE on those roots under `epe_key`.
     """
 
     command: str
@@ -55,6 +58,7 @@ class Account:
     others: Sequence[Candidate]
     curated: Sequence[Sequence[str]] = ()
     judged: Mapping[str, Mapping[str, Figures]] = field(default_factory=dict)
+    speeds: Mapping[str, Sequence[Candidate]] = field(default_factory=dict)
 
 
 CURATION = ("clip", "frames", "pairs used", "left out")
@@ -67,6 +71,11 @@ def write_report(path: Path, account: Account, folders: Sequence[Path], shown: M
         page.command_line(account.command),
         *map(page.note, account.starts),
         page.section("Figures", *figure_sections(account)),
+        *(
+            [page.section("At the speeds", *speed_sections(account, next(iter(shown.values()))))]
+            if account.speeds
+            else []
+        ),
         page.section("Training curves", *charts(folders, start.figures["score"])),
         *(
             page.section(f"Before and after: {name}", *pictures(dataset, start.network, result.network))
@@ -104,6 +113,49 @@ def figure_sections(account: Account) -> list[str]:
     for root, found in account.judged.items():
         parts += [page.note(f"Evaluated on {root}, which was not used for training or selection:")]
         parts += [figure_table({one.name: found[one.name] for one in everyone}, LABELLED, marked)]
+    return parts
+
+
+def epe_key(root: str) -> str:
+    """The name of the figure that is a speed's EPE on a labelled set."""
+    return f"EPE px, {root}"
+
+
+def speed_rows(account: Account) -> list[Row]:
+    """The figures of each candidate of each speed."""
+    return [([speed, one.name], one.figures) for speed, found in account.speeds.items() for one in found]
+
+
+def speed_leads(account: Account) -> list[str]:
+    """The outcome at each speed in one sentence."""
+    sentences = []
+    for speed, found in account.speeds.items():
+        result = best(found, FROM_LABELS)
+        before, after = (one.figures[FROM_LABELS] for one in (found[0], result))
+        gain = f"'{result.name}': {before:.2f} px from the labels at the start, {after:.2f} now"
+        sentences.append(
+            f"Speed {speed} takes {'the shipped weights, which are as good' if result is found[0] else gain}."
+        )
+    return sentences
+
+
+def speed_sections(account: Account, footage: Dataset) -> list[str]:
+    """For each speed its outcome, its table with the result marked, and one pair if it has changed."""
+    columns = [*AT_SPEED, *(Column(epe_key(root), epe_key(root), ".3f") for root in account.judged)]
+    parts = [
+        page.note(
+            "LadderFlow and its review, as predict runs them with this folder as its --checkpoint. The labels are "
+            "model-labelled, not the truth; of a long film they are those of pairs that LadderFlow did not learn."
+        )
+    ]
+    for sentence, found in zip(speed_leads(account), account.speeds.values(), strict=True):
+        result = best(found, FROM_LABELS)
+        parts += [
+            page.note(sentence),
+            figure_table({one.name: one.figures for one in found}, columns, list(found).index(result)),
+        ]
+        if result is not found[0]:
+            parts.append(page.picture(*comparison(footage[len(footage) // 2], found[0].network, result.network)))
     return parts
 
 

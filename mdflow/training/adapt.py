@@ -101,13 +101,13 @@ def adapt(
     return found
 
 
-def best(candidates: Sequence[Candidate]) -> Candidate:
-    """The candidate with the lowest label-free score; of equal ones the first.
+def best(candidates: Sequence[Candidate], by: str = "score") -> Candidate:
+    """The candidate with the lowest label-free score, or that figure; of equal ones the first.
 
     None that is `harmed` against the first, the start.
     """
     harmless = [one for one in candidates if not harmed(one, candidates[0])]
-    return min(harmless or candidates, key=lambda candidate: candidate.figures["score"])
+    return min(harmless or candidates, key=lambda candidate: candidate.figures[by])
 
 
 def harmed(candidate: Candidate, start: Candidate) -> bool:

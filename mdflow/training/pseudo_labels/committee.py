@@ -4,6 +4,7 @@ Each network errs at places of its own, and the frames tell which of them is rig
 than the best of them, and a light network that learns these gets ahead of its teachers (docs/ablation.md).
 """
 
+import copy
 import io
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -75,6 +76,12 @@ class Labelled:
         with np.load(self.files[index]) as arrays:
             flows = {name: arrays[name].astype(np.float32) for name in FLOWS}
             return Sample(self.files[index].stem, **{name: arrays[name] for name in IMAGES}, **flows)
+
+    def only(self, indices: Sequence[int]) -> "Labelled":
+        """These of its pairs."""
+        part = copy.copy(self)
+        part.files = [self.files[index] for index in indices]
+        return part
 
 
 class Confirmed:

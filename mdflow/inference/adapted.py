@@ -1,0 +1,25 @@
+"""The weights that `mdflow adapt` leaves in its folder, and which of them a speed takes."""
+
+from pathlib import Path
+
+RESULT = "network.safetensors"  # the network for use without a speed, and for export
+SPEEDS = "speeds"  # the folder of LadderFlow's weights
+LEARNED_AT = {"fast": "fast", "balanced": "balanced", "best": "balanced"}  # speeds that sketch alike share weights
+
+
+def is_run(checkpoint: Path | str | None) -> bool:
+    """Whether it is the folder of a finished adaptation."""
+    return checkpoint is not None and (Path(checkpoint) / RESULT).is_file()
+
+
+def speed_file(run: Path, speed: str) -> Path:
+    """Where LadderFlow's weights for a speed are, if the run has made such."""
+    return run / SPEEDS / f"{LEARNED_AT.get(speed, speed)}.safetensors"
+
+
+def file_at(checkpoint: Path, speed: str, usual: str) -> Path:
+    """A file itself; of a run the one for a speed whose network would be `usual` without a checkpoint."""
+    if not is_run(checkpoint):
+        return checkpoint
+    own = speed_file(checkpoint, speed)
+    return own if usual == "ladderflow" and own.is_file() else checkpoint / RESULT
