@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
-from mdflow.commands.adapt_labels import Plan, candidates_of, labels_folder, on_time
+from mdflow.commands.adapt_labels import REPORTING, Plan, candidates_of, labels_folder, on_time
 from mdflow.commands.training import make_network
 from mdflow.config import SHIPPED, AdaptConfig, NetworkConfig, SupervisedConfig
 from mdflow.data.batches import Cached
@@ -30,7 +30,6 @@ from mdflow.training.runs.folder import begun, open_run
 SKETCHER = "ladderflow"
 UNSEEN = 4  # of a long film one of so many labelled pairs is not learned, to judge by
 COMPARED = 32  # pairs, at most, on which a speed is held against the labels
-REPORTING = 1.5  # times as long as judging the start takes all that comes after the training
 
 
 def speeds_of(config: AdaptConfig, speed: str | None) -> list[str]:
