@@ -16,6 +16,7 @@ import numpy as np
 import torch
 
 from mdflow.inference.carrying import better_of, carried
+from mdflow.inference.plain_cases import kept_where_exact, with_still_ground
 from mdflow.inference.plans import PLANS, Meet, Reverse, Search, Settle, Solve, Step, Vote, weights_of
 from mdflow.inference.refinement import SMALLEST, gray_levels
 from mdflow.inference.way_back import inverse, sketch_back
@@ -97,6 +98,8 @@ class Review:
         if isinstance(step, Vote):
             assert weights is not None
             found = self.pair(step.cell).vote(*self.fields(step), step.candidates, step.calm / step.cell, weights)
+            if step.cell == 1:
+                found = kept_where_exact(self.images, self.on(1, self.flow), found)
         elif isinstance(step, Settle):
             assert weights is not None
             found = self.on(step.cell, self.flow)
@@ -105,6 +108,10 @@ class Review:
         else:
             found = self.solved(step)
         self.earlier, self.flow = self.flow, Grid(found, step.cell)
+
+    def result(self) -> np.ndarray:
+        """The flow (2,H,W) in pixels, when all steps are taken."""
+        return with_still_ground(self.images, self.on(1, self.flow))
 
     def meet(self, other: "Review", cell: int) -> None:
         """Take the flow of the other way as the matches of image 2, and its inverse as those of image 1."""
@@ -189,7 +196,7 @@ def reviewed(
     if before is not None:
         review.recall(before)
     review.follow(PLANS[speed], weights_of(speed))
-    return review.on(1, review.flow)
+    return review.result()
 
 
 def reviewed_both_ways(image1: np.ndarray, image2: np.ndarray, forth: Grid, back: Grid) -> list[np.ndarray]:
@@ -198,7 +205,7 @@ def reviewed_both_ways(image1: np.ndarray, image2: np.ndarray, forth: Grid, back
     review.back = other
     plan = [Meet(step.cell) if isinstance(step, Meet) else step for step in PLANS["best"]]
     review.follow(plan, weights_of("best"), first=1)  # behind its Reverse
-    return [way.on(1, way.flow) for way in (review, other)]
+    return [review.result(), other.result()]
 
 
 def grid_of(flow: np.ndarray, fit: Fit) -> Grid:
