@@ -58,7 +58,6 @@ def views(labels: Dataset, config: AdaptConfig, stride: int, start: int) -> Iter
         part = wide if place is None else around(wide, place, size, rng)
         if rendered:
             part = either_way(slow[int(rng.integers(len(slow)))], rng)
-        if rendered and config.wide:
             wide, height, width = fast[int(rng.integers(len(fast)))], min(height, WIDE[0]), min(width, WIDE[1])
         wide = cut(wide, (height, width), False, rng)
         if config.wide and not rendered and rng.random() < config.exact:
@@ -83,7 +82,8 @@ def view_losses(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> dict
     """The weighted distance from the labels in each view. Windows of a wide one of the footage stand for the close."""
     plain, terms = config.supervised.model_copy(update={"exponent": 1.0}), {}
     last = config.supervised.model_copy(update={"level_weights": ()})
-    if config.wide:
+    # Fast scenes count where the footage's whole frames do not, too: learning detail alone slows fast things down.
+    if config.wide or not batch.get("own", True):
         image1, image2, flow, known = (batch[f"wide_{part}"].float() for part in PARTS)
         if config.close and isinstance(network, FastFlowNet) and batch.get("own") and not plain.level_weights:
             coarse = Coarse(network, image1, image2)
@@ -93,7 +93,7 @@ def view_losses(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> dict
                 "wide": config.wide * supervised_loss(coarse.flows, flow, known, plain),
                 "close": config.close * supervised_loss(coarse.finish(first, second), first.cut(flow), weight, last),
             }
-        terms["wide"] = config.wide * judged_loss(network, image1, image2, flow, known, plain)
+        terms["wide"] = (config.wide or 1) * judged_loss(network, image1, image2, flow, known, plain)
     # Of other networks the fine iterations would take most of the time.
     if config.close and isinstance(network, FastFlowNet):
         image1, image2, flow, known = (batch[f"close_{part}"] for part in PARTS)

@@ -49,3 +49,12 @@ def test_the_close_view_alone_goes_through_fine_iterations():
 
 def test_exact_views_have_things_that_the_footage_has_not():
     assert next(views(LABELS, AdaptConfig(scenes=0, exact=1), 64, 0))["wide_flow12"][:, 1].any()
+
+
+def test_fast_scenes_are_learned_also_without_whole_frames_of_the_footage():
+    config, network = AdaptConfig(scenes=0.9, wide=0, close=0), load("fastflownet").train()
+    batches = [to_device(batch, torch.device("cpu")) for batch in islice(views(LABELS, config, 64, 0), 6)]
+    assert {(bool(batch["own"]), *view_losses(network, config, batch)) for batch in batches} == {
+        (True,),
+        (False, "wide"),
+    }
