@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import reduce
 from typing import Protocol
 
 import numpy as np
@@ -12,7 +13,8 @@ UNKNOWN_FLOW = 1e9
 
 def known_pixels(flow: np.ndarray) -> np.ndarray:
     """The pixels (H,W) bool of a flow (H,W,2) that its file or program did not mark as unknown."""
-    return (np.abs(flow) <= UNKNOWN_FLOW).all(axis=-1)  # false for NaN
+    known = np.abs(flow) <= UNKNOWN_FLOW  # false for NaN
+    return reduce(np.logical_and, np.moveaxis(known, -1, 0))  # all(axis=-1) takes ten times as long
 
 
 @dataclass(frozen=True)
