@@ -132,10 +132,9 @@ def speed_leads(account: Account) -> list[str]:
     for speed, found in account.speeds.items():
         result = best(found, FROM_LABELS)
         before, after = (one.figures[FROM_LABELS] for one in (found[0], result))
-        gain = f"'{result.name}': {before:.2f} px from the labels at the start, {after:.2f} now"
-        sentences.append(
-            f"Speed {speed} takes {'the shipped weights, which are as good' if result is found[0] else gain}."
-        )
+        gain = f"takes '{result.name}': {before:.3f} px from the labels at the start, {after:.3f} now"
+        kept = "keeps the shipped weights: the adapted ones did not pass every test"
+        sentences.append(f"Speed {speed} {kept if result is found[0] else gain}.")
     return sentences
 
 

@@ -71,7 +71,7 @@ def test_the_command_that_adapt_prints_uses_what_it_learned(tmp_path, frames, ca
     monkeypatch.chdir(tmp_path)
     assert main(["adapt", "frames", "-o", "my run", "--steps", "2", *FEW]) == 0
     printed = capsys.readouterr().out
-    assert "Speed fast takes" in printed and "Speed balanced takes" in printed
+    assert "Speed fast " in printed and "Speed balanced " in printed
     assert "from the labels px" in (tmp_path / "my run/report.html").read_text()
     assert main(shlex.split(printed.split("Use it:")[1])[1:]) == 0
     assert "Its weights are my run/speeds/balanced.safetensors" in capsys.readouterr().out
