@@ -288,6 +288,8 @@ class AdaptConfig(RunConfig):
     """If FastFlowNet starts within so many pixels of the labels, only detail is learned: `wide` 0, `coarse` false."""
     coarse: bool = True
     """Whether its three coarsest decoders learn; on slow footage they only forget fast motion."""
+    features: Share = 1.0
+    """Share of the steps in which its encoder and its level at 1/8 learn; 0.3 where only detail is learned."""
     scenes: Annotated[float, Field(ge=0, lt=1)] = 0.5
     """Share of synthetic scenes among the crops, so that nothing is forgotten."""
     moved: Annotated[float, Field(ge=0, lt=1)] = 0.25

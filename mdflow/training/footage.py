@@ -111,10 +111,19 @@ def terms_of(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> dict[st
 
 def coarse_weights(network: FlowNetwork) -> list[Tensor]:
     """Those by which FastFlowNet finds fast motion; none of another network."""
+    return weights_in(network, tuple(f"{part}{level}" for part in ("decoder", "rconv", "up") for level in (4, 5, 6)))
+
+
+def feature_weights(network: FlowNetwork) -> list[Tensor]:
+    """Its encoder and its level at 1/8; none of another network."""
+    return weights_in(network, ("pconv", "decoder3", "rconv3", "up3"))
+
+
+def weights_in(network: FlowNetwork, parts: tuple[str, ...]) -> list[Tensor]:
+    """The weights that learn in those parts of a FastFlowNet whose names begin so."""
     if not isinstance(network, FastFlowNet):
         return []
-    parts = [network.get_submodule(f"{part}{level}") for part in ("decoder", "rconv", "up") for level in (4, 5, 6)]
-    return [weight for part in parts for weight in part.parameters() if weight.requires_grad]
+    return [weight for name, weight in network.named_parameters() if name.startswith(parts) and weight.requires_grad]
 
 
 @contextmanager
@@ -143,10 +152,15 @@ def run(
         crops = batches(WithThings(lessons(labels, config), config.data.frame, config.seed), config, start, labels=True)
         return (one | more for one, more in zip(crops, views(labels, config, network.stride, start), strict=True))
 
+    def step(batch: Batch, progress: float) -> dict[str, Tensor]:
+        learn = config.features == 1 or torch.rand(()) < config.features
+        with resting([] if learn else feature_weights(network)):
+            return terms_of(network, config, batch)
+
     with resting([] if config.coarse else coarse_weights(network)):
         train(
             learner=network,
-            step=lambda batch, progress: terms_of(network, config, batch),
+            step=step,
             stream=stream,
             examine=Examiner(held_out, min(config.score_pairs, PANEL_ROWS)),
             config=config,

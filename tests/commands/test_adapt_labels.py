@@ -100,7 +100,18 @@ def test_the_clock_ends_a_training_that_was_planned_too_long(tmp_path, frames, m
 @pytest.mark.parametrize(("setting", "coarse"), [("near=100", False), ("near=0", True), ("wide=1", True)])
 def test_near_its_labels_a_network_learns_only_detail_unless_it_is_told_otherwise(tmp_path, frames, setting, coarse):
     assert main(["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW, "--set", setting]) == 0
-    folder = tmp_path / "run/footage/checkpoints"
-    start, end = (load_file(folder / f"{name}.safetensors") for name in ("start_network", "best_footage"))
-    learned = {name.split(".")[0] for name in start if not torch.equal(start[name], end[name])}
+    learned = learned_in(tmp_path / "run")
     assert "decoder2" in learned and ("decoder5" in learned) == coarse
+
+
+def test_without_a_share_of_the_steps_the_encoder_stays_as_it_is(tmp_path, frames):
+    settings = ["--set", "features=0", "--set", "coarse=false", "--set", "speeds=0"]
+    assert main(["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW, *settings]) == 0
+    assert learned_in(tmp_path / "run") == {"decoder2", "rconv2"}
+
+
+def learned_in(run):
+    start, end = (
+        load_file(run / f"footage/checkpoints/{name}.safetensors") for name in ("start_network", "best_footage")
+    )
+    return {name.split(".")[0] for name in start if not torch.equal(start[name], end[name])}
