@@ -26,6 +26,7 @@ from mdflow.training.deadline import Deadline
 from mdflow.training.loop import train
 from mdflow.training.pseudo_labels.committee import Confirmed, Labelled
 from mdflow.training.runs.folder import begun, open_run
+from teachers import known_name
 
 SKETCHER = "ladderflow"
 UNSEEN = 4  # of a long film one of so many labelled pairs is not learned, to judge by
@@ -34,7 +35,7 @@ COMPARED = 32  # pairs, at most, on which a speed is held against the labels
 
 def speeds_of(config: AdaptConfig, speed: str | None) -> list[str]:
     """The speeds that get weights of their own; none where another network was asked for, or they have no review."""
-    if not config.speeds or config.network.name != "fastflownet":
+    if not config.speeds or known_name(config.network.name) != "fastflownet":
         return []
     return [one for one in ([LEARNED_AT[speed]] if speed else sketching.SHRINK) if usual_network(one) == SKETCHER]
 
