@@ -303,10 +303,7 @@ class AdaptConfig(RunConfig):
         flip_vertical=0, zoom=(0, 0), stretch=0, rotation=0, colour=0, asymmetric=0, eraser=0
     )
     optimiser: OptimiserConfig = OptimiserConfig(warm_up=0.1, constant=0.1, final=0, ema=0.98, orthogonal=True)
-    # Plain and repeating surfaces are what is forgotten first.
-    data: DataConfig = DataConfig(
-        cache=True, synthetic=SyntheticConfig(length=128, motion=(0.5, 64.0), camera=0.6, hard=0.5, regular=0.15)
-    )
+    data: DataConfig = DataConfig(cache=True, synthetic=SyntheticConfig(length=128, motion=(0.5, 64.0), hard=0.3))
 
 
 class QuantizeConfig(RunConfig):

@@ -59,8 +59,7 @@ def view(pair: Sample, shrink: int, exact: bool, rng: np.random.Generator) -> Ba
 
 def lessons(labels: Dataset, config: AdaptConfig, shrinks: Sequence[int], start: int) -> Iterator[Batch]:
     """For each step from `start` on a view of the footage at each size, and scenes, so that nothing is forgotten."""
-    kinds = config.data.synthetic.model_dump(include={"camera", "hard", "regular"})
-    scenes = Synthetic(128, (224, 304), (1, 44), config.seed + 2, still=0.04, texture_count=48, **kinds)
+    scenes = Synthetic(128, (224, 304), (1, 44), config.seed + 2, camera=0.55, hard=0.45, still=0.04, texture_count=48)
     collages = Collages(Cached(scenes), SCENE, config.seed)
     for number in count(start):
         rng, groups = np.random.default_rng([config.seed, number, 19]), {}

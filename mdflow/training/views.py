@@ -46,8 +46,7 @@ def views(labels: Dataset, config: AdaptConfig, stride: int, start: int) -> Iter
     """
     stride, close = math.lcm(stride, 64), CLOSE if config.wide else ALONE
     slow = Cached(Synthetic(96, close, (0.5, 6), config.seed, texture_count=32))
-    kinds = config.data.synthetic.model_dump(include={"camera", "hard", "regular"})
-    scenes = Synthetic(40, WIDE, (2, 56), config.seed + 1, texture_count=32, **kinds)
+    scenes = Synthetic(40, WIDE, (2, 56), config.seed + 1, hard=0.3, texture_count=32)
     fast = WithThings(Cached(scenes), WIDE, config.seed)
     for number in count(start):
         rng = np.random.default_rng([config.seed, number, 11])
