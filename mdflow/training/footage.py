@@ -15,7 +15,7 @@ from mdflow.data.batches import Batch, Cached, batches
 from mdflow.data.collages import WithThings
 from mdflow.data.mixture import Mixture
 from mdflow.data.sample import Dataset
-from mdflow.evaluation.examine import PANEL_ROWS, Examiner
+from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import MovedFrames
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
@@ -162,7 +162,7 @@ def run(
             learner=network,
             step=step,
             stream=stream,
-            examine=Examiner(held_out, min(config.score_pairs, PANEL_ROWS)),
+            examine=Examiner(held_out, config.score_pairs),
             config=config,
             steps=config.steps,
             folder=folder,

@@ -11,6 +11,7 @@ from mdflow.commands.adapt_settings import stages_of
 from mdflow.config import AdaptConfig, DistillConfig, PretrainConfig
 from mdflow.training.footage import crop_for
 from mdflow.training.runs.folder import read_checkpoint
+from mdflow.training.runs.history import read_metrics
 
 FEW = ["--steps", "2", "--size", "64x64", "--set", "score_pairs=1", "--set", "data.workers=0", "--set", "scenes=0"]
 
@@ -40,6 +41,14 @@ def test_the_network_learns_labels_that_stay_in_the_run(tmp_path, frames, capsys
     assert main([*command, "--resume"]) == 0
     after = load_file(run / "footage" / "checkpoints" / "best_footage.safetensors")
     assert all(torch.equal(value, after[name]) for name, value in before.items())
+
+
+def test_the_curve_of_the_report_is_of_the_pairs_that_its_start_is(tmp_path, capsys):
+    frames = write_moving(tmp_path / "frames", count=7, step=3)
+    settings = ["--set", "score_pairs=6", "--set", "optimiser.learning_rate=1e-12", "--set", "speeds=0"]
+    assert main(["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW, *settings]) == 0
+    start = float(capsys.readouterr().out.split("label-free score ")[1].split()[0])
+    assert read_metrics(tmp_path / "run/footage")["footage/held-out"][2]["score"] == pytest.approx(start, abs=0.006)
 
 
 def test_it_takes_as_many_steps_as_the_minutes_have(tmp_path, frames, monkeypatch):
