@@ -50,8 +50,9 @@ def learn_speeds(
     config: AdaptConfig, speeds: Sequence[str], data: TrainingSplit, plan: Plan
 ) -> dict[str, list[Candidate]]:
     """Train LadderFlow on the labels that `learn_labels` made; for each speed the start and what it became."""
-    labels = Labelled(labels_folder(config))
-    learned, unseen = (Cached(Confirmed(part)) for part in held_apart(labels, len(data.training)))
+    to_learn, to_judge = held_apart(Labelled(labels_folder(config)), len(data.training))
+    learned = Cached(Confirmed(to_learn))
+    unseen = learned if to_judge is to_learn else Cached(Confirmed(to_judge))
     config = sketch_config(config, plan.resume)
     goes_on = plan.resume and begun(config.out)
     folder = open_run(config, plan.resume)

@@ -10,11 +10,8 @@ import numpy as np
 
 PATTERN = 2  # gray levels within 3×3 pixels: a patch with less is found again anywhere
 AROUND, EACH_SIDE = 0.75, 0.2  # shares of the frame's border that a ground covers: a sky or a wall has less
-EVEN, NOISE, NOISIEST = (
-    2,
-    4.0,
-    10,
-)  # gray levels that a ground may vary; or so many deviations of its noise, up to these
+NOISE = 4.0  # a ground may vary by so many deviations of its noise
+EVEN, NOISIEST = 2, 10  # gray levels: the least and the most that this allows
 THINGS = 16  # more, such as particles, cells or stars, show a motion that goes on between them
 WIDE = 33  # pixels: narrower gaps move with what is around them
 FITS_BETTER = 0.8  # times the misfit of no motion: then the ground has a faint pattern that moves
@@ -27,10 +24,10 @@ def kept_where_exact(images: Sequence[np.ndarray], before: np.ndarray, voted: np
     """
     rows, columns = np.nonzero((np.abs(voted - before) > 0.1).any(0))
     right, down = np.rint(np.nan_to_num(before[:, rows, columns])).astype(np.intp)
-    for_sure = np.flatnonzero(
+    alike = np.flatnonzero(
         (pixels_at(images[0], rows, columns) == pixels_at(images[1], rows + down, columns + right)).all(-1)
     )
-    rows, columns, right, down = (one[for_sure] for one in (rows, columns, right, down))
+    rows, columns, right, down = (one[alike] for one in (rows, columns, right, down))
     below, beside = np.indices((3, 3)).reshape(2, 9, 1) - 1
     own = pixels_at(images[0], rows + below, columns + beside)
     found = pixels_at(images[1], rows + below + down, columns + beside + right)

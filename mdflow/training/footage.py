@@ -101,11 +101,12 @@ def loss_of(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> Tensor:
 
 
 def terms_of(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> dict[str, Tensor]:
-    """The loss of a step: of its crops, and of its views.
+    """The loss of a step: the `roots` of that of its crops, and of its views."""
+    return roots({"supervised": loss_of(network, config, batch)} | view_losses(network, config, batch))
 
-    Their roots, or the error of one fast synthetic scene would drown all that slow footage has to teach.
-    """
-    terms = {"supervised": loss_of(network, config, batch)} | view_losses(network, config, batch)
+
+def roots(terms: dict[str, Tensor]) -> dict[str, Tensor]:
+    """The root of each, or the error of one fast synthetic scene would drown all that slow footage has to teach."""
     return {name: (term + 1e-3).sqrt() for name, term in terms.items()}
 
 

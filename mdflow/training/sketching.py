@@ -19,6 +19,7 @@ from mdflow.data.sample import Dataset, Sample
 from mdflow.data.synthetic import Synthetic
 from mdflow.inference.predictor import shrunk_to
 from mdflow.networks.network import FlowNetwork
+from mdflow.training.footage import roots
 from mdflow.training.pseudo_labels.uncertainty import judged_loss
 from mdflow.training.restaging import restaged
 from mdflow.training.views import PARTS
@@ -73,9 +74,9 @@ def lessons(labels: Dataset, config: AdaptConfig, shrinks: Sequence[int], start:
 
 
 def terms_of(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> dict[str, Tensor]:
-    """The root of the loss in each group of a batch, as in mdflow.training.footage."""
+    """The loss of a step: the `roots` of that of each group in its batch."""
     terms = {}
     for name in dict.fromkeys(key.partition("_")[0] for key in batch):
         image1, image2, flow, known = (batch[f"{name}_{part}"].float() for part in PARTS)
-        terms[name] = (judged_loss(network, image1, image2, flow, known, config.supervised) + 1e-3).sqrt()
-    return terms
+        terms[name] = judged_loss(network, image1, image2, flow, known, config.supervised)
+    return roots(terms)
