@@ -277,11 +277,15 @@ class AdaptConfig(RunConfig):
     pairs: Count = 128
     """Most pairs of the footage that get labels."""
     wide: Weight = 1.0
-    """Weight of a nearly whole frame at its own size, learned in each step beside the crops of shrunk frames."""
+    """Weight of a nearly whole frame at its own size, learned in each step."""
     close: Weight = 4.0
     """Weight of small parts of one, learned through FastFlowNet's fine iterations."""
+    detail: Share = 0.25
+    """Share of the steps that have those parts, since the fine levels cost most; all without `wide` or `coarse`."""
+    crops: Share = 0.05
+    """Share of FastFlowNet's steps that have crops of shrunk frames too; other networks have them in all."""
     focus: Share = 0.7
-    """Share of those two that show where the network differs most from the labels."""
+    """Share of the whole frames and their parts that show where the network differs most from the labels."""
     exact: Share = 0.6
     """Share of the whole frames that get exact labels: things are pasted in, and half are bent by their flow."""
     near: Weight = 0.7
@@ -289,14 +293,16 @@ class AdaptConfig(RunConfig):
     coarse: bool = True
     """Whether its three coarsest decoders learn; on slow footage they only forget fast motion."""
     features: Share = 1.0
-    """Share of the steps in which its encoder and its level at 1/8 learn; 0.3 where only detail is learned."""
+    """Share of the steps in which its encoder and its level at 1/8 learn; 0.4 where only detail is learned."""
     scenes: Annotated[float, Field(ge=0, lt=1)] = 0.5
-    """Share of synthetic scenes among the crops, so that nothing is forgotten."""
+    """Share of synthetic scenes among the crops, and half as many among the small parts; 0: none, and no rehearsal."""
+    rehearsal: Weight = 2.0
+    """Weight of staying at the start's flow on a synthetic scene in each step, so that nothing is forgotten."""
     moved: Annotated[float, Field(ge=0, lt=1)] = 0.25
     """Share of the footage's frames that are moved by a known motion, so that it is found as exactly as before."""
     speeds: Annotated[float, Field(ge=0, lt=1)] = 0.25
     """Share of the minutes in which LadderFlow learns the labels too, for the speeds; 0: it does not."""
-    trust: Share = 0.75
+    trust: Share = 0.85
     """The result lies this share of the way from the start to the trained weights; 1 gains and forgets more."""
     # Labels of the footage as it is: what augmentation adds, these frames do not have.
     augment: AugmentConfig = AugmentConfig(

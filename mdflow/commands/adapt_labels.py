@@ -29,7 +29,7 @@ from teachers import load
 MINUTES = 10.0
 REPORTING = 3  # times as long as one judgement takes all that comes after the training
 LABELLING = 0.3  # the share of this stage's time in which pairs are labelled
-FEATURES = 0.3  # the setting where only detail is learned: the encoder serves fast motion too, and would forget it
+FEATURES = 0.4  # the setting where only detail is learned: the encoder serves fast motion too, and would forget it
 # Who sees the footage beside the network itself: what costs least for its labels (docs/ablation.md).
 COMMITTEE: dict[str, dict[str, Any]] = {
     "fastflownet": {"fine_iterations": 1},

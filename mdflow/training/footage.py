@@ -4,7 +4,8 @@ import copy
 import math
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from functools import partial
+from itertools import count
 
 import torch
 from torch import Tensor
@@ -23,6 +24,14 @@ from mdflow.training.augment import draw_window
 from mdflow.training.deadline import Deadline
 from mdflow.training.loop import pick_device, to_device, total, train
 from mdflow.training.pseudo_labels.committee import Covering
+from mdflow.training.rehearsal import drift, lacks_speed, rehearsals
+from mdflow.training.resting import (
+    coarse_weights,
+    feature_weights,
+    resting,
+    rests_but_for_detail,
+    weights_in,  # noqa: F401 (imported from here too)
+)
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.supervise import labelled_loss
 from mdflow.training.views import view_losses, views
@@ -86,7 +95,23 @@ def steps_in(seconds: float, network: FlowNetwork, config: AdaptConfig, labels: 
         began = time.monotonic()
         (loss_of(learner, config, batch) if labels is None else total(terms_of(learner, config, batch))).backward()
         times.append(time.monotonic() - began)
-    return min(max(int(seconds / (SLOWER * min(times[1:]))), FEWEST), MOST)
+    slower = SLOWER if labels is None or share_of_crops(network, config) == 1 else 1  # then most steps do less
+    return min(max(int(seconds / (slower * min(times[1:]))), FEWEST), MOST)
+
+
+def share_of_crops(network: FlowNetwork, config: AdaptConfig) -> float:
+    """In how many of the steps crops are learned: in all, unless a FastFlowNet has its views."""
+    return config.crops if isinstance(network, FastFlowNet) and (config.wide or config.close) else 1.0
+
+
+def turns(share: float, steps: int) -> int:
+    """How often in the first steps something was done that has a share of them, from the very first on."""
+    return math.ceil(share * steps)
+
+
+def has_turn(share: float, step: int) -> bool:
+    """Whether it is done in this step."""
+    return turns(share, step + 1) > turns(share, step)
 
 
 def loss_of(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> Tensor:
@@ -100,43 +125,44 @@ def loss_of(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> Tensor:
     return labelled_loss(network, crops, config.augment, config.supervised, leaving)
 
 
-def terms_of(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> dict[str, Tensor]:
-    """The loss of a step: the `roots` of that of its crops, and of its views."""
-    return roots({"supervised": loss_of(network, config, batch)} | view_losses(network, config, batch))
+def terms_of(
+    network: FlowNetwork, config: AdaptConfig, batch: Batch, start: FlowNetwork | None = None
+) -> dict[str, Tensor]:
+    """The loss of a step: the `roots` of that of its crops and its views, and of the drift from a `start`."""
+    detail = bool(batch.get("detail", True))
+    terms = {"supervised": loss_of(network, config, batch)} if "flow12" in batch else {}
+    terms |= view_losses(network, config, batch, detail)
+    finest = bool(batch.get("old_detail"))
+    if start is not None and "old_image1" in batch and (finest or not rests_but_for_detail(network)):
+        terms["drift"] = config.rehearsal * drift(network, start, batch, finest, config.supervised.gamma)
+    return roots(terms)
+
+
+def stream_of(labels: Dataset, network: FlowNetwork, config: AdaptConfig, start: int) -> Iterator[Batch]:
+    """What each step from `start` on learns: views, a scene to rehearse, and in their turns crops and detail."""
+    share, detail = share_of_crops(network, config), config.detail if config.wide and config.coarse else 1
+    things = WithThings(lessons(labels, config), config.data.frame, config.seed)
+    crops = batches(things, config, turns(share, start), labels=True)
+    seen = views(labels, config, network.stride, start)
+    # Other networks would spend most of their time on enlarged scenes.
+    old = rehearsals(network, config.seed, start, isinstance(network, FastFlowNet) and lacks_speed(labels))
+    for number in count(start):
+        batch = next(seen)
+        if rehearses(config):
+            batch |= next(old) | {"old_detail": torch.tensor(has_turn(config.detail, number))}
+        if has_turn(share, number):
+            batch |= next(crops)
+        yield batch | {"detail": torch.tensor(has_turn(detail, number))}
+
+
+def rehearses(config: AdaptConfig) -> bool:
+    """Whether the network is held to its start on synthetic scenes."""
+    return bool(config.scenes and config.rehearsal)
 
 
 def roots(terms: dict[str, Tensor]) -> dict[str, Tensor]:
     """The root of each, or the error of one fast synthetic scene would drown all that slow footage has to teach."""
     return {name: (term + 1e-3).sqrt() for name, term in terms.items()}
-
-
-def coarse_weights(network: FlowNetwork) -> list[Tensor]:
-    """Those by which FastFlowNet finds fast motion; none of another network."""
-    return weights_in(network, tuple(f"{part}{level}" for part in ("decoder", "rconv", "up") for level in (4, 5, 6)))
-
-
-def feature_weights(network: FlowNetwork) -> list[Tensor]:
-    """Its encoder and its level at 1/8; none of another network."""
-    return weights_in(network, ("pconv", "decoder3", "rconv3", "up3"))
-
-
-def weights_in(network: FlowNetwork, parts: tuple[str, ...]) -> list[Tensor]:
-    """The weights that learn in those parts of a FastFlowNet whose names begin so."""
-    if not isinstance(network, FastFlowNet):
-        return []
-    return [weight for name, weight in network.named_parameters() if name.startswith(parts) and weight.requires_grad]
-
-
-@contextmanager
-def resting(weights: list[Tensor]) -> Iterator[None]:
-    """Within, these weights do not learn."""
-    for weight in weights:
-        weight.requires_grad_(False)
-    try:
-        yield
-    finally:
-        for weight in weights:
-            weight.requires_grad_(True)
 
 
 def run(
@@ -148,21 +174,18 @@ def run(
     deadline: Deadline | None = None,
 ) -> None:
     """Train `network` in place on labelled footage, with pictures of `held_out`."""
-
-    def stream(start: int) -> Iterator[Batch]:
-        crops = batches(WithThings(lessons(labels, config), config.data.frame, config.seed), config, start, labels=True)
-        return (one | more for one, more in zip(crops, views(labels, config, network.stride, start), strict=True))
+    start = copy.deepcopy(network).train().requires_grad_(False) if rehearses(config) else None
 
     def step(batch: Batch, progress: float) -> dict[str, Tensor]:
         learn = config.features == 1 or torch.rand(()) < config.features
         with resting([] if learn else feature_weights(network)):
-            return terms_of(network, config, batch)
+            return terms_of(network, config, batch, start)
 
     with resting([] if config.coarse else coarse_weights(network)):
         train(
             learner=network,
             step=step,
-            stream=stream,
+            stream=partial(stream_of, labels, network, config),
             examine=Examiner(held_out, config.score_pairs),
             config=config,
             steps=config.steps,

@@ -40,7 +40,7 @@ def bent(pair: Sample, speed: float) -> Sample:
     return Sample(pair.name, image, pair.image2, flow12=flow)
 
 
-@lru_cache(8)
+@lru_cache(16)
 def paster(height: int, width: int) -> Things:
     """What pastes things into frames of these even sides."""
     return Things((height // 2, width // 2), 1)

@@ -13,7 +13,6 @@ from torch import Tensor
 
 from mdflow.config import AdaptConfig
 from mdflow.data.batches import Batch, Cached, cut, either_way, label_planes, planes
-from mdflow.data.collages import WithThings
 from mdflow.data.sample import Dataset, Sample
 from mdflow.data.synthetic import Synthetic
 from mdflow.networks.fastflownet import FastFlowNet
@@ -28,7 +27,6 @@ from mdflow.training.windows import Coarse, fair
 PIXELS = 480 * 1024  # of a frame, at most: larger footage is shrunk, or too few pairs would be seen
 CLOSE = (128, 192)  # the part that goes through the fine iterations, which cost four times as much
 ALONE = (192, 256)  # the same where no time goes to whole frames
-WIDE = (320, 448)  # of the synthetic scenes among the whole frames
 PARTS = ("image1", "image2", "flow12", "valid1")
 
 
@@ -42,12 +40,9 @@ def views(labels: Dataset, config: AdaptConfig, stride: int, start: int) -> Iter
     """For each step from `start` on a "wide" and a "close" view, each of one pair: wide_image1 and so on.
 
     Some close views are of slow synthetic scenes: from labels alone the last tenth of a pixel would be lost.
-    Some wide ones are of fast scenes, or the coarsest levels would expect the footage's motion in every large frame.
     """
     stride, close = math.lcm(stride, 64), CLOSE if config.wide else ALONE
     slow = Cached(Synthetic(96, close, (0.5, 6), config.seed, texture_count=32))
-    scenes = Synthetic(40, WIDE, (2, 56), config.seed + 1, hard=0.3, texture_count=32)
-    fast = WithThings(Cached(scenes), WIDE, config.seed)
     for number in count(start):
         rng = np.random.default_rng([config.seed, number, 11])
         rendered = rng.random() < config.scenes / 2
@@ -58,9 +53,8 @@ def views(labels: Dataset, config: AdaptConfig, stride: int, start: int) -> Iter
         part = wide if place is None else around(wide, place, size, rng)
         if rendered:
             part = either_way(slow[int(rng.integers(len(slow)))], rng)
-            wide, height, width = fast[int(rng.integers(len(fast)))], min(height, WIDE[0]), min(width, WIDE[1])
         wide = cut(wide, (height, width), False, rng)
-        if config.wide and not rendered and rng.random() < config.exact:
+        if config.wide and rng.random() < config.exact:
             wide = restaged(wide, rng)
         yield named("wide", wide) | named("close", cut(part, size, False, rng)) | {"own": torch.tensor(not rendered)}
 
@@ -78,24 +72,27 @@ def named(view: str, pair: Sample) -> Batch:
     return {f"{view}_{part}": parts[part][None] for part in PARTS}
 
 
-def view_losses(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> dict[str, Tensor]:
-    """The weighted distance from the labels in each view. Windows of a wide one of the footage stand for the close."""
+def view_losses(network: FlowNetwork, config: AdaptConfig, batch: Batch, detail: bool = True) -> dict[str, Tensor]:
+    """The weighted distance from the labels in each view; without `detail` of a FastFlowNet's coarse levels alone.
+
+    Windows of the wide view stand for a close one of the footage.
+    """
     plain, terms = config.supervised.model_copy(update={"exponent": 1.0}), {}
     last = config.supervised.model_copy(update={"level_weights": ()})
-    # Fast scenes count where the footage's whole frames do not, too: learning detail alone slows fast things down.
-    if config.wide or not batch.get("own", True):
+    if config.wide:
         image1, image2, flow, known = (batch[f"wide_{part}"].float() for part in PARTS)
-        if config.close and isinstance(network, FastFlowNet) and batch.get("own") and not plain.level_weights:
+        if isinstance(network, FastFlowNet) and (config.close or not detail) and not plain.level_weights:
             coarse = Coarse(network, image1, image2)
-            first, second = coarse.windows(flow, known, config.focus > 0)
-            weight = first.cut(known) * fair(flow, first, second)
-            return {
-                "wide": config.wide * supervised_loss(coarse.flows, flow, known, plain),
-                "close": config.close * supervised_loss(coarse.finish(first, second), first.cut(flow), weight, last),
-            }
-        terms["wide"] = (config.wide or 1) * judged_loss(network, image1, image2, flow, known, plain)
+            terms["wide"] = config.wide * supervised_loss(coarse.flows, flow, known, plain)
+            if detail and batch.get("own"):
+                first, second = coarse.windows(flow, known, config.focus > 0)
+                weight = first.cut(known) * fair(flow, first, second)
+                close = supervised_loss(coarse.finish(first, second), first.cut(flow), weight, last)
+                return terms | {"close": config.close * close}
+        else:
+            terms["wide"] = config.wide * judged_loss(network, image1, image2, flow, known, plain)
     # Of other networks the fine iterations would take most of the time.
-    if config.close and isinstance(network, FastFlowNet):
+    if detail and config.close and isinstance(network, FastFlowNet):
         image1, image2, flow, known = (batch[f"close_{part}"] for part in PARTS)
         weight = known * inside_frame(flow)
         terms["close"] = config.close * judged_loss(network.eval(), image1, image2, flow, weight, last)

@@ -51,10 +51,9 @@ def test_exact_views_have_things_that_the_footage_has_not():
     assert next(views(LABELS, AdaptConfig(scenes=0, exact=1), 64, 0))["wide_flow12"][:, 1].any()
 
 
-def test_fast_scenes_are_learned_also_without_whole_frames_of_the_footage():
-    config, network = AdaptConfig(scenes=0.9, wide=0, close=0), load("fastflownet").train()
-    batches = [to_device(batch, torch.device("cpu")) for batch in islice(views(LABELS, config, 64, 0), 6)]
-    assert {(bool(batch["own"]), *view_losses(network, config, batch)) for batch in batches} == {
-        (True,),
-        (False, "wide"),
-    }
+def test_without_detail_the_finest_level_is_not_run():
+    network = load("fastflownet").train()
+    terms = view_losses(network, CONFIG, to_device(next(views(LABELS, CONFIG, 64, 0)), torch.device("cpu")), False)
+    assert list(terms) == ["wide"]
+    terms["wide"].backward()
+    assert network.decoder3.conv7.weight.grad.any() and network.decoder2.conv7.weight.grad is None
