@@ -297,7 +297,7 @@ class AdaptConfig(RunConfig):
     scenes: Annotated[float, Field(ge=0, lt=1)] = 0.5
     """Share of synthetic scenes among the crops, and half as many among the small parts; 0: none, and no rehearsal."""
     rehearsal: Weight = 2.0
-    """Weight of staying at the start's flow on a synthetic scene in each step, so that nothing is forgotten."""
+    """Weight of staying at the start's flow on a synthetic scene in most steps, so that little is forgotten."""
     moved: Annotated[float, Field(ge=0, lt=1)] = 0.25
     """Share of the footage's frames that are moved by a known motion, so that it is found as exactly as before."""
     speeds: Annotated[float, Field(ge=0, lt=1)] = 0.25

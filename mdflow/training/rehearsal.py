@@ -40,11 +40,11 @@ def rehearsals(network: FlowNetwork, seed: int, start: int, fast: bool = True) -
     scenes = Cached(Synthetic(SCENES, SIZE, (1, 64), seed + 1, camera=0.5, hard=0.35, regular=0.15, texture_count=48))
     for number in count(start):
         rng = np.random.default_rng([seed, number, 23])
-        scene = scenes[int(rng.integers(SCENES))]
-        large = rng.random() < ENLARGED
+        which, large = int(rng.integers(SCENES)), rng.random() < ENLARGED
         if large and not fast:
             yield {}
             continue
+        scene = scenes[which]
         sides = (rng.choice(HEIGHTS), rng.choice(WIDTHS)) if large else SIZE
         height, width = (int(side + -side % network.stride) for side in sides)
         images = varied([scene.image1, scene.image2], (height, width), rng)

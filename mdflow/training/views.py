@@ -27,6 +27,7 @@ from mdflow.training.windows import Coarse, fair
 PIXELS = 480 * 1024  # of a frame, at most: larger footage is shrunk, or too few pairs would be seen
 CLOSE = (128, 192)  # the part that goes through the fine iterations, which cost four times as much
 ALONE = (192, 256)  # the same where no time goes to whole frames
+WIDE = (320, 448)  # unused here; programs of earlier releases may import it
 PARTS = ("image1", "image2", "flow12", "valid1")
 
 
