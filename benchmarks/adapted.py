@@ -3,8 +3,8 @@
     python -m benchmarks.adapted RUN... [--on ROOT...] [--speed balanced]
 
 On labelled sets that is the EPE. Without --on each run is judged on its own clip: by frames that are moved by a known
-motion, and by two flows in a row against the one that skips a frame. The frames are larger and more than those by
-which `adapt` chooses, and the known motion is from DIS, not from the labels.
+motion or by a camera's, and by two flows in a row against the one that skips a frame. The frames are larger and more
+than those by which `adapt` chooses, the known motion is from DIS, not from the labels, and the cameras are others.
 """
 
 import argparse
@@ -21,7 +21,7 @@ from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.evaluation.composed import COMPOSED, Composed
 from mdflow.evaluation.examine import Examiner
-from mdflow.evaluation.known_motion import KNOWN, KnownMotion
+from mdflow.evaluation.known_motion import CAMERA, KNOWN, KnownMotion, with_camera
 from mdflow.inference.adapted import RESULT
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import PRESETS
@@ -31,7 +31,7 @@ from mdflow.training.adapt import Shrunk
 from teachers import load
 
 NETWORK = "fastflownet"
-WIDTH, PLACES = 768, 11
+WIDTH, PLACES, SEED = 768, 11, 1
 
 
 class ByDis:
@@ -61,11 +61,12 @@ def used(speed: str | None, run: Path | None = None) -> FlowNetwork:
 
 
 def on_clip(run: Path, speed: str | None) -> list[str]:
-    """The changes at known motion and composed flows."""
+    """The changes at known motion, a camera's motion and composed flows."""
     film, start = Shrunk(open_dataset(str(run / "curated")), WIDTH), used(speed)
-    examine = Composed(KnownMotion(Examiner(film, 1), Cached(ByDis(film)), PLACES), film, PLACES, start)
+    known = KnownMotion(Examiner(film, 1), Cached(ByDis(film)), PLACES)
+    examine = Composed(with_camera(known, film, PLACES, SEED), film, PLACES, start)
     before, after = examine(start).figures, examine(used(speed, run)).figures
-    return [change(before[name], after[name]) if name in before else "" for name in (KNOWN, COMPOSED)]
+    return [change(before[name], after[name]) if name in before else "" for name in (KNOWN, CAMERA, COMPOSED)]
 
 
 def on_sets(runs: list[Path], sets: list[Dataset], speed: str | None) -> Iterator[list[str]]:
@@ -86,7 +87,7 @@ def main() -> None:
     runs, speed, sets = arguments.runs, arguments.speed, [open_dataset(root) for root in arguments.on]
     found = on_sets(runs, sets, speed) if sets else (on_clip(run, speed) for run in runs)
     rows = [[str(run), *row] for run, row in zip(runs, found, strict=True)]
-    print(text_table(["run", *(arguments.on or ["known motion", "composed"])], rows, 1))
+    print(text_table(["run", *(arguments.on or ["known motion", "camera", "composed"])], rows, 1))
 
 
 if __name__ == "__main__":

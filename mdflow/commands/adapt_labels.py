@@ -11,7 +11,7 @@ from mdflow.config import AdaptConfig
 from mdflow.data.batches import Cached
 from mdflow.evaluation.composed import Composed
 from mdflow.evaluation.examine import Examiner
-from mdflow.evaluation.known_motion import KnownMotion
+from mdflow.evaluation.known_motion import KnownMotion, with_camera
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import dump
@@ -80,6 +80,7 @@ def learn_labels(
     print(f"{len(labels)} pairs are labelled; {network.name} differs from them by {labels.mean:.2f} px.", flush=True)
     judging = time.monotonic()
     known = KnownMotion(Examiner(data.held_out, config.score_pairs), labels, config.score_pairs)
+    known = with_camera(known, data.held_out, config.score_pairs)
     examine = Composed(known, data.held_out, -(-config.score_pairs // 2), network)
     start = judged("start", network, examine)
     judging = time.monotonic() - judging

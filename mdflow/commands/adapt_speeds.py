@@ -14,7 +14,7 @@ from mdflow.data.sample import Dataset
 from mdflow.evaluation.at_speed import FROM_LABELS, AtSpeed, FromLabels
 from mdflow.evaluation.composed import Composed
 from mdflow.evaluation.examine import Examination, Examiner
-from mdflow.evaluation.known_motion import KnownMotion
+from mdflow.evaluation.known_motion import KnownMotion, with_camera
 from mdflow.inference.adapted import LEARNED_AT, SPEEDS, speed_file
 from mdflow.inference.presets import shipped_network, usual_network
 from mdflow.networks.checkpoint import save_network
@@ -119,5 +119,5 @@ def at_speed(network: FlowNetwork, speed: str) -> AtSpeed:
 
 def examiner(start: AtSpeed, labels: Dataset, film: Dataset, pairs: int) -> Callable[[FlowNetwork], Examination]:
     """What a speed is judged by. The label-free score says little, since the review itself makes the frames fit."""
-    known = KnownMotion(Examiner(film, 1), labels, pairs)
+    known = with_camera(KnownMotion(Examiner(film, 1), labels, pairs), film, pairs)
     return FromLabels(Composed(known, film, -(-pairs // 2), start), labels, COMPARED)

@@ -11,13 +11,14 @@ import cv2
 import numpy as np
 
 from mdflow.data.sample import Dataset, Sample, spread
+from mdflow.data.shaking import CameraMotions
 from mdflow.evaluation.examine import Examination
 from mdflow.evaluation.metrics import endpoint_error
 from mdflow.inference.predictor import Predictor
 from mdflow.networks.network import FlowNetwork
 
 SMOOTH = 1 / 16  # of the width, the standard deviation with which a flow is evened out
-KNOWN = "known"  # the figure's name
+KNOWN, CAMERA = "known", "camera"  # the figures' names
 
 
 def moved(pair: Sample) -> tuple[Sample, np.ndarray]:
@@ -55,6 +56,7 @@ class KnownMotion:
     examine: Callable[[FlowNetwork], Examination]
     labelled: Dataset
     pairs: int
+    figure: str = KNOWN
 
     def __call__(self, network: FlowNetwork) -> Examination:
         """The examination, with one more figure."""
@@ -64,4 +66,9 @@ class KnownMotion:
                 flow = np.asarray(predictor(pair.image1, pair.image2))
                 errors.append(endpoint_error(flow, truth)[pair.known1].mean())
         found = self.examine(network)
-        return replace(found, figures=found.figures | {KNOWN: float(np.mean(errors))}) if errors else found
+        return replace(found, figures=found.figures | {self.figure: float(np.mean(errors))}) if errors else found
+
+
+def with_camera(examine: Callable[[FlowNetwork], Examination], film: Dataset, pairs: int, seed: int = 0) -> KnownMotion:
+    """The same for a camera's motion, which no labels had: it shows a network that has learned them by heart."""
+    return KnownMotion(examine, CameraMotions(film, seed), pairs, CAMERA)

@@ -11,7 +11,7 @@ from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation.at_speed import FROM_LABELS
 from mdflow.evaluation.composed import COMPOSED
 from mdflow.evaluation.examine import image_planes, shrunk
-from mdflow.evaluation.known_motion import KNOWN
+from mdflow.evaluation.known_motion import CAMERA, KNOWN
 from mdflow.evaluation.metrics import endpoint_error
 from mdflow.evaluation.quality import CENSUS_OF_UNRELATED, unexplained
 from mdflow.inference.predictor import Predictor, image_tensor
@@ -35,9 +35,10 @@ LABEL_FREE = (
     Column("consistency", "consistency px", ".2f"),
     Column("visible", "visible %", ".1f"),
     Column(KNOWN, "known motion px", ".3f"),
+    Column(CAMERA, "camera px", ".3f"),
     Column(COMPOSED, "composed px", ".3f"),
 )
-AT_SPEED = (Column(FROM_LABELS, "from the labels px", ".3f"), *LABEL_FREE[-2:])
+AT_SPEED = (Column(FROM_LABELS, "from the labels px", ".3f"), *LABEL_FREE[-3:])
 LABELLED = (Column("epe", "EPE px", ".2f"), Column("fl", "Fl-all %", ".1f"), Column("score", "score", ".2f"))
 Figures = Mapping[str, float]
 
@@ -105,8 +106,8 @@ def figure_sections(account: Account) -> list[str]:
         page.note(
             "On the footage, without ground truth. Lower is better, except for the visible share. The score is the "
             f"census distance; an occluded pixel counts as {CENSUS_OF_UNRELATED:g}. Known motion: the error where the "
-            "footage's own frames were moved by a flow that is known. Composed: how far two flows in a row are from "
-            "the one that skips a frame. The marked row is the result."
+            "footage's own frames were moved by a flow that is known. Camera: the same for a pan, turn and zoom. "
+            "Composed: how far two flows in a row are from the one that skips a frame. The marked row is the result."
         ),
         figure_table(figures, LABEL_FREE, marked),
     ]

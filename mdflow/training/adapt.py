@@ -14,7 +14,7 @@ from mdflow.data.previous import before
 from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation.composed import COMPOSED
 from mdflow.evaluation.examine import Examiner
-from mdflow.evaluation.known_motion import KNOWN
+from mdflow.evaluation.known_motion import CAMERA, KNOWN
 from mdflow.networks.checkpoint import load_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.training import distill, pretrain
@@ -111,13 +111,13 @@ def best(candidates: Sequence[Candidate], by: str = "score") -> Candidate:
 
 
 def harmed(candidate: Candidate, start: Candidate) -> bool:
-    """Whether it is clearly worse at a known motion, or in a film at all worse at that or at composed flows."""
+    """Whether it is clearly worse at a known motion or a camera's, or in a film at all worse at those or composed."""
     now, then = candidate.figures, start.figures
-    if not now.get(KNOWN, 0) <= WORSE * then.get(KNOWN, math.inf) + TINY:
+    if not all(now.get(name, 0) <= WORSE * then.get(name, math.inf) + TINY for name in (KNOWN, CAMERA)):
         return True
     if COMPOSED not in now or COMPOSED not in then:
         return False
-    return any(now.get(name, 0) > TOGETHER * then.get(name, math.inf) for name in (KNOWN, COMPOSED))
+    return any(now.get(name, 0) > TOGETHER * then.get(name, math.inf) for name in (KNOWN, CAMERA, COMPOSED))
 
 
 @torch.no_grad()

@@ -16,6 +16,7 @@ from mdflow.config import AdaptConfig
 from mdflow.data.batches import Batch, Cached, cut, planes, reverse
 from mdflow.data.collages import Collages
 from mdflow.data.sample import Dataset, Sample
+from mdflow.data.shaking import shaken
 from mdflow.data.synthetic import Synthetic
 from mdflow.inference.predictor import shrunk_to
 from mdflow.networks.network import FlowNetwork
@@ -67,6 +68,7 @@ def lessons(labels: Dataset, config: AdaptConfig, shrinks: Sequence[int], start:
         for shrink in shrinks:
             pair = labels[int(rng.integers(len(labels)))]
             pair = reverse(pair) if rng.random() < BACKWARDS else pair
+            pair = shaken(pair, rng) if rng.random() < config.shaken else pair
             groups[f"shrunk{shrink}"] = [view(pair, shrink, rng.random() < config.exact, rng)]
         if config.scenes:
             groups["scenes"] = [collages[SCENES * number + item] for item in range(SCENES)]

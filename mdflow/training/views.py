@@ -14,6 +14,7 @@ from torch import Tensor
 from mdflow.config import AdaptConfig
 from mdflow.data.batches import Batch, Cached, cut, either_way, label_planes, planes
 from mdflow.data.sample import Dataset, Sample
+from mdflow.data.shaking import shaken
 from mdflow.data.synthetic import Synthetic
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
@@ -54,6 +55,8 @@ def views(labels: Dataset, config: AdaptConfig, stride: int, start: int) -> Iter
         part = wide if place is None else around(wide, place, size, rng)
         if rendered:
             part = either_way(slow[int(rng.integers(len(slow)))], rng)
+        if rng.random() < config.shaken:  # the one that is learned: windows of a wide view stand for a close one
+            wide, part = (shaken(wide, rng), part) if config.wide else (wide, shaken(part, rng))
         wide = cut(wide, (height, width), False, rng)
         if config.wide and rng.random() < config.exact:
             wide = restaged(wide, rng)

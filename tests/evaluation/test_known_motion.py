@@ -8,7 +8,7 @@ from toy import Pairs, Translation
 from mdflow.data.sample import Sample
 from mdflow.evaluation.composed import COMPOSED, Composed
 from mdflow.evaluation.examine import Examiner
-from mdflow.evaluation.known_motion import KNOWN, KnownMotion, moved
+from mdflow.evaluation.known_motion import CAMERA, KNOWN, KnownMotion, moved, with_camera
 from mdflow.networks import NETWORKS
 from mdflow.training.adapt import Candidate, best, between
 
@@ -61,6 +61,22 @@ def test_a_flow_that_is_no_longer_over_two_frames_is_off_by_its_length():
 def test_in_a_film_neither_known_nor_composed_motion_may_get_worse(known, composed, result):
     start = Candidate("start", Translation(), {"score": 2, KNOWN: 0.1, COMPOSED: 0.5})
     adapted = Candidate("adapted", Translation(), {"score": 1, KNOWN: known, COMPOSED: composed})
+    assert best([start, adapted]).name == result
+
+
+def test_a_network_that_says_that_all_stands_still_passes_its_labels_but_not_a_camera():
+    still = Film([film((0, 0))] * 4)
+    figures = with_camera(KnownMotion(Examiner(Pairs(), 1), still, 4), still, 4)(Translation(0, 0)).figures
+    assert figures[KNOWN] == pytest.approx(0, abs=1e-4) and figures[CAMERA] > 1
+
+
+@pytest.mark.parametrize(
+    ("others", "camera", "result"),
+    [({COMPOSED: 0.5}, 0.2, "adapted"), ({COMPOSED: 0.5}, 0.21, "start"), ({}, 0.3, "adapted"), ({}, 0.4, "start")],
+)
+def test_no_gain_at_the_labels_motion_makes_up_for_a_lost_camera(others, camera, result):
+    start = Candidate("start", Translation(), {"score": 2, KNOWN: 1.0, CAMERA: 0.2} | others)
+    adapted = Candidate("adapted", Translation(), {"score": 1, KNOWN: 0.1, CAMERA: camera} | others)
     assert best([start, adapted]).name == result
 
 

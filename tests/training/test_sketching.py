@@ -71,9 +71,15 @@ def test_a_resumed_stream_goes_on_where_it_was():
     assert len(third) == 8 and all(torch.equal(value, resumed[name]) for name, value in third.items())
 
 
+@pytest.mark.parametrize("share", [0, 1])
+def test_only_a_shaken_view_moves_otherwise_than_the_footage(share):
+    flow = next(lessons([shifted()], AdaptConfig(scenes=0, exact=0, shaken=share), [2], 0))["shrunk2_flow12"]
+    assert (flow[:, 0].std().item() > 1e-3) == bool(share)
+
+
 def test_the_network_learns_a_motion_that_it_cannot_see():
     gray, flow = np.full((72, 72, 3), 128, np.uint8), np.full((72, 72, 2), 8, np.float32)
-    network, config = load("ladderflow").train(), AdaptConfig(scenes=0, exact=0)
+    network, config = load("ladderflow").train(), AdaptConfig(scenes=0, exact=0, shaken=0)
     optimiser, losses = make_optimiser(network, config.optimiser), []
     for batch in islice(lessons([Sample("", gray, gray, flow12=flow, flow21=flow)], config, [2], 0), 20):
         loss = total(terms_of(network, config, to_device(batch, "cpu")))

@@ -16,7 +16,7 @@ from teachers import load
 IMAGE = np.random.default_rng(0).integers(0, 256, (200, 320, 3), np.uint8)
 FLOW = np.tile(np.float32([3, 0]), (200, 320, 1))
 LABELS = [Sample("pair", IMAGE, np.roll(IMAGE, 3, 1), flow12=FLOW, flow21=-FLOW)]
-CONFIG = AdaptConfig(scenes=0, exact=0)
+CONFIG = AdaptConfig(scenes=0, exact=0, shaken=0)
 
 
 @pytest.mark.parametrize(("frame", "size"), [((375, 1242), (375, 1242)), ((1080, 1920), (526, 935))])
@@ -48,7 +48,13 @@ def test_the_close_view_alone_goes_through_fine_iterations():
 
 
 def test_exact_views_have_things_that_the_footage_has_not():
-    assert next(views(LABELS, AdaptConfig(scenes=0, exact=1), 64, 0))["wide_flow12"][:, 1].any()
+    assert next(views(LABELS, AdaptConfig(scenes=0, exact=1, shaken=0), 64, 0))["wide_flow12"][:, 1].any()
+
+
+@pytest.mark.parametrize(("name", "wide"), [("wide", 1), ("close", 0)])
+def test_the_view_that_is_learned_has_a_camera_that_the_footage_has_not(name, wide):
+    config = AdaptConfig(scenes=0, exact=0, shaken=1, wide=wide)
+    assert next(views(LABELS, config, 64, 0))[f"{name}_flow12"][:, 1].all()
 
 
 def test_without_detail_the_finest_level_is_not_run():
