@@ -103,7 +103,7 @@ def test_the_clock_ends_a_training_that_was_planned_too_long(tmp_path, frames, m
     for words in (command, [*command, "--resume"]):
         assert main(words) == 0
         assert read_checkpoint(tmp_path / "run/footage/checkpoints/last_footage")["step"] == 10
-    assert "composed px" in (tmp_path / "run" / "report.html").read_text()
+    assert all(name in (tmp_path / "run" / "report.html").read_text() for name in ("camera px", "composed px"))
 
 
 @pytest.mark.parametrize(("setting", "coarse"), [("near=100", False), ("near=0", True), ("wide=1", True)])
