@@ -144,9 +144,8 @@ def for_frames(config: AdaptConfig, frame: tuple[int, int], stride: int) -> Adap
 
 
 def for_detail(config: AdaptConfig) -> AdaptConfig:
-    """The config that learns only detail. Less is learned by heart then, and exact views hold the finest level."""
-    changes = {"wide": 0.0, "coarse": False, "features": FEATURES, "detail": 0.0, "shaken": config.shaken / 2}
-    return config.model_copy(update=changes)
+    """The config that learns only detail. It rehearses none: the exact ones among its views hold the finest level."""
+    return config.model_copy(update={"wide": 0.0, "coarse": False, "features": FEATURES, "detail": 0.0})
 
 
 def for_steps(steps: int) -> dict[str, int]:

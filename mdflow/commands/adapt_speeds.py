@@ -31,6 +31,7 @@ from teachers import known_name
 SKETCHER = "ladderflow"
 UNSEEN = 4  # of a long film one of so many labelled pairs is not learned, to judge by
 COMPARED = 32  # pairs, at most, on which a speed is held against the labels
+CAMERAS = 4  # times as many frames are moved by a camera: on eight that figure of a speed scatters by 7 %
 
 
 def speeds_of(config: AdaptConfig, speed: str | None) -> list[str]:
@@ -119,5 +120,5 @@ def at_speed(network: FlowNetwork, speed: str) -> AtSpeed:
 
 def examiner(start: AtSpeed, labels: Dataset, film: Dataset, pairs: int) -> Callable[[FlowNetwork], Examination]:
     """What a speed is judged by. The label-free score says little, since the review itself makes the frames fit."""
-    known = with_camera(KnownMotion(Examiner(film, 1), labels, pairs), film, pairs)
+    known = with_camera(KnownMotion(Examiner(film, 1), labels, pairs), film, CAMERAS * pairs)
     return FromLabels(Composed(known, film, -(-pairs // 2), start), labels, COMPARED)

@@ -6,6 +6,7 @@ whether a network still finds what it found before.
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from functools import cached_property
 
 import cv2
 import numpy as np
@@ -58,10 +59,15 @@ class KnownMotion:
     pairs: int
     figure: str = KNOWN
 
+    @cached_property
+    def tests(self) -> list[tuple[Sample, np.ndarray]]:
+        """The moved pairs and their flow, made once: that takes longer than a light network does."""
+        return [moved(pair) for pair in spread(self.labelled, self.pairs)]
+
     def __call__(self, network: FlowNetwork) -> Examination:
         """The examination, with one more figure."""
         predictor, errors = Predictor(network), []
-        for pair, truth in map(moved, spread(self.labelled, self.pairs)):
+        for pair, truth in self.tests:
             if pair.known1.any():
                 flow = np.asarray(predictor(pair.image1, pair.image2))
                 errors.append(endpoint_error(flow, truth)[pair.known1].mean())

@@ -6,7 +6,7 @@ import pytest
 
 from mdflow.data import shaking
 from mdflow.data.sample import Sample
-from mdflow.data.shaking import CameraMotions, followed, shaken
+from mdflow.data.shaking import CameraMotions, followed, shaken, share_for
 from mdflow.ops.directions import warp
 
 NOISE = np.random.default_rng(0).normal(size=(160, 224, 3)).astype(np.float32)
@@ -30,6 +30,11 @@ def test_the_new_flow_leads_to_the_new_frame(monkeypatch, alone, seed):
     )
     assert along < 0.6 and old > 2 * along
     assert made.known1[:, :10].all() == bool(alone)
+
+
+@pytest.mark.parametrize(("times", "share"), [((0, 0, 0), 0.5), ((1, 1, 1.05, -1), 0.5), ((1, 0, -1), 0.1)])
+def test_a_camera_that_varies_by_itself_is_shaken_less(times, share):
+    assert share_for([Sample("", IMAGE, IMAGE, flow12=one * FLOW) for one in times], 0.5) == pytest.approx(share)
 
 
 class Film(list):

@@ -54,7 +54,8 @@ def test_exact_views_have_things_that_the_footage_has_not():
 @pytest.mark.parametrize(("name", "wide"), [("wide", 1), ("close", 0)])
 def test_the_view_that_is_learned_has_a_camera_that_the_footage_has_not(name, wide):
     config = AdaptConfig(scenes=0, exact=0, shaken=1, wide=wide)
-    assert next(views(LABELS, config, 64, 0))[f"{name}_flow12"][:, 1].all()
+    moves = [bool(batch[f"{name}_flow12"][:, 1].all()) for batch in islice(views(LABELS, config, 64, 0), 8)]
+    assert any(moves) and all(moves) == bool(wide)
 
 
 def test_without_detail_the_finest_level_is_not_run():
