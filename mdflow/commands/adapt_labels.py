@@ -89,7 +89,7 @@ def learn_labels(
     if not goes_on:
         if labels.mean < config.near and config.close and isinstance(network, FastFlowNet):
             print("That is near, so only detail is learned.", flush=True)
-            config = for_detail(config)
+            config = config.model_copy(update={"wide": 0.0, "coarse": False, "features": FEATURES})
         if plan.minutes is not None:
             left = plan.left() - REPORTING * judging
             deadline = Deadline(left, config.steps, footage.FEWEST, footage.MOST)
@@ -141,11 +141,6 @@ def for_frames(config: AdaptConfig, frame: tuple[int, int], stride: int) -> Adap
             "data": config.data.model_copy(update={"frame": footage.frame_for(crop)}),
         }
     )
-
-
-def for_detail(config: AdaptConfig) -> AdaptConfig:
-    """The config that learns only detail. It rehearses none: the exact ones among its views hold the finest level."""
-    return config.model_copy(update={"wide": 0.0, "coarse": False, "features": FEATURES, "detail": 0.0})
 
 
 def for_steps(steps: int) -> dict[str, int]:

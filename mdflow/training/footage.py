@@ -146,10 +146,11 @@ def stream_of(labels: Dataset, network: FlowNetwork, config: AdaptConfig, start:
     seen = views(labels, config, network.stride, start)
     # Other networks would spend most of their time on enlarged scenes.
     old = rehearsals(network, config.seed, start, isinstance(network, FastFlowNet) and lacks_speed(labels))
+    old_detail = config.detail if config.wide else 0  # else the exact ones of the close views hold the finest level
     for number in count(start):
         batch = next(seen)
         if rehearses(config):
-            batch |= next(old) | {"old_detail": torch.tensor(has_turn(config.detail, number))}
+            batch |= next(old) | {"old_detail": torch.tensor(has_turn(old_detail, number))}
         if has_turn(share, number):
             batch |= next(crops)
         yield batch | {"detail": torch.tensor(has_turn(detail, number))}

@@ -70,6 +70,12 @@ def test_crops_and_detail_have_their_shares_of_the_steps_also_in_a_resumed_run()
         assert all(torch.equal(value, resumed[name]) for name, value in batch.items())
 
 
+@pytest.mark.parametrize("wide", [0, 1])
+def test_the_finest_level_is_rehearsed_only_beside_whole_frames(wide):
+    first = next(footage.stream_of(Labels(LABELS), load("fastflownet"), config_with(wide=wide), 0))
+    assert first["detail"] and bool(first["old_detail"]) == bool(wide)
+
+
 @pytest.mark.parametrize(
     ("name", "changes"),
     [
