@@ -117,7 +117,10 @@ def harmed(candidate: Candidate, start: Candidate) -> bool:
         return True
     if COMPOSED not in now or COMPOSED not in then:
         return False
-    return any(now.get(name, 0) > TOGETHER * then.get(name, math.inf) for name in (KNOWN, CAMERA, COMPOSED))
+    # A camera is found to a tenth of a pixel: a hundredth of that is nothing where the film's own errors are larger.
+    if now.get(CAMERA, 0) - then.get(CAMERA, math.inf) > (TOGETHER - 1) * max(then.get(CAMERA, 0), then[COMPOSED]):
+        return True
+    return any(now.get(name, 0) > TOGETHER * then.get(name, math.inf) for name in (KNOWN, COMPOSED))
 
 
 @torch.no_grad()

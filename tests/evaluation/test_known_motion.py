@@ -72,7 +72,13 @@ def test_a_network_that_says_that_all_stands_still_passes_its_labels_but_not_a_c
 
 @pytest.mark.parametrize(
     ("others", "camera", "result"),
-    [({COMPOSED: 0.5}, 0.2, "adapted"), ({COMPOSED: 0.5}, 0.21, "start"), ({}, 0.3, "adapted"), ({}, 0.4, "start")],
+    [
+        ({COMPOSED: 0.1}, 0.2015, "adapted"),
+        ({COMPOSED: 0.5}, 0.21, "start"),
+        ({COMPOSED: 2.5}, 0.21, "adapted"),
+        ({}, 0.3, "adapted"),
+        ({}, 0.4, "start"),
+    ],
 )
 def test_no_gain_at_the_labels_motion_makes_up_for_a_lost_camera(others, camera, result):
     start = Candidate("start", Translation(), {"score": 2, KNOWN: 1.0, CAMERA: 0.2} | others)
