@@ -289,7 +289,7 @@ class AdaptConfig(RunConfig):
     exact: Share = 0.6
     """Share of the whole frames that get exact labels: things are pasted in, and half are bent by their flow."""
     shaken: Share = 0.6
-    """Share of the views to which a camera's motion is added; half of it without `wide`, a fifth if its own varies."""
+    """Share of the views that get a camera's motion, where the footage's own is steady; half of it without `wide`."""
     near: Weight = 0.7
     """If FastFlowNet starts within so many pixels of the labels, only detail is learned: `wide` 0, `coarse` false."""
     coarse: bool = True

@@ -14,15 +14,13 @@ from mdflow.data.sample import Dataset, Sample, spread
 PACES = 1.0, 12.0  # pixels: the slowest and the fastest standard deviation of a pan
 ALONE = 0.7  # the share of shaken pairs in which nothing else moves: only their labels are exact on blank surfaces
 STEADY, LOOKED_AT = 1.0, 16  # pixels by which a camera's motion differs from pair to pair, of so many
-VARIED = 0.2  # footage whose camera differs more needs so many times as many shaken pairs, and loses by more
 
 
-def share_for(labels: Dataset, share: float) -> float:
-    """How many of these labelled pairs are to be shaken, where it is `share` of a steady camera's."""
+def is_steady(labels: Dataset) -> bool:
+    """Whether the camera of labelled pairs rests, or moves alike in most. Other footage only loses by being shaken."""
     flows = [pair.flow12[::8, ::8] for pair in spread(labels, LOOKED_AT) if pair.flow12 is not None]
     ways = np.array([np.median(flow, (0, 1)) for flow in flows])
-    steady = np.median(np.linalg.norm(ways - np.median(ways, 0), axis=1)) < STEADY
-    return share if steady else VARIED * share
+    return bool(np.median(np.linalg.norm(ways - np.median(ways, 0), axis=1)) < STEADY)
 
 
 def camera(image: np.ndarray, rng: np.random.Generator) -> np.ndarray:

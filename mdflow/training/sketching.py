@@ -16,7 +16,7 @@ from mdflow.config import AdaptConfig
 from mdflow.data.batches import Batch, Cached, cut, planes, reverse
 from mdflow.data.collages import Collages
 from mdflow.data.sample import Dataset, Sample
-from mdflow.data.shaking import shaken, share_for
+from mdflow.data.shaking import is_steady, shaken
 from mdflow.data.synthetic import Synthetic
 from mdflow.inference.predictor import shrunk_to
 from mdflow.networks.network import FlowNetwork
@@ -62,13 +62,13 @@ def view(pair: Sample, shrink: int, exact: bool, rng: np.random.Generator) -> Ba
 def lessons(labels: Dataset, config: AdaptConfig, shrinks: Sequence[int], start: int) -> Iterator[Batch]:
     """For each step from `start` on a view of the footage at each size, and scenes, so that nothing is forgotten."""
     scenes = Synthetic(128, (224, 304), (1, 44), config.seed + 2, camera=0.55, hard=0.45, still=0.04, texture_count=48)
-    collages, shaking = Collages(Cached(scenes), SCENE, config.seed), share_for(labels, config.shaken)
+    collages, shaking = Collages(Cached(scenes), SCENE, config.seed), is_steady(labels) * config.shaken
     for number in count(start):
         rng, groups = np.random.default_rng([config.seed, number, 19]), {}
         for shrink in shrinks:
             pair = labels[int(rng.integers(len(labels)))]
             pair = reverse(pair) if rng.random() < BACKWARDS else pair
-            pair = shaken(pair, rng) if rng.random() < shaking else pair
+            pair = shaken(pair, rng) if shaking and rng.random() < shaking else pair
             groups[f"shrunk{shrink}"] = [view(pair, shrink, rng.random() < config.exact, rng)]
         if config.scenes:
             groups["scenes"] = [collages[SCENES * number + item] for item in range(SCENES)]

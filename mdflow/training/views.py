@@ -14,7 +14,7 @@ from torch import Tensor
 from mdflow.config import AdaptConfig
 from mdflow.data.batches import Batch, Cached, cut, either_way, label_planes, planes
 from mdflow.data.sample import Dataset, Sample
-from mdflow.data.shaking import shaken, share_for
+from mdflow.data.shaking import is_steady, shaken
 from mdflow.data.synthetic import Synthetic
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
@@ -45,7 +45,7 @@ def views(labels: Dataset, config: AdaptConfig, stride: int, start: int) -> Iter
     """
     stride, close = math.lcm(stride, 64), CLOSE if config.wide else ALONE
     slow = Cached(Synthetic(96, close, (0.5, 6), config.seed, texture_count=32))
-    shaking = share_for(labels, config.shaken if config.wide else config.shaken / 2)  # small views tell fewer places
+    shaking = is_steady(labels) * config.shaken / (1 if config.wide else 2)  # of small views less is learned by heart
     for number in count(start):
         rng = np.random.default_rng([config.seed, number, 11])
         rendered = rng.random() < config.scenes / 2
@@ -56,7 +56,7 @@ def views(labels: Dataset, config: AdaptConfig, stride: int, start: int) -> Iter
         part = wide if place is None else around(wide, place, size, rng)
         if rendered:
             part = either_way(slow[int(rng.integers(len(slow)))], rng)
-        if rng.random() < shaking:  # the one that is learned: windows of a wide view stand for a close one
+        if shaking and rng.random() < shaking:  # the one that is learned: windows of a wide view stand for a close one
             wide, part = (shaken(wide, rng), part) if config.wide else (wide, shaken(part, rng))
         wide = cut(wide, (height, width), False, rng)
         if config.wide and rng.random() < config.exact:

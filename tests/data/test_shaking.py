@@ -6,7 +6,7 @@ import pytest
 
 from mdflow.data import shaking
 from mdflow.data.sample import Sample
-from mdflow.data.shaking import CameraMotions, followed, shaken, share_for
+from mdflow.data.shaking import CameraMotions, followed, is_steady, shaken
 from mdflow.ops.directions import warp
 
 NOISE = np.random.default_rng(0).normal(size=(160, 224, 3)).astype(np.float32)
@@ -32,9 +32,9 @@ def test_the_new_flow_leads_to_the_new_frame(monkeypatch, alone, seed):
     assert made.known1[:, :10].all() == bool(alone)
 
 
-@pytest.mark.parametrize(("times", "share"), [((0, 0, 0), 0.5), ((1, 1, 1.05, -1), 0.5), ((1, 0, -1), 0.1)])
-def test_a_camera_that_varies_by_itself_is_shaken_less(times, share):
-    assert share_for([Sample("", IMAGE, IMAGE, flow12=one * FLOW) for one in times], 0.5) == pytest.approx(share)
+@pytest.mark.parametrize(("times", "steady"), [((0, 0, 0), True), ((1, 1, 1.05, -1), True), ((1, 0, -1), False)])
+def test_a_camera_is_steady_if_it_moves_alike_in_most_pairs(times, steady):
+    assert is_steady([Sample("", IMAGE, IMAGE, flow12=one * FLOW) for one in times]) == steady
 
 
 class Film(list):
