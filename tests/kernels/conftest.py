@@ -43,7 +43,7 @@ def other_registers(monkeypatch, other_library):
     A processor with AVX-512 takes 16 numbers at once; the same sources are compiled so, for this one to imitate.
     """
     capability = torch.backends.cpu.get_cpu_capability()
-    wide = ["-DWIDE_LANES"] if capability == "AVX2" else ["-mno-avx512f", "-U__AVX512F__"]
+    wide = ["-DWIDE_LANES"] if capability == "AVX2" else ["-mno-avx512f", "-U__AVX512F__", "-mavx2"]
     monkeypatch.setitem(native.FLAGS, capability, [*native.FLAGS[capability], *wide])
     monkeypatch.setattr(native, "MATRIX_FLAGS", [])
     assert native.panel() == (32 if capability == "AVX2" else 16)

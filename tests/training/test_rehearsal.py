@@ -72,7 +72,7 @@ def test_crops_and_detail_have_their_shares_of_the_steps_also_in_a_resumed_run()
 
 @pytest.mark.parametrize("wide", [0, 1])
 def test_the_finest_level_is_rehearsed_only_beside_whole_frames(wide):
-    first = next(footage.stream_of(Labels(LABELS), load("fastflownet"), config_with(wide=wide), 0))
+    first = next(footage.stream_of(Labels(LABELS), load("fastflownet"), config_with(wide=wide, scenes=0.5), 0))
     assert first["detail"] and bool(first["old_detail"]) == bool(wide)
 
 
