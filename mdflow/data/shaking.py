@@ -17,7 +17,7 @@ STEADY, LOOKED_AT = 1.0, 16  # pixels by which a camera's motion differs from pa
 
 
 def is_steady(labels: Dataset) -> bool:
-    """Whether the camera of labelled pairs rests, or moves alike in most. Other footage only loses by being shaken."""
+    """Whether the camera of labelled pairs rests, or moves alike in most. Other footage shows enough cameras."""
     flows = [pair.flow12[::8, ::8] for pair in spread(labels, LOOKED_AT) if pair.flow12 is not None]
     ways = np.array([np.median(flow, (0, 1)) for flow in flows])
     return bool(np.median(np.linalg.norm(ways - np.median(ways, 0), axis=1)) < STEADY)
