@@ -3,6 +3,9 @@
 from pathlib import Path
 
 import pytest
+import torch
+
+from mdflow.system.lanes import in_lanes
 
 TESTS = Path(__file__).parent
 SLOW = (  # files and folders whose tests train, export, start processes or compile
@@ -31,6 +34,22 @@ SLOW = (  # files and folders whose tests train, export, start processes or comp
     "training",
 )
 QUICK = ("commands/test_command_line.py", "networks/test_upsampling.py", "networks/test_raft_update.py")  # of those
+
+
+@pytest.fixture
+def two_threads():
+    """PyTorch has two threads, whatever the machine."""
+    before = torch.get_num_threads()
+    torch.set_num_threads(2)
+    yield
+    torch.set_num_threads(before)
+
+
+@pytest.fixture
+def lanes(two_threads):
+    """Two lanes are open."""
+    with in_lanes():
+        yield
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

@@ -59,8 +59,10 @@ from mdflow.reports.adapting import (
     write_report,
 )
 from mdflow.reports.tables import figure_table
+from mdflow.system.lanes import in_lanes
 from mdflow.system.settings import split_setting
 from mdflow.training.adapt import Candidate, Shrunk, Stage, TrainingSplit, adapt, best, judged
+from mdflow.training.loop import pick_device
 from mdflow.training.runs.folder import check_run, open_run
 
 JUDGED_WIDTH = 640
@@ -168,8 +170,10 @@ def learn_in_time(
     plan = Plan(began, minutes, sized, arguments.resume, arguments.overwrite)
     speeds = speeds_of(config, arguments.speed)
     first = plan._replace(minutes=minutes * (1 - config.speeds)) if minutes and speeds else plan
-    stage, candidates = learn_labels(config, network, data, first)
-    return stage, candidates, learn_speeds(stage.config, speeds, data, plan) if speeds else {}
+    # What goes by the clock cannot be repeated anyway.
+    with in_lanes(minutes is not None and not config.deterministic and pick_device(config.device).type == "cpu"):
+        stage, candidates = learn_labels(config, network, data, first)
+        return stage, candidates, learn_speeds(stage.config, speeds, data, plan) if speeds else {}
 
 
 def learn_images(

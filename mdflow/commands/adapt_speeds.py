@@ -78,6 +78,7 @@ def learn_speeds(
             folder=folder,
             stage=sketching.STAGE,
             replan=deadline,
+            twin_step=lambda twin, batch: sketching.terms_of(twin, config, batch),
         )
     return {
         speed: candidates_of(before[speed], at_speed(network, speed), config.trust, examines[speed], FROM_LABELS)

@@ -5,7 +5,7 @@ and looks as a shrunk frame does: sharp, and full of small things.
 """
 
 from collections.abc import Iterator
-from functools import cached_property
+from functools import lru_cache
 from itertools import count
 
 import cv2
@@ -25,6 +25,15 @@ WALLED, SHADOWED, VIGNETTED = 0.15, 0.2, 0.3  # shares of the pairs
 BACKWARDS = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
 
 
+@lru_cache(4)
+def outlines_of(seed: int) -> np.ndarray:
+    """Masks of things. They take a second, and are the same in frames of any size."""
+    masks, rng = np.zeros((OUTLINES, SIDE, SIDE), np.uint8), np.random.default_rng(seed)
+    for mask in masks:
+        draw_outline(rng, mask)
+    return masks
+
+
 class Things:
     """What is put in front of pairs of twice `size` (height, width)."""
 
@@ -33,13 +42,10 @@ class Things:
         self.sides = np.array([2 * size[1], 2 * size[0]])
         self.places = np.dstack(list(np.indices((2 * size[0], 2 * size[1]), np.float32)[::-1]))
 
-    @cached_property
+    @property
     def outlines(self) -> np.ndarray:
         """The masks (OUTLINES,SIDE,SIDE) of things."""
-        masks, rng = np.zeros((OUTLINES, SIDE, SIDE), np.uint8), np.random.default_rng(self.seed)
-        for mask in masks:
-            draw_outline(rng, mask)
-        return masks
+        return outlines_of(self.seed)
 
     def paste(
         self,

@@ -8,8 +8,7 @@ import torch
 from torch import Tensor
 
 from mdflow.data.sample import Dataset, spread
-from mdflow.evaluation.examine import Examination, image_planes
-from mdflow.evaluation.metrics import endpoint_error
+from mdflow.evaluation.examine import Examination, errors_of, image_planes
 from mdflow.inference.predictor import Predictor, rgb_batch
 from mdflow.networks.network import Features, FlowNetwork
 
@@ -46,10 +45,7 @@ class FromLabels:
 
     def __call__(self, network: FlowNetwork) -> Examination:
         """The examination, with one more figure: 0 if no label is confirmed."""
-        predictor, errors = Predictor(network), []
-        for pair in spread(self.labelled, self.pairs):
-            assert pair.flow12 is not None  # it is labelled
-            distance = endpoint_error(np.asarray(predictor(pair.image1, pair.image2)), pair.flow12)
-            errors.append((distance * pair.known1).sum() / max(pair.known1.sum(), 1))
+        distances = errors_of(network, spread(self.labelled, self.pairs))
+        errors = [(distance * pair.known1).sum() / max(pair.known1.sum(), 1) for pair, distance in distances]
         found = self.examine(network)
         return replace(found, figures=found.figures | {FROM_LABELS: float(np.mean(errors))})

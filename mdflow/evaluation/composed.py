@@ -15,6 +15,7 @@ from mdflow.evaluation.metrics import endpoint_error
 from mdflow.inference.predictor import Predictor
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.directions import warp
+from mdflow.system.lanes import side_by_side
 
 COMPOSED = "composed"  # the figure's name
 
@@ -39,9 +40,13 @@ class Composed:
 
     def __call__(self, network: FlowNetwork) -> Examination:
         """The examination, with one more figure where the film has three frames in a row."""
-        predictor, errors = Predictor(network), []
-        for one, two, three, seen in self.triples:
+        predictor = Predictor(network)
+
+        def apart(triple: tuple[np.ndarray, ...]) -> float:
+            one, two, three, seen = triple
             first, second, whole = (np.asarray(predictor(*pair)) for pair in ((one, two), (two, three), (one, three)))
-            errors.append(endpoint_error(first + warp(second, first), whole)[seen].mean())
+            return endpoint_error(first + warp(second, first), whole)[seen].mean()
+
+        errors = list(side_by_side(apart, self.triples))
         found = self.examine(network)
         return replace(found, figures=found.figures | {COMPOSED: float(np.mean(errors))}) if errors else found

@@ -1,5 +1,6 @@
 """Judging a network while it trains, on a few fixed pairs: with labels where there are any, and without."""
 
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 import cv2
@@ -14,6 +15,7 @@ from mdflow.inference.visualize import error_image, flow_to_colour, occlusion_im
 from mdflow.networks.dis import SMALLEST, dis_flow
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.directions import BothDirections
+from mdflow.system.lanes import side_by_side
 
 PANEL_ROWS = 3
 PANEL_WIDTH = 480
@@ -44,10 +46,14 @@ class Examiner:
         """Figures and a panel of the network as it is now."""
         predictor = Predictor(network)
         rows, found = [], []
-        for index in np.linspace(0, len(self.dataset) - 1, min(self.pairs, len(self.dataset))).astype(int):
-            sample = self.dataset[int(index)]
+
+        def look(sample: Sample) -> tuple[Sample, BothDirections, dict[str, float]]:
             both = predictor.both(sample.image1, sample.image2)
-            found.append(figures_of(sample, both))
+            return sample, both, figures_of(sample, both)
+
+        places = np.linspace(0, len(self.dataset) - 1, min(self.pairs, len(self.dataset))).astype(int)
+        for sample, both, its_figures in side_by_side(look, (self.dataset[int(index)] for index in places)):
+            found.append(its_figures)
             if len(rows) < PANEL_ROWS:
                 rows.append(pictures(sample, both))
         # Where only some pairs have labels, the EPE is the mean of those.
@@ -56,6 +62,17 @@ class Examiner:
         pieces = [[picture for _, picture in row] for row in rows]
         labels = [[label for label, _ in row] for row in rows]
         return Examination(figures, figures["epe" if self.by_labels else "score"], panel(pieces, labels))
+
+
+def errors_of(network: FlowNetwork, pairs: Iterable[Sample]) -> Iterator[tuple[Sample, np.ndarray]]:
+    """Each labelled pair, and how far (H,W) the network's flow is from its label."""
+    predictor = Predictor(network)
+
+    def measure(pair: Sample) -> tuple[Sample, np.ndarray]:
+        assert pair.flow12 is not None  # it is labelled
+        return pair, endpoint_error(np.asarray(predictor(pair.image1, pair.image2)), pair.flow12)
+
+    return side_by_side(measure, pairs)
 
 
 def figures_of(sample: Sample, both: BothDirections) -> dict[str, float]:

@@ -13,10 +13,9 @@ import numpy as np
 
 from mdflow.data.sample import Dataset, Sample, spread
 from mdflow.data.shaking import CameraMotions
-from mdflow.evaluation.examine import Examination
-from mdflow.evaluation.metrics import endpoint_error
-from mdflow.inference.predictor import Predictor
+from mdflow.evaluation.examine import Examination, errors_of
 from mdflow.networks.network import FlowNetwork
+from mdflow.system.lanes import side_by_side
 
 SMOOTH = 1 / 16  # of the width, the standard deviation with which a flow is evened out
 KNOWN, CAMERA = "known", "camera"  # the figures' names
@@ -62,15 +61,12 @@ class KnownMotion:
     @cached_property
     def tests(self) -> list[tuple[Sample, np.ndarray]]:
         """The moved pairs and their flow, made once: that takes longer than a light network does."""
-        return [moved(pair) for pair in spread(self.labelled, self.pairs)]
+        return list(side_by_side(moved, spread(self.labelled, self.pairs)))
 
     def __call__(self, network: FlowNetwork) -> Examination:
         """The examination, with one more figure."""
-        predictor, errors = Predictor(network), []
-        for pair, truth in self.tests:
-            if pair.known1.any():
-                flow = np.asarray(predictor(pair.image1, pair.image2))
-                errors.append(endpoint_error(flow, truth)[pair.known1].mean())
+        pairs = (pair for pair, _ in self.tests if pair.known1.any())
+        errors = [error[pair.known1].mean() for pair, error in errors_of(network, pairs)]
         found = self.examine(network)
         return replace(found, figures=found.figures | {self.figure: float(np.mean(errors))}) if errors else found
 

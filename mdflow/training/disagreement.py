@@ -6,8 +6,7 @@ import numpy as np
 
 from mdflow.data.batches import reverse
 from mdflow.data.sample import Dataset, Sample
-from mdflow.evaluation.metrics import endpoint_error
-from mdflow.inference.predictor import Predictor
+from mdflow.evaluation.examine import errors_of
 from mdflow.inference.review import shrunk
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
@@ -24,10 +23,8 @@ class Disputed:
         self.name, self.labels, network = labels.name, labels, copy.deepcopy(network)
         if isinstance(network, FastFlowNet):  # a quarter of the time for much the same places
             network.fine_iterations = network.finest_iterations = 0
-        predict, distances, self.maps = Predictor(network), [], []
-        for pair in map(self.way, range(2 * len(labels))):
-            assert pair.flow12 is not None  # it is labelled
-            distance = endpoint_error(np.asarray(predict(pair.image1, pair.image2)), pair.flow12)
+        distances, self.maps = [], []
+        for pair, distance in errors_of(network, map(self.way, range(2 * len(labels)))):
             distance = np.nan_to_num(distance, posinf=0)
             distances.append(distance.mean())
             self.maps.append(shrunk(distance * pair.known1, CELL).astype(float) + LEAST)

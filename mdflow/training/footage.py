@@ -20,6 +20,7 @@ from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import MovedFrames
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
+from mdflow.system import lanes
 from mdflow.training.augment import draw_window
 from mdflow.training.deadline import Deadline
 from mdflow.training.loop import pick_device, to_device, total, train
@@ -176,16 +177,18 @@ def run(
 ) -> None:
     """Train `network` in place on labelled footage, with pictures of `held_out`."""
     start = copy.deepcopy(network).train().requires_grad_(False) if rehearses(config) else None
+    if lanes.opened.get():  # they read their own batches, and leave a loader's workers no core
+        config = config.model_copy(update={"data": config.data.model_copy(update={"workers": 0})})
 
-    def step(batch: Batch, progress: float) -> dict[str, Tensor]:
+    def step(twin: FlowNetwork, batch: Batch) -> dict[str, Tensor]:
         learn = config.features == 1 or torch.rand(()) < config.features
-        with resting([] if learn else feature_weights(network)):
-            return terms_of(network, config, batch, start)
+        with resting([] if learn else feature_weights(twin)):
+            return terms_of(twin, config, batch, start)
 
     with resting([] if config.coarse else coarse_weights(network)):
         train(
             learner=network,
-            step=step,
+            step=lambda batch, progress: step(network, batch),
             stream=partial(stream_of, labels, network, config),
             examine=Examiner(held_out, config.score_pairs),
             config=config,
@@ -193,4 +196,5 @@ def run(
             folder=folder,
             stage=STAGE,
             replan=deadline,
+            twin_step=step,
         )

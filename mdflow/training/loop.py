@@ -4,7 +4,7 @@ import copy
 import math
 import os
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from functools import partial, reduce
 from typing import Any
 
@@ -18,9 +18,10 @@ from mdflow.data.batches import Batch
 from mdflow.errors import InputError
 from mdflow.evaluation.examine import Examination
 from mdflow.networks.network import FlowNetwork
-from mdflow.system import processor, ranks
+from mdflow.system import lanes, processor, ranks
 from mdflow.system.stopping import Stopped, stop_signal
 from mdflow.training.orthogonal import Orthogonal
+from mdflow.training.overlap import Overlap, Terms
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.watch import Watch
 
@@ -28,6 +29,7 @@ LOG_EVERY = 20
 
 # One training step: the batch (images float32 in [0,1]) and the share of the steps done -> the loss terms by name.
 Step = Callable[[Batch, float], dict[str, Tensor]]
+TwinStep = Callable[[FlowNetwork, Batch], Terms]  # the same of any copy of the learner, whatever the share
 Examine = Callable[[FlowNetwork], Examination]
 
 
@@ -41,6 +43,7 @@ def train(
     folder: RunFolder,
     stage: str,
     replan: Callable[[int], int] | None = None,
+    twin_step: TwinStep | None = None,
 ) -> None:
     """Train `learner` for `steps` steps; it leaves with the averaged weights (EMA).
 
@@ -49,6 +52,7 @@ def train(
     A step whose loss or gradient is not finite changes nothing; many in a row raise InputError. SIGTERM or Ctrl+C
     saves after the step at hand and raises mdflow.system.stopping.Stopped.
     replan(finished) gives the number of steps anew after each; the learning rate follows it.
+    With `twin_step`, and where lanes are open, steps overlap (mdflow.training.overlap); then no two runs are the same.
     """
     device = pick_device(config.device)
     optimiser = make_optimiser(learner, config.optimiser)
@@ -57,16 +61,25 @@ def train(
     watch = Watch(folder, stage, steps)
     start = state.resume()
     learner.train()
-    batches = stream(start)
+    batches = (to_device(batch, device) for batch in stream(start))
     bar = tqdm(total=steps, initial=start, desc=stage, disable=not folder.writes)
-    with stop_signal() as asked_to_stop, same_bits(config.deterministic), bar, logging_redirect_tqdm():
+    with (
+        stop_signal() as asked_to_stop,
+        same_bits(config.deterministic),
+        bar,
+        logging_redirect_tqdm(),
+        overlapping(learner, twin_step if start < steps else None, batches, config) as overlap,
+    ):
         finished = start
         while finished < steps:
             number = finished
-            batch = to_device(next(batches), device)  # before the seed: a loader that starts draws a number
-            torch.manual_seed(config.seed * 1_000_003 + number)
             set_rate(optimiser, config.optimiser, number, steps)
-            terms, learned = learn(learner, partial(step, batch, number / steps), optimiser, config, device)
+            if overlap:
+                batch, terms, learned = learn_overlapped(overlap, optimiser, config.optimiser.clip)
+            else:
+                batch = next(batches)  # before the seed: a loader that starts draws a number
+                torch.manual_seed(config.seed * 1_000_003 + number)
+                terms, learned = learn(learner, partial(step, batch, number / steps), optimiser, config, device)
             if learned:
                 average.update(learner, number)
             watch.step(number, learned, batch, average.network)
@@ -115,6 +128,37 @@ def learn(
     if not moved:
         put_back(statistics)
     return terms, moved
+
+
+@contextmanager
+def overlapping(
+    learner: FlowNetwork, twin_step: TwinStep | None, batches: Iterator[Batch], config: RunConfig
+) -> Iterator[Overlap | None]:
+    """Steps in the lanes; None without such a step, or without lanes."""
+    pool = lanes.opened.get()
+    if pool is None or twin_step is None:
+        yield None
+        return
+
+    def differentiate(twin: FlowNetwork, batch: Batch) -> Terms:
+        with precision(config, pick_device(config.device)):
+            terms = twin_step(twin, batch)
+        total(terms).backward()
+        return terms
+
+    torch.manual_seed(config.seed)
+    with closing(Overlap(learner, differentiate, batches, pool)) as overlap:
+        yield overlap
+
+
+def learn_overlapped(overlap: Overlap, optimiser: torch.optim.Optimizer, clip: float) -> tuple[Batch, Terms, bool]:
+    """As `learn`, by the step that ends first; its batch too."""
+    statistics = [(buffer, buffer.clone()) for buffer in overlap.learner.buffers()]
+    batch, terms = overlap.take()
+    moved = descend(overlap.learner, total(terms), optimiser, clip)
+    if not moved:
+        put_back(statistics)
+    return batch, terms, moved
 
 
 def make_optimiser(learner: FlowNetwork, config: OptimiserConfig) -> torch.optim.Optimizer:
@@ -245,6 +289,11 @@ def update(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer,
     """
     optimiser.zero_grad(set_to_none=True)
     loss.backward()
+    return descend(learner, loss, optimiser, clip)
+
+
+def descend(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer, clip: float) -> bool:
+    """What `update` does once the gradients are there."""
     ranks.average_gradients(learner)
     norm = torch.nn.utils.clip_grad_norm_(learner.parameters(), clip)
     if not torch.isfinite(norm + ranks.mean(loss.detach())):

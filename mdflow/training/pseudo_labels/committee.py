@@ -25,6 +25,7 @@ from mdflow.kernels.review import has_review
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.padding import pad
 from mdflow.ops.selection import select
+from mdflow.system.lanes import side_by_side
 from mdflow.system.storage import write_whole, writing
 
 FINER = 4.0  # a label is made of frames of up to so many times the pixels that the training sees: it shows more
@@ -139,12 +140,17 @@ def label(
         folder.mkdir(parents=True, exist_ok=True)
     began = time.monotonic()
     places = list(spread_places(len(dataset), most))
-    for done, place in enumerate(tqdm(places, desc="labelling", disable=None)):
-        if seconds is not None and done >= FEWEST and time.monotonic() - began > seconds:
-            break
-        path = folder / f"{place:06d}.npz"
-        if not path.exists():
-            write_labels(labelled(dataset[place], committee, size, finer), path)
+
+    def missing() -> Iterator[tuple[Sample, Path]]:
+        for done, place in enumerate(tqdm(places, desc="labelling", disable=None)):
+            if seconds is not None and done >= FEWEST and time.monotonic() - began > seconds:
+                return
+            path = folder / f"{place:06d}.npz"
+            if not path.exists():
+                yield dataset[place], path
+
+    for pair, path in side_by_side(lambda job: (labelled(job[0], committee, size, finer), job[1]), missing()):
+        write_labels(pair, path)
     return Labelled(folder)
 
 
