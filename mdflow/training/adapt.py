@@ -23,6 +23,7 @@ from mdflow.training.runs.folder import RunFolder
 
 WORSE, TINY = 1.05, 0.1  # times the start's error, and pixels: less is noise, or mended by the refinement behind it
 TOGETHER = 1.01  # times the start's error, where known and composed motion are both measured
+TRADED = 0.03  # of the pixels that composed flows gain a known motion may lose: 0.002 px must not refuse a whole one
 
 StageConfig = TypeVar("StageConfig", PretrainConfig, DistillConfig, AdaptConfig)
 
@@ -117,10 +118,9 @@ def harmed(candidate: Candidate, start: Candidate) -> bool:
         return True
     if COMPOSED not in now or COMPOSED not in then:
         return False
-    # A camera is found to a tenth of a pixel: a hundredth of that is nothing where the film's own errors are larger.
-    if now.get(CAMERA, 0) - then.get(CAMERA, math.inf) > (TOGETHER - 1) * max(then.get(CAMERA, 0), then[COMPOSED]):
-        return True
-    return any(now.get(name, 0) > TOGETHER * then.get(name, math.inf) for name in (KNOWN, COMPOSED))
+    gained = then[COMPOSED] - now[COMPOSED]
+    measured = [name for name in (KNOWN, CAMERA, COMPOSED) if name in now and name in then]
+    return not all(now[name] <= max(TOGETHER * then[name], then[name] + TRADED * gained) for name in measured)
 
 
 @torch.no_grad()

@@ -56,7 +56,8 @@ def test_a_flow_that_is_no_longer_over_two_frames_is_off_by_its_length():
 
 
 @pytest.mark.parametrize(
-    ("known", "composed", "result"), [(0.1, 0.502, "adapted"), (0.102, 0.3, "start"), (0.05, 0.51, "start")]
+    ("known", "composed", "result"),
+    [(0.1, 0.502, "adapted"), (0.102, 0.48, "start"), (0.05, 0.51, "start"), (0.11, 0.3, "start")],
 )
 def test_in_a_film_neither_known_nor_composed_motion_may_get_worse(known, composed, result):
     start = Candidate("start", Translation(), {"score": 2, KNOWN: 0.1, COMPOSED: 0.5})
@@ -75,7 +76,7 @@ def test_a_network_that_says_that_all_stands_still_passes_its_labels_but_not_a_c
     [
         ({COMPOSED: 0.1}, 0.2015, "adapted"),
         ({COMPOSED: 0.5}, 0.21, "start"),
-        ({COMPOSED: 2.5}, 0.21, "adapted"),
+        ({COMPOSED: 2.5}, 0.21, "start"),
         ({}, 0.3, "adapted"),
         ({}, 0.4, "start"),
     ],
@@ -84,6 +85,13 @@ def test_no_gain_at_the_labels_motion_makes_up_for_a_lost_camera(others, camera,
     start = Candidate("start", Translation(), {"score": 2, KNOWN: 1.0, CAMERA: 0.2} | others)
     adapted = Candidate("adapted", Translation(), {"score": 1, KNOWN: 0.1, CAMERA: camera} | others)
     assert best([start, adapted]).name == result
+
+
+@pytest.mark.parametrize("figure", [KNOWN, CAMERA])
+def test_thousandths_of_a_pixel_do_not_refuse_weights_that_gain_a_whole_one(figure):
+    start = Candidate("start", Translation(), {"score": 2, figure: 0.073, COMPOSED: 3.17})
+    adapted = Candidate("adapted", Translation(), {"score": 1, figure: 0.075, COMPOSED: 1.81})
+    assert best([start, adapted]) is adapted
 
 
 def test_a_share_of_the_way_to_the_trained_weights():
