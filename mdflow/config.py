@@ -296,6 +296,8 @@ class AdaptConfig(RunConfig):
     """Whether its three coarsest decoders learn; on slow footage they only forget fast motion."""
     features: Share = 1.0
     """Share of the steps in which its encoder and its level at 1/8 learn; 0.4 where only detail is learned."""
+    overview: Share = 0.0
+    """Share of those steps that have a shaken whole frame, even without `wide`; 0.5 where only detail is learned."""
     scenes: Annotated[float, Field(ge=0, lt=1)] = 0.5
     """Share of synthetic scenes among the crops, and half as many among the small parts; 0: none, and no rehearsal."""
     rehearsal: Weight = 2.0

@@ -30,6 +30,7 @@ MINUTES = 10.0
 REPORTING = 3  # times as long as one judgement takes all that comes after the training
 LABELLING = 0.3  # the share of this stage's time in which pairs are labelled
 FEATURES = 0.4  # the setting where only detail is learned: the encoder serves fast motion too, and would forget it
+OVERVIEW = 0.5  # the same: unwatched, the coarse levels behind it come to slip on the footage's repeating surfaces
 # Who sees the footage beside the network itself: what costs least for its labels (docs/ablation.md).
 COMMITTEE: dict[str, dict[str, Any]] = {
     "fastflownet": {"fine_iterations": 1},
@@ -89,7 +90,9 @@ def learn_labels(
     if not goes_on:
         if labels.mean < config.near and config.close and isinstance(network, FastFlowNet):
             print("That is near, so only detail is learned.", flush=True)
-            config = config.model_copy(update={"wide": 0.0, "coarse": False, "features": FEATURES})
+            config = config.model_copy(
+                update={"wide": 0.0, "coarse": False, "features": FEATURES, "overview": OVERVIEW}
+            )
         if plan.minutes is not None:
             left = plan.left() - REPORTING * judging
             deadline = Deadline(left, config.steps, footage.FEWEST, footage.MOST)

@@ -129,9 +129,8 @@ def typed_pair(arguments: argparse.Namespace) -> dict[str, Any]:
 def label_settings(arguments: argparse.Namespace) -> dict[str, Any]:
     """What learning the labels alone has: frames are shrunk to the crop, and judged twice."""
     steps, (height, width) = STEPS if arguments.steps is None else arguments.steps, arguments.size or SIZE
-    decided = (
-        {"near": 0} if any(split_setting(one)[0] in ("wide", "coarse", "features") for one in arguments.set) else {}
-    )
+    keys = {split_setting(one)[0] for one in arguments.set}
+    decided = {"near": 0} if keys & {"wide", "coarse", "features", "overview"} else {}
     return {"data": {"frame": frame_for((height, width))}} | for_steps(steps) | decided
 
 

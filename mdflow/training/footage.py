@@ -97,7 +97,8 @@ def steps_in(seconds: float, network: FlowNetwork, config: AdaptConfig, labels: 
         (loss_of(learner, config, batch) if labels is None else total(terms_of(learner, config, batch))).backward()
         times.append(time.monotonic() - began)
     slower = SLOWER if labels is None or share_of_crops(network, config) == 1 else 1  # then most steps do less
-    return min(max(int(seconds / (slower * min(times[1:]))), FEWEST), MOST)
+    at_once = lanes.LANES if lanes.opened.get() else 1
+    return min(max(int(at_once * seconds / (slower * min(times[1:]))), FEWEST), MOST)
 
 
 def share_of_crops(network: FlowNetwork, config: AdaptConfig) -> float:

@@ -23,6 +23,7 @@ from mdflow.ops.losses import supervised_loss
 from mdflow.training.disagreement import Disputed, around
 from mdflow.training.pseudo_labels.uncertainty import judged_loss
 from mdflow.training.restaging import restaged
+from mdflow.training.resting import rests_but_for_detail
 from mdflow.training.windows import Coarse, fair
 
 PIXELS = 480 * 1024  # of a frame, at most: larger footage is shrunk, or too few pairs would be seen
@@ -58,10 +59,12 @@ def views(labels: Dataset, config: AdaptConfig, stride: int, start: int) -> Iter
             part = either_way(slow[int(rng.integers(len(slow)))], rng)
         if shaking and rng.random() < shaking:  # the one that is learned: windows of a wide view stand for a close one
             wide, part = (shaken(wide, rng), part) if config.wide else (wide, shaken(part, rng))
-        wide = cut(wide, (height, width), False, rng)
+        overview = not config.wide and config.overview > 0 and rng.random() < config.overview
+        wide = cut(shaken(wide, rng) if overview else wide, (height, width), False, rng)
         if config.wide and rng.random() < config.exact:
             wide = restaged(wide, rng)
-        yield named("wide", wide) | named("close", cut(part, size, False, rng)) | {"own": torch.tensor(not rendered)}
+        flags = {"own": torch.tensor(not rendered), "overview": torch.tensor(overview)}
+        yield named("wide", wide) | named("close", cut(part, size, False, rng)) | flags
 
 
 def drawn(labels: Dataset, focus: float, rng: np.random.Generator) -> tuple[Sample, np.ndarray | None]:
@@ -96,6 +99,9 @@ def view_losses(network: FlowNetwork, config: AdaptConfig, batch: Batch, detail:
                 return terms | {"close": config.close * close}
         else:
             terms["wide"] = config.wide * judged_loss(network, image1, image2, flow, known, plain)
+    elif batch.get("overview") and isinstance(network, FastFlowNet) and not rests_but_for_detail(network):
+        image1, image2, flow, known = (batch[f"wide_{part}"].float() for part in PARTS)
+        terms["wide"] = supervised_loss(Coarse(network, image1, image2).flows, flow, known, plain)
     # Of other networks the fine iterations would take most of the time.
     if detail and config.close and isinstance(network, FastFlowNet):
         image1, image2, flow, known = (batch[f"close_{part}"] for part in PARTS)

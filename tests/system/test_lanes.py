@@ -2,10 +2,14 @@
 
 import threading
 
+import numpy as np
 import pytest
 import torch
 
+from mdflow.data.synthetic import Synthetic
+from mdflow.inference.predictor import Predictor
 from mdflow.system.lanes import LANES, in_lanes, opened, side_by_side
+from teachers import load
 
 
 @pytest.mark.usefixtures("lanes")
@@ -42,3 +46,14 @@ def test_no_lanes_on_one_thread_or_where_none_are_wanted(threads, wanted):
     with in_lanes(wanted):
         assert set(side_by_side(lambda _: threading.current_thread(), range(4))) == {threading.current_thread()}
         assert torch.get_num_threads() == threads
+
+
+@pytest.mark.usefixtures("two_threads")
+@pytest.mark.parametrize("way", ["fastflownet", "raft_small", "fast", "balanced"])
+def test_one_predictor_gives_each_lane_what_it_gives_alone(way):
+    predict = Predictor(speed=way) if way in ("fast", "balanced") else Predictor(load(way))
+    scenes = Synthetic(6, (64, 96), (1, 8), 0, texture_count=2)
+    pairs = [(scenes[index].image1, scenes[index].image2) for index in range(6)]
+    with in_lanes():
+        together = list(side_by_side(lambda pair: predict(*pair), pairs))
+        assert all(np.array_equal(flow, predict(*pair)) for flow, pair in zip(together, pairs, strict=True))

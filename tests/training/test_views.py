@@ -10,6 +10,7 @@ from mdflow.config import AdaptConfig
 from mdflow.data.sample import Sample
 from mdflow.ops.geometry import warp
 from mdflow.training.loop import to_device
+from mdflow.training.resting import coarse_weights, feature_weights, resting
 from mdflow.training.views import size_for, view_losses, views
 from teachers import load
 
@@ -56,6 +57,17 @@ def test_the_view_that_is_learned_has_a_camera_that_the_footage_has_not(name, wi
     config = AdaptConfig(scenes=0, exact=0, shaken=1, wide=wide)
     moves = [bool(batch[f"{name}_flow12"][:, 1].all()) for batch in islice(views(LABELS, config, 64, 0), 8)]
     assert any(moves) and all(moves) == bool(wide)
+
+
+def test_an_overview_holds_the_encoder_to_a_cameras_motion_but_costs_nothing_while_that_rests():
+    config, network = AdaptConfig(scenes=0, wide=0, close=0, shaken=0, overview=1), load("fastflownet").train()
+    batch = to_device(next(views(LABELS, config, 64, 0)), torch.device("cpu"))
+    assert batch["wide_flow12"][:, 1].all()
+    with resting(coarse_weights(network)):
+        view_losses(network, config, batch)["wide"].backward()
+        assert all(weight.grad.any() for name, weight in network.named_parameters() if name.startswith("pconv"))
+        with resting(feature_weights(network)):
+            assert not view_losses(network, config, batch)
 
 
 def test_without_detail_the_finest_level_is_not_run():
