@@ -70,5 +70,9 @@ class Dataset(Protocol):
 
 def spread(dataset: Dataset | Sequence[Sample], count: int) -> list[Sample]:
     """`count` samples at equal distances from the first to the last, or all if there are fewer."""
-    indices = np.linspace(0, len(dataset) - 1, min(count, len(dataset))).astype(int)
-    return [dataset[index] for index in indices.tolist()]
+    return [dataset[index] for index in evenly(len(dataset), count)]
+
+
+def evenly(length: int, count: int) -> list[int]:
+    """The places of these samples."""
+    return np.linspace(0, length - 1, min(count, length)).astype(int).tolist()

@@ -9,7 +9,7 @@ from dataclasses import replace
 import numpy as np
 
 from mdflow.data.previous import WithPrevious, before
-from mdflow.data.sample import Dataset
+from mdflow.data.sample import Dataset, Sample, evenly
 from mdflow.evaluation.examine import Examination
 from mdflow.evaluation.metrics import endpoint_error
 from mdflow.inference.predictor import Predictor
@@ -29,14 +29,16 @@ class Composed:
     def __init__(
         self, examine: Callable[[FlowNetwork], Examination], film: Dataset, count: int, start: FlowNetwork
     ) -> None:
-        self.examine = examine
-        self.triples: list[tuple[np.ndarray, ...]] = []
+        self.examine, predictor = examine, Predictor(start)
+
+        def triple(pair: Sample) -> tuple[np.ndarray, ...]:
+            assert pair.image0 is not None  # only such are given
+            return pair.image0, pair.image1, pair.image2, np.asarray(predictor.both(pair.image0, pair.image1).visible1)
+
         places = [index for index in range(len(film)) if before(film, index) is not None]
-        for which in np.linspace(0, len(places) - 1, min(count, len(places))).astype(int):
-            pair = WithPrevious(film)[places[which]]
-            if pair.image0 is not None:
-                seen = np.asarray(Predictor(start).both(pair.image0, pair.image1).visible1)
-                self.triples += [(pair.image0, pair.image1, pair.image2, seen)] if seen.any() else []
+        pairs = (WithPrevious(film)[places[which]] for which in evenly(len(places), count))
+        triples = side_by_side(triple, (pair for pair in pairs if pair.image0 is not None))
+        self.triples = [(*frames, seen) for *frames, seen in triples if seen.any()]
 
     def __call__(self, network: FlowNetwork) -> Examination:
         """The examination, with one more figure where the film has three frames in a row."""

@@ -7,7 +7,7 @@ import cv2
 import numpy as np
 import torch
 
-from mdflow.data.sample import Dataset, Sample
+from mdflow.data.sample import Dataset, Sample, evenly
 from mdflow.evaluation.metrics import endpoint_error
 from mdflow.evaluation.quality import label_free_scores
 from mdflow.inference.predictor import Predictor, image_tensor
@@ -51,8 +51,8 @@ class Examiner:
             both = predictor.both(sample.image1, sample.image2)
             return sample, both, figures_of(sample, both)
 
-        places = np.linspace(0, len(self.dataset) - 1, min(self.pairs, len(self.dataset))).astype(int)
-        for sample, both, its_figures in side_by_side(look, (self.dataset[int(index)] for index in places)):
+        places = evenly(len(self.dataset), self.pairs)
+        for sample, both, its_figures in side_by_side(look, (self.dataset[index] for index in places)):
             found.append(its_figures)
             if len(rows) < PANEL_ROWS:
                 rows.append(pictures(sample, both))

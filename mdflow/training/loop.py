@@ -2,10 +2,8 @@
 
 import copy
 import math
-import os
 from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager
-from functools import partial, reduce
+from functools import partial
 from typing import Any
 
 import torch
@@ -13,15 +11,24 @@ from torch import Tensor
 from tqdm import tqdm
 from tqdm.contrib.logging import logging_redirect_tqdm
 
-from mdflow.config import OptimiserConfig, RunConfig
+from mdflow.config import RunConfig
 from mdflow.data.batches import Batch
 from mdflow.errors import InputError
 from mdflow.evaluation.examine import Examination
 from mdflow.networks.network import FlowNetwork
-from mdflow.system import lanes, processor, ranks
+from mdflow.system import ranks
 from mdflow.system.stopping import Stopped, stop_signal
-from mdflow.training.orthogonal import Orthogonal
-from mdflow.training.overlap import Overlap, Terms
+from mdflow.training.descent import (
+    descend,  # noqa: F401 (imported from here too)
+    make_optimiser,
+    put_back,
+    set_rate,
+    statistics_of,
+    total,
+    update,
+)
+from mdflow.training.devices import pick_device, precision, same_bits, to_device
+from mdflow.training.overlap import TwinStep, learn_overlapped, overlapping
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.watch import Watch
 
@@ -29,7 +36,6 @@ LOG_EVERY = 20
 
 # One training step: the batch (images float32 in [0,1]) and the share of the steps done -> the loss terms by name.
 Step = Callable[[Batch, float], dict[str, Tensor]]
-TwinStep = Callable[[FlowNetwork, Batch], Terms]  # the same of any copy of the learner, whatever the share
 Examine = Callable[[FlowNetwork], Examination]
 
 
@@ -121,7 +127,7 @@ def learn(
 
     They do not if anything is not finite; then batch normalisation's statistics stay too.
     """
-    statistics = [(buffer, buffer.clone()) for buffer in learner.buffers()]
+    statistics = statistics_of(learner)
     with precision(config, device):
         terms = step()
     moved = update(learner, total(terms), optimiser, config.optimiser.clip)
@@ -130,74 +136,11 @@ def learn(
     return terms, moved
 
 
-@contextmanager
-def overlapping(
-    learner: FlowNetwork, twin_step: TwinStep | None, batches: Iterator[Batch], config: RunConfig
-) -> Iterator[Overlap | None]:
-    """Steps in the lanes; None without such a step, or without lanes."""
-    pool = lanes.opened.get()
-    if pool is None or twin_step is None:
-        yield None
-        return
-
-    def differentiate(twin: FlowNetwork, batch: Batch) -> Terms:
-        with precision(config, pick_device(config.device)):
-            terms = twin_step(twin, batch)
-        total(terms).backward()
-        return terms
-
-    torch.manual_seed(config.seed)
-    with closing(Overlap(learner, differentiate, batches, pool)) as overlap:
-        yield overlap
-
-
-def learn_overlapped(overlap: Overlap, optimiser: torch.optim.Optimizer, clip: float) -> tuple[Batch, Terms, bool]:
-    """As `learn`, by the step that ends first; its batch too."""
-    statistics = [(buffer, buffer.clone()) for buffer in overlap.learner.buffers()]
-    batch, terms = overlap.take()
-    moved = descend(overlap.learner, total(terms), optimiser, clip)
-    if not moved:
-        put_back(statistics)
-    return batch, terms, moved
-
-
-def make_optimiser(learner: FlowNetwork, config: OptimiserConfig) -> torch.optim.Optimizer:
-    """AdamW, Adam or Muon, as the config says, for what of the network learns."""
-    learning = {name: parameter for name, parameter in learner.named_parameters() if parameter.requires_grad}
-    free = [name for name in learning if name.endswith("bias") and not config.decay_biases]
-    groups: list[dict[str, Any]] = [{"params": [parameter for name, parameter in learning.items() if name not in free]}]
-    if free:
-        groups.append({"params": [learning[name] for name in free], "weight_decay": 0.0})
-    kind = Orthogonal if config.orthogonal else torch.optim.AdamW if config.decoupled else torch.optim.Adam
-    # Fused: one pass over each weight in place of eight.
-    return kind(groups, lr=config.learning_rate, weight_decay=config.weight_decay, fused=True)
-
-
-def total(terms: dict[str, Tensor]) -> Tensor:
-    """The sum of the terms; InputError if there are none."""
-    if not terms:
-        raise InputError("All loss weights are 0; set at least one above 0.")
-    return reduce(torch.add, terms.values())
-
-
 def report(bar: tqdm, folder: RunFolder, stage: str, number: int, terms: dict[str, Tensor]) -> None:
     """The terms of a step to the log, their sum to the progress bar."""
     figures = {name: float(ranks.mean(value.detach())) for name, value in terms.items()}
     bar.set_postfix(loss=f"{sum(figures.values()):.3f}", refresh=False)
     folder.log(stage, number, figures)
-
-
-@contextmanager
-def same_bits(wanted: bool) -> Iterator[None]:
-    """Within, torch takes only operations that give the same bits again, and warns of those that have no such form."""
-    before = torch.are_deterministic_algorithms_enabled(), torch.is_deterministic_algorithms_warn_only_enabled()
-    if wanted:
-        os.environ.setdefault("CUBLAS_WORKSPACE_CONFIG", ":4096:8")  # cuBLAS asks for it
-        torch.use_deterministic_algorithms(True, warn_only=True)
-    try:
-        yield
-    finally:
-        torch.use_deterministic_algorithms(before[0], warn_only=before[1])
 
 
 class Average:
@@ -280,71 +223,3 @@ class Progress:
             self.best = result.score
             self.folder.save_network(f"checkpoints/best_{self.stage}", self.average.network)
         return result.figures
-
-
-def update(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer, clip: float) -> bool:
-    """One step of the optimiser, gradients clipped to the norm; False, and no step, if loss or norm is not finite.
-
-    Of several ranks all take the same step, by the mean of their gradients, or none does.
-    """
-    optimiser.zero_grad(set_to_none=True)
-    loss.backward()
-    return descend(learner, loss, optimiser, clip)
-
-
-def descend(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer, clip: float) -> bool:
-    """What `update` does once the gradients are there."""
-    ranks.average_gradients(learner)
-    norm = torch.nn.utils.clip_grad_norm_(learner.parameters(), clip)
-    if not torch.isfinite(norm + ranks.mean(loss.detach())):
-        return False
-    optimiser.step()
-    return True
-
-
-def put_back(statistics: list[tuple[Tensor, Tensor]]) -> None:
-    """Give buffers, such as batch normalisation's statistics, the values that they had before a step."""
-    for buffer, value in statistics:
-        buffer.copy_(value)
-
-
-def set_rate(optimiser: torch.optim.Optimizer, config: OptimiserConfig, number: int, steps: int) -> None:
-    """Linear warm-up, constant, linear decay to `final` of the rate; halved at each of `halve_at`."""
-    done = (number + 1) / steps
-    factor = 1.0
-    if done < config.warm_up:
-        factor = done / config.warm_up
-    elif done > config.constant:
-        factor = 1 - (1 - config.final) * (done - config.constant) / max(1 - config.constant, 1e-9)
-    factor *= 0.5 ** sum(done > share for share in config.halve_at)
-    for group in optimiser.param_groups:
-        group["lr"] = config.learning_rate * factor
-
-
-def pick_device(name: str) -> torch.device:
-    """The device; "auto" is the GPU if there is one."""
-    if name.lower() == "auto":
-        return torch.device("cuda" if torch.cuda.is_available() else "cpu")
-    try:
-        device = torch.device(name.lower().replace("gpu", "cuda"))
-        torch.empty(0, device=device)
-    except (RuntimeError, AssertionError) as error:
-        usable = "cpu, cuda or auto" if torch.cuda.is_available() else "cpu or auto"
-        raise InputError(f"The device '{name}' is not available here; try {usable}.") from error
-    return device
-
-
-def precision(config: RunConfig, device: torch.device) -> torch.autocast:
-    """Mixed precision: bfloat16 where it is asked for, or by default on a GPU that has it; InputError where none is."""
-    mixed = config.precision == "bfloat16"
-    if mixed:
-        processor.require_bfloat16(device)
-    if config.precision == "auto":
-        mixed = device.type == "cuda" and processor.has_bfloat16(device)
-    return torch.autocast(device.type, dtype=torch.bfloat16, enabled=mixed)
-
-
-def to_device(batch: Batch, device: torch.device) -> Batch:
-    """The batch on the device, images in [0,1]."""
-    moved = {name: value.to(device, non_blocking=True) for name, value in batch.items()}
-    return {name: value.float().div_(255) if value.dtype == torch.uint8 else value for name, value in moved.items()}

@@ -8,16 +8,21 @@ import copy
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import FIRST_COMPLETED, Executor, Future, wait
+from contextlib import closing, contextmanager
 from itertools import chain
 
 import torch
 from torch import Tensor
 
+from mdflow.config import RunConfig
 from mdflow.data.batches import Batch
 from mdflow.networks.network import FlowNetwork
-from mdflow.system.lanes import LANES
+from mdflow.system.lanes import LANES, opened
+from mdflow.training.descent import descend, put_back, statistics_of, total
+from mdflow.training.devices import pick_device, precision
 
 Terms = dict[str, Tensor]
+TwinStep = Callable[[FlowNetwork, Batch], Terms]  # the terms of the loss of any copy of the learner
 
 
 class Overlap:
@@ -67,3 +72,34 @@ class Overlap:
 def state_of(network: FlowNetwork) -> Iterator[Tensor]:
     """Its weights and buffers."""
     return chain(network.parameters(), network.buffers())
+
+
+@contextmanager
+def overlapping(
+    learner: FlowNetwork, twin_step: TwinStep | None, batches: Iterator[Batch], config: RunConfig
+) -> Iterator[Overlap | None]:
+    """Steps in the lanes; None without such a step, or without lanes."""
+    pool = opened.get()
+    if pool is None or twin_step is None:
+        yield None
+        return
+
+    def differentiate(twin: FlowNetwork, batch: Batch) -> Terms:
+        with precision(config, pick_device(config.device)):
+            terms = twin_step(twin, batch)
+        total(terms).backward()
+        return terms
+
+    torch.manual_seed(config.seed)
+    with closing(Overlap(learner, differentiate, batches, pool)) as overlap:
+        yield overlap
+
+
+def learn_overlapped(overlap: Overlap, optimiser: torch.optim.Optimizer, clip: float) -> tuple[Batch, Terms, bool]:
+    """As the loop's `learn`, by the step that ends first; its batch too."""
+    statistics = statistics_of(overlap.learner)
+    batch, terms = overlap.take()
+    moved = descend(overlap.learner, total(terms), optimiser, clip)
+    if not moved:
+        put_back(statistics)
+    return batch, terms, moved

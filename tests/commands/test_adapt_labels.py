@@ -9,7 +9,7 @@ from safetensors.torch import load_file
 from mdflow.commands import adapt_labels, main
 from mdflow.commands.adapt_settings import stages_of
 from mdflow.config import AdaptConfig, DistillConfig, PretrainConfig
-from mdflow.training import loop
+from mdflow.training import overlap
 from mdflow.training.footage import crop_for
 from mdflow.training.runs.folder import read_checkpoint
 from mdflow.training.runs.history import read_metrics
@@ -121,8 +121,8 @@ def test_near_its_labels_a_network_learns_only_detail_unless_it_is_told_otherwis
     [(["--minutes", "0.001"], True), (FEW[:2], False), (["--minutes", "0.001", "--set", "deterministic=true"], False)],
 )
 def test_steps_overlap_only_where_a_run_cannot_be_repeated_anyway(tmp_path, frames, monkeypatch, given, overlaps):
-    made, real = [], loop.Overlap
-    monkeypatch.setattr(loop, "Overlap", lambda learner, *rest: made.append(learner.name) or real(learner, *rest))
+    made, real = [], overlap.Overlap
+    monkeypatch.setattr(overlap, "Overlap", lambda learner, *rest: made.append(learner.name) or real(learner, *rest))
     monkeypatch.setattr(adapt_labels.footage, "FEWEST", 3)
     assert main(["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW[2:], "--set", "speeds=0.25", *given]) == 0
     assert made == ["fastflownet", "ladderflow"] * overlaps

@@ -272,7 +272,7 @@ def test_precision_is_mixed_on_a_processor_only_when_asked(tmp_path, monkeypatch
 @pytest.mark.parametrize("has_it", [True, False])
 def test_precision_is_mixed_on_a_gpu_that_has_bfloat16(tmp_path, monkeypatch, has_it):
     monkeypatch.setattr(processor, "has_bfloat16", lambda device: has_it)
-    monkeypatch.setattr("mdflow.training.loop.torch.autocast", lambda kind, dtype, enabled: (kind, dtype, enabled))
+    monkeypatch.setattr("mdflow.training.devices.torch.autocast", lambda kind, dtype, enabled: (kind, dtype, enabled))
     assert precision(settings(tmp_path), torch.device("cuda")) == ("cuda", torch.bfloat16, has_it)
 
 

@@ -16,7 +16,7 @@ import numpy as np
 from tqdm import tqdm
 
 from mdflow.data.batches import scaled
-from mdflow.data.sample import Dataset, Sample
+from mdflow.data.sample import Dataset, Sample, evenly
 from mdflow.evaluation.examine import image_planes
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.inference.refinement import refine
@@ -156,14 +156,14 @@ def label(
 
 def spread_places(length: int, count: int) -> Iterator[int]:
     """Up to `count` places of a dataset, such that those so far are always spread over it."""
-    chosen = np.unique(np.linspace(0, length - 1, min(count, length)).astype(int))
+    chosen = sorted(set(evenly(length, count)))
     step = 1 << max(len(chosen) - 1, 1).bit_length()
     seen: set[int] = set()
     while step:
         for place in range(0, len(chosen), step):
             if place not in seen:
                 seen.add(place)
-                yield int(chosen[place])
+                yield chosen[place]
         step //= 2
 
 

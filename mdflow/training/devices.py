@@ -1,0 +1,54 @@
+"""Where a training computes, and how exactly."""
+
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import torch
+
+from mdflow.config import RunConfig
+from mdflow.data.batches import Batch
+from mdflow.errors import InputError
+from mdflow.system import processor
+
+
+def pick_device(name: str) -> torch.device:
+    """The device; "auto" is the GPU if there is one."""
+    if name.lower() == "auto":
+        return torch.device("cuda" if torch.cuda.is_available() else "cpu")
+    try:
+        device = torch.device(name.lower().replace("gpu", "cuda"))
+        torch.empty(0, device=device)
+    except (RuntimeError, AssertionError) as error:
+        usable = "cpu, cuda or auto" if torch.cuda.is_available() else "cpu or auto"
+        raise InputError(f"The device '{name}' is not available here; try {usable}.") from error
+    return device
+
+
+def to_device(batch: Batch, device: torch.device) -> Batch:
+    """The batch on the device, images in [0,1]."""
+    moved = {name: value.to(device, non_blocking=True) for name, value in batch.items()}
+    return {name: value.float().div_(255) if value.dtype == torch.uint8 else value for name, value in moved.items()}
+
+
+def precision(config: RunConfig, device: torch.device) -> torch.autocast:
+    """Mixed precision: bfloat16 where it is asked for, or by default on a GPU that has it; InputError where none is."""
+    mixed = config.precision == "bfloat16"
+    if mixed:
+        processor.require_bfloat16(device)
+    if config.precision == "auto":
+        mixed = device.type == "cuda" and processor.has_bfloat16(device)
+    return torch.autocast(device.type, dtype=torch.bfloat16, enabled=mixed)
+
+
+@contextmanager
+def same_bits(wanted: bool) -> Iterator[None]:
+    """Within, torch takes only operations that give the same bits again, and warns of those that have no such form."""
+    before = torch.are_deterministic_algorithms_enabled(), torch.is_deterministic_algorithms_warn_only_enabled()
+    if wanted:
+        os.environ.setdefault("CUBLAS_WORKSPACE_CONFIG", ":4096:8")  # cuBLAS asks for it
+        torch.use_deterministic_algorithms(True, warn_only=True)
+    try:
+        yield
+    finally:
+        torch.use_deterministic_algorithms(before[0], warn_only=before[1])
