@@ -295,13 +295,15 @@ class AdaptConfig(RunConfig):
     coarse: bool = True
     """Whether its three coarsest decoders learn; on slow footage they only forget fast motion."""
     features: Share = 1.0
-    """Share of the steps in which its encoder and its level at 1/8 learn; 0.4 where only detail is learned."""
+    """Share of the steps in which its encoder and its level at 1/8 learn; none where only detail is learned."""
     overview: Share = 0.0
-    """Share of those steps that have a shaken whole frame, even without `wide`; 0.5 where only detail is learned."""
+    """Share of those steps that have a shaken whole frame, even without `wide`, or the coarse levels slip."""
     scenes: Annotated[float, Field(ge=0, lt=1)] = 0.5
-    """Share of synthetic scenes among the crops, and half as many among the small parts; 0: none, and no rehearsal."""
+    """Share of synthetic scenes among the crops, half of it among small parts and the speeds' steps; 0: none at all."""
     rehearsal: Weight = 2.0
-    """Weight of staying at the start's flow on a synthetic scene in most steps, so that little is forgotten."""
+    """Weight of staying at the start's flow on a synthetic scene in most steps; 0 in the command with `sparing`."""
+    sparing: Weight = 0.0
+    """Above 0: steps, at so many times the rate, spare what other scenes use. 6 in the command, for FastFlowNet."""
     moved: Annotated[float, Field(ge=0, lt=1)] = 0.25
     """Share of the footage's frames that are moved by a known motion, so that it is found as exactly as before."""
     speeds: Annotated[float, Field(ge=0, lt=1)] = 0.25

@@ -23,13 +23,14 @@ from mdflow.training.disagreement import Disputed
 from mdflow.training.loop import Examine
 from mdflow.training.pseudo_labels.committee import Committee, Confirmed, label
 from mdflow.training.runs.folder import begun, open_run
+from mdflow.training.sparing import spares
 from mdflow.training.views import size_for
 from teachers import load
 
 MINUTES = 10.0
 REPORTING = 3  # times as long as one judgement takes all that comes after the training
 LABELLING = 0.3  # the share of this stage's time in which pairs are labelled
-FEATURES = 0.4  # the setting where only detail is learned: the encoder serves fast motion too, and would forget it
+FEATURES = 0.4  # where only detail is learned, without `sparing`: the encoder serves fast motion too, and forgets it
 OVERVIEW = 0.5  # the same: unwatched, the coarse levels behind it come to slip on the footage's repeating surfaces
 # Who sees the footage beside the network itself: what costs least for its labels (docs/ablation.md).
 COMMITTEE: dict[str, dict[str, Any]] = {
@@ -90,9 +91,8 @@ def learn_labels(
     if not goes_on:
         if labels.mean < config.near and config.close and isinstance(network, FastFlowNet):
             print("That is near, so only detail is learned.", flush=True)
-            config = config.model_copy(
-                update={"wide": 0.0, "coarse": False, "features": FEATURES, "overview": OVERVIEW}
-            )
+            encoder = {"features": 0.0} if spares(config) else {"features": FEATURES, "overview": OVERVIEW}
+            config = config.model_copy(update={"wide": 0.0, "coarse": False} | encoder)
         if plan.minutes is not None:
             left = plan.left() - REPORTING * judging
             deadline = Deadline(left, config.steps, footage.FEWEST, footage.MOST)

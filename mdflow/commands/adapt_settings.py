@@ -1,6 +1,7 @@
 """The settings of each stage of `mdflow adapt`, from its flags."""
 
 import argparse
+from functools import partial
 from typing import Any
 
 from mdflow.commands.adapt_labels import for_steps
@@ -10,9 +11,10 @@ from mdflow.system.settings import build, split_setting
 from mdflow.training.footage import STAGE, frame_for
 from mdflow.training.pretrain import trained_start
 from mdflow.training.runs.folder import run_config
-from teachers import has_shipped
+from teachers import has_shipped, known_name
 
 STEPS, SIZE, STUDENT = 400, [192, 256], "raft_small"
+SPARING = {"sparing": 6.0, "rehearsal": 0.0}  # twice that pace gains little more, and forgets
 AnyStage = PretrainConfig | DistillConfig | AdaptConfig
 
 
@@ -74,11 +76,11 @@ def config_of(kind: type[AnyStage], arguments: argparse.Namespace, footage: bool
         "data": {"frame": [3 * height // 2, 3 * width // 2]},
         "augment": {"crop": [height, width]},
     }
-    return run_config(
+    configured = partial(
+        run_config,
         kind,
         arguments.resume,
         overrides=[setting for setting in arguments.set if belongs(setting, kind)],
-        base=shared | own,
         out=arguments.out / folder,
         steps=None if arguments.steps is None else steps,
         batch_size=arguments.batch_size,
@@ -88,6 +90,16 @@ def config_of(kind: type[AnyStage], arguments: argparse.Namespace, footage: bool
         data__sources=([str(arguments.out / "curated")] if footage else []) + roots,
         **typed,
     )
+    if kind is AdaptConfig and can_spare(config := configured(base=shared | own | SPARING)):
+        return config
+    return configured(base=shared | own)
+
+
+def can_spare(config: AnyStage) -> bool:
+    """Whether sparing steps take the rehearsal's place: they were measured for FastFlowNet, and are a kind of Muon."""
+    if not isinstance(config, AdaptConfig):
+        return False
+    return config.sparing > 0 and config.optimiser.orthogonal and known_name(config.network.name) == "fastflownet"
 
 
 def steps_of(arguments: argparse.Namespace) -> tuple[int, int]:

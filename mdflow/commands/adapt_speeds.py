@@ -26,6 +26,7 @@ from mdflow.training.deadline import Deadline
 from mdflow.training.loop import train
 from mdflow.training.pseudo_labels.committee import Confirmed, Labelled
 from mdflow.training.runs.folder import begun, open_run
+from mdflow.training.sparing import optimiser_for
 from teachers import known_name
 
 SKETCHER = "ladderflow"
@@ -79,6 +80,7 @@ def learn_speeds(
             stage=sketching.STAGE,
             replan=deadline,
             twin_step=lambda twin, batch: sketching.terms_of(twin, config, batch),
+            optimiser=optimiser_for(network, config),
         )
     return {
         speed: candidates_of(before[speed], at_speed(network, speed), config.trust, examines[speed], FROM_LABELS)

@@ -68,8 +68,8 @@ def chained(x: Tensor, *layers: nn.Module, slope: float = 1.0, parts: Sequence[i
 
 
 def one_step(x: Tensor, layer: nn.Module, slope: float, parts: int) -> Tensor:
-    """A layer, LeakyReLU and a shuffle, each as it comes where no kernel takes them together."""
-    if takes_float(layer, x):
+    """A layer, LeakyReLU and a shuffle, each as it comes where no kernel takes them together or a hook waits."""
+    if takes_float(layer, x) and not layer._forward_pre_hooks:
         return layer.filtered(x, slope, parts)
     return shuffle_channels(leaky(layer(x), slope), parts)
 

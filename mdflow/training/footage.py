@@ -34,6 +34,7 @@ from mdflow.training.resting import (
     weights_in,  # noqa: F401 (imported from here too)
 )
 from mdflow.training.runs.folder import RunFolder
+from mdflow.training.sparing import optimiser_for
 from mdflow.training.supervise import labelled_loss
 from mdflow.training.views import view_losses, views
 
@@ -198,4 +199,5 @@ def run(
             stage=STAGE,
             replan=deadline,
             twin_step=step,
+            optimiser=optimiser_for(network, config),
         )

@@ -50,6 +50,7 @@ def train(
     stage: str,
     replan: Callable[[int], int] | None = None,
     twin_step: TwinStep | None = None,
+    optimiser: torch.optim.Optimizer | None = None,
 ) -> None:
     """Train `learner` for `steps` steps; it leaves with the averaged weights (EMA).
 
@@ -59,9 +60,10 @@ def train(
     saves after the step at hand and raises mdflow.system.stopping.Stopped.
     replan(finished) gives the number of steps anew after each; the learning rate follows it.
     With `twin_step`, and where lanes are open, steps overlap (mdflow.training.overlap); then no two runs are the same.
+    An `optimiser` takes the place of the config's kind; the rate is still the config's.
     """
     device = pick_device(config.device)
-    optimiser = make_optimiser(learner, config.optimiser)
+    optimiser = optimiser or make_optimiser(learner, config.optimiser)
     average = Average(learner, config.optimiser.ema)
     state = Progress(learner, average, optimiser, folder, stage)
     watch = Watch(folder, stage, steps)

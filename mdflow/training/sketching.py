@@ -20,7 +20,7 @@ from mdflow.data.shaking import is_steady, shaken
 from mdflow.data.synthetic import Synthetic
 from mdflow.inference.predictor import shrunk_to
 from mdflow.networks.network import FlowNetwork
-from mdflow.training.footage import roots
+from mdflow.training.footage import has_turn, roots
 from mdflow.training.pseudo_labels.uncertainty import judged_loss
 from mdflow.training.restaging import restaged
 from mdflow.training.views import PARTS
@@ -60,7 +60,7 @@ def view(pair: Sample, shrink: int, exact: bool, rng: np.random.Generator) -> Ba
 
 
 def lessons(labels: Dataset, config: AdaptConfig, shrinks: Sequence[int], start: int) -> Iterator[Batch]:
-    """For each step from `start` on a view of the footage at each size, and scenes, so that nothing is forgotten."""
+    """For each step from `start` on a view of the footage at each size, and scenes: beside `sparing` in a few."""
     scenes = Synthetic(128, (224, 304), (1, 44), config.seed + 2, camera=0.55, hard=0.45, still=0.04, texture_count=48)
     collages, shaking = Collages(Cached(scenes), SCENE, config.seed), is_steady(labels) * config.shaken
     for number in count(start):
@@ -70,7 +70,7 @@ def lessons(labels: Dataset, config: AdaptConfig, shrinks: Sequence[int], start:
             pair = reverse(pair) if rng.random() < BACKWARDS else pair
             pair = shaken(pair, rng) if shaking and rng.random() < shaking else pair
             groups[f"shrunk{shrink}"] = [view(pair, shrink, rng.random() < config.exact, rng)]
-        if config.scenes:
+        if config.scenes and has_turn(config.scenes / 2 if config.sparing else 1, number):
             groups["scenes"] = [collages[SCENES * number + item] for item in range(SCENES)]
         yield {f"{name}_{part}": one for name, group in groups.items() for part, one in default_collate(group).items()}
 

@@ -1,5 +1,7 @@
 """`mdflow adapt` by labels of a committee: the way it goes from trained weights."""
 
+import argparse
+
 import pytest
 import torch
 import yaml
@@ -7,7 +9,8 @@ from films import write_moving
 from safetensors.torch import load_file
 
 from mdflow.commands import adapt_labels, main
-from mdflow.commands.adapt_settings import stages_of
+from mdflow.commands.adapt import add_arguments
+from mdflow.commands.adapt_settings import config_of, stages_of
 from mdflow.config import AdaptConfig, DistillConfig, PretrainConfig
 from mdflow.training import overlap
 from mdflow.training.footage import crop_for
@@ -80,13 +83,13 @@ def test_minutes_that_are_none_are_refused(frames, capsys, minutes):
     ],
 )
 def test_commands_of_earlier_releases_go_their_own_way(tmp_path, given, stages):
-    import argparse
+    assert stages_of(parsed(tmp_path, given)) == stages
 
-    from mdflow.commands.adapt import add_arguments
 
+def parsed(out, given):
     parser = argparse.ArgumentParser()
     add_arguments(parser)
-    assert stages_of(parser.parse_args(["clip.mp4", "-o", str(tmp_path), *given])) == stages
+    return parser.parse_args(["clip.mp4", "-o", str(out), *given])
 
 
 @pytest.mark.parametrize(
@@ -113,6 +116,32 @@ def test_near_its_labels_a_network_learns_only_detail_unless_it_is_told_otherwis
     learned = learned_in(tmp_path / "run")
     assert "decoder2" in learned and ("decoder5" in learned) == coarse
     assert bool(yaml.safe_load((tmp_path / "run/footage/config.yaml").read_text())["overview"]) != coarse
+
+
+@pytest.mark.parametrize(
+    ("given", "sparing", "rehearsal"),
+    [
+        ([], 6, 0),
+        (["--set", "rehearsal=1"], 6, 1),
+        (["--set", "sparing=3"], 3, 0),
+        (["--set", "sparing=0"], 0, 2),
+        (["--set", "optimiser.orthogonal=false"], 0, 2),
+        (["--network", "raft_small"], 0, 2),
+        (["--set", "network.name=raft_small"], 0, 2),
+    ],
+)
+def test_what_does_not_spare_its_knowledge_rehearses_it(tmp_path, given, sparing, rehearsal):
+    config = config_of(AdaptConfig, parsed(tmp_path, given), True, [])
+    assert (config.sparing, config.rehearsal) == (sparing, rehearsal)
+
+
+def test_sparing_steps_teach_the_finest_level_alone_near_the_labels(tmp_path, frames):
+    command = ["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW[:-2], "--set", "near=100"]
+    assert main(command) == 0 and main([*command, "--resume"]) == 0
+    assert learned_in(tmp_path / "run") == {"decoder2", "rconv2"}
+    for stage in ("footage/checkpoints/last_footage", "speeds/checkpoints/last_sketch"):
+        states = read_checkpoint(tmp_path / "run" / stage)["optimiser"]["state"].values()
+        assert {tuple(state) for state in states} == {("exp_avg",)}
 
 
 @pytest.mark.usefixtures("two_threads")

@@ -86,3 +86,9 @@ def test_the_network_learns_a_motion_that_it_cannot_see():
         update(network, loss, optimiser, 1.0)
         losses.append(loss.item())
     assert losses[-1] < 0.7 * losses[0]
+
+
+@pytest.mark.parametrize(("sparing", "with_scenes"), [(0, [0, 1, 2, 3, 4]), (6, [0, 4])])
+def test_beside_sparing_steps_few_have_scenes(sparing, with_scenes):
+    batches = zip(range(5), lessons([shifted()], AdaptConfig(sparing=sparing), [2], 0), strict=False)
+    assert [number for number, batch in batches if "scenes_flow12" in batch] == with_scenes

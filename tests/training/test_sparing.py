@@ -1,0 +1,102 @@
+"""Steps that spare what other scenes use."""
+
+import copy
+
+import pytest
+import torch
+from torch import nn
+
+from mdflow.config import AdaptConfig
+from mdflow.kernels.native import without_kernels
+from mdflow.training import sparing
+from mdflow.training.orthogonal import Orthogonal, evened
+from mdflow.training.rehearsal import rehearsals
+from mdflow.training.sparing import Sparing, input_moments, inverted, optimiser_for, patches, spared
+from teachers import load
+
+
+@pytest.mark.parametrize("shape", [(2, 8, 30), (1, 30, 8)])
+def test_a_step_is_muons_in_whitened_coordinates(shape):
+    torch.manual_seed(0)
+    gradient, inputs = torch.randn(shape), torch.randn(shape[0], 200, shape[2]) * torch.logspace(0, -2, shape[2])
+    inverse = inverted(inputs.mT @ inputs)
+    values, vectors = torch.linalg.eigh(inverse.double())
+    roots = vectors * values[:, None].sqrt() @ vectors.mT
+    plain = torch.stack([evened(one @ root) @ root for one, root in zip(gradient.double(), roots, strict=True)])
+    assert (spared(gradient, inverse) - plain).norm() < 1e-2 * plain.norm()
+
+
+def test_no_gradient_is_no_step():
+    assert not spared(torch.zeros(1, 8, 9), inverted(torch.zeros(1, 9, 9))).any()
+
+
+@pytest.mark.parametrize(
+    "options", [{"padding": 1}, {"stride": 2, "padding": (0, 2)}, {"dilation": 2, "groups": 2}, {"kernel_size": (1, 5)}]
+)
+def test_patches_are_what_the_weights_are_multiplied_with(options):
+    layer, maps = nn.Conv2d(4, 8, **{"kernel_size": 3} | options, bias=False), torch.randn(2, 4, 9, 11)
+    seen = patches(layer, maps, torch.Generator())
+    found = (layer.weight.flatten(1).unflatten(0, (layer.groups, -1)) @ seen.mT).flatten(0, 1)
+    assert torch.allclose(found.sort().values, layer(maps).transpose(0, 1).flatten(1).sort().values, atol=1e-5)
+
+
+def test_as_much_is_learned_as_by_muon_and_far_less_is_forgotten():
+    torch.manual_seed(0)
+    old = torch.randn(1, 16, 20, 20) * torch.tensor([1.0] * 8 + [0.01] * 8).view(16, 1, 1)
+    new = torch.randn(1, 8, 20, 20).repeat(1, 2, 1, 1)  # what there is to learn, either half of the inputs can tell
+    start, wanted = nn.Conv2d(16, 8, 1), nn.Conv2d(16, 8, 1)(new).detach()
+    nn.init.zeros_(start.bias)
+    wanted -= wanted.mean((2, 3), keepdim=True)
+
+    def learned(optimiser_of):
+        layer = copy.deepcopy(start)
+        optimiser = optimiser_of(layer.weight)
+        for _ in range(200):
+            layer.zero_grad()
+            loss = (layer(new) - wanted).square().mean()
+            loss.backward()
+            optimiser.step()
+        return loss.item(), (layer(old) - start(old)).square().mean().item()
+
+    seen = patches(start, old, torch.Generator())
+    group = {"lr": 0.02, "weight_decay": 0}
+    left, forgotten = learned(lambda one: Sparing([{"params": [one]} | group], {one: inverted(seen.mT @ seen)}, 1))
+    plain_left, plain_forgotten = learned(lambda one: Orthogonal([one], fused=True, **group))
+    assert max(left, plain_left) < 0.01 and forgotten < plain_forgotten / 100
+
+
+@pytest.mark.parametrize("name", ["fastflownet", "ladderflow"])
+def test_every_wide_convolution_is_heard_as_without_the_kernels(name):
+    network = load(name)
+    scenes = [next(scene for scene in rehearsals(network, 0, 0) if not scene["old_large"])]
+    found = input_moments(network, scenes)
+    with without_kernels():
+        plain = input_moments(network, scenes)
+    layers = [name for name, one in network.named_modules() if isinstance(one, nn.Conv2d) and one.out_channels > 2]
+    assert sorted(found) == sorted(layers)
+    assert all((found[name] - plain[name]).norm() < 1e-2 * plain[name].norm() for name in layers)
+
+
+def test_a_resumed_run_takes_the_same_step(monkeypatch):
+    monkeypatch.setattr(sparing, "SCENES", 1)
+    networks = load("ladderflow").train(), load("ladderflow").train()
+    optimisers = [optimiser_for(network, AdaptConfig(sparing=6)) for network in networks]
+    images = torch.rand(2, 1, 3, 64, 64)
+
+    def step(which):
+        optimisers[which].zero_grad()
+        sum((flow - 1).abs().mean() for flow in networks[which](*images)).backward()
+        optimisers[which].step()
+
+    step(0)
+    assert not torch.equal(networks[0].update.weight, networks[1].update.weight)
+    assert torch.equal(networks[0].head2.weight, networks[1].head2.weight)
+    networks[1].load_state_dict(networks[0].state_dict())
+    optimisers[1].load_state_dict(copy.deepcopy(optimisers[0].state_dict()))
+    step(0), step(1)
+    assert all(map(torch.equal, networks[0].parameters(), networks[1].parameters()))
+
+
+@pytest.mark.parametrize("settings", [{}, {"sparing": 6, "scenes": 0}])
+def test_unasked_or_without_scenes_the_steps_are_plain(settings):
+    assert type(optimiser_for(load("ladderflow"), AdaptConfig(**settings))) is Orthogonal
