@@ -301,7 +301,7 @@ class AdaptConfig(RunConfig):
     scenes: Annotated[float, Field(ge=0, lt=1)] = 0.5
     """Share of synthetic scenes among the crops, half of it among small parts and the speeds' steps; 0: none at all."""
     rehearsal: Weight = 2.0
-    """Weight of staying at the start's flow on a synthetic scene in most steps; 0 in the command with `sparing`."""
+    """Weight of staying at the start's flow on a synthetic scene in most steps, with `sparing` in every eighth."""
     sparing: Weight = 0.0
     """Above 0: steps, at so many times the rate, spare what other scenes use. 6 in the command, for FastFlowNet."""
     moved: Annotated[float, Field(ge=0, lt=1)] = 0.25
@@ -309,7 +309,7 @@ class AdaptConfig(RunConfig):
     speeds: Annotated[float, Field(ge=0, lt=1)] = 0.25
     """Share of the minutes in which LadderFlow learns the labels too, for the speeds; 0: it does not."""
     trust: Share = 0.85
-    """The result lies this share of the way from the start to the trained weights; 1 gains and forgets more."""
+    """The result lies this share of the way to the trained weights, 0.7 in the command with `sparing`."""
     # Labels of the footage as it is: what augmentation adds, these frames do not have.
     augment: AugmentConfig = AugmentConfig(
         flip_vertical=0, zoom=(0, 0), stretch=0, rotation=0, colour=0, asymmetric=0, eraser=0

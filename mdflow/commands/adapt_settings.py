@@ -14,7 +14,7 @@ from mdflow.training.runs.folder import run_config
 from teachers import has_shipped, known_name
 
 STEPS, SIZE, STUDENT = 400, [192, 256], "raft_small"
-SPARING = {"sparing": 6.0, "rehearsal": 0.0}  # twice that pace gains little more, and forgets
+SPARING = {"sparing": 6.0, "trust": 0.7}  # more of either gains little, and forgets
 AnyStage = PretrainConfig | DistillConfig | AdaptConfig
 
 
@@ -96,7 +96,7 @@ def config_of(kind: type[AnyStage], arguments: argparse.Namespace, footage: bool
 
 
 def can_spare(config: AnyStage) -> bool:
-    """Whether sparing steps take the rehearsal's place: they were measured for FastFlowNet, and are a kind of Muon."""
+    """Whether sparing steps are taken: they were measured for FastFlowNet, and are a kind of Muon."""
     if not isinstance(config, AdaptConfig):
         return False
     return config.sparing > 0 and config.optimiser.orthogonal and known_name(config.network.name) == "fastflownet"

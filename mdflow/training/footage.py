@@ -34,7 +34,7 @@ from mdflow.training.resting import (
     weights_in,  # noqa: F401 (imported from here too)
 )
 from mdflow.training.runs.folder import RunFolder
-from mdflow.training.sparing import optimiser_for
+from mdflow.training.sparing import optimiser_for, spares
 from mdflow.training.supervise import labelled_loss
 from mdflow.training.views import view_losses, views
 
@@ -45,6 +45,7 @@ ROOM = 4 / 3
 LEAVING = 0.2  # how much a label counts that leads out of a crop: the committee saw there what the network does not see
 TIMED = 1  # steps that give a first guess of how long one takes
 SLOWER = 1.5  # times the fastest of those takes a step of the training, with its loader, optimiser and checkpoints
+REHEARSING = 0.125  # the share of sparing steps that have a scene to rehearse
 FEWEST, MOST = 50, 4000  # steps
 
 
@@ -147,8 +148,7 @@ def stream_of(labels: Dataset, network: FlowNetwork, config: AdaptConfig, start:
     things = WithThings(lessons(labels, config), config.data.frame, config.seed)
     crops = batches(things, config, turns(share, start), labels=True)
     seen = views(labels, config, network.stride, start)
-    # Other networks would spend most of their time on enlarged scenes.
-    old = rehearsals(network, config.seed, start, isinstance(network, FastFlowNet) and lacks_speed(labels))
+    old = old_scenes(labels, network, config, start)
     old_detail = config.detail if config.wide else 0  # else the exact ones of the close views hold the finest level
     for number in count(start):
         batch = next(seen)
@@ -157,6 +157,16 @@ def stream_of(labels: Dataset, network: FlowNetwork, config: AdaptConfig, start:
         if has_turn(share, number):
             batch |= next(crops)
         yield batch | {"detail": torch.tensor(has_turn(detail, number))}
+
+
+def old_scenes(labels: Dataset, network: FlowNetwork, config: AdaptConfig, start: int) -> Iterator[Batch]:
+    """What each step from `start` on rehearses. Of sparing steps only a few do: mostly they lose the fastest things."""
+    if not spares(config):
+        # Other networks would spend most of their time on enlarged scenes.
+        return rehearsals(network, config.seed, start, isinstance(network, FastFlowNet) and lacks_speed(labels))
+    share, fast = REHEARSING if config.coarse or config.features else 0, lacks_speed(labels)
+    scenes = rehearsals(network, config.seed + 1, turns(share, start), fast, enlarged=fast)
+    return (next(scenes) if has_turn(share, number) else {} for number in count(start))
 
 
 def rehearses(config: AdaptConfig) -> bool:

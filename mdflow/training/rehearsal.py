@@ -32,7 +32,9 @@ LOOKED_AT = 16  # pairs that say how fast the footage is
 FREE = 0.3  # pixels: the pull grows up to about this distance, and is the same beyond
 
 
-def rehearsals(network: FlowNetwork, seed: int, start: int, fast: bool = True) -> Iterator[Batch]:
+def rehearsals(
+    network: FlowNetwork, seed: int, start: int, fast: bool = True, enlarged: float = ENLARGED
+) -> Iterator[Batch]:
     """For each step from `start` on two frames, old_image1 and old_image2.
 
     Unless `fast` motion is rehearsed nothing is pasted in, and the steps of enlarged scenes have none.
@@ -40,7 +42,7 @@ def rehearsals(network: FlowNetwork, seed: int, start: int, fast: bool = True) -
     scenes = Cached(Synthetic(SCENES, SIZE, (1, 64), seed + 1, camera=0.5, hard=0.35, regular=0.15, texture_count=48))
     for number in count(start):
         rng = np.random.default_rng([seed, number, 23])
-        which, large = int(rng.integers(SCENES)), rng.random() < ENLARGED
+        which, large = int(rng.integers(SCENES)), rng.random() < enlarged
         if large and not fast:
             yield {}
             continue

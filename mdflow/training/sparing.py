@@ -2,7 +2,7 @@
 
 A change D of a layer's weights moves its outputs on inputs x by D x, in the mean square by trace(D S D'), where S is
 the mean of x x'. Muon's step is taken in the coordinates in which S of synthetic scenes is the identity. That costs a
-product of matrices, where rehearsing the scenes costs half of the time and holds back what the footage has to teach.
+product of matrices, where rehearsing in each step costs half of the time and holds back what the footage has to teach.
 Continual learning does the like with a hard cut (Wang et al., "Training networks in null space of feature covariance
 for continual learning", CVPR 2021).
 """

@@ -119,20 +119,20 @@ def test_near_its_labels_a_network_learns_only_detail_unless_it_is_told_otherwis
 
 
 @pytest.mark.parametrize(
-    ("given", "sparing", "rehearsal"),
+    ("given", "sparing", "trust"),
     [
-        ([], 6, 0),
-        (["--set", "rehearsal=1"], 6, 1),
-        (["--set", "sparing=3"], 3, 0),
-        (["--set", "sparing=0"], 0, 2),
-        (["--set", "optimiser.orthogonal=false"], 0, 2),
-        (["--network", "raft_small"], 0, 2),
-        (["--set", "network.name=raft_small"], 0, 2),
+        ([], 6, 0.7),
+        (["--set", "trust=1"], 6, 1),
+        (["--set", "sparing=3"], 3, 0.7),
+        (["--set", "sparing=0"], 0, 0.85),
+        (["--set", "optimiser.orthogonal=false"], 0, 0.85),
+        (["--network", "raft_small"], 0, 0.85),
+        (["--set", "network.name=raft_small"], 0, 0.85),
     ],
 )
-def test_what_does_not_spare_its_knowledge_rehearses_it(tmp_path, given, sparing, rehearsal):
+def test_steps_spare_where_that_was_measured_unless_told_otherwise(tmp_path, given, sparing, trust):
     config = config_of(AdaptConfig, parsed(tmp_path, given), True, [])
-    assert (config.sparing, config.rehearsal) == (sparing, rehearsal)
+    assert (config.sparing, config.trust) == (sparing, trust)
 
 
 def test_sparing_steps_teach_the_finest_level_alone_near_the_labels(tmp_path, frames):

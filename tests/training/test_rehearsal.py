@@ -60,6 +60,15 @@ def test_fast_motion_is_rehearsed_only_beside_slow_footage():
     assert {batch["old_image1"].shape[2:] if batch else None for batch in batches} == {(256, 320), None}
 
 
+@pytest.mark.parametrize(("speed", "large"), [(1, True), (25, False)])
+def test_sparing_steps_rehearse_seldom_what_the_footage_lacks_also_in_a_resumed_run(speed, large):
+    labels, config = Labels([Sample("", IMAGE, IMAGE, flow12=speed * FLOW)]), config_with(scenes=0.5, sparing=6)
+    network = load("fastflownet")
+    steps = list(islice(footage.old_scenes(labels, network, config, 0), 10))
+    assert {number: bool(one["old_large"]) for number, one in enumerate(steps) if one} == {0: large, 8: large}
+    assert torch.equal(next(footage.old_scenes(labels, network, config, 8))["old_image2"], steps[8]["old_image2"])
+
+
 def test_crops_and_detail_have_their_shares_of_the_steps_also_in_a_resumed_run():
     config, network = config_with(crops=0.25, detail=0.5), load("fastflownet")
     steps = list(islice(footage.stream_of(Labels(LABELS), network, config, 0), 8))
