@@ -85,7 +85,7 @@ def optimiser_for(network: FlowNetwork, config: AdaptConfig) -> torch.optim.Opti
     if not spares(config):
         return plain
     moments = input_moments(network, islice(rehearsals(network, config.seed, 0), min(SCENES, config.steps)))
-    weights = [network.get_parameter(f"{name}.weight") for name in moments]
+    weights: list[Tensor] = [network.get_parameter(f"{name}.weight") for name in moments]
     inverses = dict(zip(weights, side_by_side(inverted, moments.values()), strict=True))
     return Sparing(plain.param_groups, inverses, config.sparing)
 
