@@ -304,12 +304,16 @@ class AdaptConfig(RunConfig):
     """Weight of staying at the start's flow on a synthetic scene in most steps, with `sparing` in every eighth."""
     sparing: Weight = 0.0
     """Above 0: steps, at so many times the rate, spare what other scenes use. 6 in the command, for FastFlowNet."""
+    fading: Share = 0.0
+    """Share of its change that a weight gives up in each such step, at the full rate; 0.005 in the command."""
+    slow_pace: Share = 1.0
+    """Share of their pace at which the encoder and FastFlowNet's two coarsest levels learn; 0.3 in the command."""
     moved: Annotated[float, Field(ge=0, lt=1)] = 0.25
     """Share of the footage's frames that are moved by a known motion, so that it is found as exactly as before."""
     speeds: Annotated[float, Field(ge=0, lt=1)] = 0.25
     """Share of the minutes in which LadderFlow learns the labels too, for the speeds; 0: it does not."""
     trust: Share = 0.85
-    """The result lies this share of the way to the trained weights, 0.7 in the command with `sparing`."""
+    """The result lies this share of the way to the trained weights, all of it in the command with `sparing`."""
     # Labels of the footage as it is: what augmentation adds, these frames do not have.
     augment: AugmentConfig = AugmentConfig(
         flip_vertical=0, zoom=(0, 0), stretch=0, rotation=0, colour=0, asymmetric=0, eraser=0

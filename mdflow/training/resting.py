@@ -6,6 +6,7 @@ from contextlib import contextmanager
 from torch import Tensor
 
 from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.network import FlowNetwork
 
 
@@ -17,6 +18,13 @@ def coarse_weights(network: FlowNetwork) -> list[Tensor]:
 def feature_weights(network: FlowNetwork) -> list[Tensor]:
     """Its encoder and its level at 1/8; none of another network."""
     return weights_in(network, ("pconv", "decoder3", "rconv3", "up3"))
+
+
+def slow_weights(network: FlowNetwork) -> list[Tensor]:
+    """Those that gain little on a footage for what they forget: an encoder, and FastFlowNet's two coarsest levels."""
+    if isinstance(network, LadderFlow):
+        return [weight for name, weight in network.named_parameters() if name.startswith(("half", "quarter", "eighth"))]
+    return weights_in(network, ("pconv", "decoder5", "rconv5", "decoder6", "rconv6"))
 
 
 def rests_but_for_detail(network: FlowNetwork) -> bool:

@@ -5,6 +5,9 @@ the mean of x x'. Muon's step is taken in the coordinates in which S of syntheti
 product of matrices, where rehearsing in each step costs half of the time and holds back what the footage has to teach.
 Continual learning does the like with a hard cut (Wang et al., "Training networks in null space of feature covariance
 for continual learning", CVPR 2021).
+
+Such steps are all of one size, even where nothing is left to learn, so their sum would grow without end. A change
+therefore fades unless the footage keeps asking for it, and a long training ends no farther from its start than a short.
 """
 
 import copy
@@ -24,6 +27,7 @@ from mdflow.training.descent import make_optimiser
 from mdflow.training.devices import to_device
 from mdflow.training.orthogonal import MOMENTUM, NARROWEST, QUINTIC, TYPICAL
 from mdflow.training.rehearsal import rehearsals
+from mdflow.training.resting import slow_weights
 
 SCENES = 24  # four times as many spare no more
 PLACES = 500  # of a layer's inputs in one scene, at most
@@ -33,12 +37,22 @@ FLOOR = 5e-4  # of the mean square of its inputs: no direction counts as less us
 class Sparing(torch.optim.Optimizer):
     """Muon with the inverse of S (groups,inputs,inputs) for each weight that has one; the other weights stay.
 
-    A step changes a weight by `pace` times as much as AdamW's would, in the root mean square.
+    A step changes a weight by `pace` times as much as AdamW's would, in the root mean square; one in `slowed` by its
+    share of that. At the groups' present rate it also takes a weight the share `fading` back to its present value.
     """
 
-    def __init__(self, groups: list[dict[str, Any]], inverses: dict[Tensor, Tensor], pace: float) -> None:
+    def __init__(
+        self,
+        groups: list[dict[str, Any]],
+        inverses: dict[Tensor, Tensor],
+        pace: float,
+        slowed: dict[Tensor, float] | None = None,
+        fading: float = 0.0,
+    ) -> None:
         super().__init__(groups, {})
-        self.inverses, self.pace = inverses, pace
+        self.inverses, self.pace, self.slowed = inverses, pace, slowed or {}
+        self.starts = {weight: weight.detach().clone() for weight in inverses}
+        self.fading = fading / groups[0]["lr"] if fading else 0.0  # it goes with the rate, as the steps do
 
     @torch.no_grad()
     def step(self, closure: Callable[[], float] | None = None) -> Any:
@@ -52,8 +66,9 @@ class Sparing(torch.optim.Optimizer):
                     state["exp_avg"] = torch.zeros_like(weight)
                 ahead = weight.grad.lerp(state["exp_avg"].lerp_(weight.grad, 1 - MOMENTUM), MOMENTUM)
                 change = spared(ahead.reshape(len(inverse), -1, inverse.shape[-1]), inverse).reshape(weight.shape)
-                change *= TYPICAL * weight.numel() ** 0.5 / (change.norm() + 1e-20)
+                change *= self.slowed.get(weight, 1) * TYPICAL * weight.numel() ** 0.5 / (change.norm() + 1e-20)
                 weight.mul_(1 - group["lr"] * group["weight_decay"]).sub_(change, alpha=self.pace * group["lr"])
+                weight.lerp_(self.starts[weight], self.fading * group["lr"])
 
 
 def spared(gradient: Tensor, inverse: Tensor) -> Tensor:
@@ -87,7 +102,8 @@ def optimiser_for(network: FlowNetwork, config: AdaptConfig) -> torch.optim.Opti
     moments = input_moments(network, islice(rehearsals(network, config.seed, 0), min(SCENES, config.steps)))
     weights: list[Tensor] = [network.get_parameter(f"{name}.weight") for name in moments]
     inverses = dict(zip(weights, side_by_side(inverted, moments.values()), strict=True))
-    return Sparing(plain.param_groups, inverses, config.sparing)
+    slowed = dict.fromkeys(slow_weights(network), config.slow_pace)
+    return Sparing(plain.param_groups, inverses, config.sparing, slowed, config.fading)
 
 
 def input_moments(network: FlowNetwork, scenes: Iterable[Batch]) -> dict[str, Tensor]:

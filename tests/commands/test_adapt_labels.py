@@ -121,9 +121,9 @@ def test_near_its_labels_a_network_learns_only_detail_unless_it_is_told_otherwis
 @pytest.mark.parametrize(
     ("given", "sparing", "trust"),
     [
-        ([], 6, 0.7),
-        (["--set", "trust=1"], 6, 1),
-        (["--set", "sparing=3"], 3, 0.7),
+        ([], 6, 1),
+        (["--set", "trust=0.7"], 6, 0.7),
+        (["--set", "sparing=3"], 3, 1),
         (["--set", "sparing=0"], 0, 0.85),
         (["--set", "optimiser.orthogonal=false"], 0, 0.85),
         (["--network", "raft_small"], 0, 0.85),
@@ -133,6 +133,7 @@ def test_near_its_labels_a_network_learns_only_detail_unless_it_is_told_otherwis
 def test_steps_spare_where_that_was_measured_unless_told_otherwise(tmp_path, given, sparing, trust):
     config = config_of(AdaptConfig, parsed(tmp_path, given), True, [])
     assert (config.sparing, config.trust) == (sparing, trust)
+    assert (config.fading > 0) == (config.slow_pace < 1) == bool(sparing)
 
 
 def test_sparing_steps_teach_the_finest_level_alone_near_the_labels(tmp_path, frames):

@@ -65,6 +65,51 @@ def test_as_much_is_learned_as_by_muon_and_far_less_is_forgotten():
     assert max(left, plain_left) < 0.01 and forgotten < plain_forgotten / 100
 
 
+def way_after(steps, fading, rate=0.01):
+    """How far a weight comes whose gradient never changes, at a rate that was 0.01 at first."""
+    weight = nn.Parameter(torch.ones(8, 9))
+    groups = [{"params": [weight], "lr": 0.01, "weight_decay": 0}]
+    optimiser = Sparing(groups, {weight: torch.eye(9)[None]}, 1, fading=fading)
+    optimiser.param_groups[0]["lr"], weight.grad = rate, torch.eye(8, 9)
+    for _ in range(steps):
+        optimiser.step()
+    return (weight - 1).norm().item()
+
+
+def test_a_long_training_ends_no_farther_from_its_start_than_a_short_one():
+    assert way_after(400, 0) == pytest.approx(4 * way_after(100, 0), rel=1e-3)
+    assert way_after(400, 0.05) == pytest.approx(way_after(100, 0.05), rel=0.01)
+    assert way_after(400, 0.05) == pytest.approx(way_after(19, 0), rel=1e-3)  # the sum of 0.95^n
+
+
+def test_a_falling_rate_does_not_let_what_was_learned_fade():
+    assert way_after(600, 0.05, rate=0.002) == pytest.approx(way_after(400, 0.05), rel=0.05)
+
+
+@pytest.mark.parametrize(
+    ("name", "slow", "other"),
+    [
+        ("fastflownet", ["pconv1_1.0", "pconv3_3.0", "decoder6.conv1.0"], ["decoder4.conv1.0", "rconv2.0"]),
+        ("ladderflow", ["half1.0", "quarter3.0", "eighth3.0"], ["context.0", "update"]),
+    ],
+)
+def test_what_all_motions_share_learns_at_the_slow_pace(monkeypatch, name, slow, other):
+    monkeypatch.setattr(sparing, "SCENES", 1)
+
+    def ways(slow_pace):
+        network, start = load(name), load(name)
+        optimiser = optimiser_for(network, AdaptConfig(sparing=6, slow_pace=slow_pace))
+        for weight in network.parameters():
+            weight.grad = weight.detach().clone()
+        optimiser.step()
+        return [
+            (network.get_submodule(one).weight - start.get_submodule(one).weight).norm().item() for one in slow + other
+        ]
+
+    shares = [slowed / plain for slowed, plain in zip(ways(0.25), ways(1), strict=True)]
+    assert shares == pytest.approx([0.25] * len(slow) + [1] * len(other), rel=1e-2)
+
+
 @pytest.mark.parametrize("name", ["fastflownet", "ladderflow"])
 def test_every_wide_convolution_is_heard_as_without_the_kernels(name):
     network = load(name)
@@ -80,7 +125,7 @@ def test_every_wide_convolution_is_heard_as_without_the_kernels(name):
 def test_a_resumed_run_takes_the_same_step(monkeypatch):
     monkeypatch.setattr(sparing, "SCENES", 1)
     networks = load("ladderflow").train(), load("ladderflow").train()
-    optimisers = [optimiser_for(network, AdaptConfig(sparing=6)) for network in networks]
+    optimisers = [optimiser_for(network, AdaptConfig(sparing=6, fading=0.1)) for network in networks]
     images = torch.rand(2, 1, 3, 64, 64)
 
     def step(which):
