@@ -281,7 +281,7 @@ class AdaptConfig(RunConfig):
     close: Weight = 4.0
     """Weight of small parts of one, learned through FastFlowNet's fine iterations."""
     detail: Share = 0.25
-    """Share of the steps that have those parts, since the fine levels cost most; all without `wide` or `coarse`."""
+    """Share of the steps that have those parts, 0 in the command with `sparing`; all without `wide` or `coarse`."""
     crops: Share = 0.05
     """Share of FastFlowNet's steps that have crops of shrunk frames too; other networks have them in all."""
     focus: Share = 0.7
@@ -309,7 +309,7 @@ class AdaptConfig(RunConfig):
     slow_pace: Share = 1.0
     """Share of their pace at which the encoder and FastFlowNet's two coarsest levels learn; 0.3 in the command."""
     moved: Annotated[float, Field(ge=0, lt=1)] = 0.25
-    """Share of the footage's frames that are moved by a known motion, so that it is found as exactly as before."""
+    """Share of crops and small parts that get a known motion, to find it as exactly as before; half for wide views."""
     speeds: Annotated[float, Field(ge=0, lt=1)] = 0.25
     """Share of the minutes in which LadderFlow learns the labels too, for the speeds; 0: it does not."""
     trust: Share = 0.85
@@ -320,6 +320,16 @@ class AdaptConfig(RunConfig):
     )
     optimiser: OptimiserConfig = OptimiserConfig(warm_up=0.1, constant=0.1, final=0, ema=0.98, orthogonal=True)
     data: DataConfig = DataConfig(cache=True, synthetic=SyntheticConfig(length=128, motion=(0.5, 64.0), hard=0.3))
+
+    @property
+    def share_of_detail(self) -> float:
+        """In how many of the steps FastFlowNet's finest level learns."""
+        return self.detail if self.wide and self.coarse else 1
+
+    @property
+    def detail_alone(self) -> bool:
+        """Whether nothing else of it does."""
+        return not (self.coarse or self.features)
 
 
 class QuantizeConfig(RunConfig):

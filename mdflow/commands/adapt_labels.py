@@ -82,8 +82,8 @@ def learn_labels(
     print(f"{len(labels)} pairs are labelled; {network.name} differs from them by {labels.mean:.2f} px.", flush=True)
     judging = time.monotonic()
     known = KnownMotion(Examiner(data.held_out, config.score_pairs), labels, config.score_pairs)
-    known = with_camera(known, data.held_out, config.score_pairs)
-    examine = Composed(known, data.held_out, -(-config.score_pairs // 2), network)
+    known = with_camera(known, data.held_out, 2 * config.score_pairs)
+    examine = Composed(known, data.held_out, config.score_pairs, network)
     start = judged("start", network, examine)
     judging = time.monotonic() - judging
 

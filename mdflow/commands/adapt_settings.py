@@ -14,7 +14,7 @@ from mdflow.training.runs.folder import run_config
 from teachers import has_shipped, known_name
 
 STEPS, SIZE, STUDENT = 400, [192, 256], "raft_small"
-SPARING = {"sparing": 6.0, "fading": 0.005, "slow_pace": 0.3, "trust": 1.0}  # docs/ablation.md
+SPARING = {"sparing": 6.0, "fading": 0.005, "slow_pace": 0.3, "detail": 0.0, "trust": 1.0}  # docs/ablation.md
 AnyStage = PretrainConfig | DistillConfig | AdaptConfig
 
 

@@ -42,7 +42,11 @@ def at_rest(pair: Sample) -> Sample:
 
 def shaken(pair: Sample, rng: np.random.Generator) -> Sample:
     """A labelled pair whose camera has moved on before frame 2; beyond its border that is mirrored."""
-    pair = at_rest(pair) if rng.random() < ALONE else pair
+    return filmed(at_rest(pair) if rng.random() < ALONE else pair, rng)
+
+
+def filmed(pair: Sample, rng: np.random.Generator) -> Sample:
+    """The same with all of the pair's own motion."""
     assert pair.flow12 is not None  # it is labelled
     onwards, size = camera(pair.image2, rng), pair.image2.shape[1::-1]
     image = cv2.warpAffine(pair.image2, onwards, size, flags=cv2.INTER_CUBIC, borderMode=cv2.BORDER_REFLECT)

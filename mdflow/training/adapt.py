@@ -23,7 +23,7 @@ from mdflow.training.runs.folder import RunFolder
 
 WORSE, TINY = 1.05, 0.1  # times the start's error, and pixels: less is noise, or mended by the refinement behind it
 TOGETHER = 1.01  # times the start's error, where known and composed motion are both measured
-TRADED = 0.01  # of the pixels that composed flows gain a known motion may lose: 0.002 px must not refuse a whole one
+TRADED = 0.003  # of the pixels that composed flows gain a known motion may lose: 0.002 px must not refuse a whole one
 
 StageConfig = TypeVar("StageConfig", PretrainConfig, DistillConfig, AdaptConfig)
 

@@ -144,12 +144,13 @@ def terms_of(
 
 def stream_of(labels: Dataset, network: FlowNetwork, config: AdaptConfig, start: int) -> Iterator[Batch]:
     """What each step from `start` on learns: views, a scene to rehearse, and in their turns crops and detail."""
-    share, detail = share_of_crops(network, config), config.detail if config.wide and config.coarse else 1
+    share, detail = share_of_crops(network, config), config.share_of_detail
     things = WithThings(lessons(labels, config), config.data.frame, config.seed)
     crops = batches(things, config, turns(share, start), labels=True)
     seen = views(labels, config, network.stride, start)
     old = old_scenes(labels, network, config, start)
-    old_detail = config.detail if config.wide else 0  # else the exact ones of the close views hold the finest level
+    # Without whole frames or sparing steps the exact ones of the close views hold the finest level.
+    old_detail = math.ceil(detail) if spares(config) else config.detail if config.wide else 0
     for number in count(start):
         batch = next(seen)
         if rehearses(config):
@@ -164,9 +165,10 @@ def old_scenes(labels: Dataset, network: FlowNetwork, config: AdaptConfig, start
     if not spares(config):
         # Other networks would spend most of their time on enlarged scenes.
         return rehearsals(network, config.seed, start, isinstance(network, FastFlowNet) and lacks_speed(labels))
-    share, fast = REHEARSING if config.coarse or config.features else 0, lacks_speed(labels)
-    scenes = rehearsals(network, config.seed + 1, turns(share, start), fast, enlarged=fast)
-    return (next(scenes) if has_turn(share, number) else {} for number in count(start))
+    fast = lacks_speed(labels)
+    large = fast and not config.detail_alone  # those go without the finest level
+    scenes = rehearsals(network, config.seed + 1, turns(REHEARSING, start), fast, enlarged=large)
+    return (next(scenes) if has_turn(REHEARSING, number) else {} for number in count(start))
 
 
 def rehearses(config: AdaptConfig) -> bool:

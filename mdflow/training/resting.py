@@ -20,6 +20,11 @@ def feature_weights(network: FlowNetwork) -> list[Tensor]:
     return weights_in(network, ("pconv", "decoder3", "rconv3", "up3"))
 
 
+def finest_weights(network: FlowNetwork) -> list[Tensor]:
+    """Its level at 1/4, which also makes the fine iterations; none of another network."""
+    return weights_in(network, ("decoder2", "rconv2"))
+
+
 def slow_weights(network: FlowNetwork) -> list[Tensor]:
     """Those that gain little on a footage for what they forget: an encoder, and FastFlowNet's two coarsest levels."""
     if isinstance(network, LadderFlow):

@@ -21,17 +21,19 @@ from torch import Tensor, nn
 
 from mdflow.config import AdaptConfig
 from mdflow.data.batches import Batch
+from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.lanes import side_by_side
 from mdflow.training.descent import make_optimiser
 from mdflow.training.devices import to_device
 from mdflow.training.orthogonal import MOMENTUM, NARROWEST, QUINTIC, TYPICAL
 from mdflow.training.rehearsal import rehearsals
-from mdflow.training.resting import slow_weights
+from mdflow.training.resting import feature_weights, finest_weights, resting, slow_weights
 
 SCENES = 24  # four times as many spare no more
 PLACES = 500  # of a layer's inputs in one scene, at most
 FLOOR = 5e-4  # of the mean square of its inputs: no direction counts as less used
+DETAIL = 0.3  # of the fading, where FastFlowNet's finest decoder learns alone: it has less to forget
 
 
 class Sparing(torch.optim.Optimizer):
@@ -99,11 +101,13 @@ def optimiser_for(network: FlowNetwork, config: AdaptConfig) -> torch.optim.Opti
     plain = make_optimiser(network, config.optimiser)
     if not spares(config):
         return plain
-    moments = input_moments(network, islice(rehearsals(network, config.seed, 0), min(SCENES, config.steps)))
+    detail = isinstance(network, FastFlowNet) and config.detail_alone
+    with resting(feature_weights(network) if detail else [] if config.share_of_detail else finest_weights(network)):
+        moments = input_moments(network, islice(rehearsals(network, config.seed, 0), min(SCENES, config.steps)))
     weights: list[Tensor] = [network.get_parameter(f"{name}.weight") for name in moments]
     inverses = dict(zip(weights, side_by_side(inverted, moments.values()), strict=True))
     slowed = dict.fromkeys(slow_weights(network), config.slow_pace)
-    return Sparing(plain.param_groups, inverses, config.sparing, slowed, config.fading)
+    return Sparing(plain.param_groups, inverses, config.sparing, slowed, config.fading * (DETAIL if detail else 1))
 
 
 def input_moments(network: FlowNetwork, scenes: Iterable[Batch]) -> dict[str, Tensor]:

@@ -14,7 +14,7 @@ from torch import Tensor
 from mdflow.config import AdaptConfig
 from mdflow.data.batches import Batch, Cached, cut, either_way, label_planes, planes
 from mdflow.data.sample import Dataset, Sample
-from mdflow.data.shaking import is_steady, shaken
+from mdflow.data.shaking import at_rest, filmed, is_steady, shaken
 from mdflow.data.synthetic import Synthetic
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
@@ -42,11 +42,13 @@ def size_for(frame: tuple[int, int]) -> tuple[int, int]:
 def views(labels: Dataset, config: AdaptConfig, stride: int, start: int) -> Iterator[Batch]:
     """For each step from `start` on a "wide" and a "close" view, each of one pair: wide_image1 and so on.
 
-    Some close views are of slow synthetic scenes: from labels alone the last tenth of a pixel would be lost.
+    Some close views are of slow synthetic scenes, and some views of one frame that a camera moves: from labels alone
+    the last tenth of a pixel would be lost.
     """
     stride, close = math.lcm(stride, 64), CLOSE if config.wide else ALONE
     slow = Cached(Synthetic(96, close, (0.5, 6), config.seed, texture_count=32))
     shaking = is_steady(labels) * config.shaken / (1 if config.wide else 2)  # of small views less is learned by heart
+    moving = 0 if shaking else config.moved
     for number in count(start):
         rng = np.random.default_rng([config.seed, number, 11])
         rendered = rng.random() < config.scenes / 2
@@ -57,13 +59,18 @@ def views(labels: Dataset, config: AdaptConfig, stride: int, start: int) -> Iter
         part = wide if place is None else around(wide, place, size, rng)
         if rendered:
             part = either_way(slow[int(rng.integers(len(slow)))], rng)
+        moved = rng.random() < moving and not rendered
+        if moved:
+            part = filmed(at_rest(part), rng)
+        if rng.random() < moving / 2 and config.wide:
+            wide = filmed(at_rest(wide), rng)
         if shaking and rng.random() < shaking:  # the one that is learned: windows of a wide view stand for a close one
             wide, part = (shaken(wide, rng), part) if config.wide else (wide, shaken(part, rng))
         overview = not config.wide and config.overview > 0 and rng.random() < config.overview
         wide = cut(shaken(wide, rng) if overview else wide, (height, width), False, rng)
         if config.wide and rng.random() < config.exact:
             wide = restaged(wide, rng)
-        flags = {"own": torch.tensor(not rendered), "overview": torch.tensor(overview)}
+        flags = {"own": torch.tensor(not (rendered or moved)), "overview": torch.tensor(overview)}
         yield named("wide", wide) | named("close", cut(part, size, False, rng)) | flags
 
 

@@ -142,6 +142,15 @@ def test_a_resumed_run_takes_the_same_step(monkeypatch):
     assert all(map(torch.equal, networks[0].parameters(), networks[1].parameters()))
 
 
+@pytest.mark.parametrize(("name", "alone"), [("fastflownet", True), ("ladderflow", False)])
+def test_less_fades_where_the_finest_decoder_learns_alone(monkeypatch, name, alone):
+    monkeypatch.setattr(sparing, "SCENES", 1)
+    network, settings = load(name), {"sparing": 6, "fading": 0.01}
+    whole, detail = (optimiser_for(network, AdaptConfig(**settings, coarse=one, features=one)) for one in (1, 0))
+    assert (detail.fading < whole.fading) == (len(detail.inverses) < len(whole.inverses)) == alone
+    assert all(weight.requires_grad for weight in network.parameters())
+
+
 @pytest.mark.parametrize("settings", [{}, {"sparing": 6, "scenes": 0}])
 def test_unasked_or_without_scenes_the_steps_are_plain(settings):
     assert type(optimiser_for(load("ladderflow"), AdaptConfig(**settings))) is Orthogonal

@@ -2,6 +2,7 @@
 
 from itertools import islice
 
+import cv2
 import numpy as np
 import pytest
 import torch
@@ -17,7 +18,7 @@ from teachers import load
 IMAGE = np.random.default_rng(0).integers(0, 256, (200, 320, 3), np.uint8)
 FLOW = np.tile(np.float32([3, 0]), (200, 320, 1))
 LABELS = [Sample("pair", IMAGE, np.roll(IMAGE, 3, 1), flow12=FLOW, flow21=-FLOW)]
-CONFIG = AdaptConfig(scenes=0, exact=0, shaken=0)
+CONFIG = AdaptConfig(scenes=0, exact=0, shaken=0, moved=0)
 
 
 @pytest.mark.parametrize(("frame", "size"), [((375, 1242), (375, 1242)), ((1080, 1920), (526, 935))])
@@ -49,7 +50,7 @@ def test_the_close_view_alone_goes_through_fine_iterations():
 
 
 def test_exact_views_have_things_that_the_footage_has_not():
-    assert next(views(LABELS, AdaptConfig(scenes=0, exact=1, shaken=0), 64, 0))["wide_flow12"][:, 1].any()
+    assert next(views(LABELS, AdaptConfig(scenes=0, exact=1, shaken=0, moved=0), 64, 0))["wide_flow12"][:, 1].any()
 
 
 @pytest.mark.parametrize(("name", "wide"), [("wide", 1), ("close", 0)])
@@ -57,6 +58,18 @@ def test_the_view_that_is_learned_has_a_camera_that_the_footage_has_not(name, wi
     config = AdaptConfig(scenes=0, exact=0, shaken=1, wide=wide)
     moves = [bool(batch[f"{name}_flow12"][:, 1].all()) for batch in islice(views(LABELS, config, 64, 0), 8)]
     assert any(moves) and all(moves) == bool(wide)
+
+
+@pytest.mark.parametrize(("name", "least", "most"), [("wide", 4, 14), ("close", 15, 20)])
+def test_of_a_moving_camera_some_views_have_exact_labels_whatever_the_footages_say(name, least, most):
+    smooth = cv2.GaussianBlur(IMAGE, (0, 0), 2)
+    labels = [Sample("wrong", smooth, smooth[::-1].copy(), flow12=pace * FLOW) for pace in (1, 3)]
+    exact = 0
+    for batch in islice(views(labels, AdaptConfig(scenes=0, exact=0, moved=0.9), 64, 0), 20):
+        one, two, flow = (batch[f"{name}_{part}"].float() for part in ("image1", "image2", "flow12"))
+        exact += (warp(two, flow) - one).abs().median() < 1
+        assert not (name == "close" and batch["own"] and flow[:, 1].any())  # or windows would be learned in its place
+    assert least <= exact <= most
 
 
 def test_an_overview_holds_the_encoder_to_a_cameras_motion_but_costs_nothing_while_that_rests():
