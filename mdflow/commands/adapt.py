@@ -41,6 +41,7 @@ from mdflow.data.io import write_image
 from mdflow.data.labelled import labelled_places
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
+from mdflow.evaluation.at_speed import FROM_LABELS
 from mdflow.evaluation.evaluate import evaluate
 from mdflow.evaluation.examine import Examiner
 from mdflow.inference.adapted import RESULT
@@ -54,6 +55,7 @@ from mdflow.reports.adapting import (
     Account,
     comparison,
     epe_key,
+    lead,
     speed_leads,
     speed_rows,
     write_report,
@@ -232,6 +234,8 @@ def write_outcome(out: Path, account: Account, stages: list[Stage], shown: dict[
     write_report(out / "report.html", account, [stage.folder.path for stage in stages], shown)
     before, after = start.figures["score"], result.figures["score"]
     print(f"The result is '{result.name}': label-free score {before:.2f} at the start, {after:.2f} now.")
+    if FROM_LABELS in start.figures:
+        print(lead(start, result))
     for sentence in speed_leads(account):
         print(sentence)
     print(f"Wrote {out}/network.safetensors, report.html and before_after.png.")

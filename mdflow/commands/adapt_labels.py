@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 from mdflow.config import AdaptConfig
 from mdflow.data.batches import Cached
+from mdflow.evaluation.at_speed import FromLabels
 from mdflow.evaluation.composed import Composed
 from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import KnownMotion, with_camera
@@ -28,7 +29,8 @@ from mdflow.training.views import size_for
 from teachers import load
 
 MINUTES = 10.0
-REPORTING = 3  # times as long as one judgement takes all that comes after the training
+REPORTING = 3  # times as long as the speeds' first judgement takes all that comes after their training
+CHOOSING = 2  # the same for this stage, whose judgement is larger
 LABELLING = 0.3  # the share of this stage's time in which pairs are labelled
 FEATURES = 0.4  # where only detail is learned, without `sparing`: the encoder serves fast motion too, and forgets it
 OVERVIEW = 0.5  # the same: unwatched, the coarse levels behind it come to slip on the footage's repeating surfaces
@@ -83,7 +85,7 @@ def learn_labels(
     judging = time.monotonic()
     known = KnownMotion(Examiner(data.held_out, config.score_pairs), labels, config.score_pairs)
     known = with_camera(known, data.held_out, 2 * config.score_pairs)
-    examine = Composed(known, data.held_out, config.score_pairs, network)
+    examine = FromLabels(Composed(known, data.held_out, config.score_pairs, network), labels, config.score_pairs)
     start = judged("start", network, examine)
     judging = time.monotonic() - judging
 
@@ -94,7 +96,7 @@ def learn_labels(
             encoder = {"features": 0.0} if spares(config) else {"features": FEATURES, "overview": OVERVIEW}
             config = config.model_copy(update={"wide": 0.0, "coarse": False} | encoder)
         if plan.minutes is not None:
-            left = plan.left() - REPORTING * judging
+            left = plan.left() - CHOOSING * judging
             deadline = Deadline(left, config.steps, footage.FEWEST, footage.MOST)
             deadline.steps = footage.steps_in(left, network, config, labels)
             config = config.model_copy(update=for_steps(deadline.steps))

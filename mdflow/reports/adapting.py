@@ -91,6 +91,8 @@ def write_report(path: Path, account: Account, folders: Sequence[Path], shown: M
 def lead(start: Candidate, result: Candidate) -> str:
     """The outcome in one sentence."""
     before, after = start.figures["score"], result.figures["score"]
+    if FROM_LABELS in start.figures:
+        return labels_lead(f"The network {start.network.name}", start, result)
     if result is start:
         return f"Training did not improve the label-free score ({before:.2f}), so the original weights are kept."
     gain = 100 * (before - after) / before
@@ -129,14 +131,16 @@ def speed_rows(account: Account) -> list[Row]:
 
 def speed_leads(account: Account) -> list[str]:
     """The outcome at each speed in one sentence."""
-    sentences = []
-    for speed, found in account.speeds.items():
-        result = best(found, FROM_LABELS)
-        before, after = (one.figures[FROM_LABELS] for one in (found[0], result))
-        gain = f"takes '{result.name}': {before:.3f} px from the labels at the start, {after:.3f} now"
-        kept = "keeps the shipped weights: the adapted ones did not pass every test"
-        sentences.append(f"Speed {speed} {kept if result is found[0] else gain}.")
-    return sentences
+    speeds = account.speeds.items()
+    return [labels_lead(f"Speed {speed}", found[0], best(found, FROM_LABELS), "shipped") for speed, found in speeds]
+
+
+def labels_lead(who: str, start: Candidate, result: Candidate, first: str = "original") -> str:
+    """What came of learning labels, in one sentence; `first` is a word for the weights of the start."""
+    if result is start:
+        return f"{who} keeps the {first} weights: the adapted ones did not pass every test."
+    before, after = (one.figures[FROM_LABELS] for one in (start, result))
+    return f"{who} takes '{result.name}': {before:.3f} px from the labels at the start, {after:.3f} now."
 
 
 def speed_sections(account: Account, footage: Dataset) -> list[str]:

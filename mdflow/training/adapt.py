@@ -12,6 +12,7 @@ from mdflow.config import AdaptConfig, DistillConfig, PretrainConfig
 from mdflow.data.batches import scaled
 from mdflow.data.previous import before
 from mdflow.data.sample import Dataset, Sample
+from mdflow.evaluation.at_speed import FROM_LABELS
 from mdflow.evaluation.composed import COMPOSED
 from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import CAMERA, KNOWN
@@ -22,8 +23,8 @@ from mdflow.training.loop import Examine
 from mdflow.training.runs.folder import RunFolder
 
 WORSE, TINY = 1.05, 0.1  # times the start's error, and pixels: less is noise, or mended by the refinement behind it
-TOGETHER = 1.01  # times the start's error, where known and composed motion are both measured
-TRADED = 0.003  # of the pixels that composed flows gain a known motion may lose: 0.002 px must not refuse a whole one
+TOGETHER = 1.01  # times the start's score, and its error where known and composed motion are both measured
+TRADED = 0.01  # of the pixels that composed flows gain a known motion may lose: 0.002 px must not refuse a whole one
 
 StageConfig = TypeVar("StageConfig", PretrainConfig, DistillConfig, AdaptConfig)
 
@@ -105,9 +106,13 @@ def adapt(
 def best(candidates: Sequence[Candidate], by: str = "score") -> Candidate:
     """The candidate with the lowest label-free score, or that figure; of equal ones the first.
 
-    None that is `harmed` against the first, the start.
+    None that is `harmed` against the first, the start. Where labels were learned the score only must not get worse,
+    and the distance from them decides: the frames do not show what is gained on hidden pixels and blank surfaces.
     """
-    harmless = [one for one in candidates if not harmed(one, candidates[0])]
+    start = candidates[0]
+    harmless = [one for one in candidates if not harmed(one, start)]
+    if by == "score" and FROM_LABELS in start.figures:
+        harmless, by = [one for one in harmless if one.figures[by] <= TOGETHER * start.figures[by]], FROM_LABELS
     return min(harmless or candidates, key=lambda candidate: candidate.figures[by])
 
 

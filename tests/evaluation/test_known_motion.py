@@ -6,6 +6,7 @@ import pytest
 from toy import Pairs, Translation
 
 from mdflow.data.sample import Sample
+from mdflow.evaluation.at_speed import FROM_LABELS
 from mdflow.evaluation.composed import COMPOSED, Composed
 from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import CAMERA, KNOWN, KnownMotion, moved, with_camera
@@ -92,6 +93,15 @@ def test_thousandths_of_a_pixel_do_not_refuse_weights_that_gain_a_whole_one(figu
     start = Candidate("start", Translation(), {"score": 2, figure: 0.073, COMPOSED: 3.17})
     adapted = Candidate("adapted", Translation(), {"score": 1, figure: 0.075, COMPOSED: 1.81})
     assert best([start, adapted]) is adapted
+
+
+@pytest.mark.parametrize(
+    ("score", "from_labels", "result"), [(2.01, 0.5, "adapted"), (2.03, 0.5, "start"), (1.9, 1.1, "start")]
+)
+def test_labels_that_were_learned_decide_unless_the_frames_fit_worse(score, from_labels, result):
+    start = Candidate("start", Translation(), {"score": 2, FROM_LABELS: 1})
+    adapted = Candidate("adapted", Translation(), {"score": score, FROM_LABELS: from_labels})
+    assert best([start, adapted]).name == result
 
 
 def test_a_share_of_the_way_to_the_trained_weights():

@@ -69,6 +69,13 @@ def test_sparing_steps_rehearse_seldom_what_the_footage_lacks_also_in_a_resumed_
     assert torch.equal(next(footage.old_scenes(labels, network, config, 8))["old_image2"], steps[8]["old_image2"])
 
 
+@pytest.mark.parametrize(("settings", "finest"), [({"detail": 0}, False), ({"coarse": False, "features": 0}, True)])
+def test_sparing_steps_rehearse_the_level_that_learns(settings, finest):
+    config = config_with(scenes=0.5, sparing=6, **settings)
+    batch = next(footage.stream_of(Labels(LABELS), load("fastflownet"), config, 0))
+    assert (bool(batch["old_detail"]), bool(batch["old_large"])) == (finest, not finest)
+
+
 def test_crops_and_detail_have_their_shares_of_the_steps_also_in_a_resumed_run():
     config, network = config_with(crops=0.25, detail=0.5), load("fastflownet")
     steps = list(islice(footage.stream_of(Labels(LABELS), network, config, 0), 8))
