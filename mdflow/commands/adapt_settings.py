@@ -11,6 +11,7 @@ from mdflow.system.settings import build, split_setting
 from mdflow.training.footage import STAGE, frame_for
 from mdflow.training.pretrain import trained_start
 from mdflow.training.runs.folder import run_config
+from mdflow.training.sparing import spares
 from teachers import has_shipped, known_name
 
 STEPS, SIZE, STUDENT = 400, [192, 256], "raft_small"
@@ -99,7 +100,7 @@ def can_spare(config: AnyStage) -> bool:
     """Whether sparing steps are taken: they were measured for FastFlowNet, and are a kind of Muon."""
     if not isinstance(config, AdaptConfig):
         return False
-    return config.sparing > 0 and config.optimiser.orthogonal and known_name(config.network.name) == "fastflownet"
+    return spares(config) and config.optimiser.orthogonal and known_name(config.network.name) == "fastflownet"
 
 
 def steps_of(arguments: argparse.Namespace) -> tuple[int, int]:

@@ -26,7 +26,7 @@ def finest_weights(network: FlowNetwork) -> list[Tensor]:
 
 
 def slow_weights(network: FlowNetwork) -> list[Tensor]:
-    """Those that gain little on a footage for what they forget: an encoder, and FastFlowNet's two coarsest levels."""
+    """Those that gain little on footage for what they forget: an encoder, and FastFlowNet's two coarsest levels."""
     if isinstance(network, LadderFlow):
         return [weight for name, weight in network.named_parameters() if name.startswith(("half", "quarter", "eighth"))]
     return weights_in(network, ("pconv", "decoder5", "rconv5", "decoder6", "rconv6"))

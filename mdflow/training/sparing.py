@@ -40,7 +40,7 @@ class Sparing(torch.optim.Optimizer):
     """Muon with the inverse of S (groups,inputs,inputs) for each weight that has one; the other weights stay.
 
     A step changes a weight by `pace` times as much as AdamW's would, in the root mean square; one in `slowed` by its
-    share of that. At the groups' present rate it also takes a weight the share `fading` back to its present value.
+    share of that. It also takes the share `fading` of a weight's change back, less as the rate falls from the first.
     """
 
     def __init__(
@@ -101,13 +101,20 @@ def optimiser_for(network: FlowNetwork, config: AdaptConfig) -> torch.optim.Opti
     plain = make_optimiser(network, config.optimiser)
     if not spares(config):
         return plain
-    detail = isinstance(network, FastFlowNet) and config.detail_alone
-    with resting(feature_weights(network) if detail else [] if config.share_of_detail else finest_weights(network)):
+    with resting(idle_weights(network, config)):
         moments = input_moments(network, islice(rehearsals(network, config.seed, 0), min(SCENES, config.steps)))
     weights: list[Tensor] = [network.get_parameter(f"{name}.weight") for name in moments]
     inverses = dict(zip(weights, side_by_side(inverted, moments.values()), strict=True))
     slowed = dict.fromkeys(slow_weights(network), config.slow_pace)
-    return Sparing(plain.param_groups, inverses, config.sparing, slowed, config.fading * (DETAIL if detail else 1))
+    fading = config.fading * (DETAIL if isinstance(network, FastFlowNet) and config.detail_alone else 1)
+    return Sparing(plain.param_groups, inverses, config.sparing, slowed, fading)
+
+
+def idle_weights(network: FlowNetwork, config: AdaptConfig) -> list[Tensor]:
+    """Those of a FastFlowNet that the settings teach nothing, and so need no S; a stray gradient leaves them alone."""
+    if config.detail_alone:
+        return feature_weights(network)
+    return [] if config.share_of_detail else finest_weights(network)
 
 
 def input_moments(network: FlowNetwork, scenes: Iterable[Batch]) -> dict[str, Tensor]:

@@ -125,6 +125,7 @@ def test_near_its_labels_a_network_learns_only_detail_unless_it_is_told_otherwis
         (["--set", "trust=0.7"], 6, 0.7),
         (["--set", "sparing=3"], 3, 1),
         (["--set", "sparing=0"], 0, 0.85),
+        (["--set", "scenes=0"], 0, 0.85),
         (["--set", "optimiser.orthogonal=false"], 0, 0.85),
         (["--network", "raft_small"], 0, 0.85),
         (["--set", "network.name=raft_small"], 0, 0.85),

@@ -151,6 +151,16 @@ def test_less_fades_where_the_finest_decoder_learns_alone(monkeypatch, name, alo
     assert all(weight.requires_grad for weight in network.parameters())
 
 
+def test_without_detail_the_finest_level_stays_even_if_it_has_a_gradient(monkeypatch):
+    monkeypatch.setattr(sparing, "SCENES", 1)
+    network, start = load("fastflownet").train(), load("fastflownet").state_dict()
+    optimiser = optimiser_for(network, AdaptConfig(sparing=6, detail=0))
+    network(*torch.rand(2, 1, 3, 64, 64))[-1].abs().mean().backward()
+    optimiser.step()
+    moved = {name.split(".")[0] for name, one in network.state_dict().items() if not torch.equal(one, start[name])}
+    assert "decoder3" in moved and not moved & {"decoder2", "rconv2"}
+
+
 @pytest.mark.parametrize("settings", [{}, {"sparing": 6, "scenes": 0}])
 def test_unasked_or_without_scenes_the_steps_are_plain(settings):
     assert type(optimiser_for(load("ladderflow"), AdaptConfig(**settings))) is Orthogonal
