@@ -90,9 +90,9 @@ def write_report(path: Path, account: Account, folders: Sequence[Path], shown: M
 
 def lead(start: Candidate, result: Candidate) -> str:
     """The outcome in one sentence."""
-    before, after = start.figures["score"], result.figures["score"]
     if FROM_LABELS in start.figures:
         return labels_lead(f"The network {start.network.name}", start, result)
+    before, after = start.figures["score"], result.figures["score"]
     if result is start:
         return f"Training did not improve the label-free score ({before:.2f}), so the original weights are kept."
     gain = 100 * (before - after) / before

@@ -149,8 +149,9 @@ def stream_of(labels: Dataset, network: FlowNetwork, config: AdaptConfig, start:
     crops = batches(things, config, turns(share, start), labels=True)
     seen = views(labels, config, network.stride, start)
     old = old_scenes(labels, network, config, start)
-    # Without whole frames or sparing steps the exact ones of the close views hold the finest level.
-    old_detail = math.ceil(detail) if spares(config) else config.detail if config.wide else 0
+    old_detail = config.detail if config.wide else 0  # else the exact ones of the close views hold the finest level
+    if spares(config):
+        old_detail = 1 if detail else 0  # few steps rehearse, so each holds the finest level if that learns
     for number in count(start):
         batch = next(seen)
         if rehearses(config):

@@ -54,7 +54,7 @@ class Sparing(torch.optim.Optimizer):
         super().__init__(groups, {})
         self.inverses, self.pace, self.slowed = inverses, pace, slowed or {}
         self.starts = {weight: weight.detach().clone() for weight in inverses}
-        self.fading = fading / groups[0]["lr"] if fading else 0.0  # it goes with the rate, as the steps do
+        self.fading = fading / groups[0]["lr"]  # it goes with the rate, as the steps do
 
     @torch.no_grad()
     def step(self, closure: Callable[[], float] | None = None) -> Any:
