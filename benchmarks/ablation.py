@@ -25,10 +25,10 @@ from mdflow.commands.training import HELD_OUT_SEED
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.data import open_dataset
 from mdflow.data.batches import Batch, Cached, batches
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.mixture import Mixture
 from mdflow.data.previous import before, has_previous
 from mdflow.data.sample import Dataset, Sample
-from mdflow.data.synthetic import Synthetic
 from mdflow.evaluation.evaluate import evaluate
 from mdflow.evaluation.examine import Examiner
 from mdflow.networks.checkpoint import load_network

@@ -15,7 +15,7 @@ import numpy as np
 from benchmarks.small import SMALL, flags
 from mdflow.commands import main as mdflow
 from mdflow.data.io import write_image
-from mdflow.inference.results import VideoFile
+from mdflow.inference.outputs.results import VideoFile
 
 FRAMES, HEIGHT, WIDTH = 3, 64, 64
 BATCH = 20

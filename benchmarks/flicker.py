@@ -13,10 +13,10 @@ from itertools import pairwise
 import numpy as np
 
 from mdflow import Predictor
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Sample
-from mdflow.data.synthetic import Synthetic
-from mdflow.inference.carrying import Following
 from mdflow.inference.presets import PRESETS
+from mdflow.inference.refiner.carrying import Following
 from mdflow.ops.directions import warp
 from mdflow.reports.tables import text_table
 from teachers import load

@@ -25,9 +25,9 @@ from benchmarks.timing import Turn, add_options, machine, prepare, take_measured
 from mdflow import Predictor
 from mdflow.commands.evaluate import FITS_OF_SETS, ROOTS, sets_at
 from mdflow.commands.predictor import name_and_checkpoint
-from mdflow.data.labelled import labelled_only
+from mdflow.data.datasets.labelled import labelled_only
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset
-from mdflow.data.synthetic import Synthetic
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError

@@ -17,7 +17,7 @@ from torch import Tensor
 from benchmarks.plain import SAMPLER, released_forward
 from benchmarks.timing import add_options, machine, prepare, print_times
 from mdflow import Predictor
-from mdflow.data.synthetic import Synthetic
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.inference.predictor import PRECISIONS, image_tensor
 from mdflow.kernels.native import without_kernels
 from mdflow.networks import create

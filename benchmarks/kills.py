@@ -27,8 +27,8 @@ PRELOADED = [
     "torch._dynamo",
     "mdflow.commands.pretrain",
     "mdflow.commands.distill",
-    "mdflow.data.colour",
-    "mdflow.data.synthetic",
+    "mdflow.data.augment.colour",
+    "mdflow.data.datasets.synthetic",
 ]
 
 

@@ -7,13 +7,13 @@ import argparse
 
 import numpy as np
 
+from mdflow.adaptation.ensemble import Committee
 from mdflow.commands.adapt_labels import COMMITTEE
 from mdflow.data import open_dataset
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.metrics import endpoint_error
 from mdflow.inference.predictor import Predictor
 from mdflow.reports.tables import text_table
-from mdflow.training.pseudo_labels.committee import Committee
 from teachers import load
 
 

@@ -16,7 +16,7 @@ from torch import Tensor
 
 from mdflow.commands.predictor import UNTRAINED, open_network
 from mdflow.data.batches import planes
-from mdflow.data.synthetic import Synthetic
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.networks.layers import PIXELS, normalize_features, subtract_mean
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.correlation import local_correlation

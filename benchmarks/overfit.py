@@ -17,7 +17,7 @@ from torch import Tensor
 from mdflow.commands.predictor import parse_size
 from mdflow.config import OptimiserConfig, SupervisedConfig
 from mdflow.data.batches import planes
-from mdflow.data.synthetic import Synthetic
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.networks import create
 from mdflow.networks.liteflownet2 import VARIANTS
 from mdflow.networks.network import FlowNetwork

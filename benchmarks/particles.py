@@ -17,7 +17,7 @@ import cv2
 import numpy as np
 
 from mdflow.commands.predictor import name_and_checkpoint, open_network
-from mdflow.data.footage import open_footage
+from mdflow.data.reading.footage import open_footage
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import PRESETS
 from mdflow.reports.tables import text_table

@@ -18,8 +18,8 @@ from benchmarks.frontier import open_sets
 from mdflow import Predictor
 from mdflow.commands.evaluate import ROOTS
 from mdflow.commands.predictor import name_and_checkpoint
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset, Sample
-from mdflow.data.synthetic import Synthetic
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.presets import DEFAULT
 from mdflow.ops.confidence import RIGHT_WITHIN, confidence, evidence

@@ -18,7 +18,7 @@ from benchmarks.plain import plain_loss, plain_terms, ternary_loss
 from benchmarks.timing import Ways, add_options, machine, prepare, print_peaks, print_times, run_alone
 from mdflow.config import PretrainConfig, UnsupervisedConfig
 from mdflow.data.batches import Batch, Cached, batches
-from mdflow.data.synthetic import Synthetic
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.networks import create
 from mdflow.system.processor import has_bfloat16
 from mdflow.system.settings import build

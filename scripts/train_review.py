@@ -14,15 +14,15 @@ from safetensors.numpy import load_file, save
 from tqdm import trange
 
 from mdflow import Predictor
-from mdflow.data.synthetic import Synthetic
-from mdflow.inference.plans import PLANS, Step, weights_file
+from mdflow.data.augment.occluders import Labelled, cluttered, encoded, with_decoys
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.inference.presets import shipped_network
-from mdflow.inference.review import Review
+from mdflow.inference.refiner.pipeline import Review
+from mdflow.inference.refiner.plans import PLANS, Step, weights_file
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
-from mdflow.training.clutter import Labelled, cluttered, encoded, with_decoys
-from mdflow.training.intruders import with_intruder
-from mdflow.training.review import Lesson, train_review
+from mdflow.training.refiner.missed_objects import with_intruder
+from mdflow.training.refiner.train import Lesson, train_review
 
 SIZE = (320, 448)
 GRAY = 10  # one of so many hard scenes has no colour

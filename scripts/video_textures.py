@@ -9,8 +9,8 @@ from pathlib import Path
 
 import numpy as np
 
+from mdflow.data.decoding.video import Video
 from mdflow.data.io import write_image
-from mdflow.data.video import Video
 
 
 def main(words: Sequence[str] | None = None) -> None:

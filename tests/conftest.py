@@ -9,6 +9,7 @@ from mdflow.system.lanes import in_lanes
 
 TESTS = Path(__file__).parent
 SLOW = (  # files and folders whose tests train, export, start processes or compile
+    "adaptation",
     "benchmarks",
     "commands",
     "data/curation",

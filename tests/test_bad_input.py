@@ -16,7 +16,7 @@ import torch
 
 from mdflow.commands import main
 from mdflow.data.io import write_flow, write_image
-from mdflow.inference.results import VideoFile
+from mdflow.inference.outputs.results import VideoFile
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 

@@ -23,6 +23,7 @@ FLOORS = [
     {"deployment"},
     {"evaluation", "opencv"},
     {"training"},
+    {"adaptation"},
     {"reports", "demo_page"},
     {"commands"},
 ]
@@ -78,6 +79,15 @@ def test_a_room_knows_only_the_floors_below(room):
         others = known_rooms(path) - {room} - UPWARD.get(str(path.relative_to(ROOT)), set())
         above = {other for other in others if FLOOR[other] >= FLOOR[room]}
         assert not above, f"{path.relative_to(ROOT)} imports {above}"
+
+
+def test_within_data_decoding_comes_first_then_sequences_data_sets_and_reading():
+    order = ["decoding", "sequences", "datasets", "reading"]
+    for place, room in enumerate(order):
+        files = sorted((ROOT / "mdflow" / "data" / room).glob("*.py"))
+        assert files
+        for above in order[place + 1 :]:
+            assert who_imports(f"mdflow.data.{above}", files) == []
 
 
 def test_no_room_loads_one_above():
@@ -143,7 +153,7 @@ def test_geometry_knows_nothing_and_networks_no_losses():
 
 def test_there_is_one_place_for_each_foreign_tool():
     library = LIBRARY + TEACHERS
-    assert who_imports("albumentations", library) == ["mdflow/data/colour.py"]
+    assert who_imports("albumentations", library) == ["mdflow/data/augment/colour.py"]
     assert who_imports("kornia", library) == ["mdflow/training/augment.py"]
     assert who_imports("gradio", library) == ["mdflow/demo_page/page.py"]
     assert [path.name for path in library if "grid_sample" in called(path)] == ["geometry.py"]

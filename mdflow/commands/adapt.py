@@ -37,8 +37,8 @@ from mdflow.commands.training import make_network, open_training_data, origin_of
 from mdflow.config import AdaptConfig, DistillConfig, NetworkConfig
 from mdflow.data import open_dataset
 from mdflow.data.batches import Cached
+from mdflow.data.datasets.labelled import labelled_places
 from mdflow.data.io import write_image
-from mdflow.data.labelled import labelled_places
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.evaluation.at_speed import FROM_LABELS

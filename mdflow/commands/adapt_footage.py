@@ -10,9 +10,9 @@ from mdflow.commands.curate import clips_of, curate_all
 from mdflow.data import DATASETS, known_layout, recognise
 from mdflow.data.curation.curate import Rules
 from mdflow.data.curation.curated import PAIRS_FILE, extract, require_apart
-from mdflow.data.pixels import write_bytes
+from mdflow.data.decoding.pixels import write_bytes
 from mdflow.errors import InputError
-from mdflow.inference.results import make_folder
+from mdflow.inference.outputs.results import make_folder
 
 FOOTAGE = ("video", "frames")  # of mdflow.data.DATASETS: what is curated
 

@@ -7,6 +7,11 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from mdflow.adaptation import footage
+from mdflow.adaptation.ensemble import Committee, Confirmed, label
+from mdflow.adaptation.hard_examples import Disputed
+from mdflow.adaptation.projected_muon import spares
+from mdflow.adaptation.views import size_for
 from mdflow.config import AdaptConfig
 from mdflow.data.batches import Cached
 from mdflow.evaluation.at_speed import FromLabels
@@ -17,15 +22,10 @@ from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import dump
 from mdflow.system.storage import write_whole
-from mdflow.training import footage
 from mdflow.training.adapt import Candidate, Stage, TrainingSplit, best, between, judged
 from mdflow.training.deadline import Deadline
-from mdflow.training.disagreement import Disputed
 from mdflow.training.loop import Examine
-from mdflow.training.pseudo_labels.committee import Committee, Confirmed, label
 from mdflow.training.runs.folder import begun, open_run
-from mdflow.training.sparing import spares
-from mdflow.training.views import size_for
 from teachers import load
 
 MINUTES = 10.0

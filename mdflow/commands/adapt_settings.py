@@ -4,14 +4,14 @@ import argparse
 from functools import partial
 from typing import Any
 
+from mdflow.adaptation.footage import STAGE, frame_for
+from mdflow.adaptation.projected_muon import spares
 from mdflow.commands.adapt_labels import for_steps
 from mdflow.config import SHIPPED, UNTRAINED, AdaptConfig, DistillConfig, PretrainConfig
 from mdflow.errors import InputError
 from mdflow.system.settings import build, split_setting
-from mdflow.training.footage import STAGE, frame_for
 from mdflow.training.pretrain import trained_start
 from mdflow.training.runs.folder import run_config
-from mdflow.training.sparing import spares
 from teachers import has_shipped, known_name
 
 STEPS, SIZE, STUDENT = 400, [192, 256], "raft_small"

@@ -6,6 +6,10 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
+from mdflow.adaptation import footage
+from mdflow.adaptation import preset_steps as sketching
+from mdflow.adaptation.ensemble import Confirmed, Labelled
+from mdflow.adaptation.projected_muon import optimiser_for
 from mdflow.commands.adapt_labels import REPORTING, Plan, candidates_of, labels_folder, on_time
 from mdflow.commands.training import make_network
 from mdflow.config import SHIPPED, AdaptConfig, NetworkConfig, SupervisedConfig
@@ -20,13 +24,10 @@ from mdflow.inference.presets import shipped_network, usual_network
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import build
-from mdflow.training import footage, sketching
 from mdflow.training.adapt import Candidate, TrainingSplit, best, judged
 from mdflow.training.deadline import Deadline
 from mdflow.training.loop import train
-from mdflow.training.pseudo_labels.committee import Confirmed, Labelled
 from mdflow.training.runs.folder import begun, open_run
-from mdflow.training.sparing import optimiser_for
 from teachers import known_name
 
 SKETCHER = "ladderflow"

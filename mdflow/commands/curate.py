@@ -5,9 +5,9 @@ import math
 from dataclasses import replace
 from pathlib import Path
 
-from mdflow.data.clips import clips_of
 from mdflow.data.curation.curate import Curation, Rules, curate
 from mdflow.data.curation.curated import extract, require_new
+from mdflow.data.reading.clips import clips_of
 from mdflow.errors import InputError
 
 

@@ -21,9 +21,9 @@ from mdflow.commands.predictor import (
 from mdflow.commands.speed import add_speed_argument, chosen_at, options_at
 from mdflow.commands.training import HELD_OUT_SEED
 from mdflow.data import DATASETS, for_source, open_dataset, recognise, split_options
-from mdflow.data.known import place_of
+from mdflow.data.datasets.known import place_of
+from mdflow.data.decoding.pixels import write_bytes
 from mdflow.data.packing.packed import Packed
-from mdflow.data.pixels import write_bytes
 from mdflow.data.sample import Dataset
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError

@@ -2,13 +2,13 @@
 
 import argparse
 
-from mdflow.data.endings import IMAGE_SUFFIXES, VIDEO_SUFFIXES
-from mdflow.data.footage import Footage
+from mdflow.data.decoding.endings import IMAGE_SUFFIXES, VIDEO_SUFFIXES
+from mdflow.data.reading.footage import Footage
 from mdflow.errors import InputError
-from mdflow.inference.gray_flow import BOUND, GrayFlow
-from mdflow.inference.measurements import FlowStack, Quantity, Scale, VectorTable, read_quantity
-from mdflow.inference.motion_files import MotionFiles, StMaps
-from mdflow.inference.results import FlowOutput, Results
+from mdflow.inference.outputs.gray_flow import BOUND, GrayFlow
+from mdflow.inference.outputs.measurements import FlowStack, Quantity, Scale, VectorTable, read_quantity
+from mdflow.inference.outputs.motion_files import MotionFiles, StMaps
+from mdflow.inference.outputs.results import FlowOutput, Results
 
 FORMATS = ("flo", "png", "npy", "pfm", "flo5")
 MOTION, STACK, GRAY = "exr", "tif", "jpg"

@@ -8,7 +8,7 @@ from mdflow.data import open_dataset
 from mdflow.data.packing.pack import pack
 from mdflow.data.packing.packed import Packed
 from mdflow.errors import InputError
-from mdflow.inference.results import make_folder
+from mdflow.inference.outputs.results import make_folder
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:

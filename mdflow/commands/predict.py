@@ -28,18 +28,18 @@ from mdflow.commands.predictor import (
     stage_file,
 )
 from mdflow.commands.speed import add_speed_argument, chosen_at, how_long, options_at, say_speed, speed_of
-from mdflow.data.choice import Choice, parse_moment
-from mdflow.data.clips import clips_among
-from mdflow.data.files import entries
-from mdflow.data.footage import Footage, expanded, open_footage
-from mdflow.data.piped import PIPE, PipedFootage
+from mdflow.data.datasets.files import entries
+from mdflow.data.reading.choice import Choice, parse_moment
+from mdflow.data.reading.clips import clips_among
+from mdflow.data.reading.footage import Footage, expanded, open_footage
+from mdflow.data.reading.piped import PIPE, PipedFootage
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
 from mdflow.inference.adapted import is_run
-from mdflow.inference.carrying import Following
-from mdflow.inference.gray_flow import GrayFlow
+from mdflow.inference.outputs.gray_flow import GrayFlow
+from mdflow.inference.outputs.results import Results
 from mdflow.inference.presets import DEFAULT
-from mdflow.inference.results import Results
+from mdflow.inference.refiner.carrying import Following
 
 if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor

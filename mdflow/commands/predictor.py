@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING
 import yaml
 
 from mdflow.config import UNTRAINED
-from mdflow.data.files import entries
+from mdflow.data.datasets.files import entries
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
+from mdflow.inference.outputs.results import make_folder
 from mdflow.inference.presets import preset
-from mdflow.inference.results import make_folder
 from mdflow.system.values import several
 
 if TYPE_CHECKING:

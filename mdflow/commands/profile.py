@@ -7,7 +7,7 @@ from pathlib import Path
 import torch
 
 from mdflow.commands.predictor import UNTRAINED, open_network, parse_option, parse_size, require_new_file
-from mdflow.data.pixels import write_bytes
+from mdflow.data.decoding.pixels import write_bytes
 from mdflow.deployment.latency import measure_latency
 from mdflow.deployment.profile import block_costs, measure_cost
 from mdflow.deployment.runtime import OnnxPredictor

@@ -12,8 +12,8 @@ from mdflow.deployment.export import compare, write_model
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.deployment.profile import shares_of_modules
 from mdflow.errors import InputError
+from mdflow.inference.outputs.results import make_folder
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.results import make_folder
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.quantized import convolutions, fold_normalization, quantize

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from pathlib import Path
 
-from mdflow.data.known import (
+from mdflow.data.datasets.known import (
     DATASETS,
     FOLDERS_OF_FRAMES,
     LABELLED,
@@ -15,11 +15,11 @@ from mdflow.data.known import (
     recognise,
     refuse_part,
 )
-from mdflow.data.labelled import labelled_only
+from mdflow.data.datasets.labelled import labelled_only
+from mdflow.data.datasets.options import SEVERAL, WORDS, build, is_of, several
+from mdflow.data.datasets.sources import read_source, split_options, split_weight
 from mdflow.data.mixture import Mixture
-from mdflow.data.options import SEVERAL, WORDS, build, is_of, several
 from mdflow.data.sample import Dataset
-from mdflow.data.sources import read_source, split_options, split_weight
 from mdflow.errors import InputError
 from mdflow.system.paths import text_at_home
 
@@ -46,7 +46,7 @@ __all__ = [
 
 
 def open_dataset(source: Path | str, **options) -> Dataset:
-    """The dataset that a source names (mdflow.data.sources): at a path, in whatever layout it has, or "synthetic".
+    """The dataset that a source names (datasets/sources.py): at a path, in whatever layout it has, or "synthetic".
 
     Options go to the dataset's constructor: render="final" for Sintel, step=2 for videos;
     "PATH?render=final&split=training" gives them with the path. Raises InputError when nothing is there, nothing is

@@ -97,7 +97,7 @@ class Frames:
         if not self.augment.colour:
             return pair.image1, pair.image2
         if self.colour is None:  # made in the worker: it does not travel between processes
-            from mdflow.data.colour import Colour
+            from mdflow.data.augment.colour import Colour
 
             self.colour = Colour(self.augment.colour, self.augment.asymmetric)
         return self.colour(pair.image1, pair.image2, seed)

@@ -11,10 +11,10 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from mdflow.data.damage import Damage
-from mdflow.data.formats import READERS, WRITERS
-from mdflow.data.levels import Levels, choose_levels, to_8_bits
-from mdflow.data.pixels import decode_picture, read_bytes, read_pixels, write_pixels
+from mdflow.data.decoding.damage import Damage
+from mdflow.data.decoding.formats import READERS, WRITERS
+from mdflow.data.decoding.levels import Levels, choose_levels, to_8_bits
+from mdflow.data.decoding.pixels import decode_picture, read_bytes, read_pixels, write_pixels
 from mdflow.data.sample import known_pixels
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
@@ -25,8 +25,8 @@ def read_image(path: Path | str) -> np.ndarray:
 
     PNG, JPEG, TIFF, BMP, WebP, GIF, PPM, PGM, PBM; of a stack or an animation the first. Gray becomes three equal
     channels, a palette its colours; an alpha channel is dropped. Of more than 8 bits, the values that the picture uses
-    become 0 to 255 (mdflow.data.levels): read frames that belong together by `read_images`. Raises InputError naming
-    the file when it is missing, damaged, of another kind, or claims more pixels than it can hold.
+    become 0 to 255 (mdflow.data.decoding.levels): read frames that belong together by `read_images`. Raises InputError
+    naming the file when it is missing, damaged, of another kind, or claims more pixels than it can hold.
     """
     return read_images([path])[0]
 

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import torch
 
-from mdflow.data.footage import Footage
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import write_image
-from mdflow.data.synthetic import Synthetic
+from mdflow.data.reading.footage import Footage
 from mdflow.demo_page.upload import Limits, excerpt, open_upload, without_folders
 from mdflow.demo_page.viewing import Viewing, estimate
 from mdflow.deployment.runtime import OnnxPredictor

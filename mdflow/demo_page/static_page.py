@@ -11,7 +11,7 @@ from pathlib import Path
 
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.errors import InputError
-from mdflow.inference.results import make_folder
+from mdflow.inference.outputs.results import make_folder
 from mdflow.networks.network import FlowNetwork
 
 PACKAGE, VERSION = "onnxruntime-web", "1.31.1"

@@ -7,11 +7,11 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from mdflow.data.files import is_film, natural
-from mdflow.data.footage import Footage, ImageFiles, Video, open_footage
-from mdflow.data.pixels import IMAGE_SUFFIXES
-from mdflow.data.stacks import is_stack
-from mdflow.data.video import VIDEO_SUFFIXES, duration
+from mdflow.data.datasets.files import is_film, natural
+from mdflow.data.decoding.pixels import IMAGE_SUFFIXES
+from mdflow.data.decoding.stacks import is_stack
+from mdflow.data.decoding.video import VIDEO_SUFFIXES, duration
+from mdflow.data.reading.footage import Footage, ImageFiles, Video, open_footage
 from mdflow.errors import InputError
 
 MEGABYTE = 10**6

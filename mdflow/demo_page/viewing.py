@@ -12,9 +12,9 @@ from torch import Tensor
 from mdflow.data.io import write_flow, write_image
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.evaluation.quality import label_free_scores
+from mdflow.inference.outputs.results import VideoFile, following_scale, make_folder
+from mdflow.inference.outputs.visualize import error_image, flow_to_colour, gray_image, occlusion_image, panel
 from mdflow.inference.predictor import Predictor, image_tensor
-from mdflow.inference.results import VideoFile, following_scale, make_folder
-from mdflow.inference.visualize import error_image, flow_to_colour, gray_image, occlusion_image, panel
 from mdflow.ops.confidence import confidence
 
 DIFFERENCE_OF_WHITE = 3.0

@@ -12,7 +12,7 @@ import torch
 from torch import Tensor, nn
 from torch.export import Dim
 
-from mdflow.data.pixels import write_bytes
+from mdflow.data.decoding.pixels import write_bytes
 from mdflow.data.sample import Sample
 from mdflow.deployment.frame import CORE_INPUTS, CORE_OUTPUT, put_in_frame
 from mdflow.deployment.runtime import OnnxPredictor

@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from mdflow.data.arrays import rgb_arrays
+from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.deployment.frame import INPUTS, WHITE
 from mdflow.errors import InputError, missing
-from mdflow.inference.refinement import refine
+from mdflow.inference.refiner.refinement import refine
 from mdflow.ops.directions import BothDirections, JudgedDirections, checked
 
 if TYPE_CHECKING:
@@ -21,8 +21,8 @@ class OnnxPredictor:
 
     `size` is the (height, width) that the file takes, None for any; smaller images are padded to it. `threads` is
     how many cores it uses, by default all that the process may use. With `refine` the flow is brought nearer to the
-    images behind the network (mdflow.inference.refinement). Raises InputError for a file that is no such network, or
-    without the extra export.
+    images behind the network (mdflow.inference.refiner.refinement). Raises InputError for a file that is no such
+    network, or without the extra export.
     """
 
     def __init__(self, path: Path | str, threads: int = 0, refine: bool | int = False) -> None:
@@ -38,7 +38,7 @@ class OnnxPredictor:
     def __call__(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None = None) -> np.ndarray:
         """Flow (H,W,2) float32 in pixels from image1 to image2, (H,W,3) uint8 RGB.
 
-        Pictures of other kinds are taken as mdflow.data.arrays has it; InputError for anything else.
+        Pictures of other kinds are taken as mdflow.data.decoding.arrays has it; InputError for anything else.
         `before`: as for mdflow.Predictor.
         """
         image1, image2 = rgb_arrays(image1, image2)

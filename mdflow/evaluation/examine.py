@@ -10,8 +10,8 @@ import torch
 from mdflow.data.sample import Dataset, Sample, evenly
 from mdflow.evaluation.metrics import endpoint_error
 from mdflow.evaluation.quality import label_free_scores
+from mdflow.inference.outputs.visualize import error_image, flow_to_colour, occlusion_image, panel, typical_speed
 from mdflow.inference.predictor import Predictor, image_tensor
-from mdflow.inference.visualize import error_image, flow_to_colour, occlusion_image, panel, typical_speed
 from mdflow.networks.dis import SMALLEST, dis_flow
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.directions import BothDirections

@@ -11,8 +11,8 @@ from functools import cached_property
 import cv2
 import numpy as np
 
+from mdflow.data.augment.camera_motion import CameraMotions
 from mdflow.data.sample import Dataset, Sample, spread
-from mdflow.data.shaking import CameraMotions
 from mdflow.evaluation.examine import Examination, errors_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.lanes import side_by_side

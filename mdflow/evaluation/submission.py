@@ -7,12 +7,12 @@ from pathlib import Path
 import numpy as np
 from tqdm import tqdm
 
+from mdflow.data.datasets.kitti import Kitti2012, Kitti2015
+from mdflow.data.datasets.sintel import Sintel
 from mdflow.data.io import write_flow
-from mdflow.data.kitti import Kitti2012, Kitti2015
 from mdflow.data.sample import Dataset
-from mdflow.data.sintel import Sintel
+from mdflow.inference.outputs.results import make_folder
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.results import make_folder
 
 KITTI_LARGEST = 511.0
 """The largest displacement in pixels that KITTI's 16-bit PNG holds, rounded down (its development kit)."""

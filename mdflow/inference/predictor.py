@@ -8,13 +8,13 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from mdflow.data.arrays import rgb_arrays
+from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.errors import InputError
 from mdflow.inference.compiled import compiled
-from mdflow.inference.plans import PLANS
 from mdflow.inference.presets import own_network, preset, shipped_network, usual_network
-from mdflow.inference.refinement import gray_levels, refine_planes
-from mdflow.inference.review import Grid, grid_of, reviewed
+from mdflow.inference.refiner.pipeline import Grid, grid_of, reviewed
+from mdflow.inference.refiner.plans import PLANS
+from mdflow.inference.refiner.refinement import gray_levels, refine_planes
 from mdflow.kernels.review import has_review
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.directions import BothDirections, JudgedDirections
@@ -37,9 +37,10 @@ class Predictor:
     `fit` names the way to meet the network's stride (mdflow.ops.padding.FITS): "pad", the default, as RAFT for Sintel,
     "pad-bottom" as RAFT for KITTI, "resize" as MDFlow, to `size` (height, width) or to the nearest multiples, "own",
     "half", "small", "quarter".
-    With `refine` the flow is brought nearer to the images behind the network (mdflow.inference.refinement); 2
-    in place of True does a little more. `review` does much more in its place (mdflow.inference.review), as thoroughly
-    as the speed says, else as "best". A speed has it behind its own kind of network, unless `refine` is given.
+    With `refine` the flow is brought nearer to the images behind the network (mdflow.inference.refiner.refinement); 2
+    in place of True does a little more. `review` does much more in its place (mdflow.inference.refiner.pipeline), as
+    thoroughly as the speed says, else as "best". A speed has it behind its own kind of network, unless `refine` is
+    given.
     With `compile` the network runs through torch.compile (mdflow.inference.compiled). `precision` "bfloat16": its
     convolutions in half the bits, coordinates and flows in float32 (docs/speed.md says what that costs). The network is
     moved to `device`, if one is given, and to evaluation mode.
@@ -101,12 +102,12 @@ class Predictor:
     def __call__(self, image1: Image, image2: Image, before: Image | None = None) -> Image:
         """Flow from image1 to image2 in pixels, of the images' size.
 
-        Two (H,W,3) uint8 RGB arrays, or pictures of another kind (mdflow.data.arrays), give an (H,W,2) float32 array;
-        two (B,3,H,W) tensors, uint8 or float in [0,1], give a (B,2,H,W) tensor on the network's device. Raises
+        Two (H,W,3) uint8 RGB arrays, or pictures of another kind (mdflow.data.decoding.arrays), give an (H,W,2) float32
+        array; two (B,3,H,W) tensors, uint8 or float in [0,1], give a (B,2,H,W) tensor on the network's device. Raises
         InputError for anything else, and for NaN.
 
         `before`: in a film, the flow to image1 from the frame before it, as this gave it. Refinement and review
-        take it where it goes on so, which is nearer to the truth and steadier (mdflow.inference.carrying).
+        take it where it goes on so, which is nearer to the truth and steadier (mdflow.inference.refiner.carrying).
         """
         pair, fit = self._prepare(image1, image2)
         if self.review and has_review():

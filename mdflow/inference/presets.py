@@ -16,7 +16,7 @@ class Preset(NamedTuple):
 
     network: one whose weights come with mdflow, with these options. fit: how frames meet its stride
     (mdflow.ops.padding.FITS), None for the usual way. refine: how thoroughly its flow is refined behind it, 0: not at
-    all (the `points` of mdflow.inference.refinement).
+    all (the `points` of mdflow.inference.refiner.refinement).
     """
 
     network: str

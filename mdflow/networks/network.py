@@ -56,7 +56,7 @@ class FlowNetwork(nn.Module, ABC):
         return self.estimate(features1, features2)[-1:]
 
     def sketch(self, image1: Tensor, image2: Tensor) -> Tensor:
-        """A flow (B,2,h,w) in pixels of its own grid, for what adds the detail itself (mdflow.inference.review).
+        """A flow (B,2,h,w) in pixels of its own grid, for what adds the detail itself (mdflow.inference.refiner).
 
         A network that saves work by stopping at a coarser one overrides this.
         """

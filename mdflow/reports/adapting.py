@@ -14,8 +14,8 @@ from mdflow.evaluation.examine import image_planes, shrunk
 from mdflow.evaluation.known_motion import CAMERA, KNOWN
 from mdflow.evaluation.metrics import endpoint_error
 from mdflow.evaluation.quality import CENSUS_OF_UNRELATED, unexplained
+from mdflow.inference.outputs.visualize import error_image, flow_to_colour, panel, typical_speed
 from mdflow.inference.predictor import Predictor, image_tensor
-from mdflow.inference.visualize import error_image, flow_to_colour, panel, typical_speed
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports import page
 from mdflow.reports.chart import Line, line_chart

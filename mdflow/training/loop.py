@@ -18,7 +18,9 @@ from mdflow.evaluation.examine import Examination
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.stopping import Stopped, stop_signal
-from mdflow.training.descent import (
+from mdflow.training.async_steps import TwinStep, learn_overlapped, overlapping
+from mdflow.training.devices import pick_device, precision, same_bits, to_device
+from mdflow.training.optimiser import (
     descend,  # noqa: F401 (imported from here too)
     make_optimiser,
     put_back,
@@ -27,8 +29,6 @@ from mdflow.training.descent import (
     total,
     update,
 )
-from mdflow.training.devices import pick_device, precision, same_bits, to_device
-from mdflow.training.overlap import TwinStep, learn_overlapped, overlapping
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.watch import Watch
 
@@ -59,7 +59,8 @@ def train(
     A step whose loss or gradient is not finite changes nothing; many in a row raise InputError. SIGTERM or Ctrl+C
     saves after the step at hand and raises mdflow.system.stopping.Stopped.
     replan(finished) gives the number of steps anew after each; the learning rate follows it.
-    With `twin_step`, and where lanes are open, steps overlap (mdflow.training.overlap); then no two runs are the same.
+    With `twin_step`, and where lanes are open, steps overlap (mdflow.training.async_steps); then no two runs are the
+    same.
     An `optimiser` takes the place of the config's kind; the rate is still the config's.
     """
     device = pick_device(config.device)

@@ -6,8 +6,8 @@ import torch
 from torch import Tensor, nn
 
 from mdflow.config import AugmentConfig, SuperviseConfig, SupervisedConfig
+from mdflow.data.augment.copy_paste import collage_batches
 from mdflow.data.batches import Batch, batches
-from mdflow.data.collages import collage_batches
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.examine import Examiner
 from mdflow.networks.network import FlowNetwork

@@ -10,7 +10,7 @@ import pytest
 from benchmarks import ablation
 from benchmarks.ablation import ALONE, ROWS, Row, Some, configs, shown_by, table
 from mdflow.config import PretrainConfig
-from mdflow.data.synthetic import Synthetic
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 

@@ -6,7 +6,7 @@ import pytest
 import torch
 
 from benchmarks import gpu, time_to_epe
-from mdflow.data.synthetic import Synthetic
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.errors import InputError
 from mdflow.networks import create
 from mdflow.networks.fastflownet import DISPLACEMENTS

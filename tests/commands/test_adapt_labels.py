@@ -8,12 +8,12 @@ import yaml
 from films import write_moving
 from safetensors.torch import load_file
 
+from mdflow.adaptation.footage import crop_for
 from mdflow.commands import adapt_labels, main
 from mdflow.commands.adapt import add_arguments
 from mdflow.commands.adapt_settings import config_of, stages_of
 from mdflow.config import AdaptConfig, DistillConfig, PretrainConfig
-from mdflow.training import overlap
-from mdflow.training.footage import crop_for
+from mdflow.training import async_steps as overlap
 from mdflow.training.runs.folder import read_checkpoint
 from mdflow.training.runs.history import read_metrics
 

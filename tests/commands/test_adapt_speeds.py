@@ -8,6 +8,7 @@ import pytest
 import torch
 from films import write_moving
 
+from mdflow.adaptation.ensemble import Labelled
 from mdflow.commands import adapt_labels, adapt_speeds, main
 from mdflow.commands.adapt_speeds import at_speed, held_apart, save_speeds, speeds_of
 from mdflow.config import AdaptConfig
@@ -20,7 +21,6 @@ from mdflow.networks.checkpoint import save_network
 from mdflow.opencv import DenseFlow
 from mdflow.system.stopping import Stopped
 from mdflow.training.adapt import Candidate
-from mdflow.training.pseudo_labels.committee import Labelled
 from mdflow.training.runs.folder import read_checkpoint
 from teachers import load
 

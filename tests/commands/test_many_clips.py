@@ -8,7 +8,7 @@ import pytest
 
 from mdflow.commands import main
 from mdflow.data.io import read_flow, write_image
-from mdflow.inference.results import VideoFile
+from mdflow.inference.outputs.results import VideoFile
 
 
 @pytest.fixture

@@ -6,9 +6,9 @@ import numpy as np
 import pytest
 
 from mdflow.commands import main
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import read_flow, write_image
-from mdflow.data.synthetic import Synthetic
-from mdflow.inference.results import VideoFile
+from mdflow.inference.outputs.results import VideoFile
 
 
 def noise(*shape: int, kind: type = np.uint8) -> np.ndarray:

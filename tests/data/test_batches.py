@@ -246,7 +246,7 @@ HELD = """
 import sys
 from mdflow.config import PretrainConfig
 from mdflow.data.batches import batches
-from mdflow.data.synthetic import Synthetic
+from mdflow.data.datasets.synthetic import Synthetic
 
 data, augment = {"workers": 1, "frame": (64, 64), "resize": False}, {"crop": (64, 64)}
 config = PretrainConfig(batch_size=1, data=data, augment=augment)

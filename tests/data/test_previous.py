@@ -6,11 +6,11 @@ import pytest
 from mdflow.commands.training import open_training_data
 from mdflow.config import AugmentConfig, DataConfig, PretrainConfig
 from mdflow.data.batches import Cached, Frames
-from mdflow.data.frames import Frames as FrameFolders
+from mdflow.data.datasets.frames import Frames as FrameFolders
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import write_image
 from mdflow.data.mixture import Mixture
 from mdflow.data.previous import WithPrevious, before, require_previous
-from mdflow.data.synthetic import Synthetic
 from mdflow.data.tolerant import Tolerant
 from mdflow.errors import InputError
 

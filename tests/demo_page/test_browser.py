@@ -12,8 +12,8 @@ from pathlib import Path
 import numpy as np
 import pytest
 
+from mdflow.data.decoding.video import Video
 from mdflow.data.io import read_flow, write_image
-from mdflow.data.video import Video
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 from tests.pictures import shifted_pair

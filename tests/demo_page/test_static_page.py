@@ -11,8 +11,8 @@ import numpy as np
 import pytest
 
 from mdflow.commands import main
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import read_flow, write_image
-from mdflow.data.synthetic import Synthetic
 from mdflow.demo_page import static_page
 from mdflow.demo_page.static_page import RUNTIME, write_page
 from mdflow.errors import InputError

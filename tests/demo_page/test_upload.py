@@ -6,7 +6,7 @@ import pytest
 from mdflow.data.io import write_image
 from mdflow.demo_page.upload import Limits, check_size, excerpt, open_upload, without_folders
 from mdflow.errors import InputError
-from mdflow.inference.results import VideoFile
+from mdflow.inference.outputs.results import VideoFile
 
 LIMITS = Limits(megabytes=1, seconds=2, frames=5)
 

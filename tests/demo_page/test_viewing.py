@@ -4,8 +4,8 @@ import numpy as np
 import pytest
 import torch
 
+from mdflow.data.decoding.video import Video
 from mdflow.data.io import read_flow, read_image
-from mdflow.data.video import Video
 from mdflow.demo_page.viewing import Estimate, Viewing, colour_wheel, confidence_map, estimate
 from mdflow.inference.predictor import Predictor
 from tests.pictures import constant_flow, shifted_pair

@@ -13,8 +13,8 @@ import torch
 
 from mdflow.commands import main
 from mdflow.commands.export import images_of
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import read_flow, write_image
-from mdflow.data.synthetic import Synthetic
 from mdflow.deployment.calibration import calibrate
 from mdflow.deployment.export import FOLDED, OPSET, compare, obstacle, to_onnx, write_model
 from mdflow.deployment.integer import put_integers, to_integer_onnx

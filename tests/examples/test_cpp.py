@@ -9,8 +9,8 @@ import numpy as np
 import pytest
 import torch
 
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import read_flow
-from mdflow.data.synthetic import Synthetic
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create

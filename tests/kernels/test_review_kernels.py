@@ -6,9 +6,9 @@ import pytest
 import torch
 
 from mdflow.errors import InputError
-from mdflow.inference.plans import corners, own, sides
+from mdflow.inference.refiner.plans import corners, own, sides
 from mdflow.kernels.review import CAMERA, FEATURES, MARGIN, Candidate, Pair, has_review
-from mdflow.training.review import Scorer
+from mdflow.training.refiner.train import Scorer
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
 CANDIDATES = own(CAMERA) + sides(1) + corners(3) + sides(40)

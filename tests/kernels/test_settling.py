@@ -6,11 +6,11 @@ import pytest
 import torch
 
 from mdflow.errors import InputError
-from mdflow.inference.plans import Settle
-from mdflow.inference.review import Grid, Review
+from mdflow.inference.refiner.pipeline import Grid, Review
+from mdflow.inference.refiner.plans import Settle
 from mdflow.kernels.review import has_review
 from mdflow.kernels.settling import CLUES, Overlay
-from mdflow.training.settling import Settler, relaxed
+from mdflow.training.refiner.variational import Settler, relaxed
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
 

@@ -4,7 +4,7 @@ import numpy as np
 import pytest
 import torch
 
-from mdflow.data.synthetic import Synthetic
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create

@@ -3,7 +3,7 @@
 import torch
 from pictures import constant_flow, shifted_pair
 
-from mdflow.data.synthetic import Synthetic
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.inference.predictor import image_tensor
 from mdflow.ops.confidence import RIGHT_WITHIN, confidence
 

@@ -5,12 +5,12 @@ import numpy as np
 import pytest
 from safetensors.numpy import load_file
 
-from mdflow.inference.plans import PLANS, weights_of
-from mdflow.inference.review import Grid, Review
+from mdflow.inference.refiner.pipeline import Grid, Review
+from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.kernels.review import has_review
 from mdflow.ops.directions import warp
-from mdflow.training import intruders
-from mdflow.training.review import Lesson
+from mdflow.training.refiner import missed_objects as intruders
+from mdflow.training.refiner.train import Lesson
 from scripts import train_review
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")

@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 import torch
 
-from mdflow.data.synthetic import Synthetic
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.inference.predictor import Predictor
 from mdflow.system.lanes import LANES, in_lanes, opened, side_by_side
 from teachers import load

@@ -9,9 +9,9 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.curation.survey import REACH, Survey, survey_clip
-from mdflow.data.frames import FrameFolder
-from mdflow.data.stacks import Stack, open_film
-from mdflow.data.video import Video
+from mdflow.data.datasets.frames import FrameFolder
+from mdflow.data.decoding.stacks import Stack, open_film
+from mdflow.data.decoding.video import Video
 from mdflow.errors import InputError
 
 Crop = tuple[int, int, int, int]

@@ -8,9 +8,9 @@ from tqdm import tqdm
 
 from mdflow.data.curation.contact import contact_sheet
 from mdflow.data.curation.curate import Curation, open_clip
-from mdflow.data.files import FileDataset, PairFiles, require_folder
+from mdflow.data.datasets.files import FileDataset, PairFiles, require_folder
+from mdflow.data.decoding.pixels import read_bytes, write_bytes
 from mdflow.data.io import write_image
-from mdflow.data.pixels import read_bytes, write_bytes
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
 

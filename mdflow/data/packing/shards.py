@@ -15,14 +15,14 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from mdflow.data.damage import Damage
-from mdflow.data.files import entries, natural
+from mdflow.data.datasets.files import entries, natural
+from mdflow.data.decoding.damage import Damage
+from mdflow.data.decoding.npy import read_npy
+from mdflow.data.decoding.pixels import decode_picture
 from mdflow.data.io import alike
-from mdflow.data.npy import read_npy
 from mdflow.data.order import runs_of
 from mdflow.data.packing.ranges import Ranges, beside, is_url, whole, without_query
 from mdflow.data.parts import locate, stretches
-from mdflow.data.pixels import decode_picture
 from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home

@@ -5,8 +5,8 @@ from pathlib import Path
 import cv2
 import numpy as np
 
+from mdflow.data.decoding.pixels import IMAGE_SUFFIXES
 from mdflow.data.io import read_image
-from mdflow.data.pixels import IMAGE_SUFFIXES
 from mdflow.errors import InputError
 
 SIZE = 512  # a texture is SIZE×SIZE

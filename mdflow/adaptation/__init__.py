@@ -1,0 +1,1 @@
+"""Fine-tuning the shipped networks on a user's video, without ground truth."""

@@ -1,0 +1,1 @@
+"""Augmentation of pairs in NumPy: colour, copy-paste, camera motion, warps by a known flow."""

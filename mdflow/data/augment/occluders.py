@@ -1,0 +1,108 @@
+"""Leaves, fences and chair legs before an uneven ground, in good light: what rendered scenes have too little of.
+
+From a few large flat things under noise the review would learn to smooth small steps of the flow away.
+"""
+
+from collections.abc import Sequence
+
+import av
+import cv2
+import numpy as np
+
+from mdflow.data.augment.distractors import add_wall, shadowed, vignetted, waves
+from mdflow.data.scenes.scenery import random_direction
+
+Labelled = tuple[np.ndarray, ...]  # two images (H,W,3) uint8, their flow (2,H,W), and where that is known (H,W)
+Size = tuple[int, ...]
+
+
+def cluttered(
+    pair: Labelled, textures: Sequence[np.ndarray], rng: np.random.Generator, most: int = 4, slowest: float = 0.6
+) -> Labelled:
+    """A pair with up to `most` layers in front that are cut from `textures`, images of its size."""
+    size = pair[3].shape
+    images, flow, known = [image.astype(np.float32) for image in pair[:2]], pair[2], pair[3]
+    pace = np.exp(rng.uniform(np.log(slowest), np.log(16)))
+    drift = np.median(flow[:, ::8, ::8], axis=(1, 2))
+    for _ in range(rng.integers(most) + 1):
+        texture = cv2.flip(pair[0] if rng.random() < 0.4 else textures[int(rng.integers(len(textures)))], 1)
+        layer = np.dstack([surface(texture, rng), (foliage, lattice, blocks)[rng.integers(3)](size, rng)])
+        way = (drift + random_direction(rng) * pace * rng.gamma(3, 0.33)).astype(np.float32)
+        motion = way[:, None, None] + relief(size, pace, rng)
+        first = seen_along(layer, motion)
+        for image, shown in zip(images, (first, layer), strict=True):
+            image += shown[..., 3:].clip(0, 1) * (shown[..., :3] - image)
+        flow, known = np.where(first[..., 3] > 0.5, motion, flow), known | (first[..., 3] > 0.5)
+    gain, noise, flicker = rng.uniform(0.4, 1.1), 2.5 * rng.random() ** 2, 0.03 * rng.random() ** 2
+    lit = [gain * image * (1 + flicker * waves(size, 60, rng)[..., None]) for image in images]
+    return *(cv2.convertScaleAbs(one + noise * rng.standard_normal(one.shape, np.float32)) for one in lit), flow, known
+
+
+def with_decoys(pair: Labelled, textures: Sequence[np.ndarray], rng: np.random.Generator) -> Labelled:
+    """A pair with a wall under shadows, a few things before it, and perhaps a poor camera."""
+    images, flow = [image.copy() for image in pair[:2]], pair[2].transpose(1, 2, 0).copy()
+    add_wall(images, flow, 11, rng)
+    images = shadowed(images, flow.mean((0, 1)) + rng.normal(0, rng.uniform(2, 16), 2), rng)
+    *images, flow, known = cluttered((*images, flow.transpose(2, 0, 1), pair[3]), textures, rng, most=1, slowest=4)
+    if rng.random() < 0.5:
+        noise = rng.uniform(0, 6)
+        images = [cv2.convertScaleAbs(one + rng.normal(0, noise, one.shape)) for one in vignetted(images, rng)]
+    return *images, np.ascontiguousarray(flow), known
+
+
+def encoded(pair: Labelled, coarseness: int) -> Labelled:
+    """A pair with even sides after H.264 of that quantiser. An encoder moves blocks by motions of its own."""
+    encoder, decoder = av.CodecContext.create("libx264", "w"), av.CodecContext.create("h264", "r")
+    assert isinstance(encoder, av.VideoCodecContext)
+    encoder.height, encoder.width = pair[0].shape[:2]
+    encoder.pix_fmt, encoder.options = "yuv420p", {"qp": str(coarseness), "threads": "1"}
+    frames = [av.VideoFrame.from_ndarray(np.ascontiguousarray(image), "rgb24") for image in pair[:2]]
+    packets = [packet for frame in [*frames, None] for packet in encoder.encode(frame)]
+    shown = [frame for packet in [*packets, None] for frame in decoder.decode(packet)]
+    return *(frame.to_ndarray(format="rgb24") for frame in shown), *pair[2:]
+
+
+def seen_along(layer: np.ndarray, motion: np.ndarray) -> np.ndarray:
+    """What a layer of frame 2 looks like in frame 1."""
+    rows, columns = np.indices(layer.shape[:2], np.float32)
+    return cv2.remap(layer, columns + motion[0], rows + motion[1], cv2.INTER_LANCZOS4, borderMode=cv2.BORDER_REFLECT)
+
+
+def relief(size: Size, pace: float, rng: np.random.Generator) -> np.ndarray:
+    """The motion (2,H,W) of a layer that bends, and of bumps on it."""
+    bends = np.stack([waves(size, 250, rng) for _ in range(2)]) * pace * rng.uniform(0, 0.6)
+    bumps = waves(size, rng.uniform(15, 70), rng) * min(pace, 4) * 0.25 * rng.random() ** 2
+    return (bends + random_direction(rng)[:, None, None] * bumps).astype(np.float32)
+
+
+def surface(texture: np.ndarray, rng: np.random.Generator) -> np.ndarray:
+    """A texture in float32: fainter, darker, or with a grain."""
+    mean = texture[::8, ::8].mean((0, 1))
+    grain = waves(texture.shape[:2], rng.uniform(1.5, 4), rng)[..., None] * 10 * rng.random() ** 2
+    colours = mean + min(rng.uniform(0.05, 1.5), 1) * (texture - mean) + grain
+    return (colours * rng.uniform(0.4, 1.1)).astype(np.float32)
+
+
+def foliage(size: Size, rng: np.random.Generator) -> np.ndarray:
+    """The mask (H,W) of ragged things with holes."""
+    field = waves(size, 110, rng) + rng.uniform(0.1, 1) * waves(size, rng.uniform(6, 25), rng)
+    return cv2.GaussianBlur((field > rng.uniform(0.3, 1.2)).astype(np.float32), (3, 3), 0.6)
+
+
+def lattice(size: Size, rng: np.random.Generator) -> np.ndarray:
+    """The mask of bars that stand together."""
+    mask, middle = np.zeros(size, np.uint8), rng.random(2) * size[::-1]
+    ways = [random_direction(rng) * rng.uniform(20, 90) for _ in range(2)]
+    for bar in range(rng.integers(3, 14)):
+        ends = (middle + rng.normal(0, 45, 2) + [ways[bar % 2], -ways[bar % 2]]).astype(int).tolist()
+        cv2.line(mask, ends[0], ends[1], (255,), int(np.exp(rng.uniform(0.8, 3.2))), cv2.LINE_AA)
+    return mask / np.float32(255)
+
+
+def blocks(size: Size, rng: np.random.Generator) -> np.ndarray:
+    """The mask of things with straight edges."""
+    mask, angle = np.zeros(size, np.uint8), rng.normal(0, 20)
+    for _ in range(rng.integers(1, 7)):
+        box = cv2.boxPoints(((rng.random(2) * size[::-1]).tolist(), rng.uniform(15, 160, 2).tolist(), angle))
+        cv2.fillConvexPoly(mask, box.astype(np.int32), (255,), cv2.LINE_AA)
+    return mask / np.float32(255)

@@ -1,0 +1,1 @@
+"""One data set a file, and their registry (`known.py`)."""

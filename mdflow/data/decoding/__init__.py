@@ -1,0 +1,1 @@
+"""Bytes to pixels: images, TIFF, EXR, video, flow files, orientation, bit depth."""

@@ -1,0 +1,113 @@
+"""Encoded images and their bytes: between files and the arrays that OpenCV gives."""
+
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import cv2
+import numpy as np
+
+from mdflow.data.decoding.containers import check_image_bytes
+from mdflow.data.decoding.damage import Damage
+from mdflow.data.decoding.endings import IMAGE_SUFFIXES
+from mdflow.data.decoding.exr import MAGIC, decode_exr
+from mdflow.data.decoding.netpbm import decode_netpbm
+from mdflow.data.decoding.tiff import MAGICS, Directories, finished
+from mdflow.errors import InputError
+
+AS_SHOWN = cv2.IMREAD_COLOR | cv2.IMREAD_ANYDEPTH
+WRITTEN = tuple(ending for ending in IMAGE_SUFFIXES if ending != ".exr")
+ENCODED_AS = {".jfif": ".jpg", ".ppm": ".pnm", ".pgm": ".pnm"}
+"""Endings that OpenCV does not write, or for colour or gray alone."""
+
+NETPBM = re.compile(rb"P[1-6]")
+
+
+def read_bytes(path: Path) -> bytes:
+    """The whole file; InputError when it cannot be read."""
+    try:
+        return path.read_bytes()
+    except OSError as error:
+        raise InputError(f"{path} cannot be read: {error.strerror or error}.") from error
+
+
+def write_bytes(path: Path, data: bytes) -> None:
+    """Write the whole file; InputError when that fails, and no half of it stays. What does not open is left alone."""
+    try:
+        with path.open("wb") as file, whole_or_gone(path):
+            file.write(data)
+            file.flush()
+    except OSError as error:
+        raise InputError(f"{path} cannot be written: {error.strerror or error}.") from error
+
+
+@contextmanager
+def whole_or_gone(path: Path) -> Iterator[None]:
+    """Remove an open file that cannot be written to its end, but no device."""
+    try:
+        yield
+    except OSError:
+        if path.is_file():
+            path.unlink()
+        raise
+
+
+def read_pixels(path: Path) -> np.ndarray:
+    """The pixels as they are stored: channels reversed, in the file's own depth.
+
+    Raises InputError when the file is missing, damaged, or claims more pixels than it can hold.
+    """
+    return decode_pixels(read_bytes(path), path)
+
+
+def decode_pixels(data: bytes, path: Path | str) -> np.ndarray:
+    """The pixels of an image file's bytes; `path` says where they are from."""
+    return decode(data, path, cv2.IMREAD_UNCHANGED)
+
+
+def decode_picture(data: bytes, path: Path | str) -> np.ndarray:
+    """The picture as viewers show it, turned as its EXIF data say: (H,W,3), channels reversed, in its own depth.
+
+    TIFF has its own, (H,W) for gray; OpenCV turns them in any case.
+    """
+    return decode(data, path, cv2.IMREAD_UNCHANGED if data[:4] in MAGICS else AS_SHOWN)
+
+
+@contextmanager
+def silent() -> Iterator[None]:
+    """Keep OpenCV from writing about each tag that it does not know; what it refuses is said by whoever asked."""
+    logging = cv2.utils.logging
+    before = logging.setLogLevel(logging.LOG_LEVEL_SILENT)
+    try:
+        yield
+    finally:
+        logging.setLogLevel(before)
+
+
+def decode(data: bytes, path: Path | str, flags: int) -> np.ndarray:
+    """Check an image's bytes and decode them; InputError names the path, what is wrong, and the way out."""
+    try:
+        if data.startswith(MAGIC):
+            return decode_exr(data)
+        check_image_bytes(data)
+        if NETPBM.match(data):
+            return decode_netpbm(data)
+        with silent():
+            pixels = cv2.imdecode(np.frombuffer(data, np.uint8), flags)
+        if pixels is None:
+            raise Damage("its pixels do not decode")
+        if data[:4] in MAGICS:
+            return finished(pixels, next(iter(Directories(data))))
+    except (Damage, cv2.error) as error:
+        damage = error if isinstance(error, Damage) else Damage("its pixels do not decode")
+        raise InputError(f"{path} cannot be read as an image: {damage}; {damage.remedy}.") from error
+    return pixels
+
+
+def write_pixels(path: Path, pixels: np.ndarray) -> None:
+    """Encode pixels, channels reversed, in the format that the suffix names."""
+    if path.suffix.lower() not in WRITTEN:
+        raise InputError(f"Cannot write an image to {path}: expected one of {', '.join(WRITTEN)}.")
+    ending = ENCODED_AS.get(path.suffix.lower(), path.suffix)
+    write_bytes(path, cv2.imencode(ending, np.ascontiguousarray(pixels))[1].tobytes())

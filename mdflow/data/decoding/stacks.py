@@ -1,0 +1,145 @@
+"""TIFF stacks, as microscopes and ImageJ save films: the pictures of one file are the frames of a sequence."""
+
+import mmap
+from collections.abc import Iterable
+from functools import cached_property
+from itertools import islice
+from pathlib import Path
+
+import cv2
+import numpy as np
+
+from mdflow.data.decoding.damage import Damage
+from mdflow.data.decoding.levels import Levels, levels_of_sequence
+from mdflow.data.decoding.pixels import silent
+from mdflow.data.decoding.stack_order import order_of
+from mdflow.data.decoding.tiff import MAGICS, Directories, Page, finished, pages_of
+from mdflow.data.decoding.video import Video
+from mdflow.data.io import as_shown
+from mdflow.errors import InputError
+from mdflow.system.paths import at_home
+
+STACK_SUFFIXES = (".tif", ".tiff")
+LARGEST_DECODED = 2**31 - 1
+"""Bytes of the largest file whose pictures are found by their offsets: OpenCV counts bytes in 32 bits. In a larger one
+it looks for each picture from the first on."""
+
+
+def is_stack(path: Path) -> bool:
+    """Whether a file is a TIFF with several pictures."""
+    if path.suffix.lower() not in STACK_SUFFIXES or not path.is_file():
+        return False
+    try:
+        return len(list(islice(Directories(mapped(path)), 2))) > 1
+    except Damage:
+        return False
+
+
+def stacks_among(paths: Iterable[Path]) -> list[Path]:
+    """The stacks among files; none if the first TIFF is one picture, as then the files themselves are frames."""
+    found = sorted(path for path in paths if path.suffix.lower() in STACK_SUFFIXES)
+    return [path for path in found if is_stack(path)] if found and is_stack(found[0]) else []
+
+
+def open_film(path: Path | str) -> "Video | Stack":
+    """The film in a file."""
+    return Stack(path) if Path(path).suffix.lower() in STACK_SUFFIXES else Video(path)
+
+
+def mapped(path: Path) -> np.ndarray:
+    """The bytes of a TIFF file, read as they are used; what is changed in them does not reach the file."""
+    try:
+        with path.open("rb") as file:
+            data = np.frombuffer(mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_COPY), np.uint8)
+    except (OSError, ValueError) as error:
+        raise Damage(f"{getattr(error, 'strerror', None) or 'it is empty'}") from error
+    if bytes(data[:4]) not in MAGICS:
+        raise Damage("it is not a TIFF file")
+    return data
+
+
+class Stack:
+    """The frames of a TIFF file by number, (H,W,3) uint8 RGB, as a Video gives them; all by the same levels.
+
+    Of several channels, or of depths at each time, the first is taken. Raises InputError for a file that is damaged.
+    """
+
+    def __init__(self, path: Path | str) -> None:
+        self.path = at_home(path)
+        self.data: np.ndarray | None = None
+        try:
+            pages = pages_of(self.bytes)
+            self.order = order_of(pages[0].description if pages else "", len(pages))
+            self.offsets = [pages[place].offset for place in self.order.places]
+        except Damage as damage:
+            raise self.refused(damage) from damage
+
+    def __len__(self) -> int:
+        return len(self.offsets)
+
+    def __getitem__(self, number: int) -> np.ndarray:
+        picture = self.picture(number)
+        return as_shown(picture, None if picture.dtype == np.uint8 else self.levels)
+
+    def __getstate__(self) -> dict[str, object]:
+        return self.__dict__ | {"data": None}
+
+    def look_ahead(self) -> None:
+        """Choose the levels now, so that each worker of a training need not."""
+        _ = self.levels
+
+    @cached_property
+    def levels(self) -> Levels | None:
+        """What is black and white in all frames, None where their type says it."""
+        return levels_of_sequence(self.path, len(self), self.picture)
+
+    @property
+    def bytes(self) -> np.ndarray:
+        """The file, open."""
+        if self.data is None:
+            self.data = mapped(self.path)
+        return self.data
+
+    def picture(self, number: int) -> np.ndarray:
+        """A frame in the file's own depth, (H,W) or (H,W,C) with reversed channels."""
+        number = range(len(self))[number]
+        try:
+            directories = Directories(self.bytes)
+            page, _ = directories.page(self.offsets[number])
+            page.check()
+            with silent():
+                found = self.decode(page)
+        except (Damage, cv2.error) as error:
+            raise self.refused(error, number) from error
+        if found is None:
+            raise self.refused(Damage("its pixels do not decode"), number)
+        return finished(found, page)
+
+    def decode(self, page: Page) -> np.ndarray | None:
+        """Let OpenCV take the picture for the first of the file, which it decodes without looking at the others."""
+        if len(self.bytes) > LARGEST_DECODED:
+            place = [one.offset for one in page.file].index(page.offset)
+            found, pictures = cv2.imreadmulti(str(self.path), place, 1, flags=cv2.IMREAD_UNCHANGED)
+            return pictures[0] if found else None
+        first = page.file.first
+        self.bytes[first : 2 * first] = np.array([page.offset], f"{page.file.order}u{first}").view(np.uint8)
+        return cv2.imdecode(self.bytes, cv2.IMREAD_UNCHANGED)
+
+    def refused(self, error: Exception, number: int | None = None) -> InputError:
+        """What to raise for a damaged file or frame."""
+        where = self.path if number is None else f"Frame {number} of {self.path}"
+        damage = error if isinstance(error, Damage) else Damage("its pixels do not decode")
+        return InputError(f"{where} cannot be read: {damage}; {damage.remedy}.")
+
+    def close(self) -> None:
+        """Let the file go; it opens by itself when it is needed."""
+        self.data = None
+
+    @property
+    def seconds(self) -> np.ndarray:
+        """The time of each frame; one second each where the file does not say."""
+        return np.arange(len(self)) * self.order.interval
+
+    def notes(self) -> list[str]:
+        """What a person should know about the clip."""
+        return [self.order.note] if self.order.note else []

@@ -1,0 +1,109 @@
+"""The film in a video file: its stream, packets and frames as FFmpeg gives them (PyAV)."""
+
+import struct
+from collections.abc import Iterator
+from pathlib import Path
+
+import av
+from av.stream import Disposition
+
+from mdflow.data.decoding.endings import VIDEO_ENDINGS
+from mdflow.errors import InputError
+
+# Containers that hold their frames themselves. FFmpeg also knows text files that name other files or addresses,
+# and takes them for what they are whatever their name: those are not opened.
+CONTAINERS = ",".join(VIDEO_ENDINGS)
+
+BESIDE = Disposition.attached_pic | Disposition.timed_thumbnails | Disposition.still_image | Disposition.dependent
+BOXES = 100  # kinds of them that a file has at most, or else it is another thing
+STILLS = ("mjpeg", "png", "bmp", "gif", "webp", "tiff")
+
+
+def open_video(path: Path) -> av.container.InputContainer:
+    """The file opened for decoding its film; InputError when there is none."""
+    try:
+        # Absolute: FFmpeg takes what stands before a colon for a protocol.
+        container = av.open(
+            str(path.absolute()), options={"format_whitelist": CONTAINERS, "protocol_whitelist": "file"}
+        )
+    except (av.error.FFmpegError, OSError) as error:
+        if lacks_index(path):
+            raise InputError(
+                f"{path} has no index: it was cut off while it was recorded or copied. Copy it again, or rebuild the "
+                "index with a repair tool such as untrunc and another film of the same camera."
+            ) from error
+        raise InputError(f"{path} cannot be opened as a video: {error.strerror or error}.") from error
+    if not container.streams.video or film(container).codec_context is None:
+        container.close()
+        raise InputError(f"{path} has no video stream that can be decoded; save it as .mp4 (H.264).")
+    # Threads do not survive a fork: freeing a decoder or converter in a loader's worker would wait for ever.
+    film(container).codec_context.thread_count = 1
+    return container
+
+
+def lacks_index(path: Path) -> bool:
+    """Whether a file is an MP4 or MOV without its `moov` box, which a camera writes when a recording ends."""
+    boxes: set[bytes] = set()
+    try:
+        with path.open("rb") as file:
+            size = file.seek(0, 2)
+            place = file.seek(0)
+            while place + 8 <= size and len(boxes) < BOXES:
+                length, kind = struct.unpack(">I4s", file.read(8))
+                if length == 1:  # a box beyond 4 GB has its length behind its name
+                    (length,) = struct.unpack(">Q", file.read(8).ljust(8, b"\0"))
+                boxes.add(kind)
+                if length < 8:  # up to the end of the file
+                    break
+                place = file.seek(place + length)
+    except OSError:
+        return False
+    return b"mdat" in boxes and b"moov" not in boxes
+
+
+def film(container: av.container.InputContainer) -> av.VideoStream:
+    """The first video stream that decodes and is no cover or thumbnail; the first of all when there is none."""
+    streams = container.streams.video
+    films = [stream for stream in streams if stream.codec_context and stream.width and not stream.disposition & BESIDE]
+    return next((stream for stream in films if not is_still(stream, films)), streams[0])
+
+
+def is_still(stream: av.VideoStream, streams: list[av.VideoStream]) -> bool:
+    """Whether a stream is a picture beside others, as its length says or, where that is not known, its codec."""
+    others = [other for other in streams if other is not stream]
+    if stream.frames:
+        return stream.frames == 1 and any(other.frames != 1 for other in others)
+    return stream.codec.name in STILLS and any(other.codec.name not in STILLS for other in others)
+
+
+def duration(path: Path) -> float | None:
+    """How many seconds the file says that it lasts, without reading its frames; None when it does not say."""
+    with open_video(path) as container:
+        return None if container.duration is None else container.duration / av.time_base
+
+
+def packets(container: av.container.InputContainer) -> Iterator[av.Packet]:
+    """The packets of the film up to where the file breaks off, the flushing one included."""
+    try:
+        yield from container.demux(film(container))
+    except av.error.FFmpegError:
+        # The rest is not there: those frames are not listed, or raise InputError when they are asked for.
+        return
+
+
+def decode(container: av.container.InputContainer) -> Iterator[av.VideoFrame]:
+    """The frames from here on, those of damaged packets left out."""
+    yield from frames_of(packets(container))
+
+
+def frames_of(packets: Iterator[av.Packet]) -> Iterator[av.VideoFrame]:
+    """What the packets decode to, without damaged frames."""
+    for packet in packets:
+        # A transport stream's reader marks what stands before a gap or a join, whole or not; the decoder sees which.
+        packet.is_corrupt = False
+        try:
+            frames = packet.decode()
+        except av.error.FFmpegError:
+            # Whoever asks for this frame is told; the others are still good.
+            continue
+        yield from (frame for frame in frames if not frame.is_corrupt and frame.pts is not None)

@@ -1,0 +1,1 @@
+"""Frames in order for `predict`: from files, folders and pipes."""

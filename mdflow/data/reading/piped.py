@@ -1,0 +1,119 @@
+"""The film that another program writes into a pipe: frames as they come, however many there will be."""
+
+import os
+import sys
+from collections.abc import Iterator
+from itertools import chain, islice
+from math import ceil
+
+import av
+import numpy as np
+
+from mdflow.data.decoding.levels import choose_levels
+from mdflow.data.decoding.streams import CONTAINERS, decode, film
+from mdflow.data.decoding.upright import deep_gray, is_deep_gray, upright
+from mdflow.data.reading.footage import Footage
+from mdflow.errors import InputError
+
+PIPE = "-"
+SOURCE = "The pipe"
+PICTURES = "png_pipe,ppm_pipe,pgm_pipe,bmp_pipe,tiff_pipe"
+HOW = "ffmpeg -i film.mp4 -f yuv4mpegpipe - | mdflow predict - -o out"
+
+
+class PipedFootage(Footage):
+    """Frames from standard input; no more of them are kept than lie between the two of a pair.
+
+    What FFmpeg can write into a pipe is read: uncompressed frames, films, pictures one after another. Raises InputError
+    when nothing comes, or fewer than two frames.
+    """
+
+    def __init__(self) -> None:
+        self.input = StandardInput()
+        self.container = open_pipe(self.input)
+        stream = film(self.container)
+        rate = stream.average_rate or stream.guessed_rate
+        super().__init__(SOURCE, [], [], float(rate) if rate else None)
+        frames = self.decoded()
+        first = list(islice(frames, 2))
+        if len(first) < 2:
+            raise InputError(f"{SOURCE} gave {len(first)} frame(s); flow needs two or more.")
+        self.levels = choose_levels([deep_gray(first[0])]) if is_deep_gray(first[0].format.name) else None
+        self.notes += [self.levels.sentence(SOURCE)] if self.levels else []
+        self.coming = chain(first, frames)
+
+    def decoded(self) -> Iterator[av.VideoFrame]:
+        """The frames as they come, until the pipe ends or its user ends it."""
+        yield from decode(self.container)
+        self.input.pass_on()
+
+    @property
+    def pair_count(self) -> None:
+        """Nobody knows how many pairs there will be."""
+
+    def frames_before(self, moment: int | float, at_it_too: bool = False) -> int:
+        """How many frames come before a moment, or before and at it."""
+        if isinstance(moment, int):
+            return moment + at_it_too
+        if not self.rate:
+            raise InputError(f"{SOURCE} has no frame rate; give a frame number.")
+        place = moment * self.rate
+        return int(place + 1e-6) + 1 if at_it_too else ceil(place - 1e-6)
+
+    def pairs(self) -> Iterator[tuple[str, np.ndarray, np.ndarray]]:
+        """(name of frame 1, frame 1, frame 2) of all chosen pairs, each as soon as its second frame is there."""
+        waiting: dict[int, np.ndarray] = {}
+        count = 0
+        for number, frame in enumerate(islice(self.coming, self.choice.end)):
+            first, begins = number - self.choice.step, self.choice.begins(number)
+            if not begins and first not in waiting:
+                continue
+            image = upright(frame, self.levels)
+            if first in waiting:
+                before = waiting.pop(first)
+                if before.shape != image.shape:
+                    raise InputError(
+                        f"Frames {first} and {number} of the pipe differ in size; all must have the same size."
+                    )
+                yield f"{first:06d}", before, image
+                count += 1
+            if begins:
+                waiting[number] = image
+        if not count:
+            raise InputError(f"{SOURCE} ended before the first pair that is asked for; lower --from or --step.")
+
+
+class StandardInput:
+    """Bytes as they come: Python's own reader waits for whole blocks, and FFmpeg's does not hear Ctrl+C."""
+
+    def __init__(self) -> None:
+        self.interrupted = False
+
+    def read(self, count: int) -> bytes:
+        """Up to so many bytes, at least one unless the pipe has ended."""
+        try:
+            return os.read(sys.stdin.fileno(), count)
+        except KeyboardInterrupt:  # PyAV passes over what is raised here, and reads on
+            self.interrupted = True
+            return b""
+
+    def pass_on(self) -> None:
+        """Raise what was caught."""
+        if self.interrupted:
+            raise KeyboardInterrupt
+
+
+def open_pipe(source: StandardInput) -> av.container.InputContainer:
+    """Standard input, opened for decoding its film; InputError when that is not possible."""
+    if sys.stdin is not None and sys.stdin.isatty():
+        raise InputError(f"'{PIPE}' reads a film that another program writes into a pipe. For example: {HOW}")
+    # Without this FFmpeg waits for twenty frames before it gives the first, to measure how fast they come.
+    options = {"fpsprobesize": "0", "format_whitelist": f"{CONTAINERS},{PICTURES}", "protocol_whitelist": ""}
+    try:
+        container = av.open(source, options=options)
+    except (av.error.FFmpegError, OSError) as error:
+        source.pass_on()
+        raise InputError(f"{SOURCE} is empty, or holds no film that says its own size. For example: {HOW}") from error
+    if not container.streams.video or film(container).codec_context is None:
+        raise InputError(f"{SOURCE} holds no film that can be decoded. For example: {HOW}")
+    return container

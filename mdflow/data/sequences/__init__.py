@@ -1,0 +1,1 @@
+"""Which images of a folder are a sequence, and in which order."""

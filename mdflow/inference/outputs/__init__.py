@@ -1,0 +1,1 @@
+"""What `predict` writes: flow files, pictures, videos and tables."""

@@ -1,0 +1,46 @@
+"""Flow as two gray JPEGs a frame, which programs for action recognition learn from.
+
+The encoding and the names are those of dense_flow (Wang et al., ECCV 2016), which TSN, TSM and MMAction2 read.
+"""
+
+from pathlib import Path
+from typing import Self
+
+import numpy as np
+
+from mdflow.data.io import write_image
+from mdflow.inference.outputs.results import make_folder
+
+BOUND = 20.0
+"""The displacement in pixels that is white, by common use."""
+
+
+def gray_levels(component: np.ndarray, bound: float) -> np.ndarray:
+    """Displacements (H,W) from -bound to bound as gray levels 0 to 255; what is beyond has the last one."""
+    return np.rint(np.clip((component + bound) * (255 / (2 * bound)), 0, 255)).astype(np.uint8)
+
+
+class GrayFlow:
+    """FOLDER/flow_x_00001.jpg and flow_y_00001.jpg, in place of inference.results.Results.
+
+    Pairs are counted from 1 without a gap, whatever their frames are called, as the programs ask for each number.
+    """
+
+    def __init__(self, folder: Path, bound: float = BOUND) -> None:
+        make_folder(folder)
+        self.folder = folder
+        self.bound = bound
+        self.count = 0
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        """Nothing stays open."""
+
+    def write_forward(self, name: str, flow12: np.ndarray) -> None:
+        """Write the flow (H,W,2) of the next pair."""
+        self.count += 1
+        for axis, letter in enumerate("xy"):
+            path = self.folder / f"flow_{letter}_{self.count:05d}.jpg"
+            write_image(path, gray_levels(flow12[..., axis], self.bound))

@@ -1,0 +1,1 @@
+"""The refiner behind a network: candidate fusion and variational steps."""

@@ -1,0 +1,265 @@
+"""The review of a network's flow: edges put where the images have them, and small fast things found.
+
+A light network blurs motion across edges, and loses what is smaller than the way it moves. So, from coarse cells to
+fine ones, four kinds of step take turns: a *search* for each cell's best match however far off, a *vote* in which a
+learned scorer chooses among a cell's own motion, its neighbours' and that match, a variational step that *settles* the
+flow by learned weights, and a plain *solve* for the last part of a pixel.
+The way back may take the same steps and *meet* the way there: each then knows what the other has found.
+Which steps a speed takes is its plan (mdflow.inference.refiner.plans).
+"""
+
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+import cv2
+import numpy as np
+import torch
+
+from mdflow.inference.refiner.backward import inverse, sketch_back
+from mdflow.inference.refiner.carrying import better_of, carried
+from mdflow.inference.refiner.plans import PLANS, Meet, Reverse, Search, Settle, Solve, Step, Vote, weights_of
+from mdflow.inference.refiner.refinement import SMALLEST, gray_levels
+from mdflow.inference.refiner.special_cases import kept_where_exact, with_still_ground
+from mdflow.kernels.refinement import refine_flow
+from mdflow.kernels.review import CAMERA, Pair
+from mdflow.kernels.settling import Overlay, rimmed
+from mdflow.ops.padding import Fit
+
+BLUR = 0.7  # pixels, of the frames for a solve: sharper ones draw the flow to whole pixels
+FLAT, BEYOND = 0.5, 1.9  # of a solve: bolder than behind a network alone, since it starts from coarser cells
+MOST_VOTERS = 9_000_000  # in larger frames than 4K single pixels have no vote: it would take gigabytes
+SAMPLES = 400  # cells that say how the camera moves
+
+
+class Grid(NamedTuple):
+    """Flows (...,2,rows,columns) on cells of so many pixels a side, a power of two; lengths are in cells."""
+
+    flows: np.ndarray
+    cell: int
+
+
+class Review:
+    """Two images (H,W,3) uint8 RGB and a flow between them, step by step."""
+
+    def __init__(self, image1: np.ndarray, image2: np.ndarray, flow: Grid) -> None:
+        self.images, self.size = (image1, image2), image1.shape[:2]
+        self.flow = self.earlier = self.network = flow
+        self.matches: Grid | None = None
+        self.back: Review | None = None
+        self._cameras: dict[int, np.ndarray] = {}
+        self.forget_images()
+
+    def forget_images(self) -> None:
+        """Free what was made of the images; it is made again where a step needs it."""
+        self._pixels: dict[int, list[np.ndarray]] = {}
+        self._rimmed: dict[int, list[np.ndarray]] = {}
+        self._pairs: dict[int, Pair] = {}
+        if self.back is not None:
+            self.back.forget_images()
+
+    def follow(self, plan: Sequence[Step], weights: Mapping[str, np.ndarray], first: int = 0) -> None:
+        """Take the steps of a plan from the place `first` on; `weights` are those of its steps, by their places."""
+        for place in range(first, len(plan)):
+            self.take(plan[place], weights.get(str(place)))
+
+    def recall(self, before: np.ndarray) -> None:
+        """In a film, start from the flow (2,H,W) of the pair before where that goes on and fits better."""
+        cell = min(self.flow.cell, 4)
+        guess = carried(self.on(cell, Grid(before, 1)))
+        gray1, gray2 = self.grays(cell)
+        self.flow = Grid(better_of(gray1, gray2, self.on(cell, self.flow), guess), cell)
+
+    def take(self, step: Step, weights: np.ndarray | None = None) -> None:
+        """One step; those that were learned need their weights."""
+        if step.cell == 1 and not isinstance(step, Solve) and self.size[0] * self.size[1] > MOST_VOTERS:
+            return
+        if isinstance(step, Reverse):
+            sketch = Grid(sketch_back(self.pixels(step.cell)), step.cell)
+            self.back = Review(self.images[1], self.images[0], sketch)
+        elif isinstance(step, Meet):
+            assert self.back is not None  # a plan reverses first
+            self.meet(self.back, step.cell)
+            if step.last:
+                self.back = None
+            else:
+                self.back.meet(self, step.cell)
+        else:
+            self.advance(step, weights)
+            if self.back is not None:
+                self.back.advance(step, weights)
+
+    def advance(self, step: Search | Vote | Settle | Solve, weights: np.ndarray | None) -> None:
+        """A step of this way alone."""
+        if isinstance(step, Search):
+            flow = self.on(step.cell, self.flow)
+            guesses = np.stack([flow, -flow]) if self.matches is None else self.on(step.cell, self.matches, sharp=True)
+            self.matches = Grid(self.pair(step.cell).search(flow, guesses, step.sweeps, step.trials), step.cell)
+            return
+        if isinstance(step, Vote):
+            assert weights is not None
+            found = self.pair(step.cell).vote(*self.fields(step), step.candidates, step.calm / step.cell, weights)
+            if step.cell == 1:
+                found = kept_where_exact(self.images, self.on(1, self.flow), found)
+        elif isinstance(step, Settle):
+            assert weights is not None
+            found = self.on(step.cell, self.flow)
+            if min(found.shape[1:]) > 1:
+                found = self.overlay(step.cell, found).settled(step.hidden, step.depth, step.sweeps, weights)
+        else:
+            found = self.solved(step)
+        self.earlier, self.flow = self.flow, Grid(found, step.cell)
+
+    def result(self) -> np.ndarray:
+        """The flow (2,H,W) in pixels, when all steps are taken."""
+        return with_still_ground(self.images, self.on(1, self.flow))
+
+    def meet(self, other: "Review", cell: int) -> None:
+        """Take the flow of the other way as the matches of image 2, and its inverse as those of image 1."""
+        back = other.on(cell, other.flow)
+        self.matches = Grid(np.stack([inverse(back, self.on(cell, self.flow)), back]), cell)
+
+    def solved(self, step: Solve) -> np.ndarray:
+        """The flow after a solve."""
+        flow = self.on(step.cell, self.flow)
+        if min(flow.shape[1:]) < SMALLEST:
+            return flow
+        gray1, gray2 = map(torch.from_numpy, self.grays(step.cell))
+        return refine_flow(
+            gray1, gray2, torch.from_numpy(flow), step.points, step.sweeps, step.softness, FLAT, BEYOND
+        ).numpy()
+
+    def overlay(self, cell: int, flow: np.ndarray) -> Overlay:
+        """What a settling of a flow on such cells sees."""
+        if cell not in self._rimmed:
+            self._rimmed[cell] = [rimmed(image) for image in self.pixels(cell)]
+        return Overlay(self.pixels(2 * cell), self._rimmed[cell], flow, self.camera(cell, flow))
+
+    def camera(self, cell: int, flow: np.ndarray) -> np.ndarray:
+        """`camera_model` of the first flow on such cells."""
+        if cell not in self._cameras:
+            self._cameras[cell] = camera_model(flow)
+        return self._cameras[cell]
+
+    def fields(self, vote: Vote) -> tuple[np.ndarray, np.ndarray]:
+        """The flows that a vote's candidates are taken from, and the matches of image 2."""
+        assert self.matches is not None  # a plan begins with a search
+        flow, (forth, back) = self.on(vote.cell, self.flow), self.on(vote.cell, self.matches, sharp=True)
+        camera = affine_flow(self.camera(vote.cell, flow), flow.shape[1:])
+        more = [self.earlier, self.network][: max(0, *(one.field - CAMERA for one in vote.candidates))]
+        return np.stack([flow, forth, camera, *(self.on(vote.cell, grid) for grid in more)]), back
+
+    def on(self, cell: int, grid: Grid, sharp: bool = False) -> np.ndarray:
+        """Flows on cells of another size; `sharp`: finer ones repeat their cell's, so that no motion is made up."""
+        if cell == grid.cell:
+            return grid.flows
+        rows, columns = (-(-side // cell) for side in self.size)
+        planes, times = grid.flows.reshape(-1, *grid.flows.shape[-2:]), grid.cell / cell
+        if times < 1:
+            found = np.stack([shrunk(plane, cell // grid.cell) for plane in planes]) * times
+        else:
+            found = np.empty((len(planes), *(int(side * times) for side in planes.shape[1:])), np.float32)
+            for plane, larger in zip(planes * times, found, strict=True):
+                cv2.resize(
+                    plane, larger.shape[::-1], larger, interpolation=cv2.INTER_NEAREST if sharp else cv2.INTER_LINEAR
+                )
+        return found[:, :rows, :columns].reshape(*grid.flows.shape[:-2], rows, columns)
+
+    def pair(self, cell: int) -> Pair:
+        """The images at the size where a cell has 2×2 pixels."""
+        if cell not in self._pairs:
+            self._pairs[cell] = Pair(*self.pixels(cell))
+        return self._pairs[cell]
+
+    def pixels(self, cell: int) -> list[np.ndarray]:
+        """What `pair` is made of."""
+        if cell not in self._pixels:
+            if cell == 2:
+                self._pixels[cell] = [cv2.cvtColor(image, cv2.COLOR_RGB2RGBA) for image in self.images]
+            elif cell == 1:
+                self._pixels[cell] = [cv2.resize(image, None, fx=2, fy=2) for image in self.pixels(2)]
+            else:
+                self._pixels[cell] = [halved(image) for image in self.pixels(cell // 2)]
+        return self._pixels[cell]
+
+    def grays(self, cell: int) -> Sequence[np.ndarray]:
+        """The gray levels of cells."""
+        if cell == 1:
+            return [cv2.GaussianBlur(gray_levels(image), (3, 3), BLUR) for image in self.images]
+        return [gray_levels(image) for image in self.pixels(2 * cell)]
+
+
+def reviewed(
+    speed: str, image1: np.ndarray, image2: np.ndarray, sketch: Grid, before: np.ndarray | None = None
+) -> np.ndarray:
+    """The flow (2,H,W) in pixels after the plan of a speed; `before`: that of the pair before in a film."""
+    review = Review(image1, image2, sketch)
+    if before is not None:
+        review.recall(before)
+    review.follow(PLANS[speed], weights_of(speed))
+    return review.result()
+
+
+def reviewed_both_ways(image1: np.ndarray, image2: np.ndarray, forth: Grid, back: Grid) -> list[np.ndarray]:
+    """The flows there and back after the plan of "best", from a sketch of each: in two thirds of the time of two."""
+    review, other = Review(image1, image2, forth), Review(image2, image1, back)
+    review.back = other
+    plan = [Meet(step.cell) if isinstance(step, Meet) else step for step in PLANS["best"]]
+    review.follow(plan, weights_of("best"), first=1)  # behind its Reverse
+    return [review.result(), other.result()]
+
+
+def grid_of(flow: np.ndarray, fit: Fit) -> Grid:
+    """A network's flow (2,h,w) of fitted frames, in pixels of its own grid, on cells of the frames themselves."""
+    inner, original = np.array(fit.inner[::-1]), np.array(fit.original[::-1])
+    first, last = np.array([fit.left, fit.top]), np.array([fit.right, fit.bottom])
+    across = (first + inner + last) / flow.shape[:0:-1]  # fitted pixels from one of its vectors to the next
+    cell = 8 if across.min() >= 8 or (across * original / inner).min() > 6 else 2
+    step = cell * inner / original / across
+    to_source = np.column_stack([np.diag(step), first / across + (step - 1) / 2])
+    size, flags = (-(-original // cell)).tolist(), cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
+    planes = [cv2.warpAffine(plane, to_source, size, flags=flags, borderMode=cv2.BORDER_REPLICATE) for plane in flow]
+    return Grid(np.stack(planes) / step.astype(np.float32)[:, None, None], cell)
+
+
+def halved(image: np.ndarray) -> np.ndarray:
+    """An image at half its size. Unblurred, fine patterns would turn into coarse ones that move otherwise."""
+    return shrunk(cv2.GaussianBlur(image, (3, 3), 0, borderType=cv2.BORDER_REPLICATE), 2)
+
+
+def shrunk(image: np.ndarray, times: int) -> np.ndarray:
+    """The means of squares with sides of a power of two; the last row and column are repeated to fill theirs."""
+    for _ in range(times.bit_length() - 1):
+        below, right = image.shape[0] % 2, image.shape[1] % 2
+        if below or right:
+            image = cv2.copyMakeBorder(image, 0, below, 0, right, cv2.BORDER_REPLICATE)
+        image = cv2.resize(image, None, fx=0.5, fy=0.5, interpolation=cv2.INTER_AREA)
+    return image
+
+
+def camera_motion(flow: np.ndarray) -> np.ndarray:
+    """The affine flow (2,h,w) that most of a flow follows."""
+    return affine_flow(camera_model(flow), flow.shape[1:])
+
+
+def affine_flow(model: np.ndarray, size: tuple[int, ...]) -> np.ndarray:
+    """The flow (2,h,w) of a `camera_model`."""
+    corner, across, downwards = model[..., None, None]
+    down, right = (np.arange(side, dtype=np.float32) for side in size)
+    return corner + across * right + downwards * down[:, None]
+
+
+def camera_model(flow: np.ndarray) -> np.ndarray:
+    """The factors (3,2) of 1, column and row in `camera_motion`, by reweighted least squares."""
+    step = max(int((flow[0].size / SAMPLES) ** 0.5), 1)
+    down, right = (np.linspace(-1, 1, side, dtype=np.float32) for side in flow.shape[1:])
+    places = np.stack(np.broadcast_arrays(1.0, right[::step], down[::step, None])).reshape(3, -1)
+    motions = flow[:, ::step, ::step].reshape(2, -1)
+    off = motions - np.median(motions, axis=1, keepdims=True)
+    for power in (1, 1, 1, 2, 2, 2):
+        weighted = places / (1 + 20 * np.hypot(*off)) ** power
+        weighted /= weighted[0].sum()
+        model = np.linalg.solve(weighted @ places.T + 1e-6 * np.eye(3), weighted @ motions.T)
+        off = motions - model.T @ places
+    middle, across, downwards = model
+    rows, columns = (max(side - 1, 1) / 2 for side in flow.shape[1:])
+    return np.array([middle - across - downwards, across / columns, downwards / rows], np.float32)

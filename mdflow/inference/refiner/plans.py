@@ -1,0 +1,144 @@
+"""The steps that the review (pipeline.py) takes at each speed, and the weights of those that learn.
+
+Weights belong to their plan: after a change, scripts/train_review.py makes new ones.
+"""
+
+from functools import cache
+from pathlib import Path
+from typing import NamedTuple
+
+import numpy as np
+from safetensors.numpy import load_file
+
+from mdflow.kernels.refinement import SOFTNESS
+from mdflow.kernels.review import CAMERA, FLOW, MATCHES, Candidate
+
+EARLIER, NETWORK = CAMERA + 1, CAMERA + 2  # more fields: the flow before the last step, and as the network gave it
+WEIGHTS = Path(__file__).parents[1] / "weights"
+
+
+class Search(NamedTuple):
+    """Matches for cells of so many pixels a side, from those so far: in each sweep so many trials a cell."""
+
+    cell: int
+    sweeps: int
+    trials: int
+
+
+class Vote(NamedTuple):
+    """Cells of so many pixels a side choose among candidates, by a scorer whose first layer is `hidden` wide.
+
+    calm: to save time, a cell has no vote where its neighbours all move like it within so many pixels.
+    """
+
+    cell: int
+    candidates: tuple[Candidate, ...]
+    hidden: int = 16
+    calm: float = 0.0
+
+
+class Solve(NamedTuple):
+    """The variational refinement on cells of so many pixels a side, with the arguments of `refine_flow`."""
+
+    cell: int
+    points: int = 1
+    sweeps: int = 10
+    softness: float = SOFTNESS
+
+
+class Settle(NamedTuple):
+    """A solve in so many sweeps whose weights a network gives: `hidden` wide, with `depth` layers between its ends."""
+
+    cell: int
+    hidden: int = 16
+    depth: int = 2
+    sweeps: int = 8
+
+
+class Reverse(NamedTuple):
+    """From here on the way back takes every step too. It starts from LadderFlow's flow on such cells."""
+
+    cell: int
+
+
+class Meet(NamedTuple):
+    """Each way gets the other's flow on such cells in place of its matches; at the `last` meeting the way back ends."""
+
+    cell: int
+    last: bool = False
+
+
+Step = Search | Vote | Solve | Settle | Reverse | Meet
+
+
+def own(last: int, *more: int) -> tuple[Candidate, ...]:
+    """What the fields up to this one, and `more`, have at the cell itself."""
+    return tuple(map(Candidate, [*range(last + 1), *more]))
+
+
+def sides(away: int, field: int = FLOW) -> tuple[Candidate, ...]:
+    """The four neighbours that are so many cells away in its row and column."""
+    return tuple(Candidate(field, *way) for way in ((away, 0), (-away, 0), (0, away), (0, -away)))
+
+
+def corners(away: int, field: int = FLOW) -> tuple[Candidate, ...]:
+    """The four on its diagonals."""
+    return tuple(Candidate(field, right, down) for down in (away, -away) for right in (away, -away))
+
+
+COARSE: tuple[Step, ...] = (
+    Search(16, 4, 8),
+    Search(8, 2, 8),
+    Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES), 24),
+    Settle(8, 32, 4, 14),
+    Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(8), 24),
+    Settle(8, 32, 4, 14),
+    Settle(4, 16, 4, 16),
+    Search(4, 2, 3),
+    Vote(4, own(EARLIER) + sides(1) + corners(3) + sides(8), calm=0.5),
+    Settle(4, 16, 4, 16),
+    Vote(4, own(MATCHES) + corners(1) + sides(3) + corners(12), calm=1),
+    Settle(4, 16, 3, 16),
+)
+PLANS: dict[str, tuple[Step, ...]] = {
+    "fast": (
+        Search(16, 3, 8),
+        Search(8, 1, 4),
+        Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES), 24),
+        Settle(8, 32, 4, 14),
+        Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(8), 24),
+        Settle(4, 16, 4, 16),
+        Settle(2, 8, 1, 12),
+        Solve(1, 1, 6, softness=0.04),
+    ),
+    "balanced": (*COARSE, Settle(2, 16, 1, 16), Solve(1, 1)),
+    "best": (
+        Reverse(4),
+        *COARSE,
+        Meet(4),
+        Vote(4, own(CAMERA, NETWORK) + corners(1) + sides(3) + corners(8) + sides(24) + sides(2, MATCHES), 32),
+        Settle(4, 32, 4, 20),
+        Search(4, 3, 8),
+        Vote(4, own(CAMERA) + sides(1) + corners(2) + sides(6) + corners(16) + corners(1, MATCHES), 32),
+        Settle(4, 32, 4, 20),
+        Settle(2, 16, 1, 16),
+        Meet(2),
+        Vote(2, own(CAMERA) + sides(1) + corners(2) + sides(6) + corners(12), 24),
+        Settle(2, 32, 3, 20),
+        Solve(1, 1),
+        Meet(1, last=True),
+        Vote(1, own(MATCHES, EARLIER) + sides(1) + corners(2) + sides(4), 24),
+        Vote(1, own(FLOW) + corners(1) + sides(2) + corners(6), calm=0.5),
+    ),
+}
+
+
+def weights_file(speed: str, folder: Path = WEIGHTS) -> Path:
+    """Where the weights of a plan are."""
+    return folder / f"{speed}.safetensors"
+
+
+@cache
+def weights_of(speed: str) -> dict[str, np.ndarray]:
+    """The weights of each vote and settling of a plan, by its place in it."""
+    return load_file(weights_file(speed))

@@ -1,0 +1,76 @@
+"""The optimiser's step: its rate, and that nothing moves where a loss or a gradient is not finite."""
+
+from functools import reduce
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from mdflow.config import OptimiserConfig
+from mdflow.errors import InputError
+from mdflow.networks.network import FlowNetwork
+from mdflow.system import ranks
+from mdflow.training.muon import Orthogonal
+
+
+def make_optimiser(learner: FlowNetwork, config: OptimiserConfig) -> torch.optim.Optimizer:
+    """AdamW, Adam or Muon, as the config says, for what of the network learns."""
+    learning = {name: parameter for name, parameter in learner.named_parameters() if parameter.requires_grad}
+    free = [name for name in learning if name.endswith("bias") and not config.decay_biases]
+    groups: list[dict[str, Any]] = [{"params": [parameter for name, parameter in learning.items() if name not in free]}]
+    if free:
+        groups.append({"params": [learning[name] for name in free], "weight_decay": 0.0})
+    kind = Orthogonal if config.orthogonal else torch.optim.AdamW if config.decoupled else torch.optim.Adam
+    # Fused: one pass over each weight in place of eight.
+    return kind(groups, lr=config.learning_rate, weight_decay=config.weight_decay, fused=True)
+
+
+def set_rate(optimiser: torch.optim.Optimizer, config: OptimiserConfig, number: int, steps: int) -> None:
+    """Linear warm-up, constant, linear decay to `final` of the rate; halved at each of `halve_at`."""
+    done = (number + 1) / steps
+    factor = 1.0
+    if done < config.warm_up:
+        factor = done / config.warm_up
+    elif done > config.constant:
+        factor = 1 - (1 - config.final) * (done - config.constant) / max(1 - config.constant, 1e-9)
+    factor *= 0.5 ** sum(done > share for share in config.halve_at)
+    for group in optimiser.param_groups:
+        group["lr"] = config.learning_rate * factor
+
+
+def total(terms: dict[str, Tensor]) -> Tensor:
+    """The sum of the terms; InputError if there are none."""
+    if not terms:
+        raise InputError("All loss weights are 0; set at least one above 0.")
+    return reduce(torch.add, terms.values())
+
+
+def update(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer, clip: float) -> bool:
+    """One step of the optimiser, gradients clipped to the norm; False, and no step, if loss or norm is not finite.
+
+    Of several ranks all take the same step, by the mean of their gradients, or none does.
+    """
+    optimiser.zero_grad(set_to_none=True)
+    loss.backward()
+    return descend(learner, loss, optimiser, clip)
+
+
+def descend(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer, clip: float) -> bool:
+    """What `update` does once the gradients are there."""
+    ranks.average_gradients(learner)
+    norm = torch.nn.utils.clip_grad_norm_(learner.parameters(), clip)
+    if not torch.isfinite(norm + ranks.mean(loss.detach())):
+        return False
+    optimiser.step()
+    return True
+
+
+def statistics_of(learner: FlowNetwork) -> list[tuple[Tensor, Tensor]]:
+    """Its buffers, each with a copy to `put_back`."""
+    return [(buffer, buffer.clone()) for buffer in learner.buffers()]
+
+
+def put_back(statistics: list[tuple[Tensor, Tensor]]) -> None:
+    """Give buffers, such as batch normalisation's statistics, the values that they had before a step."""
+    for buffer, value in statistics:
+        buffer.copy_(value)

@@ -1,0 +1,1 @@
+"""How the refiner is trained."""

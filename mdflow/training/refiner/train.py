@@ -1,0 +1,180 @@
+"""Training the networks of a review (mdflow.inference.refiner), one step after the other, on pairs with exact flow."""
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+import numpy as np
+import torch
+from torch import Tensor, nn
+from tqdm import tqdm
+
+from mdflow.inference.refiner.pipeline import Grid, Review, shrunk
+from mdflow.inference.refiner.plans import Settle, Step, Vote
+from mdflow.kernels.review import FEATURES, SECOND
+from mdflow.kernels.settling import EVIDENCE
+from mdflow.training.muon import Orthogonal
+from mdflow.training.refiner.variational import Settler
+
+CELLS, BATCH = 500, 256  # cells that are taken of a pair, and for a step
+RATE = 1e-2
+PATCH, PATCHES, AT_ONCE = 40, 2, 6  # for a settling: cells a side, how many such of a pair, and for a step
+DECIDED = 0.1  # weight of the candidates' own errors: a right mean of wrong motions is luck
+SMALL = 0.3  # pixels of mean error: beyond it a pair counts less, so that a few lost ones do not decide
+
+
+class Lesson(NamedTuple):
+    """A review under way, the true flow (2,H,W) in pixels, and where that is known (H,W)."""
+
+    review: Review
+    truth: np.ndarray
+    known: np.ndarray
+
+    def on(self, cell: int) -> tuple[np.ndarray, np.ndarray]:
+        """The true flow on such cells, and those where all of it is known."""
+        truth = self.review.on(cell, Grid(self.truth.astype(np.float32), 1))
+        return truth, shrunk(self.known.astype(np.float32), cell) == 1
+
+
+class Examples(NamedTuple):
+    """Of n cells with K candidates: evidence (n,K,FEATURES), motion less the truth (n,K,2) in pixels, weight (n,)."""
+
+    evidence: Tensor
+    errors: Tensor
+    weights: Tensor
+
+
+class Scorer(nn.Module):
+    """The plain twin of the scorer in vote.cpp; it standardises its inputs as those of `typical` (n,K,FEATURES)."""
+
+    def __init__(self, typical: Tensor, hidden: int) -> None:
+        super().__init__()
+        self.mean, self.deviation = typical.mean((0, 1)), typical.std((0, 1)) + 1e-3
+        self.of_candidate, self.of_own = (nn.Linear(FEATURES, hidden, bias=False) for _ in range(2))
+        self.biases = nn.Parameter(torch.zeros(typical.shape[1], hidden))
+        self.second, self.last = nn.Linear(hidden, SECOND), nn.Linear(SECOND, 1, bias=False)
+        nn.init.constant_(self.second.bias, 0.5)  # of so few units none may start dead
+
+    def forward(self, evidence: Tensor) -> Tensor:
+        """The share (n,K) of each candidate."""
+        evidence = (evidence - self.mean).div_(self.deviation)
+        # Candidates differ little from the cell's own motion, so the difference is learned from.
+        own = evidence[:, :1]
+        units = self.of_candidate(evidence - own) + self.of_own(own) + self.biases
+        return self.last(self.second(units.relu_()).relu())[..., 0].softmax(1)
+
+    @torch.no_grad()
+    def packed(self) -> np.ndarray:
+        """The weights as the kernel reads them, for evidence as it comes."""
+        candidate, own = self.of_candidate.weight / self.deviation, self.of_own.weight / self.deviation
+        parts = candidate.T, (own - candidate).T, self.second.weight.T, self.second.bias, self.last.weight
+        return torch.cat([part.flatten() for part in (*parts, self.biases - own @ self.mean)]).numpy()
+
+
+def examples_of(lesson: Lesson, vote: Vote, count: int, rng: np.random.Generator) -> Examples:
+    """About so many cells of a pair: wrong ones are drawn more often, and count as much less."""
+    review = lesson.review
+    fields, back = review.fields(vote)
+    truth, known = lesson.on(vote.cell)
+    error = vote.cell * np.linalg.norm(fields[0] - truth, axis=0) * known
+    need = (error + 0.5 * error.mean() + 0.01) ** 0.8
+    chance = np.minimum(count * need / need.sum(), 1)
+    chosen = known & (rng.random(chance.shape, np.float32) < chance)
+    motions, evidence = review.pair(vote.cell).evidence(fields, back, vote.candidates, vote.calm / vote.cell, chosen)
+    errors = vote.cell * (motions - truth[:, chosen].T[:, None])
+    weights = count / (chance[chosen] * chance.size * (error.mean() + SMALL) ** 0.5)
+    votes = np.isfinite(errors[:, 0, 0])
+    seen, off, counts = (torch.from_numpy(each[votes]) for each in (evidence, errors, weights))
+    return Examples(seen.half(), off, counts)
+
+
+def fit(parts: Sequence[Examples], hidden: int, steps: int) -> Scorer:
+    """A scorer that brings the vote near to the truth."""
+    evidence, errors, weights = (torch.cat(column) for column in zip(*parts, strict=True))
+    alone, errors = errors.norm(dim=2), errors.transpose(1, 2).contiguous()
+    scorer = Scorer(evidence[:: len(evidence) // 10_000 + 1].float(), hidden)
+
+    def loss() -> Tensor:
+        batch = torch.randint(len(evidence), (BATCH,))
+        shares = scorer(evidence.index_select(0, batch).float())
+        voted = (shares[:, None] * errors.index_select(0, batch)).sum(2).norm(dim=1)
+        return weights[batch] * (voted + DECIDED * (shares * alone.index_select(0, batch)).sum(1))
+
+    descend(scorer, loss, steps, RATE)
+    return scorer
+
+
+def descend(network: nn.Module, loss: Callable[[], Tensor], steps: int, rate: float) -> None:
+    """Lower the mean of a loss; gradients are all clipped to one length, since a few are very large."""
+    optimiser = Orthogonal(network.parameters(), rate, betas=(0.9, 0.99), weight_decay=0.01, fused=True)
+    for step in range(steps):
+        optimiser.param_groups[0]["lr"] = rate * min((step + 1) / 30, 1 - step / steps)
+        optimiser.zero_grad()
+        loss().mean().backward()
+        nn.utils.clip_grad_norm_(network.parameters(), 0.1, foreach=True)
+        optimiser.step()
+
+
+def patches_of(lesson: Lesson, step: Settle, rng: np.random.Generator) -> list[Tensor]:
+    """Parts (C,PATCH,PATCH) of a pair: evidence, flow, truth, and how much each cell counts.
+
+    Fine cells are for the last part of a pixel, so there a pair with large errors counts still less.
+    """
+    review = lesson.review
+    flow = review.on(step.cell, review.flow)
+    truth, known = lesson.on(step.cell)
+    error = step.cell * np.linalg.norm(flow - truth, axis=0) * known
+    weights = step.cell * known[None] / np.float32(error.mean() + SMALL) ** (0.5 if step.cell > 4 else 0.75)
+    maps = review.overlay(step.cell, flow).evidence(), flow, truth, weights.astype(np.float32)
+    room = np.maximum(np.array(known.shape) - PATCH, 0)
+    corners = rng.integers(-PATCH // 4, room + PATCH // 4, (PATCHES, 2)).clip(0, room)  # or the rim would be rare
+    return [
+        torch.from_numpy(np.concatenate([one[:, y : y + PATCH, x : x + PATCH] for one in maps])) for y, x in corners
+    ]
+
+
+def fit_settler(patches: Sequence[Tensor], step: Settle, steps: int) -> Settler:
+    """A settler that brings the flow near to the truth."""
+    settler = Settler(step, torch.stack(list(patches[:: len(patches) // 200 + 1]), 1))
+
+    def loss() -> Tensor:
+        batch = torch.stack([patches[index] for index in torch.randint(len(patches), (AT_ONCE,))], 1)
+        evidence, flow, truth, weights = batch.split([sum(EVIDENCE), 2, 2, 1])
+        return weights * ((settler(evidence, flow) - truth).square().sum(0) + 1e-6).sqrt()
+
+    descend(settler, loss, steps, 2 * RATE)
+    return settler
+
+
+def train_review(
+    plan: Sequence[Step],
+    lessons: Sequence[Lesson],
+    steps: int,
+    seed: int = 0,
+    borrowed: Mapping[Step, np.ndarray] | None = None,
+) -> dict[str, np.ndarray]:
+    """The weights of a plan by their places, each learned from what those before left.
+
+    A vote learns in so many steps, a settling in a quarter of them. One that comes again keeps its weights, and so
+    does one that is `borrowed`.
+    """
+    rng = np.random.default_rng(seed)
+    torch.manual_seed(seed)
+    weights: dict[str, np.ndarray] = {}
+    known, done = dict(borrowed or {}), 0
+
+    def brought_to(place: int) -> Iterator[Lesson]:
+        for lesson in tqdm(lessons, desc=f"step {place + 1} of {len(plan)}", disable=None):
+            lesson.review.follow(plan[:place], weights, done)
+            yield lesson
+            lesson.review.forget_images()
+
+    for place, step in enumerate(plan):
+        if isinstance(step, Vote) and step not in known:
+            parts = [examples_of(lesson, step, CELLS, rng) for lesson in brought_to(place)]
+            known[step], done = fit(parts, step.hidden, steps).packed(), place
+        elif isinstance(step, Settle) and step not in known:
+            patches = [patch for lesson in brought_to(place) for patch in patches_of(lesson, step, rng)]
+            known[step], done = fit_settler(patches, step, steps // 4).packed(), place
+        if step in known:
+            weights[str(place)] = known[step]
+    return weights

@@ -1,0 +1,86 @@
+"""Flow for laboratories, read back by tifffile and by the csv module."""
+
+import csv
+
+import numpy as np
+import pytest
+
+from mdflow.commands import main
+from mdflow.data.io import write_image
+from mdflow.errors import InputError
+from mdflow.inference.outputs import measurements
+from mdflow.inference.outputs.measurements import FlowStack, Quantity, Scale, VectorTable, read_quantity
+
+tifffile = pytest.importorskip("tifffile")
+FLOW = np.random.default_rng(0).normal(0, 5, (40, 50, 2)).astype(np.float32)
+MICRONS = Scale(Quantity(0.5, "um"), Quantity(0.25, "s"))  # a pixel a frame is 2 um/s
+
+
+def written(output, *flows):
+    for number, flow in enumerate(flows):
+        output.write(str(number), flow)
+    output.close()
+
+
+@pytest.mark.parametrize("largest", [measurements.LARGEST_PLAIN_TIFF, 0], ids=["TIFF", "BigTIFF"])
+def test_a_stack_has_the_flow_in_its_units_as_imagej_reads_it(tmp_path, monkeypatch, largest):
+    monkeypatch.setattr(measurements, "LARGEST_PLAIN_TIFF", largest)
+    written(FlowStack(tmp_path / "flow.tif", 3, MICRONS), FLOW, 2 * FLOW, -FLOW)
+    with tifffile.TiffFile(tmp_path / "flow.tif") as file:
+        assert file.is_imagej and file.is_bigtiff == (largest == 0)
+        assert file.series[0].axes == "TCYX"
+        found = file.asarray()
+        assert file.imagej_metadata["unit"] == "um" and file.imagej_metadata["finterval"] == 0.25
+        assert file.imagej_metadata["vunit"] == "um/s"
+        assert file.pages[0].resolution == (2, 2)
+    for place, factor in enumerate((2, 4, -2)):
+        assert np.allclose(found[place], factor * FLOW.transpose(2, 0, 1))
+
+
+def test_a_stack_without_units_has_pixels_a_frame(tmp_path):
+    written(FlowStack(tmp_path / "flow.tif", 1, Scale()), FLOW)
+    assert np.array_equal(tifffile.imread(tmp_path / "flow.tif").reshape(2, 40, 50), FLOW.transpose(2, 0, 1))
+
+
+def test_a_table_has_the_mean_of_each_cell_at_its_centre(tmp_path):
+    written(VectorTable(tmp_path / "vectors.csv", 20, MICRONS), FLOW, FLOW)
+    with (tmp_path / "vectors.csv").open(newline="") as file:
+        header, *rows = csv.reader(file)
+    assert header == ["pair", "x [um]", "y [um]", "u [um/s]", "v [um/s]"]
+    assert len(rows) == 2 * 2 * 2
+    rows = np.array(rows, float)
+    assert rows[:4, 1:3].tolist() == [[5, 5], [15, 5], [5, 15], [15, 15]]
+    assert np.allclose(rows[6, 3:], 2 * FLOW[20:, :20].mean((0, 1)), rtol=1e-4)
+
+
+def test_a_grid_coarser_than_the_frames_is_said(tmp_path):
+    table = VectorTable(tmp_path / "vectors.csv", 64, Scale())
+    with pytest.raises(InputError, match="A grid of 64 pixels has no cell in frames of 50x40"):
+        table.write("0", FLOW)
+    table.close()
+
+
+@pytest.mark.parametrize(
+    ("text", "value", "unit"),
+    [("0.32um", 0.32, "um"), (" 40 ms ", 40, "ms"), ("1e-3m", 1e-3, "m"), (".5µm", 0.5, "um")],
+)
+def test_quantities_are_read_as_typed(text, value, unit):
+    assert read_quantity(text) == Quantity(value, unit)
+
+
+@pytest.mark.parametrize("text", ["", "um", "5", "0um", "-1s", "1 2s", "1um/s"])
+def test_what_is_no_quantity_is_said(text):
+    with pytest.raises(ValueError, match=r"such as 0\.32um"):
+        read_quantity(text)
+
+
+def test_predict_writes_a_stack_and_a_table(tmp_path, capsys):
+    (tmp_path / "frames").mkdir()
+    for number in range(3):
+        write_image(tmp_path / "frames" / f"{number}.png", np.full((64, 96, 3), number, np.uint8))
+    words = ["predict", str(tmp_path / "frames"), "-o", str(tmp_path / "out"), "--network", "zero"]
+    assert main([*words, "--format", "tif", "--grid", "32", "--unit", "0.32um", "--interval", "0.5s"]) == 0
+    assert tifffile.imread(tmp_path / "out" / "flow.tif").shape == (2, 2, 64, 96)
+    assert len((tmp_path / "out" / "vectors.csv").read_text().splitlines()) == 1 + 2 * 2 * 3
+    assert main([*words, "--overwrite", "--unit", "0.32um"]) == 2
+    assert "--unit and --interval are for --format tif and --grid" in capsys.readouterr().err

@@ -1,0 +1,44 @@
+"""The review's second opinion, from image 2 to image 1."""
+
+import cv2
+import numpy as np
+import pytest
+import torch
+
+from mdflow.inference.refiner.backward import adviser, inverse, sketch_back
+from mdflow.inference.refiner.pipeline import Grid, reviewed_both_ways
+from mdflow.inference.refiner.plans import COARSE, weights_of
+from mdflow.kernels.review import has_review
+
+ONE = cv2.resize(np.random.default_rng(0).integers(0, 256, (25, 38, 3), np.uint8), (151, 99))
+TWO = np.roll(ONE, (-2, 6), (0, 1))
+
+
+def test_the_inverse_leads_back_and_leaves_what_is_uncovered_to_the_other_flow():
+    flow = np.zeros((2, 20, 30), np.float32)
+    flow[0] = 5
+    back = inverse(flow, np.full_like(flow, 9))
+    assert np.allclose(back[..., 5:], -flow[..., 5:]) and (back[..., :3] == 9).all()
+
+
+def test_the_sketch_goes_back_in_cells_and_draws_no_random_number():
+    adviser.cache_clear()
+    state = torch.get_rng_state()
+    flow = sketch_back([cv2.cvtColor(image, cv2.COLOR_RGB2RGBA) for image in (ONE, TWO)])
+    assert flow.shape == (2, 50, 76)
+    assert np.median(flow, (1, 2)) == pytest.approx([-3, 1], abs=0.2)
+    assert torch.equal(state, torch.get_rng_state())
+
+
+@pytest.mark.skipif(not has_review(), reason="needs the kernels")
+def test_both_ways_are_mended_from_sketches_that_are_pixels_off():
+    sketch = np.tile(np.float32([2, 0])[:, None, None], (1, 50, 76))
+    forth, back = reviewed_both_ways(ONE, TWO, Grid(sketch, 2), Grid(-sketch, 2))
+    for flow in (forth, -back):
+        assert np.abs(flow.transpose(1, 2, 0)[10:-10, 10:-10] - [6, -2]).mean() < 0.05
+
+
+def test_best_begins_with_the_weights_of_balanced():
+    shared = [weights for name, weights in weights_of("balanced").items() if int(name.split(".")[0]) < len(COARSE)]
+    assert shared
+    assert all(any(np.array_equal(one, other) for other in weights_of("best").values()) for one in shared)
