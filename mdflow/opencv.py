@@ -8,6 +8,7 @@ flow = dis.calc(previous, next, None)
 
 import logging
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -39,6 +40,7 @@ class DenseFlow:
     ) -> None:
         if onnx is not None and checkpoint is not None:
             raise InputError(f"'{onnx}' is a network with its weights; leave out the checkpoint.")
+        self._settings: dict[str, object] = {}
         self.predict: Callable[..., Any]
         if onnx is not None:
             self.predict = OnnxPredictor(onnx)
@@ -50,30 +52,52 @@ class DenseFlow:
     def calc(self, I0: Any, I1: Any, flow: Any = None) -> Any:
         """The flow (H,W,2) float32 in pixels from I0 to I1, uint8 images (H,W) in gray or (H,W,3) in BGR.
 
-        `flow`: None, or what is known of the motion; as by OpenCV a float32 array takes the result too. cv2.UMat gives
-        cv2.UMat. Raises InputError for anything else.
+        `flow`: None, or what is known of the motion. As by OpenCV a float32 array or cv2.UMat takes the result too, one
+        that is empty or of another size counts as None, and any cv2.UMat gives cv2.UMat. Raises InputError for other
+        images.
         """
         image1, image2 = (as_rgb(image) for image in (I0, I1))
         if image1.shape != image2.shape:
             raise InputError(f"Both images must have the same size, got {image1.shape[:2]} and {image2.shape[:2]}.")
-        known = None if flow is None else initial(flow, image1.shape[:2])
-        dx, dy = (0, 0) if known is None else common_motion(known)
-        found = self.predict(image1, moved_back(image2, dx, dy)) + np.array([dx, dy], np.float32)
-        if isinstance(flow, np.ndarray) and flow.dtype == np.float32 and flow.flags.writeable:
-            flow[:] = found
+        known = flow.get() if isinstance(flow, cv2.UMat) else flow
+        fits = np.shape(known) == (*image1.shape[:2], 2)
+        dx, dy = common_motion(initial(known, image1.shape[:2])) if fits else (0, 0)
+        found = self.predict(image1, moved_back(image2, dx, dy))
+        if dx or dy:
+            found += np.array([dx, dy], np.float32)
+        if fits and isinstance(known, np.ndarray) and known.dtype == np.float32 and known.flags.writeable:
+            if isinstance(flow, cv2.UMat):
+                cv2.copyTo(found, None, flow)  # type: ignore[call-overload]
+            else:
+                flow[:] = found
             return flow
-        return cv2.UMat(found) if isinstance(I0, cv2.UMat) else found
+        return cv2.UMat(found) if any(isinstance(one, cv2.UMat) for one in (I0, I1, flow)) else found
 
-    def __getattr__(self, name: str) -> Callable[..., None]:
-        """OpenCV's setters, such as setFinestScale: they are DIS's own and change nothing here, which is said."""
-        if not (name.startswith("set") or name == "collectGarbage") or not hasattr(cv2.DISOpticalFlow, name):
+    def clear(self) -> None:
+        """Nothing is kept from one call to the next."""
+
+    collectGarbage = clear
+
+    def empty(self) -> bool:
+        """Never: there is a network."""
+        return False
+
+    def getDefaultName(self) -> str:
+        """What it is called among OpenCV's algorithms."""
+        return "DenseOpticalFlow.mdflow"
+
+    def __getattr__(self, name: str) -> Callable[..., Any]:
+        """The settings of DIS flow, such as setFinestScale: they can be read back but change nothing, which is said."""
+        if not name.startswith(("set", "get")) or not hasattr(cv2.DISOpticalFlow, name):
             raise AttributeError(f"'DenseFlow' has no '{name}'")
+        if name.startswith("set"):
+            return partial(self._set, name)
+        return lambda: self._settings.get(f"set{name[3:]}", getattr(cv2.DISOpticalFlow.create(), name)())
 
-        def nothing(*_: object) -> None:
-            if name != "collectGarbage":
-                log.warning("%s is a setting of DIS flow and changes nothing here; choose a speed instead", name)
-
-        return nothing
+    def _set(self, name: str, val: object) -> None:  # OpenCV's name of the argument
+        if name not in self._settings:
+            log.warning("%s is a setting of DIS flow and changes nothing here; choose a speed instead", name)
+        self._settings[name] = val
 
 
 def as_rgb(image: Any) -> np.ndarray:

@@ -57,6 +57,6 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Mark slow tests, and those that wait for a second library of kernels."""
     for item in items:
         path = item.path.relative_to(TESTS)
-        places = {str(path), *map(str, path.parents)}
-        if "other_registers" in item.fixturenames or (places & set(SLOW) and str(path) not in QUICK):
+        places = {place.as_posix() for place in (path, *path.parents)}
+        if "other_registers" in item.fixturenames or (places & set(SLOW) and path.as_posix() not in QUICK):
             item.add_marker(pytest.mark.slow)

@@ -73,6 +73,28 @@ def test_an_initial_flow_takes_the_result_as_by_opencv(fast):
     assert fast.calc(I0=frame(0), I1=frame(3), flow=np.zeros((128, 192, 2))).dtype == np.float32
 
 
+def test_opencv_can_write_into_the_result(fast):
+    flow = fast.calc(frame(0), frame(3), None)
+    cv2.rectangle(flow, (0, 0), (9, 9), (0, 0), cv2.FILLED)
+    assert not flow[:10, :10].any()
+    assert np.median(flow.view(np.complex64).real) == pytest.approx(3, abs=0.3)
+
+
+@pytest.mark.parametrize("wrap", [np.asarray, cv2.UMat])
+def test_a_umat_takes_the_result(fast, wrap):
+    flow = cv2.UMat(np.zeros((128, 192, 2), np.float32))
+    fast.calc(wrap(frame(0)), wrap(frame(3)), flow)
+    assert np.array_equal(flow.get(), fast.calc(frame(0), frame(3), None))
+
+
+@pytest.mark.parametrize("flow", [cv2.UMat(), np.empty(0), np.ones((64, 96, 2), np.float32), np.ones((128, 192))])
+def test_a_flow_of_another_size_counts_as_none_as_by_dis(fast, flow):
+    grays = [frame(dx)[..., 0].copy() for dx in (0, 3)]
+    found = fast.calc(*grays, flow)
+    assert type(found) is type(cv2.DISOpticalFlow_create().calc(*grays, flow))
+    assert np.array_equal(found.get() if isinstance(found, cv2.UMat) else found, fast.calc(*grays, None))
+
+
 def test_an_initial_flow_helps_where_motion_is_large(fast):
     start = np.full((128, 192, 2), (110, 0), np.float32)
     flow = fast.calc(frame(0), frame(112), start)
@@ -80,27 +102,26 @@ def test_an_initial_flow_helps_where_motion_is_large(fast):
 
 
 @pytest.mark.parametrize(
-    ("images", "flow", "sentence"),
+    ("images", "sentence"),
     [
-        (
-            (frame(0), frame(0)),
-            np.zeros((64, 64, 2), np.float32),
-            r"flow is \(64, 64, 2\), expected \(128, 192, 2\)",
-        ),
-        ((frame(0), frame(0)[:100]), None, "must have the same size"),
-        ((frame(0) / 255, frame(0)), None, "Expected uint8 images in gray or BGR, got float64 array"),
-        ((None, frame(0)), None, "got NoneType; read them by cv2.imread"),
-        ((frame(0)[..., :2], frame(0)), None, r"got \(128, 192, 2\)"),
+        ((frame(0), frame(0)[:100]), "must have the same size"),
+        ((frame(0) / 255, frame(0)), "Expected uint8 images in gray or BGR, got float64 array"),
+        ((None, frame(0)), "got NoneType; read them by cv2.imread"),
+        ((frame(0)[..., :2], frame(0)), r"got \(128, 192, 2\)"),
     ],
 )
-def test_what_is_no_pair_is_said_in_a_sentence(fast, images, flow, sentence):
+def test_what_is_no_pair_is_said_in_a_sentence(fast, images, sentence):
     with pytest.raises(InputError, match=sentence):
-        fast.calc(*images, flow)
+        fast.calc(*images, None)
 
 
 def test_settings_of_dis_are_taken_and_said_to_change_nothing(fast, caplog):
-    fast.setFinestScale(1)
+    assert fast.getPatchSize() == cv2.DISOpticalFlow_create().getPatchSize()
+    for scale in (0, 1):
+        fast.setFinestScale(scale)
+        assert fast.getFinestScale() == scale
     fast.collectGarbage()
+    fast.clear()
     assert [record.getMessage().split()[0] for record in caplog.records] == ["setFinestScale"]
     with pytest.raises(AttributeError, match="no 'setFinestScales'"):
         _ = fast.setFinestScales

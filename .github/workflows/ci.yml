@@ -28,3 +28,20 @@ jobs:
       - uses: actions/setup-python@v5
         with: {python-version: "3.11"}
       - run: make coverage
+  other-systems:
+    strategy:
+      fail-fast: false
+      matrix: {os: [windows-latest, macos-latest]}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    defaults: {run: {shell: bash}}
+    env: {OMP_NUM_THREADS: "1"}
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with: {python-version: "3.11"}
+      - run: python -m pip install --constraint constraints.txt --editable '.[test]'
+      - run: python -m mdflow predict data/hands.mp4 -o runs/flow --to 5
+      - run: python -m mdflow shard data/hands.mp4 -o runs/shards
+      - run: python -m mdflow pretrain --network ladderflow --data runs/shards -o runs/first --steps 2 --size 64x64
+      - run: python -m pytest -n 2 -m "not slow"

@@ -152,11 +152,12 @@ def make_predictor(
 
     size = tuple(arguments.size) if arguments.size else None
     device = pick_device(arguments.device)
-    of_speed = None if size or speed is None else preset(speed, getattr(network, "name", None)).fit
-    chosen = arguments.fit or of_speed or fit
-    refine = None if speed and arguments.refine else arguments.refine  # a speed knows how thoroughly
+    settled = speed and (size or preset(speed, getattr(network, "name", None)).fit)
+    chosen = arguments.fit or (None if settled else fit)
     review = getattr(arguments, "review", None)  # a program may have made the arguments itself
-    return Predictor(network, chosen, size, arguments.compile, device, arguments.precision, speed, refine, review)
+    return Predictor(
+        network, chosen, size, arguments.compile, device, arguments.precision, speed, arguments.refine, review
+    )
 
 
 def refuse_flags_of_networks(arguments: argparse.Namespace, speed: str | None = None) -> None:

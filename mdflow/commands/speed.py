@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING, Any
 
 from mdflow.commands.predictor import parse_option
 from mdflow.inference.adapted import is_run
-from mdflow.inference.presets import DEFAULT, PRESETS, preset, usual_network, weights_at
+from mdflow.inference.presets import DEFAULT, PRESETS, _network_at, preset, weights_at
 
 if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor
@@ -30,8 +30,7 @@ def network_at(speed: str, arguments: argparse.Namespace) -> str:
     """The network of a speed where none is named. Weights, options and fits that are given are for the preset's."""
     given = vars(arguments)
     changed = any(given.get(flag) for flag in ("checkpoint", "option", "fit", "size", "compile"))
-    unreviewed = given.get("review") is False or given.get("refine") is False
-    return preset(speed).network if changed or unreviewed else usual_network(speed)
+    return _network_at(speed, changed, given.get("refine"), given.get("review"))
 
 
 def chosen_at(speed: str, arguments: argparse.Namespace) -> tuple[str, str | None]:

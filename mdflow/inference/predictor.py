@@ -1,5 +1,8 @@
 """Using a network: flow of images of any size, as arrays or tensors, on any device."""
 
+import warnings
+from collections.abc import Iterator
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -10,8 +13,9 @@ from torch import Tensor
 
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.errors import InputError
+from mdflow.inference._host import float32_by_default, in_float32, processor_by_default
 from mdflow.inference.compiled import compiled
-from mdflow.inference.presets import own_network, preset, shipped_network, usual_network
+from mdflow.inference.presets import _as_the_speed_does, _network_at, own_network, preset, shipped_network
 from mdflow.inference.refiner.pipeline import Grid, grid_of, reviewed
 from mdflow.inference.refiner.plans import PLANS
 from mdflow.inference.refiner.refinement import gray_levels, refine_planes
@@ -40,15 +44,17 @@ class Predictor:
     With `refine` the flow is brought nearer to the images behind the network (mdflow.inference.refiner.refinement); 2
     in place of True does a little more. `review` does much more in its place (mdflow.inference.refiner.pipeline), as
     thoroughly as the speed says, else as "best". A speed has it behind its own kind of network, unless `refine` is
-    given.
+    False or a number; True leaves it to the speed, as --refine does.
     With `compile` the network runs through torch.compile (mdflow.inference.compiled). `precision` "bfloat16": its
     convolutions in half the bits, coordinates and flows in float32 (docs/speed.md says what that costs). The network is
-    moved to `device`, if one is given, and to evaluation mode.
+    moved to `device`, if one is given, and to evaluation mode. One that was cast, as by .half(), runs as a copy in
+    float32. Flows have no gradient: for that call the network itself.
 
     Raises InputError for an unknown `speed`, `fit` or `precision`, with neither a network nor a speed, for bfloat16
     where the device has none, a `size` with another fit than "resize", or a `checkpoint` beside a network.
     """
 
+    @float32_by_default()
     def __init__(
         self,
         network: FlowNetwork | None = None,
@@ -69,9 +75,9 @@ class Predictor:
         if network is None and speed is None:
             raise InputError("A predictor needs a network or a speed; give for example speed='balanced'.")
         if speed is not None:
-            as_it_is = not (fit or size or compile) and refine is None and review is not False
+            refine = None if _as_the_speed_does(refine) else refine
             if network is None:
-                usual = usual_network(speed) if as_it_is else preset(speed).network
+                usual = _network_at(speed, bool(fit or size or compile), refine, review)
                 network = shipped_network(speed, usual) if checkpoint is None else own_network(speed, checkpoint, usual)
             chosen = preset(speed, getattr(network, "name", None))
             fit = fit or ("resize" if size else chosen.fit)
@@ -94,11 +100,32 @@ class Predictor:
         self.review = (speed or "best") if review else None
         self._fit = partial(resize, size=size) if size else FITS[fit]
         self._mixed = partial(torch.autocast, dtype=PRECISIONS[precision], enabled=precision != "float32")
-        self._forward = compiled(network.forward) if compile else network.forward
-        self._sketch = compiled(network.sketch) if compile and review else None
-        self._both_directions = compiled(network.both_directions) if compile else network.both_directions
+        self._compile, self._running, self._warned = compile, None, False
+        self._follow_network()
 
-    @torch.no_grad()
+    def _follow_network(self) -> None:
+        """Take the network as it is now: the program that owns it may cast it at any time."""
+        network = in_float32(self.network, self._running)
+        if network is not self._running:
+            self._running = network
+            self._forward = compiled(network.forward) if self._compile else network.forward
+            self._sketch = compiled(network.sketch) if self._compile and self.review else None
+            self._both_directions = compiled(network.both_directions) if self._compile else network.both_directions
+
+    @contextmanager
+    def _predicting(self, *images: Image) -> Iterator[None]:
+        """Within, all is computed in float32 and without gradients; who seems to expect some is told so, once."""
+        if not self._warned and torch.is_grad_enabled() and any(getattr(one, "requires_grad", 0) for one in images):
+            self._warned = True
+            warnings.warn(
+                "An image requires a gradient, but a Predictor gives none. For a loss on the flow call the network "
+                "itself, predictor.network(image1, image2)[-1]; else detach the images.",
+                stacklevel=4,
+            )
+        with torch.no_grad(), float32_by_default(), processor_by_default():
+            self._follow_network()
+            yield
+
     def __call__(self, image1: Image, image2: Image, before: Image | None = None) -> Image:
         """Flow from image1 to image2 in pixels, of the images' size.
 
@@ -109,18 +136,22 @@ class Predictor:
         `before`: in a film, the flow to image1 from the frame before it, as this gave it. Refinement and review
         take it where it goes on so, which is nearer to the truth and steadier (mdflow.inference.refiner.carrying).
         """
-        pair, fit = self._prepare(image1, image2)
-        if self.review and has_review():
-            flow = self._reviewed(pair, fit, before)
-        else:
-            with self._mixed(self._device().type):
-                flows = self._forward(*(self._fitted(image, fit) for image in pair), last_only=True)
-            flow = self._refined(*pair, fit.undo(flows[-1].float()), before)
-        return flow if isinstance(image1, Tensor) else _as_array(flow)
+        with self._predicting(image1, image2):
+            pair, fit = self._prepare(image1, image2)
+            if self.review and has_review():
+                flow = self._reviewed(pair, fit, before)
+            else:
+                with self._mixed(self._device().type):
+                    flows = self._forward(*(self._fitted(image, fit) for image in pair), last_only=True)
+                flow = self._refined(*pair, fit.undo(flows[-1].float()), before)
+            return flow.contiguous() if isinstance(image1, Tensor) else _as_array(flow)
 
-    @torch.no_grad()
     def both(self, image1: Image, image2: Image) -> JudgedDirections:
         """Flows in both directions, the visibility by their forward-backward check, and how likely they are right."""
+        with self._predicting(image1, image2):
+            return self._both(image1, image2)
+
+    def _both(self, image1: Image, image2: Image) -> JudgedDirections:
         pair, fit = self._prepare(image1, image2)
         if self.review and has_review():
             flow12, flow21 = self._reviewed(pair, fit), self._reviewed(pair[::-1], fit)
@@ -134,16 +165,16 @@ class Predictor:
             arrays = [_as_array(tensor) for tensor in both]
             found = BothDirections(*arrays[:2], *(mask[..., 0] > 0.5 for mask in arrays[2:]))
             return JudgedDirections.of(found, *pair)
-        return JudgedDirections.of(BothDirections(*both), *pair)
+        return JudgedDirections.of(BothDirections(*(tensor.contiguous() for tensor in both)), *pair)
 
-    @torch.no_grad()
     def sketch(self, image1: np.ndarray, image2: np.ndarray) -> Grid:
         """What the review of two arrays starts from."""
-        return self._sketches(*self._prepare(image1, image2))[0]
+        with self._predicting():
+            return self._sketches(*self._prepare(image1, image2))[0]
 
     def _sketches(self, pair: list[Image], fit: Fit) -> list[Grid]:
         with self._mixed(self._device().type):
-            flows = (self._sketch or self.network.sketch)(*(self._fitted(image, fit) for image in pair))
+            flows = (self._sketch or self._running.sketch)(*(self._fitted(image, fit) for image in pair))
         return [grid_of(flow, fit) for flow in flows.float().cpu().numpy()]
 
     def _reviewed(self, pair: list[Image], fit: Fit, before: Image | None = None) -> Tensor:
@@ -215,7 +246,11 @@ def _out_of_range(low: float, high: float) -> str:
 
 
 def _as_array(tensor: Tensor) -> np.ndarray:
-    return tensor[0].permute(1, 2, 0).float().cpu().numpy()
+    """The first of (B,C,H,W) as (H,W,C), C-contiguous as OpenCV needs it."""
+    planes = tensor[0].float().cpu().numpy()
+    if len(planes) > 1 and planes.flags.c_contiguous:
+        return cv2.merge(list(planes))  # several times as fast as NumPy
+    return np.ascontiguousarray(planes.transpose(1, 2, 0))
 
 
 def shrunk_to(image: np.ndarray, size: Size) -> np.ndarray:
@@ -234,7 +269,7 @@ def size_of(image: Image) -> Size:
 
 def flow_planes(flow: Image) -> np.ndarray:
     """A flow (H,W,2) or a tensor of such (B,2,H,W) as an array (B,2,H,W)."""
-    return flow.cpu().numpy() if isinstance(flow, Tensor) else flow.transpose(2, 0, 1)[None]
+    return flow.detach().float().cpu().numpy() if isinstance(flow, Tensor) else flow.transpose(2, 0, 1)[None]
 
 
 def flows_before(before: Image | None, shape: tuple[int, ...]) -> list[np.ndarray | None]:

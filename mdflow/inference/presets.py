@@ -69,6 +69,21 @@ def usual_network(speed: str) -> str:
     return (SKETCHERS.get(speed, chosen) if chosen.review and has_review() else chosen).network
 
 
+def _network_at(speed: str, changed: bool, refine: bool | int | None, review: bool | None) -> str:
+    """The network of a speed where none is named, for Python and the command line alike.
+
+    `changed`: weights, options, a fit or compilation are asked for. They are for the preset's network, and so is all
+    that goes without the review.
+    """
+    unreviewed = review is False or not _as_the_speed_does(refine)
+    return preset(speed).network if changed or unreviewed else usual_network(speed)
+
+
+def _as_the_speed_does(refine: bool | int | None) -> bool:
+    """Whether a speed is left to say how thoroughly its flow is refined: False and numbers say that themselves."""
+    return refine is None or refine is True
+
+
 def shipped_network(speed: str, network: str | None = None, **options: object) -> "FlowNetwork":
     """The network of a preset, with the weights that come with mdflow."""
     # The one file below the commands that knows the weights: a speed is a network, so it must be able to open it.

@@ -5,6 +5,7 @@ Not of maps: they change each time.
 
 import ctypes
 import functools
+import sys
 from collections.abc import Callable
 from typing import NamedTuple
 
@@ -51,4 +52,4 @@ def same(one: Tensor, other: Tensor) -> bool:
 @functools.cache
 def c_library() -> ctypes.CDLL:
     """What C comes with; looked for where there are kernels alone."""
-    return ctypes.CDLL(None)
+    return ctypes.CDLL("msvcrt" if sys.platform == "win32" else None)

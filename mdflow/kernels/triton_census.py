@@ -26,7 +26,8 @@ def _census_distance(gray1: Tensor, gray2: Tensor, radius: int) -> Tensor:
     gray1, gray2 = gray1.contiguous(), gray2.contiguous()
     distance = torch.empty_like(gray1)
     height, width = gray1.shape[2:]
-    distance_tile[grid(gray1)](gray1, gray2, distance, height, width, radius, **CONSTANTS)
+    with torch.cuda.device_of(gray1):  # Triton launches on the current device
+        distance_tile[grid(gray1)](gray1, gray2, distance, height, width, radius, **CONSTANTS)
     return distance
 
 
@@ -42,7 +43,8 @@ def _census_gradient(gradient: Tensor, gray: Tensor, other: Tensor, radius: int)
     gradient, gray, other = gradient.contiguous(), gray.contiguous(), other.contiguous()
     result = torch.empty_like(gray)
     height, width = gray.shape[2:]
-    gradient_tile[grid(gray)](gradient, gray, other, result, height, width, radius, **CONSTANTS)
+    with torch.cuda.device_of(gray):
+        gradient_tile[grid(gray)](gradient, gray, other, result, height, width, radius, **CONSTANTS)
     return result
 
 

@@ -47,7 +47,10 @@ def _correlate(features1: Tensor, features2: Tensor, rows: list[int], columns: l
     require_one_shape(features1, features2)
     cost = new_cost(features1, features2, rows, columns)
     grid, constants = launch(features1, rows, columns)
-    cost_tile[grid](features1, features2, cost, features1.stride(), features2.stride(), *cost.shape[2:], **constants)
+    with torch.cuda.device_of(cost):  # Triton launches on the current device
+        cost_tile[grid](
+            features1, features2, cost, features1.stride(), features2.stride(), *cost.shape[2:], **constants
+        )
     return cost
 
 
@@ -79,7 +82,8 @@ def _correlate_backward(
     ):
         grid, constants = launch(result, *steps)
         strides = other.stride(), result.stride()
-        gradient_tile[grid](gradient, other, result, *strides, *result.shape[2:], SHIFTED=shifted, **constants)
+        with torch.cuda.device_of(result):
+            gradient_tile[grid](gradient, other, result, *strides, *result.shape[2:], SHIFTED=shifted, **constants)
     return result1, result2
 
 

@@ -9,6 +9,7 @@ from torch import Tensor, nn
 
 from mdflow.errors import InputError
 from mdflow.kernels import HAS_TRITON
+from mdflow.kernels._triton_check import triton_runs
 from mdflow.kernels.banded_correlation import banded_correlation
 from mdflow.kernels.listed_correlation import has_listed_correlation, listed_correlation
 from mdflow.kernels.native import require_one_shape
@@ -73,7 +74,7 @@ def usual_backend(features: Tensor) -> str:
     """The name of the fastest backend for features (B,C,H,W), or of the one that exports."""
     if torch.compiler.is_exporting():
         return "banded"
-    if features.device.type == "cuda" and HAS_TRITON:
+    if features.device.type == "cuda" and HAS_TRITON and triton_runs(features.device):
         return "triton"
     if has_listed_correlation(features):
         return "listed"

@@ -9,6 +9,7 @@ from torch import Tensor
 from mdflow.config import SupervisedConfig
 from mdflow.errors import InputError
 from mdflow.kernels import HAS_TRITON
+from mdflow.kernels._triton_check import triton_runs
 from mdflow.kernels.census import CensusDistance
 from mdflow.kernels.native import require_one_shape
 from mdflow.ops.geometry import resize_flow
@@ -78,7 +79,7 @@ def census(image1: Tensor, image2: Tensor, radius: int = 3) -> Tensor:
     """
     require_one_shape(image1, image2)
     gray1, gray2 = gray255(image1), gray255(image2)
-    if gray1.is_cuda and HAS_TRITON:
+    if gray1.is_cuda and HAS_TRITON and triton_runs(gray1.device):
         from mdflow.kernels.triton_census import census_distance  # not installed on every machine
 
         return census_distance(gray1, gray2, radius)

@@ -101,3 +101,20 @@ def test_weights_and_options_that_are_given_at_fast_are_fastflownets(frames, tmp
     expected = predict(*(read_image(f"{frames}/{number}.png") for number in (0, 1)))
     assert np.array_equal(read_flow(tmp_path / "out" / "flow" / "0.flo")[0], expected)
     assert main(["evaluate", "--speed", "fast", *flags, "--data", frames]) == 0
+
+
+@pytest.mark.parametrize("speed", ["fast", "best"])
+@pytest.mark.parametrize(
+    ("flags", "keywords"),
+    [
+        ("--refine", {"refine": True}),
+        ("--no-refine", {"refine": False}),
+        ("--refine --no-review", {"refine": True, "review": False}),
+        ("--size 64x128", {"size": (64, 128)}),
+        ("--fit pad", {"fit": "pad"}),
+    ],
+)
+def test_flags_and_keywords_mean_the_same(frames, tmp_path, speed, flags, keywords):
+    assert main(["predict", frames, "--speed", speed, *flags.split(), "--to", "1", "-o", str(tmp_path / "out")]) == 0
+    expected = Predictor(speed=speed, **keywords)(*(read_image(f"{frames}/{number}.png") for number in (0, 1)))
+    assert np.array_equal(read_flow(tmp_path / "out" / "flow" / "0.flo")[0], expected)

@@ -1,5 +1,7 @@
+import copy
 import subprocess
 import sys
+import warnings
 from functools import partial
 
 import numpy as np
@@ -178,6 +180,57 @@ def test_prediction_keeps_no_graph_and_uses_evaluation_mode():
     flow = Predictor(network)(torch.rand(1, 3, 16, 16), torch.rand(1, 3, 16, 16))
     assert not flow.requires_grad
     assert not network.training
+
+
+def test_who_expects_a_gradient_is_told_once():
+    predict, image = Predictor(ColourIsFlow()), torch.rand(1, 3, 16, 16, requires_grad=True)
+    with warnings.catch_warnings(record=True) as warned:
+        warnings.simplefilter("always")
+        with torch.no_grad():
+            predict(image, image)
+        assert not warned
+        predict(image, image)
+        predict.both(image, image)
+    assert [(one.filename, "call the network itself" in str(one.message)) for one in warned] == [(__file__, True)]
+    assert predict.network(image, image)[-1].requires_grad
+
+
+@pytest.mark.parametrize("how", [{}, {"review": False}, {"refine": False}])
+def test_results_are_contiguous(how):
+    predict, image = Predictor(speed="fast", **how), noise(40, 56, 3)
+    both = predict.both(image, image)
+    assert all(array.flags.c_contiguous for array in (predict(image, image), *both, both.confidence1))
+    tensor = torch.from_numpy(image).permute(2, 0, 1)[None]
+    assert predict(tensor, tensor).is_contiguous()
+
+
+@pytest.mark.parametrize("kind", [torch.float16, torch.bfloat16, torch.float64])
+def test_a_network_that_was_cast_gives_the_flow_of_its_present_weights(kind):
+    images, network = noise(2, 64, 64, 3), create("ladderflow")
+    made_before = Predictor(network)
+    made_after = Predictor(network.to(kind))
+    for factor in (1, 0.5):
+        next(network.parameters()).data *= factor
+        expected = Predictor(copy.deepcopy(network).float())(*images)
+        assert np.array_equal(made_before(*images), expected) and np.array_equal(made_after(*images), expected)
+    assert next(network.parameters()).dtype == kind
+
+
+@pytest.mark.parametrize("how", [{}, {"review": False}])
+def test_pytorchs_defaults_change_nothing(how):
+    images = noise(2, 64, 64, 3)
+    expected = Predictor(speed="fast", **how).both(*images)
+    torch.set_default_dtype(torch.float64)
+    try:
+        predict = Predictor(speed="fast", **how)
+        with torch.device("meta"):
+            found = predict.both(*images)
+        confidence = found.confidence1
+        assert torch.get_default_dtype() == torch.float64
+    finally:
+        torch.set_default_dtype(torch.float32)
+    assert np.array_equal(found.flow12, expected.flow12)
+    assert np.array_equal(confidence, expected.confidence1)
 
 
 def test_import_is_quick_and_loads_no_torch():
