@@ -88,8 +88,8 @@ def make_viewer(megabytes: int) -> gradio.HTML:
     return gradio.HTML(
         value={},
         html_template=f'<div class="stage"><div class="nothing">{nothing}</div></div>',
-        css_template=(VIEWER / "viewer.css").read_text(),
-        js_on_load=(VIEWER / "viewer.js").read_text(),
+        css_template=(VIEWER / "viewer.css").read_text(encoding="utf-8"),
+        js_on_load=(VIEWER / "viewer.js").read_text(encoding="utf-8"),
         apply_default_css=False,
         elem_id="viewer",
         megabytes=megabytes,

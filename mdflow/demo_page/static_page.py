@@ -36,7 +36,7 @@ def write_page(folder: Path, networks: Mapping[str, FlowNetwork], size: tuple[in
         file = f"network{number}.onnx"
         write_model(to_onnx(network, size), folder / file)
         listed.append({"name": name, "file": file, "size": list(size)})
-    (folder / "networks.json").write_text(json.dumps(listed))
+    (folder / "networks.json").write_text(json.dumps(listed), encoding="utf-8")
     for part in files("mdflow.demo_page").joinpath("static").iterdir():
         (folder / part.name).write_bytes(part.read_bytes())
 
@@ -51,8 +51,13 @@ def copy_runtime(folder: Path, runtime: Path | None) -> None:
             found = sorted(runtime.rglob(name))
             if not found:
                 raise InputError(f"'{runtime}' has no {name}; give an unpacked {PACKAGE} package.")
-            shutil.copyfile(found[0], folder / name)
-    (folder / LICENSE).write_text(LICENSE_TEXT + "\n")
+            shutil.copyfile(found[0], folder / _served_as(name))
+    (folder / LICENSE).write_text(LICENSE_TEXT + "\n", encoding="utf-8")
+
+
+def _served_as(name: str) -> str:
+    """A module's name with .js: browsers refuse .mjs from servers that do not know its type, as nginx."""
+    return name.replace(".mjs", ".js")
 
 
 def fetched(folder: Path) -> Path:
@@ -62,7 +67,7 @@ def fetched(folder: Path) -> Path:
     if npm is None:
         raise InputError(f"The page needs {PACKAGE}, which npm brings, and npm is not installed; {advice}.")
     command = [npm, "pack", f"{PACKAGE}@{VERSION}", "--silent"]
-    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
+    done = subprocess.run(command, cwd=folder, capture_output=True, encoding="utf-8", errors="replace", check=False)
     archives = list(folder.glob("*.tgz"))
     if done.returncode or not archives:
         reason = (done.stderr.strip().splitlines() or ["it wrote no archive"])[0]
@@ -76,5 +81,5 @@ def unpack(archive: Path, folder: Path) -> None:
         for name in RUNTIME:
             content = packed.extractfile(f"package/dist/{name}")
             assert content is not None
-            with content, (folder / name).open("wb") as file:
+            with content, (folder / _served_as(name)).open("wb") as file:
                 shutil.copyfileobj(content, file)

@@ -1,13 +1,14 @@
 // What was dropped, as pairs of frames of one size.
 
 const LARGEST = 1280; // the longer side of what is shown and written: larger frames are shrunk to it
-const FRAME = 1 / 25; // seconds between the two frames of a film
+const SHORTEST = 0.004, LONGEST = 2.1; // seconds that a frame of a film may last
+const NEAR = 0.0165; // seconds: in less than this no frame is expected behind a longer one
 
 function drawn(source, width, height) {
   const scale = Math.min(LARGEST / Math.max(width, height), 1);
   const canvas = document.createElement("canvas");
   [canvas.width, canvas.height] = [width, height].map((side) => Math.max(Math.round(side * scale), 1));
-  canvas.getContext("2d").drawImage(source, 0, 0, canvas.width, canvas.height);
+  canvas.getContext("2d", { willReadFrequently: true }).drawImage(source, 0, 0, canvas.width, canvas.height);
   return canvas;
 }
 
@@ -47,10 +48,32 @@ async function film(file) {
   await ready("loadeddata");
   const at = async (seconds) => {
     const sought = ready("seeked");
-    video.currentTime = Math.min(seconds, video.duration);
+    video.currentTime = Math.max(Math.min(seconds, video.duration), 0);
     await sought;
     return drawn(video, video.videoWidth, video.videoHeight);
   };
-  const last = Math.max(video.duration - 2 * FRAME, 0);
-  return { duration: last, pair: async (seconds) => [await at(seconds), await at(seconds + FRAME)] };
+  if (video.duration === Infinity) await at(Number.MAX_SAFE_INTEGER); // a browser's own recording does not say it
+  const pair = async (seconds) => {
+    const frame = await at(seconds), next = await neighbour(frame, (later) => at(seconds + later));
+    if (next || seconds + LONGEST < video.duration) return [frame, next ?? frame];
+    return [(await neighbour(frame, (earlier) => at(seconds - earlier))) ?? frame, frame];
+  };
+  let last = Promise.resolve(); // the film is at one moment at a time
+  return { duration: video.duration, pair: (seconds) => (last = last.catch(() => {}).then(() => pair(seconds))) };
+}
+
+// The nearest frame that is another picture, or null; away(seconds) gives the frame so far from this one.
+// Browsers do not tell a film's frame rate, and it may vary.
+async function neighbour(frame, away) {
+  const pixels = (canvas) => new Uint32Array(canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data.buffer);
+  const own = pixels(frame);
+  let same = 0, other = Infinity, found = null;
+  while (other - same > NEAR) {
+    const distance = found ? (same + other) / 2 : 2 * same || SHORTEST;
+    if (distance > LONGEST) break;
+    const candidate = await away(distance);
+    if (pixels(candidate).every((value, place) => value === own[place])) same = distance;
+    else [other, found] = [distance, candidate];
+  }
+  return found;
 }

@@ -1,8 +1,9 @@
 // A network's ONNX file in ONNX Runtime: frames of any size in, their flow out.
 
-import * as ort from "./ort.wasm.min.mjs";
+import * as ort from "./ort.wasm.min.js";
 
-ort.env.wasm.wasmPaths = new URL("./", import.meta.url).href;
+const beside = (name) => new URL(name, import.meta.url).href;
+ort.env.wasm.wasmPaths = { mjs: beside("ort-wasm-simd-threaded.js"), wasm: beside("ort-wasm-simd-threaded.wasm") };
 ort.env.wasm.numThreads = 1; // more need headers that a plain web server does not send
 
 const sessions = new Map();

@@ -91,3 +91,4 @@ find("flo").addEventListener("click", () => {
 });
 find("png").addEventListener("click", () => find("flow").toBlob((content) => download("flow.png", content)));
 document.body.dataset.ready = "yes";
+take(find("files").files); // chosen while the page was loading
