@@ -61,7 +61,8 @@ def run(arguments: argparse.Namespace) -> None:
     """Train from nothing, adapt the shipped weights, then print one table of EPE before and after each stage."""
     begin = time.time()
     shared = SHARED | {"out": arguments.out, "seed": arguments.seed, "score_pairs": TEST_PAIRS}
-    shared["precision"] = fastest_precision(pick_device("auto"))
+    device = pick_device("auto")
+    shared["precision"] = fastest_precision(device)
     first = shared | {"steps": PRETRAIN_STEPS, "self_from": 0.8}
     stage1 = run_config(PretrainConfig, arguments.resume, base=first, out=arguments.out, seed=arguments.seed)
     stages23 = build(
@@ -75,17 +76,17 @@ def run(arguments: argparse.Namespace) -> None:
     folder = open_run(stage1, arguments.resume, arguments.overwrite)
     dataset, test = open_training_data(stage1), open_held_out(stage1)
     torch.manual_seed(arguments.seed)
-    teacher = create("fastflownet", fine_iterations=1)
+    teacher = create("fastflownet", fine_iterations=1).to(device)
     student = create(
         "raft_small", iterations=4, upsampling="convex", border="replicate", normalize=True, fine_iterations=4
-    )
+    ).to(device)
     rows = [measured("zero flow", create("zero"), test), measured("FastFlowNet, untrained", teacher, test)]
     pretrain.run(stage1, teacher, dataset, test, folder)
     rows.append(measured("FastFlowNet, pretrained without labels", teacher, test))
     distill.run(stages23, teacher, student, dataset, test, folder)
     rows.append(measured("RAFT (small), distilled from FastFlowNet", student, test))
     rows.append(measured("FastFlowNet, distilled from RAFT (small)", teacher, test))
-    adapted = load("fastflownet")
+    adapted = load("fastflownet").to(device)
     rows.append(measured("FastFlowNet, as shipped", adapted, test))
     adapt(adapted, shared, dataset, test, arguments.resume)
     rows.append(measured("the same, adapted without labels", adapted, test))
@@ -94,7 +95,7 @@ def run(arguments: argparse.Namespace) -> None:
         save_network(folder.path / f"{name}.safetensors", network)
     write_image(folder.path / "panels" / "result.png", Examiner(test, TEST_PAIRS)(adapted).panel)
     table = figure_table(["network"], rows, COLUMNS)
-    (folder.path / "result.txt").write_text(table + "\n")
+    (folder.path / "result.txt").write_text(table + "\n", encoding="utf-8")
     print(f"\nEPE in pixels on {len(test)} synthetic pairs not used for training:\n\n{table}\n")
     print(f"{(time.time() - begin) / 60:.1f} minutes. Pictures, curves and weights: {folder.path}")
 

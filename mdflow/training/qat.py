@@ -10,6 +10,7 @@ from mdflow.evaluation.examine import Examiner
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.losses import supervised_loss
 from mdflow.training.augment import draw_window
+from mdflow.training.devices import pick_device
 from mdflow.training.loop import train
 from mdflow.training.pretrain import cut_coloured
 from mdflow.training.runs.folder import RunFolder
@@ -38,7 +39,9 @@ def run(
     folder: RunFolder,
 ) -> None:
     """Train the quantised `learner` in place on unlabelled pairs, judged by label-free scores."""
-    teacher.eval()
+    device = pick_device(config.device)
+    teacher.to(device).eval()
+    learner.to(device)
     train(
         learner=learner,
         step=lambda batch, progress: qat_step(teacher, learner, config, batch),
