@@ -5,6 +5,7 @@ This is the top room of the house: it may import teachers, which the library bel
 
 import argparse
 import importlib
+import io
 import os
 import sys
 from collections.abc import Sequence
@@ -69,6 +70,7 @@ def integer_flag(text: str) -> int:
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run one verb; the exit status: 0, 2 for input that cannot be used, 143 or 130 if stopped (SIGTERM, Ctrl+C)."""
     arguments = [text_at_home(text) for text in (sys.argv[1:] if arguments is None else arguments)]
+    _print_anything()
     verb = choose_verb(arguments)
     wait_asleep()
     seldom_bars()
@@ -100,6 +102,12 @@ def main(arguments: Sequence[str] | None = None) -> int:
         print(f"\nmdflow {verb}: interrupted.", file=sys.stderr)
         return INTERRUPTED
     return 0
+
+
+def _print_anything() -> None:
+    """Let a sign that the output's encoding lacks be escaped, not end the command: on Windows a pipe's has few."""
+    if isinstance(sys.stdout, io.TextIOWrapper) and not sys.stdout.encoding.lower().startswith("utf"):
+        sys.stdout.reconfigure(errors="backslashreplace")
 
 
 def seldom_bars() -> None:

@@ -44,9 +44,9 @@ def curated_once(clips: list[Path], folder: Path, arguments: argparse.Namespace)
         make_folder(folder)
         write_bytes(record, json.dumps(names).encode())
         extract(curations, folder)
-    elif not record.exists() or json.loads(record.read_text()) != names:
+    elif not record.exists() or json.loads(record.read_text(encoding="utf-8")) != names:
         raise InputError(f"'{folder}' was curated from other clips; to resume, repeat the original command.")
-    reports = [json.loads(path.read_text()) for path in folder.glob("*.json")]
+    reports = [json.loads(path.read_text(encoding="utf-8")) for path in folder.glob("*.json")]
     found = {report["source"]: report for report in reports if "source" in report}
     return [curation_row(name, found.get(name)) for name in names]
 

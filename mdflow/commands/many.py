@@ -29,7 +29,7 @@ def each_clip(
     """
     finished = begin(out, settings, overwrite)
     left_out, pairs = [], 0
-    with (out / RECORD).open("a") as record, tqdm(total=len(clips), unit="clip", leave=False) as bar:
+    with (out / RECORD).open("a", encoding="utf-8") as record, tqdm(total=len(clips), unit="clip", leave=False) as bar:
         for name, clip in clips.items():
             if name not in finished:
                 try:
@@ -68,14 +68,14 @@ def begin(out: Path, settings: dict[str, object], overwrite: bool) -> set[str]:
         )
     require_empty_folder(out, overwrite)
     with writing(record):
-        record.write_text(json.dumps(settings) + "\n")
+        record.write_text(json.dumps(settings) + "\n", encoding="utf-8")
     return set()
 
 
 def read_record(path: Path) -> list[dict[str, object]]:
     """The lines of a record, but for one that was not written to its end."""
     lines = []
-    for line in path.read_text(errors="replace").splitlines():
+    for line in path.read_text(encoding="utf-8-sig", errors="replace").splitlines():
         try:
             lines.append(json.loads(line))
         except ValueError:

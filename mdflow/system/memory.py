@@ -37,7 +37,7 @@ def ask_for_huge_pages(library: ctypes.CDLL) -> None:
     What the heap gets of them later would have plain ones again. Only what is touched takes memory; not so where the
     system is told to count addresses as memory, so there nothing is asked for.
     """
-    if OVERCOMMIT.exists() and OVERCOMMIT.read_text().strip() == "2":
+    if OVERCOMMIT.exists() and OVERCOMMIT.read_text(encoding="ascii").strip() == "2":
         return
     page = os.sysconf("SC_PAGE_SIZE")
     size = os.sysconf("SC_PHYS_PAGES") // 2 * page

@@ -1,12 +1,17 @@
 """Files that are there whole or not at all, whatever happens while they are written."""
 
+import errno
 import os
+import time
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from itertools import pairwise
 from pathlib import Path
 
 from mdflow.errors import InputError
+
+_PAUSES = (0.02, 0.1, 0.5)  # seconds
+_NO_SYNC = (errno.EACCES, errno.EPERM, errno.EINVAL, errno.ENOTSUP, errno.EBADF, errno.EISDIR)
 
 
 @contextmanager
@@ -39,15 +44,32 @@ def write_whole(path: Path, content: bytes, previous: Sequence[Path] = ()) -> No
             raise
         for newer, older in reversed(list(pairwise([path, *previous]))):
             if newer.exists():
-                newer.replace(older)
-        partial.replace(path)
+                _replace(newer, older)
+        _replace(partial, path)
         sync_folder(path.parent)
 
 
+def _replace(source: Path, target: Path) -> None:
+    """Rename a file over another. Windows refuses that while either is open, as a virus scanner has new ones."""
+    for pause in _PAUSES:
+        with suppress(PermissionError):
+            source.replace(target)
+            return
+        time.sleep(pause)
+    source.replace(target)
+
+
 def sync_folder(folder: Path) -> None:
-    """Bring the names of a folder's files to the disk, so that a rename outlives a loss of power."""
-    descriptor = os.open(folder, os.O_RDONLY)
+    """Bring the names of a folder's files to the disk, so that a rename outlives a loss of power.
+
+    Windows opens no folder, and some network drives sync none: there it is left to the system.
+    """
     try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
+        descriptor = os.open(folder, os.O_RDONLY)
+        try:
+            os.fsync(descriptor)
+        finally:
+            os.close(descriptor)
+    except OSError as error:
+        if error.errno not in _NO_SYNC:
+            raise

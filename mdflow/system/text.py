@@ -11,8 +11,22 @@ def decoded(content: bytes, path: Path | str) -> str:
 
     `path` is for the error's sentence. Raises InputError for another encoding.
     """
-    wide = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    encoding = "utf-8-sig"
+    if content.startswith((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE)):
+        encoding = "utf-32"
+    elif content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        encoding = "utf-16"
+    elif content[:2].count(0) == 1:  # a Latin letter in UTF-16 without its mark
+        encoding = "utf-16-le" if content[0] else "utf-16-be"
     try:
-        return content.decode("utf-16" if wide else "utf-8-sig")
+        return content.decode(encoding).replace("\ufeff", "")  # files that were joined have a mark each
     except UnicodeDecodeError as error:
         raise InputError(f"'{path}' is not UTF-8 text; save it as UTF-8.") from error
+
+
+def read_text(path: Path) -> str:
+    """The text of a file that a person may have saved; InputError when it cannot be read."""
+    try:
+        return decoded(path.read_bytes(), path)
+    except OSError as error:
+        raise InputError(f"{path} cannot be read: {error.strerror or error}.") from error

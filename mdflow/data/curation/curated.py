@@ -9,10 +9,11 @@ from tqdm import tqdm
 from mdflow.data.curation.contact import contact_sheet
 from mdflow.data.curation.curate import Curation, open_clip
 from mdflow.data.datasets.files import FileDataset, PairFiles, require_folder
-from mdflow.data.decoding.pixels import read_bytes, write_bytes
+from mdflow.data.decoding.pixels import write_bytes
 from mdflow.data.io import write_image
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
+from mdflow.system.text import read_text
 
 PAIRS_FILE = "pairs.json"
 RESERVED = ("pairs", "clips")  # files that stand beside the clips, that of mdflow adapt included
@@ -38,7 +39,7 @@ class Curated(FileDataset):
 def read_pairs(path: Path) -> list:
     """The list in the file; InputError when it is something else."""
     try:
-        pairs = json.loads(read_bytes(path))
+        pairs = json.loads(read_text(path))
     except (ValueError, RecursionError) as error:
         raise InputError(f"{path} is not JSON: {error}; create it again with `mdflow curate`.") from error
     right = isinstance(pairs, list) and all(

@@ -4,9 +4,9 @@ from pathlib import Path
 
 from mdflow.data.datasets.files import FileDataset, PairFiles, entries, natural, require_folder
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES
-from mdflow.data.decoding.pixels import read_bytes
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
+from mdflow.system.text import read_text
 
 SPLITS = {"training": "1", "validation": "2"}
 SPLIT_FILES = ("FlyingChairs_train_val.txt", "chairs_split.txt")
@@ -108,7 +108,7 @@ def split_members(root: Path, label: str) -> set[int]:
     """The numbers, from 1, of the lines with this label in the split file."""
     for name in SPLIT_FILES:
         if (root / name).exists():
-            labels = read_bytes(root / name).decode("ascii", "replace").split()
+            labels = read_text(root / name).split()
             if set(labels) - set(SPLITS.values()):
                 raise InputError(f"{root / name} is not a split file: expected one 1 or 2 a line.")
             return {number for number, given in enumerate(labels, 1) if given == label}

@@ -69,9 +69,17 @@ def put(store: "lmdb.Environment", index: int, sample: Sample) -> None:
 
 def write(store: "lmdb.Environment", contents: dict[bytes, bytes]) -> None:
     """Put all of it or nothing; what is there already stays as it is, except the description."""
-    with store.begin(write=True) as transaction:
-        for key, content in contents.items():
-            transaction.put(key, content, overwrite=key == DESCRIPTION)
+    import lmdb
+
+    while True:
+        try:
+            with store.begin(write=True) as transaction:
+                for key, content in contents.items():
+                    transaction.put(key, content, overwrite=key == DESCRIPTION)
+            return
+        except lmdb.MapFullError:  # on Windows, where the file begins small
+            size = store.info()["map_size"]
+            store.set_mapsize(size + min(size, 1 << 30))
 
 
 def read_in_order(dataset: Dataset, indices: list[int], workers: int) -> Iterator[tuple[int, Sample]]:

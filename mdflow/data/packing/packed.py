@@ -1,6 +1,7 @@
 """Any dataset in one memory-mapped file (LMDB): decoded once, read without decoding, every array with a checksum."""
 
 import json
+import platform
 import zlib
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -102,6 +103,13 @@ class Packed:
             raise InputError(f"{self.root} is damaged: {error}; pack it again.") from error
 
 
+def _map_size(path: Path, readonly: bool) -> int:
+    """The addresses that a file gets. Windows makes it as large as they are: there it grows as it is written."""
+    if platform.system() != "Windows":
+        return LARGEST_FILE
+    return max(path.stat().st_size if path.is_file() else 0, 0 if readonly else 1 << 20)
+
+
 def open_store(path: Path, readonly: bool) -> "lmdb.Environment":
     """The LMDB file at a path; InputError when it cannot be opened, or without the extra lmdb."""
     try:
@@ -114,7 +122,7 @@ def open_store(path: Path, readonly: bool) -> "lmdb.Environment":
             subdir=False,
             readonly=readonly,
             lock=not readonly,
-            map_size=LARGEST_FILE,
+            map_size=_map_size(path, readonly),
             metasync=False,  # a power cut may cost the last sample, never the file
             readahead=False,  # a random order of samples would read neighbours that nobody wants
         )

@@ -2,6 +2,7 @@
 
 import http.client
 import os
+import threading
 import time
 import urllib.request
 from collections import OrderedDict
@@ -39,6 +40,7 @@ class Ranges:
     def __init__(self) -> None:
         self.opened: OrderedDict[str, int] = OrderedDict()
         self.process = os.getpid()
+        self.lock = threading.Lock()
 
     def __getstate__(self) -> dict:
         return {}
@@ -52,18 +54,24 @@ class Ranges:
 
     def read_file(self, source: str, start: int, size: int) -> bytes:
         """A piece of a file on a disk."""
+        if self.process != os.getpid():  # a forked process shares the place in a file with its parent
+            for descriptor in self.opened.values():
+                os.close(descriptor)
+            Ranges.__init__(self)
         try:
-            descriptor = self.descriptor(source)
-            if start + size > os.fstat(descriptor).st_size:
-                raise InputError(f"{source} is shorter than its index says; copy it again or delete its index.")
-            return os.pread(descriptor, size, start)
+            with self.lock:
+                descriptor = self.descriptor(source)
+                if start + size > os.fstat(descriptor).st_size:
+                    raise InputError(f"{source} is shorter than its index says; copy it again or delete its index.")
+                os.lseek(descriptor, start, os.SEEK_SET)  # Windows has no pread
+                return os.read(descriptor, size)
         except OSError as error:
             raise InputError(f"{source} cannot be read: {error.strerror or error}.") from error
 
     def descriptor(self, source: str) -> int:
         """The open file; the one used longest ago is closed when there are too many."""
         if source not in self.opened:
-            self.opened[source] = os.open(source, os.O_RDONLY)
+            self.opened[source] = os.open(source, os.O_RDONLY | getattr(os, "O_BINARY", 0))
         self.opened.move_to_end(source)
         if len(self.opened) > OPEN_AT_ONCE:
             os.close(self.opened.popitem(last=False)[1])

@@ -26,7 +26,7 @@ from mdflow.data.parts import locate, stretches
 from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
-from mdflow.system.storage import write_whole, writing
+from mdflow.system.storage import _replace, write_whole, writing
 from mdflow.system.text import decoded
 
 INDICES_AT_ONCE = 64
@@ -90,13 +90,18 @@ def list_shards(root: Path) -> list[str]:
     if root.suffix == ".tar":
         return [str(root)]
     if root.is_file():
-        lines = [line.strip() for line in decoded(whole(str(root)), root).splitlines()]
-        found = [line if is_url(line) else str(root.parent / line) for line in lines if line]
+        lines = [line.strip().strip('"') for line in decoded(whole(str(root)), root).splitlines()]
+        found = [line if is_url(line) else _listed_file(root.parent, line) for line in lines if line]
     else:
         found = [str(path) for path in sorted(entries(root), key=natural) if path.suffix == ".tar"]
     if not found:
         raise InputError(f"{root} lists no shards; expected .tar files, or a text file with a path or URL a line.")
     return found
+
+
+def _listed_file(folder: Path, line: str) -> str:
+    """The file that a line of a list names, also with the backslashes of Windows."""
+    return str(folder / (line if (folder / line).exists() else line.replace("\\", "/")))
 
 
 def index_of(source: str) -> str:
@@ -165,7 +170,7 @@ def save_index(source: str, rows: np.ndarray) -> None:
     own = path.with_name(f"{path.name}.{uuid.uuid4().hex}")
     write_whole(own, buffer.getvalue())
     with writing(path):
-        own.replace(path)
+        _replace(own, path)
 
 
 def write_shards(dataset: Dataset, folder: Path, pairs: int = 1000, suffix: str = ".jpg") -> list[Path]:

@@ -45,7 +45,7 @@ class RunFolder:
         """Append figures to metrics.jsonl and TensorBoard."""
         metrics = self.path / "metrics.jsonl"
         with writing(metrics):
-            with metrics.open("a") as file:
+            with metrics.open("a", encoding="utf-8") as file:
                 file.write(json.dumps({"stage": stage, "step": step, **figures}) + "\n")
             for name, value in figures.items():
                 self.events.add_scalar(f"{stage}/{name}", value, step)

@@ -16,7 +16,7 @@ def read_metrics(path: Path) -> dict[str, Curve]:
     """
     found: dict[str, Curve] = {}
     try:
-        for line in (path / "metrics.jsonl").read_text().splitlines():
+        for line in (path / "metrics.jsonl").read_text(encoding="utf-8").splitlines():
             row = json.loads(line)
             found.setdefault(row.pop("stage"), {})[row.pop("step")] = row
     except OSError as error:
