@@ -1,7 +1,12 @@
 """What `mdflow predict` writes: the flags that say so, and the files that they stand for."""
 
 import argparse
+from contextlib import ExitStack
 
+import numpy as np
+from tqdm import tqdm
+
+from mdflow.data.decoding._times import SECONDS_IN, gap_meant, rounding
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES, VIDEO_SUFFIXES
 from mdflow.data.reading.footage import Footage
 from mdflow.errors import InputError
@@ -97,14 +102,45 @@ def further_outputs(arguments: argparse.Namespace, footage: Footage) -> tuple[li
     """What other programs read: of the forward flow, and of both."""
     scale = Scale(arguments.unit, between(arguments.interval, arguments.step))
     also: list[FlowOutput] = [StMaps(arguments.out / "stmap")] if arguments.stmap else []
+    measured: list[FlowOutput] = []
     if arguments.format == STACK:
-        also.append(FlowStack(arguments.out / "flow.tif", footage.pair_count, scale))
+        spacing = between(arguments.interval, footage.choice.every)
+        measured.append(FlowStack(arguments.out / "flow.tif", footage.pair_count, scale, spacing))
     if arguments.grid:
-        also.append(VectorTable(arguments.out / "vectors.csv", arguments.grid, scale))
+        measured.append(VectorTable(arguments.out / "vectors.csv", arguments.grid, scale))
+    also += [_InTime(measured, footage, arguments.interval)] if measured else []
     if arguments.format != MOTION:
         return also, None
     names = footage.names[footage.choice.first :: arguments.step]
     return also, MotionFiles(arguments.out / "flow", names, arguments.half)
+
+
+class _InTime:
+    """Measurements of speed get each pair's flow as if it had lasted the interval that was given."""
+
+    def __init__(self, outputs: list[FlowOutput], footage: Footage, interval: Quantity | None) -> None:
+        self.outputs, self.footage, self.interval, self.said = outputs, footage, interval, False
+        seconds = interval.value * SECONDS_IN.get(interval.unit.lower(), 0) if interval else 0
+        self.gap = gap_meant(footage._gaps(), seconds)
+
+    def write(self, name: str, flow12: np.ndarray) -> None:
+        """Hand on the flow of a pair."""
+        step = self.footage.choice.step
+        lasted, usual = self.footage._seconds_of(name), step * self.gap
+        if self.interval and usual and lasted > 0 and abs(lasted - usual) > rounding(self.gap):
+            flow12 = flow12 * np.float32(usual / lasted)
+            if not self.said:
+                self.said = True
+                given = f"{self.interval.value:g} {self.interval.unit}"
+                tqdm.write(f"Speeds follow the file's uneven frame times, with {self.gap:.3g} s there as {given}.")
+        for output in self.outputs:
+            output.write(name, flow12)
+
+    def close(self) -> None:
+        """Finish the files."""
+        with ExitStack() as stack:
+            for output in self.outputs:
+                stack.callback(output.close)
 
 
 def between(interval: Quantity | None, step: int) -> Quantity | None:

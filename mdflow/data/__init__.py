@@ -3,6 +3,8 @@
 from collections.abc import Sequence
 from pathlib import Path
 
+from mdflow.data.datasets._left_out import say_left_out
+from mdflow.data.datasets.frames import Frames
 from mdflow.data.datasets.known import (
     DATASETS,
     FOLDERS_OF_FRAMES,
@@ -62,7 +64,10 @@ def open_dataset(source: Path | str, **options) -> Dataset:
             f"{path} does not exist; expected a video, a folder of frames or videos, or a data set's root."
         )
     name, found = found_at(path)
-    return build(name, found | options)
+    dataset = build(name, found | ({"frames": True} if name == "video" and path.is_dir() else {}) | options)
+    if isinstance(dataset, Frames):
+        say_left_out(path, [path, *dataset.sequences])
+    return dataset
 
 
 def open_datasets(sources: Sequence[str], labelled: bool = False, **synthetic) -> Dataset:

@@ -24,9 +24,10 @@ def read_image(path: Path | str) -> np.ndarray:
     """The picture in an image file as viewers show it, (H,W,3) uint8 RGB.
 
     PNG, JPEG, TIFF, BMP, WebP, GIF, PPM, PGM, PBM; of a stack or an animation the first. Gray becomes three equal
-    channels, a palette its colours; an alpha channel is dropped. Of more than 8 bits, the values that the picture uses
-    become 0 to 255 (mdflow.data.decoding.levels): read frames that belong together by `read_images`. Raises InputError
-    naming the file when it is missing, damaged, of another kind, or claims more pixels than it can hold.
+    channels, a palette its colours; an alpha channel is dropped, unless the picture lies in it. Of more than 8 bits,
+    the values that the picture uses become 0 to 255 (mdflow.data.decoding.levels): read frames that belong together by
+    `read_images`. Raises InputError naming the file when it is missing, damaged, of another kind, or claims more pixels
+    than it can hold.
     """
     return read_images([path])[0]
 
@@ -70,8 +71,13 @@ def as_rgb(pixels: np.ndarray, path: Path | str) -> np.ndarray:
 
 
 def read_mask(path: Path | str) -> np.ndarray:
-    """The pixels of an image that are not black, (H,W) bool: occlusion, invalid and object maps."""
+    """The pixels of an image that are not black, (H,W) bool: occlusion, invalid and object maps.
+
+    Of one colour on a transparent ground, they are those that are not transparent.
+    """
     pixels = read_pixels(at_home(path))
+    if pixels.shape[2:] == (4,) and np.ptp(pixels[..., 3]) and not np.ptp(pixels[..., :3], axis=(0, 1)).any():
+        return pixels[..., 3] > 0
     return pixels > 0 if pixels.ndim == 2 else (pixels[..., :3] > 0).any(axis=2)
 
 

@@ -107,6 +107,9 @@ class FrameFolder:
     def __getitem__(self, number: int) -> np.ndarray:
         return self.frames[number]
 
+    def close(self) -> None:
+        """Nothing stays open."""
+
     @property
     def seconds(self) -> np.ndarray:
         """The time of each frame: files have none, so one second each, and a long pause between films."""

@@ -8,7 +8,9 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.curation.curate import curate as curate_clip
+from mdflow.data.datasets._left_out import frames_beside_videos, say_left_out
 from mdflow.data.datasets.files import entries, folders_below, is_film, list_folders, list_images, natural
+from mdflow.data.datasets.frames import FrameFolder
 from mdflow.data.decoding.stacks import Stack, open_film, stacks_among
 from mdflow.data.decoding.video import Video
 from mdflow.data.parts import locate, stretches
@@ -28,7 +30,7 @@ log = logging.getLogger(__name__)
 class Clip:
     """A video, its pairs (n,2) of frame numbers, and the rows and columns of the picture that count."""
 
-    video: Video | Stack
+    video: Video | Stack | FrameFolder
     pairs: np.ndarray
     crop: tuple[slice, slice] = (slice(None), slice(None))
 
@@ -40,12 +42,13 @@ class Videos:
     `left_out` (path to reason); a single file raises InputError. With `curate` each is surveyed first and
     only the pairs that mdflow.data.curation.curate chooses are given, cropped. At most OPEN_AT_ONCE files are open.
     Random access within one video is slow (a key frame is often 250 frames away); `runs` names the
-    stretches whose pairs should be read near one another (mdflow.data.order).
+    stretches whose pairs should be read near one another (mdflow.data.order). With `frames` the folders of frames
+    beside the videos are clips too, as they are where nobody says that a folder is one of videos.
     """
 
     name = "video"
 
-    def __init__(self, root: Path | str, step: int = 1, curate: bool = False):
+    def __init__(self, root: Path | str, step: int = 1, curate: bool = False, frames: bool = False):
         self.root = at_home(root)
         self.base = self.root.parent if self.root.is_file() else self.root
         if step < 1:
@@ -59,7 +62,10 @@ class Videos:
         videos = list_videos(self.root) or videos_below(self.root)
         if images := set(list_images(self.root)) - set(videos):
             log.warning("%s: %d images beside the videos are left out; frames=%s takes them.", root, len(images), root)
-        for path in videos:
+        folders = frames_beside_videos(self.root) if frames else []
+        if frames:
+            say_left_out(self.root, [self.root, *videos, *folders])
+        for path in videos + folders:
             try:
                 self.clips.append(curated_clip(path) if curate else whole_clip(path, step))
             except InputError as error:
@@ -123,6 +129,8 @@ class Videos:
 
 def whole_clip(path: Path, step: int) -> Clip:
     """All pairs of a video, `step` apart."""
+    if path.is_dir():
+        return _frames_clip(FrameFolder(path), step)
     video = open_film(path)
     if len(video) <= step:
         raise InputError(f"{path} has {len(video)} frame(s); a pair {step} apart needs more.")
@@ -132,9 +140,19 @@ def whole_clip(path: Path, step: int) -> Clip:
     return Clip(video, np.stack([firsts, firsts + step], axis=1))
 
 
+def _frames_clip(folder: FrameFolder, step: int) -> Clip:
+    """The pairs of a folder's frames, none across a gap or from one film to the next."""
+    numbers = {image: number for number, image in enumerate(folder.images)}
+    pairs = [(numbers[one], numbers[other]) for film in folder.films.films for one, other in film.pairs(step)]
+    if not pairs:
+        raise InputError(f"{folder.path} has no pair of frames {step} apart.")
+    folder.frames.look_ahead()
+    return Clip(folder, np.array(pairs))
+
+
 def curated_clip(path: Path) -> Clip:
     """The pairs and the picture that curation chooses."""
-    video = open_film(path)
+    video = FrameFolder(path) if path.is_dir() else open_film(path)
     curation = curate_clip(video)
     video.close()
     log.info("%s", curation.summary())

@@ -2,6 +2,7 @@
 
 import numpy as np
 
+from mdflow.data.decoding._alpha import without_alpha
 from mdflow.data.decoding.levels import choose_levels, to_8_bits
 from mdflow.data.io import in_colour
 from mdflow.errors import InputError
@@ -25,7 +26,8 @@ def rgb_arrays(*images: object) -> list[np.ndarray]:
 def pixels_of(image: object) -> np.ndarray:
     """The pixels (H,W) or (H,W,3) of an image, in its own depth."""
     if hasattr(image, "convert") and hasattr(image, "mode"):  # Pillow's; it need not be installed
-        image = np.asarray(image if image.mode.startswith(DEEP_MODES) else image.convert("RGB"))
+        mode = "RGBA" if getattr(image, "has_transparency_data", image.mode in ("RGBA", "LA")) else "RGB"
+        image = np.asarray(image if image.mode.startswith(DEEP_MODES) else image.convert(mode))
     if not isinstance(image, np.ndarray):
         raise InputError(f"Expected an (H,W,3) uint8 array or a (B,3,H,W) tensor, got {type(image).__name__}.")
     fits = image.ndim == 2 or (image.ndim == 3 and image.shape[2] in CHANNELS)
@@ -36,6 +38,5 @@ def pixels_of(image: object) -> np.ndarray:
         raise InputError(f"Expected images with at least one pixel, got {image.shape}.")
     if image.dtype == bool:
         image = 255 * image.astype(np.uint8)
-    if image.ndim == 2:
-        return image
-    return image[..., 0] if image.shape[2] < 3 else image[..., :3]
+    pixels = without_alpha(image)
+    return pixels[..., 0] if pixels.shape[2:] == (1,) else pixels

@@ -26,6 +26,7 @@ VIDEO_ENDINGS = {
     "m4v": (".m4v",),
     "obu": (".obu",),
     "mjpeg": (".mjpeg", ".mjpg"),
+    "mpjpeg": (".mjpg",),
     "dv": (".dv", ".dif"),
 }
 """By FFmpeg's names of the containers that mdflow.data.decoding.video opens: what their files are called.

@@ -1,16 +1,24 @@
 """OpenEXR images, as renderers and film programs save them: light in floats, in named channels."""
 
 import io
-from collections.abc import Iterable, Mapping
+import re
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from types import ModuleType
+from typing import NamedTuple
 
 import numpy as np
 
+from mdflow.data.decoding._alpha import without_alpha
 from mdflow.data.decoding.damage import Damage, check_claim
+from mdflow.data.decoding.levels import say_once
 from mdflow.errors import InputError, missing
 
 MAGIC = b"v/1\x01"
+COLOURS = ("BGRA", "bgra", ("blue", "green", "red", "alpha"), "YA")
+FINISHED = re.compile(r"(^|[._ ])(combined|beauty|rgba?|c|image|final(image)?|main)([._](left|right|l|r|main))?$", re.I)
+"""What Blender, Arnold, Nuke, Houdini, Unreal and others call the finished picture."""
+DATA = re.compile(r"crypto|normal|depth|vector|motion|position|mist|(^|[._ ])(ao|uv|[npz])$", re.IGNORECASE)
 Window = tuple[np.ndarray, np.ndarray]
 """The first and the last pixel, x before y."""
 
@@ -27,7 +35,7 @@ def openexr() -> ModuleType:
 def decode_exr(data: bytes) -> np.ndarray:
     """The picture as a screen shows it, (H,W,3) float32 with reversed channels, or (H,W) of luminance; 1 is white.
 
-    Of several parts or layers it is the first that has colours. Raises Damage.
+    Of several parts or layers it is the finished picture by its name, else the first with colours. Raises Damage.
     """
     package = openexr()
     try:
@@ -36,26 +44,50 @@ def decode_exr(data: bytes) -> np.ndarray:
             for window in (header["dataWindow"], header["displayWindow"]):
                 check_claim(*(window[1] - window[0] + 1).tolist(), 0, len(data))
         names = [[channel.name for channel in header["channels"]] for header in headers]
-        place = next((place for place, inside in enumerate(names) if colours_among(inside)), None)
-        if place is None:
+        layers = _layers(names, [str(header.get("name", "")) for header in headers])
+        if not layers:
             found = ", ".join(sorted(name for inside in names for name in inside)[:8])
             raise Damage(f"it has no colour, but the channels {found}", "give the rendered picture")
+        _, place, name, colours = layers[0]
         channels = package.File(io.BytesIO(data), separate_channels=True).parts[place].channels
-        stored = np.dstack([channels[name].pixels for name in colours_among(names[place])]).astype(np.float32)
+        stored = np.dstack([channels[colour].pixels for colour in colours]).astype(np.float32)
     except (RuntimeError, ValueError, LookupError, TypeError) as error:
         raise Damage("it is damaged, or of a kind that the package OpenEXR does not read") from error
-    shown = as_on_screen(in_display(stored, headers[place]["dataWindow"], headers[place]["displayWindow"]))
+    if len(layers) > 1 and layers[0].rank == layers[1].rank:
+        say_once(f"The OpenEXR frames have several layers, such as {name} and {layers[1].name}; {name} is taken.")
+    shown = as_on_screen(
+        without_alpha(in_display(stored, headers[place]["dataWindow"], headers[place]["displayWindow"]))
+    )
     return shown if shown.shape[2] == 3 else shown[..., 0]
+
+
+class _Layer(NamedTuple):
+    """Channels that make a picture, reversed and with alpha last; the lowest rank is the finished one's."""
+
+    rank: int
+    part: int
+    name: str
+    channels: list[str]
+
+
+def _layers(channels: Sequence[Iterable[str]], parts: Sequence[str]) -> list[_Layer]:
+    """The pictures among the channels of each part, the likeliest first."""
+    found = []
+    for part, names in enumerate(map(set, channels)):
+        for prefix in sorted({name[: name.rfind(".") + 1] for name in names}, key=lambda one: (one.count("."), one)):
+            colours = next((kind for kind in COLOURS if names >= {prefix + one for one in kind[:-1]}), None)
+            if colours is None or (colours[0] == "Y" and prefix + "X" in names):  # a vector's Y is no luminance
+                continue
+            name = prefix[:-1] or (parts[part] if len(parts) > 1 else "")
+            rank = 0 if not name else 1 if FINISHED.search(name) else 3 if DATA.search(name) else 2
+            found.append(_Layer(rank, part, name, [prefix + one for one in colours if prefix + one in names]))
+    return sorted(found, key=lambda layer: (layer.rank, len(layer.channels) < 3))
 
 
 def colours_among(channels: Iterable[str]) -> list[str]:
     """Blue, green and red of the main layer (B, or ViewLayer.Combined.B), else its luminance, if there is one."""
-    names = sorted(channels, key=lambda name: (name.count("."), name))
-    for wanted in ("BGR", "Y"):
-        for layer in (name[: -len(wanted[0])] for name in names if name.split(".")[-1] == wanted[0]):
-            if all(layer + colour in names for colour in wanted):
-                return [layer + colour for colour in wanted]
-    return []
+    colours = next((layer.channels for layer in _layers([channels], [""])), [])
+    return colours[: 3 if len(colours) > 2 else 1]
 
 
 def in_display(stored: np.ndarray, data: Window, display: Window) -> np.ndarray:

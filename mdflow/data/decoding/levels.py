@@ -136,7 +136,7 @@ def scaled(values: np.ndarray, levels: Levels) -> np.ndarray:
 def levels_of_sequence(source: object, length: int, read: Callable[[int], np.ndarray]) -> Levels | None:
     """The levels of a sequence by a few of its frames, said once; read gives a frame's own pixels by its number."""
     levels = choose_levels(readable(read, np.unique(np.linspace(0, length - 1, FRAMES_LOOKED_AT).astype(int)).tolist()))
-    if levels and parent_process() is None:  # the workers of a training would say it again, each for itself
+    if levels:
         say_once(levels.sentence(source))
     return levels
 
@@ -144,7 +144,8 @@ def levels_of_sequence(source: object, length: int, read: Callable[[int], np.nda
 @lru_cache(maxsize=256)
 def say_once(sentence: str) -> None:
     """Warn of what is said already no second time: a command may open its footage more than once."""
-    log.warning("%s", sentence)
+    if parent_process() is None:  # the workers of a training would say it again, each for itself
+        log.warning("%s", sentence)
 
 
 def readable(read: Callable[[int], np.ndarray], numbers: Iterable[int]) -> Iterator[np.ndarray]:

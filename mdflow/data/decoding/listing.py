@@ -27,7 +27,7 @@ key: decoding can begin there. shown: it gives a frame. odd: it may give none, o
 START = np.dtype([("frame", "i8"), ("packet", "i8"), ("mark", "i8"), ("target", "i8")])
 
 LOOKED_AT = 32  # frames that are decoded where time stamps are in doubt
-RAW = ("mpegvideo", "h264", "hevc", "m4v", "mjpeg")
+RAW = ("mpegvideo", "h264", "hevc", "m4v", "mjpeg", "mpjpeg")
 """Containers that are none: what time stamps FFmpeg gives there it has counted itself."""
 STREAMED = ("mpegts", "mpeg", *RAW)
 """Containers without an index of their own: one goes to a byte in them, and their clock may jump."""

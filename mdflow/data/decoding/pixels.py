@@ -8,6 +8,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 
+from mdflow.data.decoding._alpha import may_have_alpha, with_alpha, without_alpha
 from mdflow.data.decoding.containers import check_image_bytes
 from mdflow.data.decoding.damage import Damage
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES
@@ -71,7 +72,7 @@ def decode_picture(data: bytes, path: Path | str) -> np.ndarray:
 
     TIFF has its own, (H,W) for gray; OpenCV turns them in any case.
     """
-    return decode(data, path, cv2.IMREAD_UNCHANGED if data[:4] in MAGICS else AS_SHOWN)
+    return without_alpha(decode(data, path, cv2.IMREAD_UNCHANGED if data[:4] in MAGICS else AS_SHOWN))
 
 
 @contextmanager
@@ -94,7 +95,8 @@ def decode(data: bytes, path: Path | str, flags: int) -> np.ndarray:
         if NETPBM.match(data):
             return decode_netpbm(data)
         with silent():
-            pixels = cv2.imdecode(np.frombuffer(data, np.uint8), flags)
+            pixels = with_alpha(data) if flags == AS_SHOWN and may_have_alpha(data) else None
+            pixels = cv2.imdecode(np.frombuffer(data, np.uint8), flags) if pixels is None else pixels
         if pixels is None:
             raise Damage("its pixels do not decode")
         if data[:4] in MAGICS:

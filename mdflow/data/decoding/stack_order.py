@@ -2,37 +2,90 @@
 
 import json
 import re
+from collections.abc import Sequence
 from dataclasses import dataclass
-from math import prod
+from itertools import pairwise
+from math import isfinite, prod
 
-NAMES = {"C": "channels", "Z": "depths"}
+from mdflow.data.decoding._ome import Series, first_series
+from mdflow.data.decoding._times import SECONDS_IN
+
+NAMES = {"C": "channels", "Z": "depths", "P": "positions"}
 Axes = list[tuple[str, int]]
 """What the pictures differ in, T for time, with how many there are of each; the slowest first."""
 
 
 @dataclass(frozen=True)
 class Order:
-    """The places of the frames in the file, how many seconds lie between them, and what to say of the others."""
+    """The places of the frames in the file, how many seconds lie between them, and what to say of the others.
 
-    places: range
+    times: the second of each frame, where the file has more than an interval.
+    """
+
+    places: Sequence[int]
     interval: float = 1.0
     note: str = ""
+    times: Sequence[float] = ()
 
 
-def order_of(description: str, count: int) -> Order:
-    """The frames among `count` pictures, by what ImageJ, OME or tifffile wrote about the file.
+def order_of(description: str, count: int, name: str = "") -> Order:
+    """The frames among `count` pictures, by what ImageJ, OME or tifffile wrote about the file of that name.
 
     The frames follow in time, or else in depth; of whatever else there is, the first is taken.
     """
-    axes = next((axes for axes in readings(description) if axes and prod(size for _, size in axes) == count), [])
-    axes = [(name, size) for name, size in axes if size > 1] or [("T", count)]
+    if series := first_series(description, count, name):
+        return _order_of_series(series)
+    possible = [axes for axes in readings(description) if axes]
+    axes = next((axes for axes in possible if prod(size for _, size in axes) == count), None)
+    axes = [(name, size) for name, size in axes or _repeated(description, possible, count) if size > 1]
+    fits = axes or all(sum(size > 1 for _, size in one) < 2 for one in possible[:1]) or description.startswith("{")
+    axes = axes or [("T", count)]
     names = [name for name, _ in axes]
     moving = next((names.index(name) for name in "TZ" if name in names), 0)
     places = range(0, count, prod(size for _, size in axes[moving + 1 :]))[: axes[moving][1]]
-    others = [f"{size} {NAMES.get(name, 'pictures')}" for name, size in axes if name != names[moving]]
-    note = f"The stack has {' and '.join(others)} at each time; the first is taken." if others else ""
+    note = _note([(name, size) for name, size in axes if name != names[moving]])
+    if not fits:
+        note = f"The stack's description does not fit its {count} pictures; all are taken as frames."
     interval = re.search(r"^finterval=(\d+(?:\.\d+)?(?:[eE][-+]?\d+)?)", description, re.MULTILINE)
-    return Order(places, float(interval[1]) if interval and float(interval[1]) else 1.0, note)
+    unit = re.search(r"^tunit=(.+)$", description.replace("\\u00B5", "u"), re.MULTILINE)
+    return Order(places, _seconds(float(interval[1]) if interval else 0, unit[1] if unit else "s") or 1.0, note)
+
+
+def _repeated(description: str, possible: list[Axes], count: int) -> Axes:
+    """The axes of several arrays that tifffile wrote into one file, of which the first alone is described."""
+    for axes in possible if description.startswith("{") else []:
+        sizes = {name: size for name, size in axes if size > 1}
+        if sizes and set(sizes) != {"T"} and not set(sizes) & set("YX") and count % prod(sizes.values()) == 0:
+            return [("P" if "T" in sizes else "T", count // prod(sizes.values())), *axes]
+    return []
+
+
+def _order_of_series(series: Series) -> Order:
+    """The frames of an OME-TIFF, with their times."""
+    sizes = [len(set(values)) for values in zip(*series.places, strict=True)]
+    moving = next((axis for axis, size in enumerate(sizes) if size > 1), 0)
+    first = min(series.places)
+    planes = sorted(one for one in series.places if all(one[axis] == first[axis] for axis in {0, 1, 2} - {moving}))
+    others = [("P", series.series), *(("TZC"[axis], sizes[axis]) for axis in range(moving + 1, 3))]
+    notes = [_note([(name, size) for name, size in others if size > 1])]
+    notes += ["Other files hold more of this recording; they are not read."] if series.elsewhere else []
+    notes += ["The stack has one time and depth: its channels are taken as frames."] if moving == 2 else []
+    interval = _seconds(*series.interval) or 1.0
+    times = [_seconds(*series.times[plane]) for plane in planes if plane in series.times]
+    if len(times) < len(planes) or not all(before < after for before, after in pairwise(times)):
+        times = [interval * plane[moving] for plane in planes]
+    return Order([series.places[plane] for plane in planes], interval, " ".join(filter(None, notes)), times)
+
+
+def _note(others: Axes) -> str:
+    """What is said of the axes that the frames do not follow."""
+    words = " and ".join(f"{size} {NAMES.get(name, 'pictures')}" for name, size in others)
+    return f"The stack has {words} at each time; the first is taken." if others else ""
+
+
+def _seconds(value: float, unit: str) -> float:
+    """A time in seconds; 0 for what is none."""
+    return value * SECONDS_IN.get(unit.strip().lower(), 1.0) if isfinite(value) else 0.0
 
 
 def readings(description: str) -> list[Axes]:
@@ -40,6 +93,8 @@ def readings(description: str) -> list[Axes]:
     if description.startswith("ImageJ="):
         sizes = dict(re.findall(r"^(channels|slices|frames)=(\d{1,9})$", description, re.MULTILINE))
         axes = [(name, int(sizes.get(key, 1))) for name, key in (("T", "frames"), ("Z", "slices"), ("C", "channels"))]
+        if order := re.search(r"^order=([czt]{3})$", description, re.MULTILINE):  # Micro-Manager's, the fastest first
+            axes = [(name, dict(axes)[name]) for name in reversed(order[1].upper())]
     elif order := re.search(r'DimensionOrder="XY([CZT]{3})"', description):
         sizes = dict(re.findall(r'\bSize([CZT])="(\d{1,9})"', description))
         axes = [(name, int(sizes.get(name, 1))) for name in reversed(order[1])]

@@ -1,19 +1,22 @@
 """TIFF stacks, as microscopes and ImageJ save films: the pictures of one file are the frames of a sequence."""
 
 import mmap
+import re
 from collections.abc import Iterable
 from functools import cached_property
 from itertools import islice
+from math import prod
 from pathlib import Path
 
 import cv2
 import numpy as np
 
+from mdflow.data.decoding._alpha import without_alpha
 from mdflow.data.decoding.damage import Damage
 from mdflow.data.decoding.levels import Levels, levels_of_sequence
 from mdflow.data.decoding.pixels import silent
 from mdflow.data.decoding.stack_order import order_of
-from mdflow.data.decoding.tiff import MAGICS, Directories, Page, finished, pages_of
+from mdflow.data.decoding.tiff import BITS, COMPRESSION, MAGICS, SAMPLES, STRIPS, Directories, Page, finished, pages_of
 from mdflow.data.decoding.video import Video
 from mdflow.data.io import as_shown
 from mdflow.errors import InputError
@@ -30,9 +33,29 @@ def is_stack(path: Path) -> bool:
     if path.suffix.lower() not in STACK_SUFFIXES or not path.is_file():
         return False
     try:
-        return len(list(islice(Directories(mapped(path)), 2))) > 1
+        pages = list(islice(Directories(mapped(path)), 2))
+        return len(pages) > 1 or any(_in_a_row(page) > 1 for page in pages)
     except Damage:
         return False
+
+
+def _in_a_row(page: Page) -> int:
+    """How many pictures a file's only directory stands for: ImageJ and tifffile save large stacks so, back to back."""
+    start, length = _extent(page)
+    plain = page.one(COMPRESSION, 1) == 1 and page.offset < start
+    if not plain or not length or start + 2 * length > len(page.file.data):
+        return 1
+    if page.description.startswith("ImageJ="):
+        images = re.search(r"^images=(\d{1,9})$", page.description, re.MULTILINE)
+        return int(images[1]) if images else 1
+    shape = re.search(r'"shape": \[([\d, ]{1,99})\].*"truncated": true', page.description)
+    return prod(map(int, re.findall(r"\d+", shape[1]))) * page.one(BITS, 1) // (8 * length) if shape else 1
+
+
+def _extent(page: Page) -> tuple[int, int]:
+    """The first byte of an uncompressed picture, and how many it has."""
+    width, height = page.size
+    return page.one(STRIPS, 0), height * -(-width * page.one(SAMPLES, 1) * page.one(BITS, 1) // 8)
 
 
 def stacks_among(paths: Iterable[Path]) -> list[Path]:
@@ -50,7 +73,9 @@ def mapped(path: Path) -> np.ndarray:
     """The bytes of a TIFF file, read as they are used; what is changed in them does not reach the file."""
     try:
         with path.open("rb") as file:
-            data = np.frombuffer(mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_COPY), np.uint8)
+            # The system refuses a copy that is larger than its memory.
+            access = mmap.ACCESS_READ if path.stat().st_size > LARGEST_DECODED else mmap.ACCESS_COPY
+            data = np.frombuffer(mmap.mmap(file.fileno(), 0, access=access), np.uint8)
     except (OSError, ValueError) as error:
         raise Damage(f"{getattr(error, 'strerror', None) or 'it is empty'}") from error
     if bytes(data[:4]) not in MAGICS:
@@ -61,7 +86,7 @@ def mapped(path: Path) -> np.ndarray:
 class Stack:
     """The frames of a TIFF file by number, (H,W,3) uint8 RGB, as a Video gives them; all by the same levels.
 
-    Of several channels, or of depths at each time, the first is taken. Raises InputError for a file that is damaged.
+    Of several channels, depths or positions the first is taken. Raises InputError for a file that is damaged.
     """
 
     def __init__(self, path: Path | str) -> None:
@@ -69,7 +94,13 @@ class Stack:
         self.data: np.ndarray | None = None
         try:
             pages = pages_of(self.bytes)
-            self.order = order_of(pages[0].description if pages else "", len(pages))
+            self.in_a_row = _in_a_row(pages[0]) if len(pages) == 1 else 1
+            if self.in_a_row > 1:
+                start, length = _extent(pages[0])
+                if start + self.in_a_row * length > len(self.bytes):
+                    raise Damage("it is truncated")
+                pages *= self.in_a_row
+            self.order = order_of(pages[0].description if pages else "", len(pages), self.path.name)
             self.offsets = [pages[place].offset for place in self.order.places]
         except Damage as damage:
             raise self.refused(damage) from damage
@@ -108,12 +139,18 @@ class Stack:
             page, _ = directories.page(self.offsets[number])
             page.check()
             with silent():
-                found = self.decode(page)
+                found = self._behind(page, self.order.places[number]) if self.in_a_row > 1 else self.decode(page)
         except (Damage, cv2.error) as error:
             raise self.refused(error, number) from error
         if found is None:
             raise self.refused(Damage("its pixels do not decode"), number)
-        return finished(found, page)
+        return without_alpha(finished(found, page))
+
+    def _behind(self, page: Page, place: int) -> np.ndarray | None:
+        """One of the pictures in a row, decoded in the place of the first."""
+        start, length = _extent(page)
+        alone = np.concatenate([self.bytes[:start], self.bytes[start + place * length :][:length]])
+        return cv2.imdecode(alone, cv2.IMREAD_UNCHANGED)
 
     def decode(self, page: Page) -> np.ndarray | None:
         """Let OpenCV take the picture for the first of the file, which it decodes without looking at the others."""
@@ -135,10 +172,10 @@ class Stack:
         """Let the file go; it opens by itself when it is needed."""
         self.data = None
 
-    @property
+    @cached_property
     def seconds(self) -> np.ndarray:
         """The time of each frame; one second each where the file does not say."""
-        return np.arange(len(self)) * self.order.interval
+        return np.array(self.order.times) if self.order.times else np.arange(len(self)) * self.order.interval
 
     def notes(self) -> list[str]:
         """What a person should know about the clip."""

@@ -106,4 +106,4 @@ def frames_of(packets: Iterator[av.Packet]) -> Iterator[av.VideoFrame]:
         except av.error.FFmpegError:
             # Whoever asks for this frame is told; the others are still good.
             continue
-        yield from (frame for frame in frames if not frame.is_corrupt and frame.pts is not None)
+        yield from (frame for frame in frames if not frame.is_corrupt)

@@ -7,6 +7,7 @@ import cv2
 import numpy as np
 from av.sidedata.sidedata import SideDataContainer
 
+from mdflow.data.decoding._alpha import without_alpha
 from mdflow.data.decoding.levels import Levels, to_8_bits
 
 
@@ -17,6 +18,8 @@ def upright(frame: av.VideoFrame, levels: Levels | None = None) -> np.ndarray:
     """
     if levels:
         image = np.repeat(to_8_bits(deep_gray(frame), levels)[..., None], 3, axis=2)
+    elif frame.format.has_palette or any(component.is_alpha for component in frame.format.components):
+        image = without_alpha(frame.to_ndarray(format="rgba", threads=1))
     else:
         image = frame.to_ndarray(format="rgb24", threads=1)
     if frame.interlaced_frame:

@@ -72,9 +72,9 @@ class Video:
 
     def notes(self) -> list[str]:
         """What a person should know about the clip: where its frames are not simply what the file holds."""
-        frame = next(decode(open_video(self.path)), None)
+        with open_video(self.path) as container:
+            frame, aspect = next(decode(container), None), film(container).sample_aspect_ratio
         turn = turned(frame) if frame else ""
-        aspect = film(self.container).sample_aspect_ratio
         gaps = np.diff(self.seconds)
         found = {
             "interlaced: the first field of each frame is used": frame is not None and frame.interlaced_frame,
@@ -128,7 +128,7 @@ class Video:
         """Decode up to the frame of that number; gives the number of the first that came, or the length."""
         first = len(self)
         for frame in self.decoded:
-            place = self.listing.frame_of(frame.pts)
+            place = -1 if frame.pts is None else self.listing.frame_of(frame.pts)
             if place < 0:
                 continue
             time = int(self.listing.times[place])

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from os.path import commonpath
 from pathlib import Path
 
+from mdflow.data.datasets._left_out import frames_beside_videos, say_left_out
 from mdflow.data.datasets.files import is_image, list_images
 from mdflow.data.datasets.frames import clip_folders, folders_of_frames, frames_below
 from mdflow.data.datasets.known import LABELLED, known_layout
@@ -24,12 +25,16 @@ def clips_of(source: Path) -> list[Path]:
         raise InputError(f"{source} is a single image; expected a video, a folder of videos, or a folder of frames.")
     videos = list_videos(source)
     if list_images(source) and not videos and clip_folders(source)[0] == [source]:
+        say_left_out(source, [source])
         return [source]
     folders = [path for path in folders_of_frames(source) if known_layout(path) == "frames"]
+    folders += [path for path in frames_beside_videos(source) if known_layout(path) == "video"]
     if not folders + videos:
         folders, videos = frames_below(source), videos_below(source)
     if not folders + videos:
         raise InputError(f"{source} holds no video and no image; expected videos or frames.")
+    if source.is_dir():
+        say_left_out(source, folders + videos)
     return folders + videos
 
 

@@ -10,7 +10,9 @@ from pathlib import Path
 
 import numpy as np
 
+from mdflow.data.datasets._left_out import say_left_out
 from mdflow.data.datasets.files import entries, is_image, list_folders, list_images, natural, of_system
+from mdflow.data.decoding._times import unevenness
 from mdflow.data.decoding.pixels import IMAGE_SUFFIXES
 from mdflow.data.decoding.stacks import Stack, is_stack
 from mdflow.data.decoding.strangers import refuse_stranger
@@ -49,6 +51,17 @@ class Footage:
     def frames_before(self, moment: int | float, at_it_too: bool = False) -> int:
         """How many frames come before a frame's number or a time in seconds, or before and at it."""
         return frames_before(moment, self.names, getattr(self.frames, "seconds", None), self.source, at_it_too)
+
+    def _gaps(self) -> np.ndarray:
+        """The seconds from each frame to the next by the file's clock; none of images."""
+        return np.diff(getattr(self.frames, "seconds", [0.0]))
+
+    def _seconds_of(self, name: str) -> float:
+        """How long the pair that `pairs` has just given lasts by the file's clock; 0 if there is none."""
+        if not isinstance(self.frames, Video | Stack):
+            return 0.0
+        seconds = self.frames.seconds
+        return float(seconds[int(name) + self.choice.step] - seconds[int(name)])
 
     def pairs(self) -> Iterator[tuple[str, np.ndarray, np.ndarray]]:
         """(name of frame 1, frame 1, frame 2) of all chosen pairs that can be read, by default of all neighbours.
@@ -112,6 +125,7 @@ def open_footage(inputs: Sequence[str | Path]) -> Footage:
     if len(footage.names) < 2:
         found = f"{paths[0]} holds {len(footage.names)} frame(s); give two images, a folder of frames or a video."
         raise InputError(" ".join([found, *footage.notes]))
+    footage.notes += unevenness(footage._gaps())
     if isinstance(footage.frames, ImageFiles | Stack):
         footage.frames.look_ahead()  # what there is to say of them comes before any progress bar
     return footage
@@ -135,6 +149,7 @@ def _open_folder(folder: Path) -> Footage:
         refuse_stranger(files[0])
         raise InputError(f"{folder} holds no images; if its files are videos, give one of them, such as {files[0]}.")
     refuse_stacks(films.images)
+    say_left_out(folder, [folder])
     return _footage_of(str(folder), films)
 
 
@@ -218,4 +233,5 @@ def _open_video(path: Path) -> Footage:
     video = Video(path, remembered=0)
     duration = float(video.seconds[-1] - video.seconds[0])
     rate = (len(video) - 1) / duration if duration > 0 else None
-    return Footage(str(path), [f"{number:06d}" for number in range(len(video))], video, rate)
+    notes = [f"{path.name}: {note}." for note in video.notes() if "square" in note]  # which would falsify lengths
+    return Footage(str(path), [f"{number:06d}" for number in range(len(video))], video, rate, notes=notes)

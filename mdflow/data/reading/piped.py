@@ -17,7 +17,7 @@ from mdflow.errors import InputError
 
 PIPE = "-"
 SOURCE = "The pipe"
-PICTURES = "png_pipe,ppm_pipe,pgm_pipe,bmp_pipe,tiff_pipe"
+PICTURES = "png_pipe,ppm_pipe,pgm_pipe,bmp_pipe,tiff_pipe,jpeg_pipe,gif_pipe,apng"
 HOW = "ffmpeg -i film.mp4 -f yuv4mpegpipe - | mdflow predict - -o out"
 
 
@@ -37,7 +37,10 @@ class PipedFootage(Footage):
         frames = self.decoded()
         first = list(islice(frames, 2))
         if len(first) < 2:
-            raise InputError(f"{SOURCE} gave {len(first)} frame(s); flow needs two or more.")
+            indexed = not first and "mp4" in self.container.format.name
+            why = " An MP4 or MOV with its index at the end cannot come through a pipe; give the file." * indexed
+            raise InputError(f"{SOURCE} gave {len(first)} frame(s); flow needs two or more.{why}")
+        self._first_gap = self._lasted = _between(first[0].time, first[1].time)
         self.levels = choose_levels([deep_gray(first[0])]) if is_deep_gray(first[0].format.name) else None
         self.notes += [self.levels.sentence(SOURCE)] if self.levels else []
         self.coming = chain(first, frames)
@@ -51,6 +54,14 @@ class PipedFootage(Footage):
     def pair_count(self) -> None:
         """Nobody knows how many pairs there will be."""
 
+    def _gaps(self) -> np.ndarray:
+        """What is known before the frames come: the first gap, and that of the frame rate if it is a part of that."""
+        stated = 1 / self.rate if self.rate else 0.0
+        return np.array([self._first_gap, *([stated] if stated < self._first_gap < 8 * stated else [])])
+
+    def _seconds_of(self, name: str) -> float:
+        return self._lasted
+
     def frames_before(self, moment: int | float, at_it_too: bool = False) -> int:
         """How many frames come before a moment, or before and at it."""
         if isinstance(moment, int):
@@ -62,7 +73,7 @@ class PipedFootage(Footage):
 
     def pairs(self) -> Iterator[tuple[str, np.ndarray, np.ndarray]]:
         """(name of frame 1, frame 1, frame 2) of all chosen pairs, each as soon as its second frame is there."""
-        waiting: dict[int, np.ndarray] = {}
+        waiting: dict[int, tuple[np.ndarray, float | None]] = {}
         count = 0
         for number, frame in enumerate(islice(self.coming, self.choice.end)):
             first, begins = number - self.choice.step, self.choice.begins(number)
@@ -70,7 +81,8 @@ class PipedFootage(Footage):
                 continue
             image = upright(frame, self.levels)
             if first in waiting:
-                before = waiting.pop(first)
+                before, time = waiting.pop(first)
+                self._lasted = _between(time, frame.time)
                 if before.shape != image.shape:
                     raise InputError(
                         f"Frames {first} and {number} of the pipe differ in size; all must have the same size."
@@ -78,9 +90,14 @@ class PipedFootage(Footage):
                 yield f"{first:06d}", before, image
                 count += 1
             if begins:
-                waiting[number] = image
+                waiting[number] = image, frame.time
         if not count:
             raise InputError(f"{SOURCE} ended before the first pair that is asked for; lower --from or --step.")
+
+
+def _between(time1: float | None, time2: float | None) -> float:
+    """The seconds from one frame to another; 0 in a raw stream, whose frames have no times."""
+    return 0.0 if time1 is None or time2 is None else max(time2 - time1, 0.0)
 
 
 class StandardInput:

@@ -5,6 +5,7 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 from types import ModuleType
+from typing import Any
 
 import numpy as np
 
@@ -61,31 +62,36 @@ def tifffile() -> ModuleType:
 class FlowStack:
     """One TIFF file of 32-bit floats with two channels a pair, x to the right and y down, as ImageJ opens it.
 
-    `pairs` is how many there will be at most: beyond 4 GB the file is a BigTIFF, for which ImageJ needs Bio-Formats.
+    `pairs` is how many there will be at most: beyond 4 GB the file has one directory for all, as ImageJ's own have.
+    `spacing`: the time from one pair to the next, where that is not the time that one lasts.
     """
 
-    def __init__(self, path: Path, pairs: int, scale: Scale) -> None:
+    def __init__(self, path: Path, pairs: int, scale: Scale, spacing: Quantity | None = None) -> None:
         self.package = tifffile()
         self.path, self.expected, self.scale, self.pairs = path, pairs, scale, 0
-        self.file = None
+        self.spacing = spacing or scale.interval
+        self.file: Any = None
+        self.shape: tuple[int, ...] = ()
 
     def write(self, name: str, flow12: np.ndarray) -> None:
         """Add the two channels of a pair."""
         with writing(self.path):
             if self.file is None:
                 self.path.parent.mkdir(parents=True, exist_ok=True)
-                large = self.expected * 8 * flow12[..., 0].size > LARGEST_PLAIN_TIFF
-                self.file = self.package.TiffWriter(self.path, bigtiff=large)
-            density = 1 / self.scale.length.value
-            for channel in np.moveaxis(self.scale.speed.value * flow12, -1, 0):
-                self.file.write(
-                    np.ascontiguousarray(channel, np.float32),
-                    photometric="minisblack",
-                    resolution=(density, density),
-                    resolutionunit="NONE",
-                    description="flow",
-                    metadata=None,
+                self.file, self.shape = self.package.TiffWriter(self.path, imagej=True), flow12.shape
+            if flow12.shape != self.shape:
+                raise InputError(
+                    f"'{name}' has another size than the frames before, and a stack has one; give each film by itself."
                 )
+            density = 1 / self.scale.length.value
+            self.file.write(
+                np.ascontiguousarray(np.moveaxis(self.scale.speed.value * flow12, -1, 0), np.float32),
+                photometric="minisblack",
+                resolution=(density, density),
+                resolutionunit="NONE",
+                contiguous=True,  # ImageJ reads the first directory alone, and the pictures in a row
+                truncate=self.expected * (8 * flow12[..., 0].size + 512) > LARGEST_PLAIN_TIFF,
+            )
         self.pairs += 1
 
     def close(self) -> None:
@@ -102,9 +108,10 @@ class FlowStack:
         lines += ["hyperstack=true", "mode=grayscale"]
         if self.scale.pixel:
             lines.append(f"unit={self.scale.pixel.unit}")
-        if self.scale.interval:
-            lines += [f"finterval={self.scale.interval.value:g}", f"tunit={self.scale.interval.unit}"]
-        return "\n".join([*lines, f"vunit={self.scale.speed.unit}", ""])
+        if self.spacing:
+            lines += [f"finterval={self.spacing.value:g}", f"tunit={self.spacing.unit}"]
+        text = "\n".join([*lines, f"vunit={self.scale.speed.unit}", ""])
+        return "".join(sign if sign.isascii() else f"\\u{ord(sign):04X}" for sign in text)
 
 
 class VectorTable:

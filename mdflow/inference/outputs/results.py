@@ -9,6 +9,7 @@ from typing import Protocol, Self
 
 import av
 import numpy as np
+from av.video.reformatter import ColorRange, Colorspace
 
 from mdflow.data.decoding.pixels import whole_or_gone
 from mdflow.data.io import write_flow, write_image
@@ -17,6 +18,7 @@ from mdflow.inference.outputs.motion_files import MotionFiles
 from mdflow.inference.outputs.visualize import flow_to_colour, gray_image, occlusion_image, panel, typical_speed
 from mdflow.ops.directions import BothDirections, JudgedDirections
 
+_BT709 = 1  # as a matrix, as primaries and as a curve (ITU-T H.273)
 SCALE_MEMORY = 0.95
 """How much of its colour scale a sequence keeps a frame: colours change slowly instead of flickering."""
 
@@ -84,6 +86,10 @@ class VideoFile:
         self.stream = self.container.add_stream("libx264", Fraction(rate).limit_denominator(1001))
         self.stream.options = {"crf": "18"}
         self.stream.pix_fmt = "yuv420p"
+        # Where a film does not name its matrix players guess one, and a wrong one turns the hues: the directions.
+        codec = self.stream.codec_context
+        codec.colorspace = codec.color_primaries = codec.color_trc = _BT709
+        codec.color_range = ColorRange.MPEG
 
     def write(self, name: str, picture: np.ndarray) -> None:
         """Add one frame."""
@@ -91,8 +97,12 @@ class VideoFile:
         even = np.pad(picture, ((0, height % 2), (0, width % 2), (0, 0)), mode="edge")
         if not self.stream.codec_context.is_open:
             self.stream.height, self.stream.width = even.shape[:2]
+        frame = av.VideoFrame.from_ndarray(even, format="rgb24")
+        frame = frame.reformat(
+            format="yuv420p", dst_colorspace=Colorspace.ITU709, dst_color_range=ColorRange.MPEG, threads=1
+        )
         with self._says_why_not(), whole_or_gone(self.path):
-            self.container.mux(self.stream.encode(av.VideoFrame.from_ndarray(even, format="rgb24")))
+            self.container.mux(self.stream.encode(frame))
 
     def close(self) -> None:
         """Write what the encoder still holds."""

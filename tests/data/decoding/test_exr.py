@@ -70,3 +70,37 @@ def test_without_the_package_the_way_to_it_is_said(tmp_path, monkeypatch):
     monkeypatch.setitem(__import__("sys").modules, "OpenEXR", None)
     with pytest.raises(InputError, match=r"need the package OpenEXR.*\[exr\]"):
         read_image(path)
+
+
+@pytest.mark.parametrize(
+    ("picture", "other"),
+    [
+        ("ViewLayer.Combined.", "ViewLayer.AO."),
+        ("View Layer.Combined.", "View Layer.CryptoObject00."),
+        ("beauty.", "albedo."),
+        ("FinalImage.", "BaseColor."),
+        ("ViewLayer.DiffCol.", "ViewLayer.AO."),
+        ("", "Combined."),
+    ],
+)
+def test_of_several_layers_the_finished_picture_is_taken(tmp_path, picture, other):
+    path = save(tmp_path / "a.exr", colours(LIGHT, picture) | colours(1 - LIGHT, other))
+    assert np.abs(read_image(path) - 255 * SCREEN).max() <= 1
+
+
+def test_of_several_parts_too(tmp_path):
+    parts = {"diffuse": 1 - LIGHT, "rgba": LIGHT}
+    OpenEXR.File([OpenEXR.Part({}, {"RGB": light}, name) for name, light in parts.items()]).write(
+        str(tmp_path / "a.exr")
+    )
+    assert np.abs(read_image(tmp_path / "a.exr") - 255 * SCREEN).max() <= 1
+
+
+def test_a_choice_among_equal_layers_is_said(tmp_path, caplog):
+    read_image(save(tmp_path / "a.exr", colours(LIGHT, "Back.Combined.") | colours(LIGHT, "Front.Combined.")))
+    assert "Back.Combined is taken" in caplog.text
+
+
+def test_normals_are_no_luminance(tmp_path):
+    with pytest.raises(InputError, match="it has no colour"):
+        read_image(save(tmp_path / "a.exr", {f"Normal.{axis}": LIGHT[..., 0] for axis in "XYZ"}))

@@ -105,3 +105,70 @@ def test_frames_are_found_among_channels_and_depths(description, count, places, 
 def test_the_time_between_frames_is_imagej_s():
     assert order_of("ImageJ=1\nframes=3\nfinterval=2.5E-1\n", 3).interval == 0.25
     assert order_of("", 3).interval == 1
+    for unit, seconds in (("min", 120), ("ms", 2e-3), ("\\u00B5s", 2e-6)):
+        assert order_of(f"ImageJ=1\nframes=3\nfinterval=2\ntunit={unit}\n", 3).interval == seconds
+
+
+NUMBERED = np.arange(2 * 3 * 2, dtype=np.uint8).reshape(2, 3, 2, 1, 1) * np.ones((6, 7), np.uint8)  # PTCYX
+
+
+def numbers(stack):
+    return [int(stack[number][-1, -1, 0]) for number in range(len(stack))]
+
+
+@pytest.mark.parametrize("kind", [{"ome": True}, {"ome": False}])
+def test_of_several_positions_the_first_is_taken(tmp_path, kind):
+    tifffile = pytest.importorskip("tifffile")
+    with tifffile.TiffWriter(tmp_path / "a.tif", **kind) as file:
+        for position in NUMBERED:
+            file.write(position, photometric="minisblack", metadata={"axes": "TCYX"})
+    stack = Stack(tmp_path / "a.tif")
+    assert numbers(stack) == [0, 2, 4]
+    assert "2 positions and 2 channels" in stack.notes()[0]
+
+
+def ome(*images):
+    pixels = '<Image><Pixels DimensionOrder="XYCZT" SizeC="2" SizeT="3" SizeZ="1">{}</Pixels></Image>'
+    return f'<OME xmlns="ome" UUID="this">{"".join(map(pixels.format, images))}</OME>'
+
+
+def planes(places, file="this", channels=(0, 1)):
+    block = '<TiffData FirstT="{}" FirstC="{}" IFD="{}"><UUID>{}</UUID></TiffData>'
+    every = [(time, channel) for time in range(3) for channel in channels]
+    return "".join(block.format(*plane, place, file) for plane, place in zip(every, places, strict=True))
+
+
+@pytest.mark.parametrize(
+    ("description", "count", "places", "note"),
+    [
+        (ome(planes([0, 1, 4, 5, 8, 9]), planes([2, 3, 6, 7, 10, 11])), 12, [0, 4, 8], "2 positions"),
+        (ome(planes(range(6), "other"), planes([1, 0, 3, 2, 5, 4])), 6, [1, 3, 5], "has 2 channels"),
+        (ome(planes(range(3), "other", [0]) + planes(range(3), channels=[1])), 3, [0, 1, 2], "Other files"),
+        (ome("<TiffData/>"), 4, [0, 2], "2 channels"),  # broken off
+        ("ImageJ=1\nchannels=2\nslices=2\norder=zct\n", 4, [0, 1], "2 channels"),
+        ("ImageJ=1\nchannels=2\nframes=9\n", 4, [0, 1, 2, 3], "does not fit"),
+        ('{"shape": [2, 64, 96], "axes": "CYX"}', 6, [0, 2, 4], "2 channels"),  # written time by time
+        ('{"shape": [64, 96, 3]}', 64, list(range(64)), ""),
+    ],
+)
+def test_planes_lie_where_the_description_says(description, count, places, note):
+    order = order_of(description, count)
+    assert list(order.places) == places
+    assert note in order.note and bool(note) == bool(order.note)
+
+
+def test_the_times_of_an_ome_tiff_are_its_planes():
+    times = "".join(f'<Plane TheT="{n}" DeltaT="{time}" DeltaTUnit="min"/>' for n, time in enumerate((0, 1, 3)))
+    assert order_of(ome(times), 6).times == [0, 60, 180]
+
+
+@pytest.mark.parametrize("kind", [{"imagej": True, "byteorder": ">"}, {}])
+def test_pictures_in_a_row_behind_one_directory_are_a_stack(tmp_path, monkeypatch, kind):
+    tifffile = pytest.importorskip("tifffile")
+    path = tmp_path / "a.tif"
+    tifffile.imwrite(path, NUMBERED[0], truncate=True, photometric="minisblack", metadata={"axes": "TCYX"}, **kind)
+    monkeypatch.setattr(stacks, "LARGEST_DECODED", 0)
+    assert is_stack(path) and numbers(Stack(path)) == [0, 2, 4]
+    path.write_bytes(path.read_bytes()[:-50])
+    with pytest.raises(InputError, match="it is truncated"):
+        Stack(path)

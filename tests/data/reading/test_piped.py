@@ -3,10 +3,12 @@
 import os
 from types import SimpleNamespace
 
+import av
 import numpy as np
 import pytest
 from films import counted, encode, number_of
 
+from mdflow.data.decoding.video import Video
 from mdflow.data.reading.choice import Choice
 from mdflow.data.reading.piped import PipedFootage
 from mdflow.errors import InputError
@@ -94,3 +96,40 @@ def test_a_terminal_is_no_pipe(monkeypatch):
     monkeypatch.setattr("sys.stdin", SimpleNamespace(isatty=lambda: True))
     with pytest.raises(InputError, match=r"another program writes into a pipe.*ffmpeg -i film\.mp4"):
         PipedFootage()
+
+
+@pytest.mark.parametrize(
+    ("form", "codec", "pixels"),
+    [
+        ("h264", "libx264", "yuv420p"),
+        ("hevc", "libx265", "yuv420p"),
+        ("mpeg2video", "mpeg2video", "yuv420p"),
+        ("m4v", "mpeg4", "yuv420p"),
+        ("mpjpeg", "mjpeg", "yuvj420p"),
+        ("image2pipe", "ppm", "rgb24"),
+        ("image2pipe", "bmp", "gray"),
+        ("image2pipe", "mjpeg", "yuvj420p"),
+        ("apng", "apng", "rgb24"),
+        ("gif", "gif", "rgb8"),
+    ],
+)
+def test_streams_without_a_container(pipe, tmp_path, form, codec, pixels):
+    with av.open(str(tmp_path / "film"), "w", form) as container:
+        stream = container.add_stream(codec, 25, width=64, height=16, pix_fmt=pixels)
+        for number in range(6):
+            container.mux(stream.encode(av.VideoFrame.from_ndarray(counted(number, 16))))
+        container.mux(stream.encode())
+    pipe.write((tmp_path / "film").read_bytes())
+    pipe.close()
+    expected = [(f"{number:06d}", number, number + 1) for number in range(5)]
+    assert shown(PipedFootage().pairs()) == expected
+    if form == "mpjpeg":  # as saved from a network camera
+        video = Video(tmp_path / "film", remembered=0)
+        assert [number_of(video[number]) for number in (4, 1, 5, 0)] == [4, 1, 5, 0]
+
+
+def test_a_pair_lasts_as_long_as_the_pipe_says(pipe, tmp_path):
+    pipe.write(encode(tmp_path / "a.mkv", [counted(number) for number in range(4)], [0, 40, 160, 200]).read_bytes())
+    pipe.close()
+    footage = PipedFootage()
+    assert [footage._seconds_of(name) for name, *_ in footage.pairs()] == pytest.approx([0.04, 0.12, 0.04])

@@ -1,11 +1,14 @@
-"""Flow for laboratories, read back by tifffile and by the csv module."""
+"""Flow for laboratories, read back by ImageJ, by tifffile and by the csv module."""
 
 import csv
+from pathlib import Path
 
 import numpy as np
 import pytest
+from films import encode
+from programs import output_of, program
 
-from mdflow.commands import main
+from mdflow.commands import main, predict
 from mdflow.data.io import write_image
 from mdflow.errors import InputError
 from mdflow.inference.outputs import measurements
@@ -22,12 +25,12 @@ def written(output, *flows):
     output.close()
 
 
-@pytest.mark.parametrize("largest", [measurements.LARGEST_PLAIN_TIFF, 0], ids=["TIFF", "BigTIFF"])
-def test_a_stack_has_the_flow_in_its_units_as_imagej_reads_it(tmp_path, monkeypatch, largest):
+@pytest.mark.parametrize("largest", [measurements.LARGEST_PLAIN_TIFF, 0], ids=["small", "beyond 4 GB"])
+def test_a_stack_has_the_flow_in_its_units(tmp_path, monkeypatch, largest):
     monkeypatch.setattr(measurements, "LARGEST_PLAIN_TIFF", largest)
     written(FlowStack(tmp_path / "flow.tif", 3, MICRONS), FLOW, 2 * FLOW, -FLOW)
     with tifffile.TiffFile(tmp_path / "flow.tif") as file:
-        assert file.is_imagej and file.is_bigtiff == (largest == 0)
+        assert file.is_imagej and not file.is_bigtiff
         assert file.series[0].axes == "TCYX"
         found = file.asarray()
         assert file.imagej_metadata["unit"] == "um" and file.imagej_metadata["finterval"] == 0.25
@@ -35,6 +38,63 @@ def test_a_stack_has_the_flow_in_its_units_as_imagej_reads_it(tmp_path, monkeypa
         assert file.pages[0].resolution == (2, 2)
     for place, factor in enumerate((2, 4, -2)):
         assert np.allclose(found[place], factor * FLOW.transpose(2, 0, 1))
+
+
+IMAGEJ = Path("/usr/share/java/ij.jar")
+SHOW = """public class Show { public static void main(String[] files) { for (String file : files) {
+    ij.ImagePlus image = new ij.io.Opener().openImage(file);
+    ij.measure.Calibration scale = image.getCalibration();
+    System.out.print(image.getNChannels() + " " + image.getNFrames() + " " + scale.pixelWidth + " "
+        + scale.frameInterval + " " + scale.getTimeUnit() + " " + scale.getValueUnit());
+    for (int plane = 1; plane <= image.getStackSize(); plane++)
+        for (float value : (float[]) image.getStack().getPixels(plane)) System.out.print(" " + value);
+    System.out.println();
+} } }"""
+
+
+@pytest.mark.skipif(not IMAGEJ.exists(), reason="not installed: ImageJ")
+def test_imagej_opens_a_stack(tmp_path, monkeypatch):
+    program("javac")
+    flows = np.stack([FLOW, 2 * FLOW, -FLOW])[:, :5, :7]
+    written(FlowStack(tmp_path / "small.tif", 3, MICRONS), *flows)
+    written(FlowStack(tmp_path / "one.tif", 3, MICRONS), flows[0])
+    monkeypatch.setattr(measurements, "LARGEST_PLAIN_TIFF", 0)
+    written(FlowStack(tmp_path / "large.tif", 3, MICRONS), *flows)
+    (tmp_path / "Show.java").write_text(SHOW)
+    files = [tmp_path / name for name in ("Show.java", "small.tif", "one.tif", "large.tif")]
+    lines = output_of("java", "-Djava.awt.headless=true", "-cp", IMAGEJ, *files).decode().splitlines()
+    for line, pairs in zip(lines, (3, 1, 3), strict=True):
+        words = line.split()
+        assert words[:6] == ["2", str(pairs), "0.5", "0.25", "s", "um/s"]
+        assert np.array_equal(np.array(words[6:], np.float32), 2 * flows[:pairs].transpose(0, 3, 1, 2).ravel())
+
+
+def test_a_stack_has_one_size(tmp_path):
+    stack = FlowStack(tmp_path / "flow.tif", 2, Scale())
+    stack.write("a", FLOW)
+    with pytest.raises(InputError, match="'b' has another size"):
+        stack.write("b", FLOW[:9])
+    stack.close()
+
+
+@pytest.mark.parametrize(
+    ("times", "flags", "speeds"),
+    [
+        ([0, 40, 80, 160, 200, 320], "--interval 40ms", [1, 1, 1 / 2, 1, 1 / 3]),  # dropped frames
+        ([0, 40, 120, 200, 280, 360], "--interval 40ms", [1, *[1 / 2] * 4]),  # most at half the rate
+        ([0, 40, 80, 160, 200, 240], "--interval 1ms", [40, 40, 20, 40, 40]),  # slow motion
+        ([0, 40, 80, 160, 200], "--interval 40ms --step 2", [1 / 2, 1 / 3, 1 / 3]),
+        ([0, 4, 8, 13, 17, 21], "--interval 4ms", [10] * 5),  # 240 a second, rounded
+        ([0, 40, 80, 160], "", [40] * 3),  # per frame
+    ],
+)
+def test_speeds_follow_the_times_of_the_frames(tmp_path, monkeypatch, capsys, times, flags, speeds):
+    film = encode(tmp_path / "film.mkv", np.zeros((len(times), 16, 16, 3), np.uint8), times)
+    monkeypatch.setattr(predict, "choose_predictor", lambda _: lambda *_, **__: np.full((16, 16, 2), 40, np.float32))
+    assert main(["predict", str(film), "-o", str(tmp_path / "out"), "--format=tif", "--grid=16", *flags.split()]) == 0
+    assert np.loadtxt(tmp_path / "out" / "vectors.csv", delimiter=",", skiprows=1)[:, 3] == pytest.approx(speeds, 1e-4)
+    assert tifffile.imread(tmp_path / "out" / "flow.tif")[:, 0, 0, 0] == pytest.approx(speeds)
+    assert ("uneven" in capsys.readouterr().out) == (times[1] == 40)
 
 
 def test_a_stack_without_units_has_pixels_a_frame(tmp_path):
@@ -82,5 +142,7 @@ def test_predict_writes_a_stack_and_a_table(tmp_path, capsys):
     assert main([*words, "--format", "tif", "--grid", "32", "--unit", "0.32um", "--interval", "0.5s"]) == 0
     assert tifffile.imread(tmp_path / "out" / "flow.tif").shape == (2, 2, 64, 96)
     assert len((tmp_path / "out" / "vectors.csv").read_text().splitlines()) == 1 + 2 * 2 * 3
+    assert main([*words, "--overwrite", "--format", "tif", "--every", "4", "--interval", "0.5s"]) == 0
+    assert "finterval=2\n" in tifffile.tiffcomment(tmp_path / "out" / "flow.tif")
     assert main([*words, "--overwrite", "--unit", "0.32um"]) == 2
     assert "--unit and --interval are for --format tif and --grid" in capsys.readouterr().err
