@@ -3,7 +3,7 @@ PYTHON ?= python3
 VENV ?= .venv
 BIN = $(VENV)/bin
 READY = $(VENV)/.ready
-CPP = mdflow/kernels/cpp
+CPP = $(shell find mdflow/kernels core/include core/src core/tests -name '*.h' -o -name '*.cpp')
 RUN_TESTS = OMP_NUM_THREADS=1 $(BIN)/python -m pytest
 
 .PHONY: help demo test test-fast coverage lint types format settings sanitize package oldest browser hooks clean
@@ -26,7 +26,7 @@ coverage: $(READY)  ## Run all tests and print which lines they miss
 lint: $(READY)  ## Check style and format
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
-	$(BIN)/clang-format --dry-run --Werror $(CPP)/*
+	$(BIN)/clang-format --dry-run --Werror $(CPP)
 
 types: $(READY)  ## Check types
 	$(BIN)/mypy
@@ -34,7 +34,7 @@ types: $(READY)  ## Check types
 format: $(READY)  ## Rewrite files in the project's format
 	$(BIN)/ruff check --fix .
 	$(BIN)/ruff format .
-	$(BIN)/clang-format -i $(CPP)/*
+	$(BIN)/clang-format -i $(CPP)
 
 settings: $(READY)  ## Write docs/settings.md anew, after a change of mdflow/config.py
 	$(BIN)/python -m mdflow.reports.settings_page > docs/settings.md

@@ -15,29 +15,47 @@ from setuptools import Distribution, setup
 from setuptools.command.bdist_wheel import bdist_wheel
 from setuptools.command.build_py import build_py
 
-building = SimpleNamespace(**runpy.run_path(str(Path(__file__).with_name("mdflow") / "kernels" / "building.py")))
-COMPILER = building.compiler_command() if (sys.platform, platform.machine()) == ("linux", "x86_64") else None
+building = SimpleNamespace(
+    **runpy.run_path(str(Path(__file__).resolve().with_name("mdflow") / "kernels" / "building.py"))
+)
+COMPILER = building.compiler_command()
+X86 = platform.machine().lower() in ("x86_64", "amd64")
 
 
 class WithKernels(build_py):
-    """The Python files, and a library of kernels for each kind of processor that this compiler knows."""
+    """The Python files, the core's sources, and libraries for each kind of processor that this compiler knows."""
 
     def run(self) -> None:
         """Editable installations have no library: it would be old after the first change of a kernel."""
-        if not self.editable_mode:
-            shutil.rmtree(self.build_lib, ignore_errors=True)  # or files that are gone would come back from there
+        if self.editable_mode:
+            return super().run()
+        shutil.rmtree(self.build_lib, ignore_errors=True)  # or files that are gone would come back from there
         super().run()
-        if COMPILER and not self.editable_mode:
-            for flags in building.VARIANTS:
-                self.add_library([*COMPILER, *building.OPTIONS, *flags], flags)
+        for file in (*building._core_files(), building._CORE / building._BINDING):
+            copy = Path(self.build_lib, "mdflow", "kernels", "core", file.relative_to(building._CORE))
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(file, copy)
+        return self.add_libraries(COMPILER) if COMPILER else None
 
-    def add_library(self, command: list[str], flags: list[str]) -> None:
+    def add_libraries(self, compiler: list[str]) -> None:
+        """The core on every system, the kernels for training on Linux with x86-64."""
+        processors: list[list[str]] = [[], *building.FLAGS.values()] if X86 else [[]]
+        for flags in processors:
+            self.add_library(
+                building._core_name(flags), building._core_command(compiler, flags), building._core_sources()
+            )
+        for flags in building.VARIANTS if X86 and sys.platform == "linux" else []:
+            command = [*compiler, *building.OPTIONS, *flags]
+            self.add_library(
+                building.library_name(building.SOURCES, flags), command, building.sources_of(building.SOURCES)
+            )
+
+    def add_library(self, name: str, command: list[str], sources: list[str]) -> None:
         """A compiler that is too old for a processor leaves its library to the machine that wants it."""
-        library = Path(self.build_lib, "mdflow", "kernels", "prebuilt", building.library_name(building.SOURCES, flags))
         try:
-            building.compile_library(command, building.sources_of(building.SOURCES), library)
+            building.compile_library(command, sources, Path(self.build_lib, "mdflow", "kernels", "prebuilt", name))
         except subprocess.CalledProcessError as error:
-            print(f"no kernels for {' '.join(flags)}: {error.stderr}", file=sys.stderr)
+            print(f"no library by {' '.join(command)}: {error.stderr}", file=sys.stderr)
 
 
 class ForAnyPython(bdist_wheel):

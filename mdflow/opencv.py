@@ -26,9 +26,10 @@ log = logging.getLogger(__name__)
 class DenseFlow:
     """Dense flow that is called as cv2.DISOpticalFlow is, by the networks that come with mdflow or by an ONNX file.
 
-    `speed` is "fast", "balanced" or "best" (mdflow.inference.presets). `onnx` is a file of `mdflow export` or `mdflow
-    quantize`, run as it was exported, without PyTorch. `device`: "cuda" for a GPU. `checkpoint`: a folder of
-    `mdflow adapt`, for the speed. Raises InputError for an unknown speed and for a file that is no such network.
+    `speed` is "fastest", "fast", "balanced" or "best" (mdflow.inference.presets). `onnx` is a file of `mdflow export`
+    or `mdflow quantize`, run as it was exported, without PyTorch. `device`: "cuda" for a GPU. `checkpoint`: a folder of
+    `mdflow adapt`, for the speed. `background`: as Predictor's. Raises InputError for an unknown speed and for a file
+    that is no such network.
     """
 
     def __init__(
@@ -37,6 +38,7 @@ class DenseFlow:
         onnx: Path | str | None = None,
         device: str = "cpu",
         checkpoint: Path | str | None = None,
+        background: str = "still",
     ) -> None:
         if onnx is not None and checkpoint is not None:
             raise InputError(f"'{onnx}' is a network with its weights; leave out the checkpoint.")
@@ -47,7 +49,7 @@ class DenseFlow:
         else:
             from mdflow.inference.predictor import Predictor  # PyTorch, which an ONNX file does without
 
-            self.predict = Predictor(speed=speed, device=device, checkpoint=checkpoint)
+            self.predict = Predictor(speed=speed, device=device, checkpoint=checkpoint, background=background)
 
     def calc(self, I0: Any, I1: Any, flow: Any = None) -> Any:
         """The flow (H,W,2) float32 in pixels from I0 to I1, uint8 images (H,W) in gray or (H,W,3) in BGR.

@@ -1,16 +1,22 @@
-"""Export a network to one ONNX file that takes two images and gives full-resolution flow in pixels."""
+"""Export a network to one ONNX file from two images to their flow, or a --speed to a file for the C library."""
 
 import argparse
 from pathlib import Path
 
 from mdflow.commands.predictor import name_and_checkpoint, open_weights, parse_size, require_new_file
+from mdflow.commands.speed import add_speed_argument, options_at
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample, spread
 from mdflow.deployment.export import Difference, compare, to_onnx, write_model
 from mdflow.deployment.frame import WHITE
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.errors import InputError
+from mdflow.inference._core_preset import open_context, recipe
+from mdflow.inference.presets import SKETCHERS, weights_at
+from mdflow.inference.refiner._packing import packed
+from mdflow.kernels.review import has_review
 from mdflow.ops.padding import Size
+from mdflow.system.storage import write_whole
 
 SIZE = (448, 1024)
 # Largest and mean, of the largest flow.
@@ -21,14 +27,17 @@ PAIRS = 3
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """The flags of `mdflow export`."""
-    parser.add_argument("--network", required=True, metavar="NAME[=FILE]", help="the network, with its checkpoint")
+    parser.add_argument("--network", metavar="NAME[=FILE]", help="the network, with its checkpoint")
+    add_speed_argument(parser, "write this preset as a .mdflow file, which every build of the C library loads")
     parser.add_argument(
-        "--checkpoint", metavar="FILE", help="weights of the network (default: those that come with mdflow)"
+        "--checkpoint",
+        metavar="FILE",
+        help="weights; with --speed also a folder of mdflow adapt (default: those that come with mdflow)",
     )
     parser.add_argument(
         "--option", action="append", default=[], metavar="KEY=VALUE", help="constructor option of the network"
     )
-    parser.add_argument("-o", "--out", type=Path, required=True, metavar="FILE", help="output .onnx file")
+    parser.add_argument("-o", "--out", type=Path, required=True, metavar="FILE", help="output .onnx or .mdflow file")
     parser.add_argument("--size", type=parse_size, default=SIZE, metavar="HxW", help="image size (default 448x1024)")
     parser.add_argument("--dynamic", action="store_true", help="accept images of any size; the export may take minutes")
     parser.add_argument(
@@ -48,6 +57,11 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def run(arguments: argparse.Namespace) -> None:
     """Export, compare with PyTorch, and only then say that it is done; a file that differs is removed."""
+    if getattr(arguments, "speed", None):  # a program may have made the arguments itself
+        _export_preset(arguments)
+        return
+    if not arguments.network:
+        raise InputError("Nothing to export; give --network NAME for an ONNX file, or --speed for the C library.")
     require_new_file(arguments.out, arguments.overwrite)
     name, checkpoint = name_and_checkpoint(arguments.network, arguments.checkpoint)
     network = open_weights(name, checkpoint, arguments.option)
@@ -70,6 +84,36 @@ def run(arguments: argparse.Namespace) -> None:
     )
     print(f"images of {takes} in, (1,2,H,W) float32 flow in pixels out. On {len(samples)} pairs of {arguments.data} it")
     print(f"differs from PyTorch by {in_words(difference)}.")
+
+
+def _export_preset(arguments: argparse.Namespace) -> None:
+    """Write LadderFlow's weights with the plan of a speed, if the core accepts them."""
+    speed, out, usual = arguments.speed, arguments.out, SKETCHERS[arguments.speed]
+    if out.suffix != ".mdflow":
+        raise InputError(f"A --speed is exported to a .mdflow file, not to '{out}'; for ONNX give --network alone.")
+    if arguments.int8 or arguments.dynamic or tuple(arguments.size) != SIZE or arguments.images != "uint8":
+        raise InputError("A .mdflow file takes bytes of any size; leave out --int8, --dynamic, --size and --images.")
+    require_new_file(out, arguments.overwrite)
+    name, checkpoint = name_and_checkpoint(arguments.network or usual.network, arguments.checkpoint)
+    if checkpoint and not arguments.network:
+        if not Path(checkpoint).exists():
+            raise InputError(f"'{checkpoint}' does not exist; give a folder of mdflow adapt, or a .safetensors file.")
+        name, path = weights_at(speed, checkpoint, usual.network)
+        checkpoint = str(path)
+    found = recipe(speed, open_weights(name, checkpoint, options_at(speed, name, arguments.option)), usual.fit)
+    if found is None:
+        raise InputError(
+            f"The C library computes {usual.network} with its usual hidden, fine_steps and shrink, not this {name}; "
+            f"`mdflow adapt --speed {speed}` makes such weights, and --network {name} without --speed an ONNX file."
+        )
+    content = packed({speed: found})
+    if has_review():
+        open_context(content)
+    write_whole(out, content)
+    print(
+        f"Wrote {out}, {len(content) / 2**20:.1f} MiB: the preset {speed} with {checkpoint or 'the shipped weights'}."
+    )
+    print(f"Load it by mdflow_core.DenseFlow(weights={str(out)!r}), or as the `file` of mdflow_options in C.")
 
 
 def images_of(source: str, size: Size, any_size: bool) -> list[Sample]:

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor
     from mdflow.networks.network import FlowNetwork
 
-FITS = ("pad", "pad-bottom", "resize", "own", "half", "small", "quarter")  # mdflow.ops.padding.FITS
+FITS = ("pad", "pad-bottom", "resize", "own", "half", "small", "quarter", "eighth")  # mdflow.ops.padding.FITS
 PRECISIONS = ("float32", "bfloat16")  # mdflow.inference.predictor.PRECISIONS
 STAGES = {
     "float": "float.safetensors",
@@ -61,6 +61,12 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
         "--review",
         action=argparse.BooleanOptionalAction,
         help="also sharpen its edges and search for what it missed; every --speed does, behind its own network",
+    )
+    parser.add_argument(
+        "--background",
+        choices=("still", "moving"),
+        default=argparse.SUPPRESS,  # or the settings of a folder that was begun without it would differ
+        help="whether a blank background stands still (default), or moves with the things on it, as a radar map's does",
     )
     parser.add_argument(
         "--compile",
@@ -155,8 +161,18 @@ def make_predictor(
     settled = speed and (size or preset(speed, getattr(network, "name", None)).fit)
     chosen = arguments.fit or (None if settled else fit)
     review = getattr(arguments, "review", None)  # a program may have made the arguments itself
+    background = getattr(arguments, "background", "still")
     return Predictor(
-        network, chosen, size, arguments.compile, device, arguments.precision, speed, arguments.refine, review
+        network,
+        chosen,
+        size,
+        arguments.compile,
+        device,
+        arguments.precision,
+        speed,
+        arguments.refine,
+        review,
+        background=background,
     )
 
 

@@ -52,7 +52,7 @@ def options_at(speed: str | None, name: str, options: list[str]) -> list[str]:
 
 def say_speed(speed: str, predictor: "Predictor | None" = None) -> str:
     """What a speed takes, or what the flags have made of it in a predictor, and which others there are."""
-    others = " or ".join(other for other in PRESETS if other != speed)
+    others = " or ".join(", ".join(other for other in PRESETS if other != speed).rsplit(", ", 1))
     words = preset(speed).describe()
     if predictor is not None:
         name = predictor.network.name

@@ -4,7 +4,8 @@ from pathlib import Path
 
 RESULT = "network.safetensors"  # the network for use without a speed, and for export
 SPEEDS = "speeds"  # the folder of LadderFlow's weights
-LEARNED_AT = {"fast": "fast", "balanced": "balanced", "best": "balanced"}  # speeds that sketch alike share weights
+# Speeds that see the frames at a like size share weights.
+LEARNED_AT = {"fastest": "fast", "fast": "fast", "balanced": "balanced", "best": "balanced"}
 
 
 def is_run(checkpoint: Path | str | None) -> bool:

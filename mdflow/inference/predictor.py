@@ -13,12 +13,14 @@ from torch import Tensor
 
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.errors import InputError
+from mdflow.inference._core_preset import CorePreset, recipe
 from mdflow.inference._host import float32_by_default, in_float32, processor_by_default
 from mdflow.inference.compiled import compiled
-from mdflow.inference.presets import _as_the_speed_does, _network_at, own_network, preset, shipped_network
+from mdflow.inference.presets import SKETCHERS, _as_the_speed_does, _network_at, own_network, preset, shipped_network
+from mdflow.inference.refiner._packing import Recipe
 from mdflow.inference.refiner.pipeline import Grid, grid_of, reviewed
-from mdflow.inference.refiner.plans import PLANS
 from mdflow.inference.refiner.refinement import gray_levels, refine_planes
+from mdflow.kernels._core import binding
 from mdflow.kernels.review import has_review
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.directions import BothDirections, JudgedDirections
@@ -34,13 +36,14 @@ PRECISIONS = {"float32": torch.float32, "bfloat16": torch.bfloat16}
 class Predictor:
     """A network that takes images of any size.
 
-    `speed` names a preset (mdflow.inference.presets.PRESETS): "fast", "balanced" or "best". Without a `network` that is
-    the one that comes with mdflow for it, else it settles the fit and the refinement, where they are not given.
-    `checkpoint` takes the place of those shipped weights: a folder of `mdflow adapt`, or a file.
+    `speed` names a preset (mdflow.inference.presets): "fastest", "fast", "balanced" or "best". Without a `network` that
+    is the one that comes with mdflow for it, else it settles the fit and the refinement, where they are not given.
+    `checkpoint` takes the place of those shipped weights: a folder of `mdflow adapt`, or a file. `background`: whether
+    the review lets one of an even colour stand "still", or leaves it "moving" with the things on it.
 
     `fit` names the way to meet the network's stride (mdflow.ops.padding.FITS): "pad", the default, as RAFT for Sintel,
     "pad-bottom" as RAFT for KITTI, "resize" as MDFlow, to `size` (height, width) or to the nearest multiples, "own",
-    "half", "small", "quarter".
+    "half", "small", "quarter", "eighth".
     With `refine` the flow is brought nearer to the images behind the network (mdflow.inference.refiner.refinement); 2
     in place of True does a little more. `review` does much more in its place (mdflow.inference.refiner.pipeline), as
     thoroughly as the speed says, else as "best". A speed has it behind its own kind of network, unless `refine` is
@@ -50,8 +53,9 @@ class Predictor:
     moved to `device`, if one is given, and to evaluation mode. One that was cast, as by .half(), runs as a copy in
     float32. Flows have no gradient: for that call the network itself.
 
-    Raises InputError for an unknown `speed`, `fit` or `precision`, with neither a network nor a speed, for bfloat16
-    where the device has none, a `size` with another fit than "resize", or a `checkpoint` beside a network.
+    Raises InputError for an unknown `speed`, `fit`, `precision` or `background`, with neither a network nor a speed,
+    for bfloat16 where the device has none, a `size` with another fit than "resize", or a `checkpoint` beside a
+    network.
     """
 
     @float32_by_default()
@@ -67,7 +71,10 @@ class Predictor:
         refine: bool | int | None = None,
         review: bool | None = None,
         checkpoint: Path | str | None = None,
+        background: str = "still",
     ) -> None:
+        if background not in binding.BACKGROUNDS:
+            raise InputError(f"Unknown background '{background}'; choose from {', '.join(binding.BACKGROUNDS)}.")
         if network is not None and checkpoint is not None:
             raise InputError(
                 f"A network has its weights already; give a speed in its place, or leave out '{checkpoint}'."
@@ -81,11 +88,11 @@ class Predictor:
                 network = shipped_network(speed, usual) if checkpoint is None else own_network(speed, checkpoint, usual)
             chosen = preset(speed, getattr(network, "name", None))
             fit = fit or ("resize" if size else chosen.fit)
-            if review is None and chosen.review and speed in PLANS:
+            if review is None and chosen.review and speed in SKETCHERS:
                 review = refine is None and getattr(network, "name", None) == chosen.network and has_review()
             refine = chosen.refine if refine is None else refine
         if review and not has_review():
-            raise InputError("The review needs mdflow's kernels (Linux, AVX2, g++ or a wheel); leave it out here.")
+            raise InputError("The review needs mdflow's kernels (a wheel, or g++ or Clang); leave it out here.")
         fit = fit or "pad"
         if fit not in FITS:
             raise InputError(f"Unknown fit '{fit}'; choose from {', '.join(FITS)}.")
@@ -100,6 +107,8 @@ class Predictor:
         self.review = (speed or "best") if review else None
         self._fit = partial(resize, size=size) if size else FITS[fit]
         self._mixed = partial(torch.autocast, dtype=PRECISIONS[precision], enabled=precision != "float32")
+        self._core = CorePreset(background)
+        self._core_fit = fit if precision == "float32" and not compile else None
         self._compile, self._running, self._warned = compile, None, False
         self._follow_network()
 
@@ -138,6 +147,8 @@ class Predictor:
         """
         with self._predicting(image1, image2):
             pair, fit = self._prepare(image1, image2)
+            if not isinstance(image1, Tensor) and (whole := self._for_core(fit)):
+                return self._by_core(whole, pair, *flows_before(before, (1, 2, *fit.original)))
             if self.review and has_review():
                 flow = self._reviewed(pair, fit, before)
             else:
@@ -153,6 +164,11 @@ class Predictor:
 
     def _both(self, image1: Image, image2: Image) -> JudgedDirections:
         pair, fit = self._prepare(image1, image2)
+        if not isinstance(image1, Tensor) and (whole := self._for_core(fit)):
+            *flows, hidden1, hidden2 = self._core(
+                whole, pair, ("flow", "backward_flow", "occlusion", "backward_occlusion")
+            )
+            return JudgedDirections.of(BothDirections(*flows, hidden1 == 0, hidden2 == 0), *pair)
         if self.review and has_review():
             flow12, flow21 = self._reviewed(pair, fit), self._reviewed(pair[::-1], fit)
         else:
@@ -179,10 +195,25 @@ class Predictor:
 
     def _reviewed(self, pair: list[Image], fit: Fit, before: Image | None = None) -> Tensor:
         """The flows (B,2,H,W) of the network after their review, which is on the processor."""
-        sketches = self._sketches(pair, fit)
-        earlier = flows_before(before, (len(sketches), 2, *fit.original))
-        found = [reviewed(self.review, *each) for each in zip(*map(rgb_batch, pair), sketches, earlier, strict=True)]
+        images = [rgb_batch(image) for image in pair]
+        earlier = flows_before(before, (len(images[0]), 2, *fit.original))
+        if whole := self._for_core(fit):
+            found = [
+                self._by_core(whole, two, one).transpose(2, 0, 1) for *two, one in zip(*images, earlier, strict=True)
+            ]
+        else:
+            starts = zip(*images, self._sketches(pair, fit), earlier, strict=True)
+            found = [reviewed(self.review, *each, self._core.background) for each in starts]
         return torch.from_numpy(found[0][None] if len(found) == 1 else np.stack(found)).to(self._device())
+
+    def _for_core(self, fit: Fit) -> Recipe | None:
+        """Network and review as the core takes them; None where the steps in Python must do."""
+        usable = self.review and has_review() and binding.takes(*fit.original)
+        return recipe(self.review, self._running, self._core_fit) if usable else None
+
+    def _by_core(self, whole: Recipe, images: list[Image], before: np.ndarray | None) -> np.ndarray:
+        """The flow (H,W,2) of two arrays; `before` is (2,H,W)."""
+        return self._core(whole, images, ["flow"], None if before is None else before.transpose(1, 2, 0))[0]
 
     def _prepare(self, image1: Image, image2: Image) -> tuple[list[Image], Fit]:
         """Both images as (H,W,3) uint8, or (B,3,H,W) in [0,1] on the network's device, and how they meet its stride."""
@@ -254,8 +285,10 @@ def _as_array(tensor: Tensor) -> np.ndarray:
 
 
 def shrunk_to(image: np.ndarray, size: Size) -> np.ndarray:
-    """An array at a size (height, width) of a quarter to half of its own: by halves OpenCV is several times as fast."""
+    """An array at a size (height, width) of up to half of its own: by halves OpenCV is several times as fast."""
     half = cv2.resize(image, [-(-side // 2) for side in image.shape[1::-1]])
+    if len(half) > 3 * size[0]:
+        return shrunk_to(cv2.GaussianBlur(half, (3, 3), 0, borderType=cv2.BORDER_REPLICATE), size)
     if len(half) > 1.5 * size[0]:  # or fine patterns would turn into coarse ones
         half = cv2.GaussianBlur(half, (3, 3), 0, borderType=cv2.BORDER_REPLICATE)
     return cv2.resize(half, size[::-1])

@@ -1,5 +1,6 @@
 """How fast or how exact: a network, its options, how it meets the frames, and whether its flow is refined."""
 
+import warnings
 from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
@@ -34,23 +35,22 @@ class Preset(NamedTuple):
         review = self.review if review is None else review
         options = " and ".join(f"{name}={value}" for name, value in self.options.items())
         parts = [f"{self.network} with {options}" if options else self.network]
-        parts += ["on smaller frames"] if self.fit in ("half", "small", "quarter") else []
+        parts += ["on smaller frames"] if self.fit in ("half", "small", "quarter", "eighth") else []
         parts += ["its flow reviewed"] if review else ["its flow refined"] if self.refine else []
         return ", ".join(parts)
 
 
+# Each speed as the core computes it, and with FastFlowNet: where the review is left out, or options or a fit are given.
 # What each costs and how far off it is: python -m benchmarks.frontier, docs/speed.md.
-PRESETS = {
-    "fast": Preset("fastflownet", {"fine_iterations": 0}, "small", 1),
-    "balanced": Preset("fastflownet", {"fine_iterations": 0}, None, 2),
-    "best": Preset("fastflownet", {"fine_iterations": 1}, None, 2),
+_LONGER, _PUBLISHED = {"coarse_steps": 3, "finest_steps": 2}, {"fine_iterations": 0}
+_SPEEDS = {
+    "fastest": (Preset("ladderflow", {}, "eighth", 1), Preset("fastflownet", _PUBLISHED, "quarter", 1)),
+    "fast": (Preset("ladderflow", {}, "quarter", 1), Preset("fastflownet", _PUBLISHED, "small", 1)),
+    "balanced": (Preset("ladderflow", _LONGER, "half", 2), Preset("fastflownet", _PUBLISHED, None, 2)),
+    "best": (Preset("ladderflow", _LONGER, "half", 2), Preset("fastflownet", {"fine_iterations": 1}, None, 2)),
 }
-# In their place where the review follows and nothing is said of the network: coarser, and time for a longer review.
-SKETCHERS = {
-    "fast": Preset("ladderflow", {}, "quarter", 1),
-    "balanced": Preset("ladderflow", {"coarse_steps": 3, "finest_steps": 2}, "half", 2),
-    "best": Preset("ladderflow", {"coarse_steps": 3, "finest_steps": 2}, "half", 2),
-}
+SKETCHERS = {speed: both[0] for speed, both in _SPEEDS.items()}
+PRESETS = {speed: both[1] for speed, both in _SPEEDS.items()}
 DEFAULT = "balanced"
 
 
@@ -63,9 +63,16 @@ def preset(speed: str, network: str | None = None) -> Preset:
 
 def usual_network(speed: str) -> str:
     """The network that a speed takes on this machine where nothing else is asked for."""
-    from mdflow.kernels.review import has_review  # which needs PyTorch, and an exported network does not
+    from mdflow.kernels._core import library  # which needs PyTorch, and an exported network does not
+    from mdflow.kernels.review import has_review
 
     chosen = preset(speed)
+    if chosen.review and library() is None:
+        warnings.warn(
+            f"mdflow's core is not compiled, so the speed '{speed}' takes another method with about a third more "
+            "error; install g++, or name a compiler in $CXX.",
+            stacklevel=2,
+        )
     return (SKETCHERS.get(speed, chosen) if chosen.review and has_review() else chosen).network
 
 

@@ -9,6 +9,7 @@ import shlex
 import shutil
 import stat
 import subprocess
+import sys
 import tempfile
 import warnings
 from collections.abc import Iterator, Sequence
@@ -22,11 +23,18 @@ FLAGS = {"AVX2": ["-mavx2", "-mfma"], "AVX512": ["-mavx512f", "-mfma"]}  # by th
 MATRIX_FLAGS = ["-mavx512bw", "-mavx512vl", "-mavx512bf16", "-mamx-tile", "-mamx-bf16"]  # also, with a matrix unit
 OPTIONS = ["-O3", "-fno-trapping-math", "-std=c++17", "-fopenmp", "-shared", "-fPIC"]
 VARIANTS = [*FLAGS.values(), FLAGS["AVX512"] + MATRIX_FLAGS]  # those that a wheel has
+# The core's sources: an installed package has a copy beside this file, a checkout has them at its top.
+_CORE = SOURCES.with_name("core") if SOURCES.with_name("core").is_dir() else SOURCES.parents[2] / "core"
+_BINDING = "python/mdflow_core/_binding.py"
+_STEPS = SOURCES.with_name("core_steps.cpp")
+_CORE_OPTIONS = "-O3 -fno-trapping-math -fno-math-errno -ffp-contract=fast -std=c++17 -pthread -shared -fPIC -Wno-psabi"
+_CORE_OPTIONS += " -fvisibility=hidden -DMDFLOW_EXPORTS -DMDFLOW_ONE_TARGET -DMDFLOW_NO_PRESETS"
+_CORE_OPTIONS += " -static -Wa,-muse-unaligned-vector-move" if sys.platform == "win32" else ""  # as core/CMakeLists.txt
 
 
 def compiler_command() -> list[str] | None:
     """$CXX, which may have arguments of its own ("ccache g++"), or g++; None where there is no such program."""
-    words = shlex.split(os.environ.get("CXX", "")) or ["g++"]
+    words = shlex.split(os.environ.get("CXX", "").replace(os.sep, "/")) or ["g++"]
     program = shutil.which(words[0])
     if program is None and "CXX" in os.environ:
         warnings.warn(f"CXX={os.environ['CXX']} is not a program, so the slower PyTorch code is used.", stacklevel=2)
@@ -44,6 +52,30 @@ def prebuilt_library(folder: Path, flags: Sequence[str]) -> Path:
     return PREBUILT / library_name(folder, flags)
 
 
+def _core_files() -> list[Path]:
+    """All that the core's library is made of."""
+    found = [file for folder in ("include", "src") for file in (_CORE / folder).rglob("*")]
+    return sorted(file for file in found if file.suffix in (".h", ".cpp"))
+
+
+def _core_sources() -> list[str]:
+    """core_steps.cpp has the pipeline, for the one processor that the compiler is told of."""
+    return [
+        str(_STEPS),
+        *(str(_CORE / "src" / f"{name}.cpp") for name in ("mdflow", "model", "network", "heap", "team")),
+    ]
+
+
+def _core_command(compiler: Sequence[str], flags: Sequence[str]) -> list[str]:
+    return [*compiler, *_CORE_OPTIONS.split(), *flags, f"-I{_CORE / 'include'}", f"-I{_CORE / 'src'}"]
+
+
+def _core_name(words: Sequence[str]) -> str:
+    """As `library_name`, and the same wherever the sources lie."""
+    content = b"".join(file.read_bytes() for file in (*_core_files(), _STEPS))
+    return f"core-{hashlib.sha256(content + ' '.join([_CORE_OPTIONS, *words]).encode()).hexdigest()[:16]}.so"
+
+
 def compile_library(command: list[str], sources: list[str], library: Path) -> None:
     """Compile under another name first, so that no other process sees half of it."""
     library.parent.mkdir(parents=True, exist_ok=True)
@@ -53,12 +85,13 @@ def compile_library(command: list[str], sources: list[str], library: Path) -> No
         with ThreadPoolExecutor(os.cpu_count()) as pool:
             list(pool.map(run, steps))
         run([*command, *objects, "-o", str(made)])
-        made.replace(library)
+        if not library.exists():  # another process may have been quicker, and Windows replaces no loaded library
+            made.replace(library)
 
 
 def run(command: list[str]) -> None:
     """A step of a compilation; CalledProcessError has what the compiler said."""
-    subprocess.run(command, check=True, capture_output=True, text=True)
+    subprocess.run(command, check=True, capture_output=True, encoding="utf-8", errors="replace")
 
 
 def sources_of(folder: Path) -> list[str]:
@@ -74,6 +107,9 @@ def cache_folders(name: str) -> Iterator[Path]:
     """
     with suppress(RuntimeError):  # there is no home
         yield Path.home() / ".cache" / "mdflow" / name
+    if sys.platform == "win32":  # where each user has a folder of temporary files
+        yield Path(tempfile.gettempdir()) / "mdflow" / name
+        return
     folder = Path(tempfile.gettempdir()) / f"mdflow-{os.getuid()}"
     folder.mkdir(mode=0o700, exist_ok=True)
     found = folder.lstat()

@@ -1,4 +1,4 @@
-"""LadderFlow in one call and in 16-bit integers, on a CPU; the kernels are cpp/ladder.cpp and integers.h."""
+"""LadderFlow in one call and in 16-bit integers, on a CPU, by the core's ladderflow.h and conv_int16.h."""
 
 from collections.abc import Sequence
 
@@ -6,10 +6,11 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
+from mdflow.kernels._core import call
 from mdflow.kernels.kept import once
-from mdflow.kernels.native import call, channels_last, require, require_multiple
+from mdflow.kernels.native import channels_last, require, require_multiple
 
-PANEL, LARGEST = 16, 16383  # as in integers.h: outputs that are summed at once, and the largest number of a map
+PANEL, LARGEST = 16, 16383  # as in core/src/network.h: outputs that are summed at once, and the largest number of a map
 HIDDEN = 48
 LINES = (6, 0, 0), (-4, -4, -4), (-4, 4, -4), (1, 2, 4), (1, -2, 4), (0, 0, 24)  # in 24ths, of a kernel's three rows
 # Of each layer in the kernel's order: outputs, inputs of a group, side, stride, groups.
@@ -53,7 +54,7 @@ def climb(
     flows = image1.new_empty(batch, 2, height // 4, width // 4)
     states = image1.new_empty(batch, height // 4, width // 4, HIDDEN)
     for one, two, flow, state in zip(channels_last(image1), channels_last(image2), flows, states, strict=True):
-        call("climb_ladder", [one, two, table, flow, state], [height, width, levels, coarse_steps, finest_steps])
+        call("climb", [one, two, table, flow, state], [height, width, levels, coarse_steps, finest_steps])
     return flows, states.permute(0, 3, 1, 2)
 
 

@@ -75,14 +75,18 @@ def load(file: Path) -> ctypes.CDLL | None:
 
 def kept_library(folder: Path, command: list[str]) -> ctypes.CDLL:
     """The library that a command makes of a folder, kept for the next process; OSError says what went wrong."""
-    name, failure = library_name(folder, command), OSError("no folder to keep it in")
+    return _kept(library_name(folder, command), command, sources_of(folder))
+
+
+def _kept(name: str, command: list[str], sources: list[str]) -> ctypes.CDLL:
+    failure = OSError("no folder to keep it in")
     for cache in cache_folders("native"):
         file = cache / name
         try:
             if not file.exists():
                 file.parent.mkdir(parents=True, exist_ok=True)
                 print("mdflow: compiling its kernels for this processor, once; about 20 seconds.", file=sys.stderr)
-                compile_library(command, sources_of(folder), file)
+                compile_library(command, sources, file)
             return ctypes.CDLL(str(file))
         except OSError as error:
             failure = error

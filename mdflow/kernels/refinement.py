@@ -1,10 +1,11 @@
-"""A flow brought nearer to what two gray images show, on a CPU; the kernel is in cpp/refinement.cpp."""
+"""A flow brought nearer to what two gray images show, on a CPU, by the core's variational.h."""
 
 import torch
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.kernels.native import call, runs_native
+from mdflow.kernels._core import available, call
+from mdflow.kernels.native import EITHER
 
 # Chosen on the mean error of all labelled sets at hand, relative to that of DIS (docs/speed.md).
 SMOOTHNESS = 1.2  # of a step of the flow from pixel to pixel, against a gradient that changes along the flow
@@ -16,7 +17,7 @@ BEYOND = 1.8  # below 2: a sweep moves a pixel so many times as far as its neigh
 
 def has_refinement(*images: Tensor) -> bool:
     """Whether there is a kernel for such images."""
-    return runs_native(*images)
+    return all(image.is_cpu and image.dtype in EITHER for image in images) and available()
 
 
 def refine_flow(
@@ -42,5 +43,5 @@ def refine_flow(
     maps = [each.float().contiguous() for each in (gray1, gray2, flow)]
     result = torch.empty_like(maps[-1])
     settings = map(float, (SMOOTHNESS, softness, EDGE, flat, beyond))
-    call("refine_flow", [*maps, result], [height, width, points, sweeps], *settings)
+    call("solve", [*maps, result], [height, width, points, sweeps], *settings)
     return result

@@ -1,4 +1,4 @@
-"""Search for matches and vote among motions, on a CPU; the kernels are cpp/looks.cpp, search.cpp and vote.cpp.
+"""Search for matches and vote among motions, on a CPU, by the core's descriptor.h, patchmatch.h and fusion.h.
 
 Flows here are float32 arrays (2,rows,columns) on *cells* of 2×2 pixels, with lengths in cells.
 """
@@ -10,10 +10,11 @@ import numpy as np
 import torch
 
 from mdflow.errors import InputError
-from mdflow.kernels.native import call, panel, require
+from mdflow.kernels._core import available, call
+from mdflow.kernels.native import require
 
-MARGIN = 4  # as in looks.h
-FEATURES, SECOND, MOST = 22, 8, 64  # as in vote.cpp
+MARGIN = 4  # as in descriptor.h
+FEATURES, SECOND, MOST = 22, 8, 64  # as in core/src/model.h
 FLOW, MATCHES, CAMERA = range(3)  # the fields that every vote has, in their order
 LARGEST = 2**28  # pixels: the kernels count them in 32 bits
 
@@ -28,7 +29,7 @@ class Candidate(NamedTuple):
 
 def has_review() -> bool:
     """Whether there are kernels for this machine."""
-    return panel() is not None
+    return available()
 
 
 class Pair:
@@ -42,7 +43,7 @@ class Pair:
         self.looks = [torch.empty(height + 2 * MARGIN, width + 2 * MARGIN, 8, dtype=torch.uint8) for _ in range(2)]
         for image, looks in zip((image1, image2), self.looks, strict=True):
             pixels = checked("an image", image, (height, width, 4), torch.uint8)
-            call("describe_looks", [pixels, looks], self.size)
+            call("describe", [pixels, looks], self.size)
 
     def search(self, flow: np.ndarray, guesses: np.ndarray, sweeps: int, trials: int) -> np.ndarray:
         """The best match of each cell of image 1 and of image 2, (2,2,rows,columns).
@@ -51,7 +52,7 @@ class Pair:
         """
         starts = checked("a flow", flow, (2, *self.cells)), checked("guesses", guesses, (2, 2, *self.cells))
         result = torch.empty_like(starts[1])
-        call("search_matches", [*self.looks, *starts, result], [*self.size, sweeps, trials])
+        call("search", [*self.looks, *starts, result], [*self.size, sweeps, trials])
         return result.numpy()
 
     def vote(
@@ -68,7 +69,7 @@ class Pair:
             raise InputError(f"{weights.size} weights are no scorer of {len(candidates)} candidates; train one.")
         result = torch.empty(2, *self.cells, dtype=torch.float32)
         maps = [*given, checked("weights", weights, (weights.size,)), result]
-        call("vote_flow", maps, [*self.size, len(fields), len(candidates), hidden], float(calm))
+        call("vote", maps, [*self.size, len(fields), len(candidates), hidden], float(calm))
         return result.numpy()
 
     def evidence(

@@ -1,4 +1,4 @@
-"""A variational step whose weights a small network gives, on a CPU; the kernels are cpp/settle.cpp and clues.h."""
+"""A variational step whose weights a small network gives, on a CPU, by the core's learned_variational.h."""
 
 from collections.abc import Sequence
 
@@ -7,7 +7,7 @@ import numpy as np
 import torch
 
 from mdflow.errors import InputError
-from mdflow.kernels.native import call
+from mdflow.kernels._core import call
 from mdflow.kernels.review import LARGEST, checked
 
 CLUES, VERDICTS, BOLDEST, WIDTHS = 18, 8, 14, (8, 16, 32)  # as in the kernels
@@ -46,7 +46,7 @@ class Overlay:
         count = 2 * sweeps + (1 + CLUES) * hidden + (1 + 2 * hidden) * (depth * hidden + VERDICTS)
         result = torch.empty(2, *self.size, dtype=torch.float32)
         maps = [*self.maps, checked("weights", weights, (count,)), result]
-        call("settle_flow", maps, [*self.size, hidden, depth, sweeps])
+        call("settle", maps, [*self.size, hidden, depth, sweeps])
         return result.numpy()
 
     def evidence(self) -> np.ndarray:

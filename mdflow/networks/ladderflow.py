@@ -7,6 +7,7 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.errors import InputError
+from mdflow.kernels._core import available
 from mdflow.kernels.ladder import HIDDEN, LAYERS, climb
 from mdflow.kernels.native import computes
 from mdflow.networks.convolution import Convolution
@@ -130,7 +131,8 @@ class LadderFlow(FlowNetwork):
         blocks = [getattr(self, name) for name in LAYERS]
         layers = [block[0] if isinstance(block, Activated) else block for block in blocks]
         plain = all(type(layer) is Convolution for layer in layers)
-        return layers if plain and computes(image1, image2, *(layer.weight for layer in layers)) else []
+        plain = plain and computes(image1, image2, *(layer.weight for layer in layers))
+        return layers if plain and available() else []
 
     def climbed(self, features1: Features, features2: Features) -> tuple[list[Tensor], Tensor]:
         """The flow of every step, and the last hidden state."""

@@ -100,6 +100,11 @@ def quarter(original: Size, stride: int) -> Fit:
     return _shrunk(original, stride, 0.25)
 
 
+def eighth(original: Size, stride: int) -> Fit:
+    """`pad`, of frames at an eighth of their size, for a flow that is reviewed behind the network."""
+    return _shrunk(original, stride, 0.125)
+
+
 def _shrunk(original: Size, stride: int, share: float) -> Fit:
     inner = tuple(max(round(share * length), 1) for length in original)
     height, width = _missing(inner, stride)
@@ -114,6 +119,7 @@ FITS: dict[str, Callable[..., Fit]] = {
     "half": half,
     "small": small,
     "quarter": quarter,
+    "eighth": eighth,
 }
 
 

@@ -6,6 +6,8 @@ learned scorer chooses among a cell's own motion, its neighbours' and that match
 flow by learned weights, and a plain *solve* for the last part of a pixel.
 The way back may take the same steps and *meet* the way there: each then knows what the other has found.
 Which steps a speed takes is its plan (mdflow.inference.refiner.plans).
+
+This is the reference of core/src/pipeline, which computes the presets. It trains the steps, and serves other networks.
 """
 
 from collections.abc import Mapping, Sequence
@@ -109,9 +111,10 @@ class Review:
             found = self.solved(step)
         self.earlier, self.flow = self.flow, Grid(found, step.cell)
 
-    def result(self) -> np.ndarray:
-        """The flow (2,H,W) in pixels, when all steps are taken."""
-        return with_still_ground(self.images, self.on(1, self.flow))
+    def result(self, background: str = "still") -> np.ndarray:
+        """The flow (2,H,W) in pixels, when all steps are taken; a blank background is "still" or "moving"."""
+        flow = self.on(1, self.flow)
+        return with_still_ground(self.images, flow) if background == "still" else flow
 
     def meet(self, other: "Review", cell: int) -> None:
         """Take the flow of the other way as the matches of image 2, and its inverse as those of image 1."""
@@ -189,14 +192,26 @@ class Review:
 
 
 def reviewed(
-    speed: str, image1: np.ndarray, image2: np.ndarray, sketch: Grid, before: np.ndarray | None = None
+    speed: str,
+    image1: np.ndarray,
+    image2: np.ndarray,
+    sketch: Grid,
+    before: np.ndarray | None = None,
+    background: str = "still",
 ) -> np.ndarray:
     """The flow (2,H,W) in pixels after the plan of a speed; `before`: that of the pair before in a film."""
     review = Review(image1, image2, sketch)
     if before is not None:
         review.recall(before)
-    review.follow(PLANS[speed], weights_of(speed))
-    return review.result()
+    review.follow(*_plan_of(speed))
+    return review.result(background)
+
+
+def _plan_of(speed: str) -> tuple[tuple[Step, ...], Mapping[str, np.ndarray]]:
+    """The steps of a speed and their weights. "fastest" takes those of "fast" on cells of twice the size."""
+    if speed == "fastest":
+        return tuple(step._replace(cell=2 * step.cell) for step in PLANS["fast"]), weights_of("fast")
+    return PLANS[speed], weights_of(speed)
 
 
 def reviewed_both_ways(image1: np.ndarray, image2: np.ndarray, forth: Grid, back: Grid) -> list[np.ndarray]:

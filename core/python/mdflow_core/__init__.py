@@ -1,0 +1,138 @@
+"""mdflow's presets with NumPy alone, in place of OpenCV's DIS flow.
+
+dis = mdflow_core.DenseFlow(speed="fast")
+flow = dis.calc(previous, next, None)
+"""
+
+from __future__ import annotations
+
+import ctypes
+import functools
+import os
+import sys
+import warnings
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from ._binding import OUTPUTS, Context
+
+__all__ = ["BothWays", "DenseFlow"]
+__version__ = "0.1.0"
+
+# What cv2.DISOpticalFlow has getters and setters for, as its preset MEDIUM has it.
+_DIS_SETTINGS: dict[str, object] = {
+    "CoarsestScale": -1,
+    "FinestScale": 1,
+    "GradientDescentIterations": 25,
+    "PatchSize": 8,
+    "PatchStride": 3,
+    "UseMeanNormalization": True,
+    "UseSpatialPropagation": True,
+    "VariationalRefinementAlpha": 20.0,
+    "VariationalRefinementDelta": 5.0,
+    "VariationalRefinementEpsilon": 0.01,
+    "VariationalRefinementGamma": 10.0,
+    "VariationalRefinementIterations": 5,
+}
+
+
+class BothWays(NamedTuple):
+    """Flows (H,W,2) in pixels; occlusion (H,W) uint8, 255 where the flow the other way does not lead back; confidence
+    (H,W), the chance that the flow is right within a pixel."""
+
+    flow: np.ndarray
+    occlusion: np.ndarray
+    confidence: np.ndarray
+    backward_flow: np.ndarray
+    backward_occlusion: np.ndarray
+    backward_confidence: np.ndarray
+
+
+class DenseFlow:
+    """Dense flow between uint8 images in gray (H,W), BGR (H,W,3) or BGRA; with `rgb`, red comes first.
+
+    speed: "fastest", "fast", "balanced" or "best"; by default "balanced", or the one that `weights` has.
+    weights: a file of `mdflow export --speed`, or its bytes. threads: 0 for one a core, up to 8.
+    background: whether one of an even colour stands "still" or is "moving" with the things on it.
+    Raises ValueError for bad arguments and weights, MemoryError where memory runs out.
+    """
+
+    def __init__(
+        self,
+        speed: str | None = None,
+        weights: bytes | str | os.PathLike[str] | None = None,
+        threads: int = 0,
+        background: str = "still",
+        rgb: bool = False,
+    ) -> None:
+        self._arguments = speed, weights, threads, background, rgb
+        self._blue_first, self._settings = not rgb, dict(_DIS_SETTINGS)
+        self.collectGarbage()
+        self.speed: str = self._context.preset
+        self.instructions: str = self._context.instructions
+
+    def calc(self, I0: Any, I1: Any, flow: Any = None) -> Any:
+        """The flow (H,W,2) float32 in pixels from I0 to I1; cv2.UMat gives cv2.UMat.
+
+        `flow`: in a video that of the pair before, a start where it fits; as in OpenCV a float32 array takes the result
+        too, and one of another size is passed over.
+        """
+        images, given = [_array(I0), _array(I1)], _array(flow)
+        fits = isinstance(given, np.ndarray) and given.shape == (*np.shape(images[0])[:2], 2)
+        takes_result = fits and given is flow and given.dtype == np.float32 and given.flags.writeable
+        place = given if takes_result and given.flags.carray else None
+        (found,) = self._context.compute(images, self._blue_first, before=given if fits else None, flow=place)
+        if takes_result and place is None:
+            flow[:] = found
+        if _is_umat(flow):
+            return sys.modules["cv2"].copyTo(found, None, flow)
+        return flow if takes_result else type(I0)(found) if _is_umat(I0) else found
+
+    def both(self, I0: Any, I1: Any) -> BothWays:
+        """The flow both ways with occlusion and confidence, as arrays."""
+        return BothWays(*self._context.compute([_array(I0), _array(I1)], self._blue_first, tuple(OUTPUTS)))
+
+    def collectGarbage(self) -> None:
+        """Free the working memory, which otherwise stays for the next frames."""
+        self._context = Context(_library(), *self._arguments[:4])
+
+    clear = collectGarbage
+
+    def empty(self) -> bool:
+        """False, as for every algorithm of OpenCV that is ready."""
+        return False
+
+    def getDefaultName(self) -> str:
+        """Its name among OpenCV's algorithms."""
+        return "DenseOpticalFlow.mdflow"
+
+    def __getattr__(self, name: str) -> Callable[..., Any]:
+        """DIS's getters and setters, such as setFinestScale: the value is kept and changes nothing, which is said."""
+        if name[:3] not in ("get", "set") or name[3:] not in _DIS_SETTINGS:
+            raise AttributeError(f"'DenseFlow' has no '{name}'")
+
+        def change(value: object) -> None:
+            warnings.warn(f"{name} is a setting of DIS flow and changes nothing here; choose a speed.", stacklevel=2)
+            self._settings[name[3:]] = value
+
+        return change if name[:3] == "set" else lambda: self._settings[name[3:]]
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return DenseFlow, self._arguments
+
+
+@functools.cache
+def _library() -> ctypes.CDLL:
+    suffix = {"win32": "dll", "darwin": "dylib"}.get(sys.platform, "so")
+    return ctypes.CDLL(str(Path(__file__).with_name(f"libmdflow.{suffix}")))
+
+
+def _is_umat(image: Any) -> bool:
+    return type(image).__name__ == "UMat"
+
+
+def _array(image: Any) -> Any:
+    return image.get() if _is_umat(image) else image

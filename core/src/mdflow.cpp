@@ -1,0 +1,158 @@
+// The C interface: arguments are checked here, and no exception gets past it.
+
+#include "mdflow.h"
+
+#include <cstring>
+#include <new>
+#include <system_error>
+#include <thread>
+
+#include "failure.h"
+#include "target.h"
+#include "team.h"
+
+using namespace mdflow;
+
+#ifndef MDFLOW_NO_PRESETS
+namespace mdflow {
+extern const uint32_t PRESETS[];  // weights/presets.mdflow
+extern const size_t PRESETS_SIZE;
+}  // namespace mdflow
+#endif
+
+struct mdflow_context {
+    const Target &target;
+    const Model model;
+    const bool still_background;
+    Team team;
+    int width = 0, height = 0;  // of the frames that its memory was taken for
+};
+
+namespace {
+
+template <class... Values> void require(bool holds, const char *format, Values... values)
+{
+    if (!holds) throw Failure(MDFLOW_BAD_ARGUMENT, format, values...);
+}
+
+template <class Work> mdflow_status guarded(mdflow_error *error, Work work)
+{
+    const auto told = [&](const Failure &failure) {
+        if (error) *error = failure.error;
+        return failure.status;
+    };
+    try {
+        work();
+        return told({MDFLOW_OK, ""});
+    } catch (const Failure &failure) {
+        return told(failure);
+    } catch (const std::system_error &) {
+        return told({MDFLOW_NO_MEMORY, "The system gives no more threads; ask for fewer."});
+    } catch (const std::exception &) {
+        return told({MDFLOW_NO_MEMORY, "There is not enough memory; free some, or take smaller frames or a faster preset."});
+    }
+}
+
+const Target &target_of(const char *name)
+{
+    std::vector<const Target *> usable{&BASELINE};
+#ifdef MDFLOW_DISPATCH
+    __builtin_cpu_init();
+    if (__builtin_cpu_supports("avx2") && __builtin_cpu_supports("fma")) usable.push_back(&AVX2);
+    if (usable.size() > 1 && __builtin_cpu_supports("avx512f")) usable.push_back(&AVX512);
+#endif
+    if (!name) return *usable.back();
+    std::string names;
+    for (const Target *target : usable) {
+        if (!std::strcmp(target->name, name)) return *target;
+        names += (names.empty() ? "" : ", ") + std::string(target->name);
+    }
+    throw Failure(MDFLOW_BAD_ARGUMENT, "The instructions '%.60s' cannot be used here; choose from %s.", name, names.c_str());
+}
+
+Model model_of(const mdflow_options &options)
+{
+    require(!options.file || !options.buffer, "The weights are given as a file and as a buffer; set one of them to NULL.");
+    require(options.buffer || !options.buffer_size, "The buffer of weights is NULL but has a size; give its address.");
+    if (options.buffer) return read_model(static_cast<const uint8_t *>(options.buffer), options.buffer_size, options.preset);
+    if (options.file) {
+        const std::vector<uint8_t> bytes = read_file(options.file);
+        return read_model(bytes.data(), bytes.size(), options.preset);
+    }
+#ifdef MDFLOW_NO_PRESETS
+    throw Failure(MDFLOW_BAD_ARGUMENT, "This build has no weights of its own; give a file or a buffer.");
+#else
+    return read_model(reinterpret_cast<const uint8_t *>(PRESETS), PRESETS_SIZE, options.preset);
+#endif
+}
+
+int threads_of(int asked)
+{
+    require(asked >= 0 && asked <= MDFLOW_MAX_THREADS, "Expected 1 to %d threads, or 0 for one a core, got %d.",
+            MDFLOW_MAX_THREADS, asked);
+#if defined(__EMSCRIPTEN__) && !defined(__EMSCRIPTEN_PTHREADS__)
+    return 1;
+#else
+    return asked ? asked : std::clamp<int>(std::thread::hardware_concurrency(), 1, 8);
+#endif
+}
+
+void check_image(const mdflow_image *image, int which)
+{
+    require(image && image->pixels, "Image %d or its pixels are NULL; give both frames.", which);
+    const int width = image->width, height = image->height, format = image->format;
+    require(std::min(width, height) >= 1 && std::max(width, height) <= MDFLOW_MAX_SIDE &&
+                int64_t(width) * height <= MDFLOW_MAX_PIXELS,
+            "Image %d is %d wide and %d high; expected sides of 1 to %d and at most %d pixels.", which, width, height,
+            MDFLOW_MAX_SIDE, MDFLOW_MAX_PIXELS);
+    require(format >= MDFLOW_GRAY && format <= MDFLOW_BGRA,
+            "Image %d has the format %d; expected MDFLOW_GRAY, _RGB, _BGR, _RGBA or _BGRA.", which, format);
+    const int row = width * (format == MDFLOW_GRAY ? 1 : format < MDFLOW_RGBA ? 3 : 4);
+    require(image->stride >= size_t(row) && image->stride <= size_t(PTRDIFF_MAX / height),
+            "Image %d has a stride of %.0f; expected the bytes from one row down to the next, at least %d.", which,
+            double(Index(image->stride)), row);
+}
+
+}  // namespace
+
+mdflow_status mdflow_create(const mdflow_options *options, mdflow_context **context, mdflow_error *error)
+{
+    return guarded(error, [&] {
+        require(context, "The place for the context is NULL; give the address of a pointer.");
+        *context = nullptr;
+        const mdflow_options given = options ? *options : mdflow_options{};
+        require(given.background == MDFLOW_STILL || given.background == MDFLOW_MOVING,
+                "The background is %d; expected MDFLOW_STILL or MDFLOW_MOVING.", given.background);
+        *context = new mdflow_context{target_of(given.instructions), model_of(given), given.background == MDFLOW_STILL,
+                                      Team(threads_of(given.threads))};
+    });
+}
+
+mdflow_status mdflow_compute(mdflow_context *context, const mdflow_image *image1, const mdflow_image *image2,
+                             const float *before, const mdflow_outputs *outputs, mdflow_error *error)
+{
+    const mdflow_status status = guarded(error, [&] {
+        require(context, "The context is NULL; make one with mdflow_create.");
+        check_image(image1, 1), check_image(image2, 2);
+        require(image1->width == image2->width && image1->height == image2->height,
+                "Both images must have the same size, got widths of %d and %d and heights of %d and %d.", image1->width,
+                image2->width, image1->height, image2->height);
+        require(outputs && (outputs->flow || outputs->occlusion || outputs->confidence || outputs->backward_flow ||
+                            outputs->backward_occlusion || outputs->backward_confidence),
+                "All outputs are NULL; give an array for the flow.");
+        if (context->width != image1->width || context->height != image1->height) context->team.release_memory();
+        context->width = image1->width, context->height = image1->height;
+        const Team::Lead lead(context->team);
+        context->target.compute({context->model, *image1, *image2, before, *outputs, context->still_background});
+    });
+    if (status == MDFLOW_NO_MEMORY) context->team.release_memory();
+    return status;
+}
+
+void mdflow_destroy(mdflow_context *context) { delete context; }
+
+const char *mdflow_preset(const mdflow_context *context) { return context ? context->model.name.c_str() : ""; }
+
+const char *mdflow_instructions(const mdflow_context *context) { return context ? context->target.name : ""; }
+
+const char *mdflow_version(void) { return "0.1.0"; }

@@ -1,0 +1,54 @@
+// A preset as data: the steps of its plan, with their weights. mdflow/inference/refiner/plans.py says what each step does.
+//
+// A .mdflow file, written by mdflow/inference/refiner/_packing.py; numbers have 32 bits, the lowest byte first:
+//   "MDFLOW\r\n", version, bytes of the file, Adler-32 of all that follows
+//   arrays; each: bits of a number (16 or 32), count, the floats, zeros up to a multiple of 4 bytes
+//   presets; each: its name in 16 bytes, steps; each step: kind, cell, its array or -1, and by its kind
+//     INITIAL, REVERSE: coarse steps, finest steps          SEARCH: sweeps, trials          MEET: last
+//     VOTE: hidden, calm (a float), candidates; each: field, right, down
+//     SETTLE: hidden, depth, sweeps                         SOLVE: points, sweeps, softness (a float)
+
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "network.h"
+
+namespace mdflow {
+
+// INITIAL: LadderFlow's flow of frames that are shrunk until a pixel is a cell.
+enum Kind { INITIAL, SEARCH, VOTE, SETTLE, SOLVE, REVERSE, MEET };
+enum { FLOW, MATCHES, CAMERA, EARLIER, NETWORK, FIELDS };  // the flows that candidates are taken from
+
+constexpr int COARSEST = 256;             // cell
+constexpr int FEATURES = 22, SECOND = 8;  // of a vote's network: its inputs, and the width of its second layer
+constexpr int MOST = 64;                  // candidates, and the width of its first layer
+constexpr int CLUES = 18, VERDICTS = 8;   // inputs and outputs of the network of a learned variational step
+
+struct Candidate {
+    int field, right, down;
+};
+
+struct Step {
+    Kind kind;
+    int cell;
+    int coarse_steps, finest_steps, sweeps, trials, hidden, depth, points, last;
+    float calm, softness;
+    std::vector<Candidate> candidates;
+    std::vector<float> weights;
+    std::shared_ptr<const Network> network;
+};
+
+struct Model {
+    std::string name;
+    std::vector<Step> steps;
+};
+
+// The preset of a name in the bytes of a file, or without a name the first. Throws Failure.
+Model read_model(const uint8_t *bytes, size_t size, const char *name);
+
+std::vector<uint8_t> read_file(const char *path);
+
+}  // namespace mdflow

@@ -1,0 +1,35 @@
+// What mdflow_compute does, once its arguments are checked.
+
+#pragma once
+
+#include "refiner.h"
+#include "reliability.h"
+
+namespace mdflow {
+namespace {
+
+inline void compute(const Request &request)
+{
+    Frame one(request.image1), two(request.image2);
+    const mdflow_outputs &outputs = request.outputs;
+    Buffer<float> own[2];  // flows that the caller needs but does not want
+    const auto flow_of = [&](Frame &first, Frame &second, const float *before, float *result, Buffer<float> &otherwise) {
+        const Grid flow = follow(request.model.steps, first, second, before);
+        if (!result) result = (otherwise = Buffer<float>(Index(2) * one.height * one.width)).get();
+        give_pixels(flow, one.height, one.width, result);
+        if (request.still_background) still_background(first.whole(), second.whole(), result);
+        return result;
+    };
+    const bool judged = outputs.occlusion || outputs.confidence || outputs.backward_occlusion || outputs.backward_confidence;
+    const float *forth = judged || outputs.flow ? flow_of(one, two, request.before, outputs.flow, own[0]) : nullptr;
+    const float *back =
+        judged || outputs.backward_flow ? flow_of(two, one, nullptr, outputs.backward_flow, own[1]) : nullptr;
+    const BothWays forward{one.whole(), two.whole(), forth, back}, backward{two.whole(), one.whole(), back, forth};
+    if (outputs.occlusion) forward.occlusion(outputs.occlusion);
+    if (outputs.confidence) forward.confidence(outputs.confidence);
+    if (outputs.backward_occlusion) backward.occlusion(outputs.backward_occlusion);
+    if (outputs.backward_confidence) backward.confidence(outputs.backward_confidence);
+}
+
+}  // namespace
+}  // namespace mdflow

@@ -1,0 +1,155 @@
+// The interpreter of a plan. Its reference, which also trains the steps, is mdflow/inference/refiner/pipeline.py.
+
+#pragma once
+
+#include "../kernels/fusion.h"
+#include "../kernels/learned_variational.h"
+#include "../kernels/patchmatch.h"
+#include "../kernels/variational.h"
+#include "camera.h"
+#include "carrying.h"
+#include "frame.h"
+#include "initial_flow.h"
+#include "special_cases.h"
+
+namespace mdflow {
+namespace {
+
+// The flow from one frame to another, step by step.
+class Refiner {
+    Frame &one, &two;
+    Grid flow, earlier, network, matches;  // matches: those of image 1, then those of image 2
+    std::optional<Camera> cameras[9];
+    static_assert(COARSEST < 1 << 9);
+
+    Grid on(int cell, Grid grid, bool sharp = false) const
+    {
+        while (grid.cell < cell) grid = coarser(grid);
+        if (grid.cell == cell) return grid;
+        return (sharp ? repeated : enlarged)(grid, parts_of(one.height, cell), parts_of(one.width, cell), cell);
+    }
+
+    // That of the first flow on such cells.
+    const Camera &camera(const Grid &grid)
+    {
+        std::optional<Camera> &kept = cameras[__builtin_ctz(grid.cell)];
+        if (!kept) kept = Camera(grid);
+        return *kept;
+    }
+
+    Grid searched(const Step &step, const Grid &start) const
+    {
+        const Grid guesses = matches.planes ? on(step.cell, matches, true) : start.alike(2), result = start.alike(2);
+        for (Index i = 0; !matches.planes && i < 2 * start.cells(); i++)
+            guesses[0][i] = start[0][i], guesses[2][i] = -start[0][i];
+        search_matches(one.looks(step.cell), two.looks(step.cell), start[0], guesses[0], result[0], step.sweeps,
+                       step.trials);
+        return result;
+    }
+
+    Grid voted(const Step &step, const Grid &start)
+    {
+        Grid fields[FIELDS] = {start, on(step.cell, matches, true), camera(start).flow_like(start)};
+        for (const Candidate &candidate : step.candidates)
+            if (!fields[candidate.field].planes)
+                fields[candidate.field] = on(step.cell, candidate.field == EARLIER ? earlier : network);
+        const float *flows[FIELDS];
+        for (int i = 0; i < FIELDS; i++) flows[i] = fields[i].planes ? fields[i][0] : nullptr;
+        const Election election{flows, fields[MATCHES][2], step.candidates.data(), int(step.candidates.size()),
+                                step.calm / step.cell};
+        const Grid result = start.alike();
+        vote_flow({one.looks(step.cell), two.looks(step.cell)}, election, step.weights.data(), step.hidden, result[0]);
+        if (step.cell == 1) keep_where_exact(one.whole(), two.whole(), start, result);
+        return result;
+    }
+
+    Grid settled(const Step &step, const Grid &start)
+    {
+        if (std::min(start.rows, start.columns) < 2) return start;
+        const Frames frames{one.pixels(2 * step.cell).row(0),
+                            two.pixels(2 * step.cell).row(0),
+                            one.rimmed(step.cell),
+                            two.rimmed(step.cell),
+                            start[0],
+                            camera(start).factors,
+                            start.rows,
+                            start.columns};
+        const Grid result = start.alike();
+        settle_flow(frames, step.weights.data(), step.hidden, step.depth, step.sweeps, result[0]);
+        return result;
+    }
+
+    Grid solved(const Step &step, const Grid &start) const
+    {
+        constexpr int SMALLEST = 16;
+        constexpr float SMOOTHNESS = 1.2f, EDGE = 10, FLAT_GRADIENT = 0.5f, BEYOND = 1.9f;
+        if (std::min(start.rows, start.columns) < SMALLEST) return start;
+        const Grid result = start.alike();
+        refine_flow({one.gray(step.cell), two.gray(step.cell), start.rows, start.columns},
+                    {SMOOTHNESS, step.softness, EDGE, FLAT_GRADIENT, BEYOND}, start[0], result[0], step.points, step.sweeps);
+        return result;
+    }
+
+  public:
+    Refiner(Frame &one, Frame &two, const Grid &start) : one(one), two(two), flow(start), earlier(start), network(start) {}
+
+    const Grid &result() const { return flow; }
+
+    // In a video, starts from the flow (height, width, 2) of the pair before where that goes on and fits better.
+    void recall(const float *before)
+    {
+        const int cell = std::min(flow.cell, 4);
+        const Grid guess =
+            carried(on(cell, Grid(2, one.height, one.width, 1).filled(1, [&](int part, Index y, float *__restrict to) {
+                for (Index x = 0, width = one.width; x < width; x++) to[x] = before[2 * (y * width + x) + part];
+            })));
+        flow = better_of(one.gray(cell), two.gray(cell), on(cell, flow), guess);
+    }
+
+    void advance(const Step &step)
+    {
+        const Grid start = on(step.cell, flow);
+        if (step.kind == SEARCH) {
+            matches = searched(step, start);
+            return;
+        }
+        const Grid found = step.kind == VOTE     ? voted(step, start)
+                           : step.kind == SETTLE ? settled(step, start)
+                                                 : solved(step, start);
+        earlier = flow, flow = found;
+    }
+
+    // Takes the flow of the other way as the matches of image 2, and its inverse as those of image 1.
+    void meet(const Refiner &other, int cell)
+    {
+        const Grid back = on(cell, other.flow);
+        matches = back.alike(2);
+        invert(back, on(cell, flow), matches);
+        std::copy_n(back[0], 2 * back.cells(), matches[2]);
+    }
+};
+
+// `before`: null, or the flow of the pair before.
+inline Grid follow(const std::vector<Step> &plan, Frame &one, Frame &two, const float *before)
+{
+    constexpr int MOST_VOTERS = 9000000;  // in larger frames than 4K single pixels have no vote: it would take gigabytes
+    Refiner forth(one, two, initial_flow(plan[0], one.whole(), two.whole()));
+    std::optional<Refiner> back;
+    if (before) forth.recall(before);
+    for (const Step &step : plan) {
+        if (step.kind == INITIAL || (step.cell == 1 && step.kind != SOLVE && one.height * one.width > MOST_VOTERS)) continue;
+        if (step.kind == REVERSE) {
+            back.emplace(two, one, backward_flow(step, one.pixels(step.cell), two.pixels(step.cell)));
+        } else if (step.kind == MEET) {
+            forth.meet(*back, step.cell);
+            step.last ? back.reset() : back->meet(forth, step.cell);
+        } else {
+            forth.advance(step);
+            if (back) back->advance(step);
+        }
+    }
+    return forth.result();
+}
+
+}  // namespace
+}  // namespace mdflow

@@ -1,0 +1,145 @@
+#include "team.h"
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <mutex>
+#include <new>
+#include <thread>
+
+namespace mdflow {
+namespace {
+
+// Changes of a flow fade out over still ground, and numbers below the normal ones are slow: they become zero.
+#if defined(__x86_64__)
+constexpr uint64_t FLUSH_TO_ZERO = 0x9f80;  // also: to the nearest, and no traps
+uint64_t float_mode() { return __builtin_ia32_stmxcsr(); }
+void set_float_mode(uint64_t mode) { __builtin_ia32_ldmxcsr(unsigned(mode)); }
+#elif defined(__aarch64__)
+constexpr uint64_t FLUSH_TO_ZERO = 1 << 24;
+uint64_t float_mode()
+{
+    uint64_t mode;
+    __asm__ volatile("mrs %0, fpcr" : "=r"(mode));
+    return mode;
+}
+void set_float_mode(uint64_t mode) { __asm__ volatile("msr fpcr, %0" : : "r"(mode)); }
+#else
+constexpr uint64_t FLUSH_TO_ZERO = 0;
+uint64_t float_mode() { return 0; }
+void set_float_mode(uint64_t) {}
+#endif
+
+// What a thread works with during a call; no state outlives the call here.
+thread_local Heap *heap = nullptr;
+thread_local Team::State *led = nullptr;
+
+}  // namespace
+
+struct Team::State {
+    struct alignas(64) Share {
+        Heap heap;
+        std::atomic<unsigned> round{0};  // the last in which it was taken
+    };
+    const int size;
+    const std::unique_ptr<Share[]> shares{new Share[size]};
+    std::vector<std::thread> helpers;
+    std::mutex mutex;
+    std::condition_variable changed;
+    std::atomic<unsigned> round{0};
+    std::atomic<int> unfinished{0};
+    std::atomic<bool> failed{false}, ended{false};
+    void (*task)(const void *, int) = nullptr;
+    const void *with = nullptr;
+    int count = 0;
+
+    explicit State(int size) : size(size) {}
+    ~State()
+    {
+        announce([&] { ended = true; });
+        for (std::thread &helper : helpers) helper.join();
+    }
+
+    template <class Change> void announce(Change change)
+    {
+        if (size == 1) return;
+        const std::lock_guard<std::mutex> lock(mutex);
+        change();
+        changed.notify_all();
+    }
+
+    // Tasks follow each other closely, and to wake a sleeper takes longer than many of them.
+    template <class Holds> void await(Holds holds)
+    {
+        const auto end = std::chrono::steady_clock::now() + std::chrono::microseconds(100);
+        while (!holds() && std::chrono::steady_clock::now() < end) continue;
+        if (holds()) return;
+        std::unique_lock<std::mutex> lock(mutex);
+        changed.wait(lock, holds);
+    }
+
+    void take(int share, unsigned now)
+    {
+        unsigned before = now - 1;
+        if (!shares[share].round.compare_exchange_strong(before, now)) return;
+        heap = &shares[share].heap;
+        try {
+            for (int i = share; i < count; i += size) task(with, i);
+        } catch (const std::bad_alloc &) {
+            failed = true;
+        }
+        if (--unfinished == 0) announce([] {});
+    }
+
+    void help(int share)
+    {
+        set_float_mode(FLUSH_TO_ZERO);
+        for (unsigned seen = 0; !ended; take(share, seen = round)) await([&] { return round != seen || ended; });
+    }
+};
+
+Team::Team(int threads) : state(new State(threads))
+{
+    for (int share = 1; share < threads; share++) state->helpers.emplace_back(&State::help, state.get(), share);
+}
+
+Team::~Team() = default;
+
+void Team::release_memory()
+{
+    for (int share = 0; share < state->size; share++) state->shares[share].heap.release();
+}
+
+Team::Lead::Lead(Team &team) : mode(float_mode())
+{
+    led = team.state.get(), heap = &led->shares[0].heap;
+    set_float_mode(FLUSH_TO_ZERO);
+}
+
+Team::Lead::~Lead()
+{
+    led = nullptr, heap = nullptr;
+    set_float_mode(mode);
+}
+
+Heap &own_heap() { return *heap; }
+
+int threads() { return led ? led->size : 1; }
+
+void run_tasks(int count, void (*task)(const void *, int), const void *with)
+{
+    if (count < 2 || threads() == 1) {
+        for (int i = 0; i < count; i++) task(with, i);
+        return;
+    }
+    Team::State &team = *led;
+    team.task = task, team.with = with, team.count = count, team.unfinished = team.size;
+    team.announce([&] { team.round++; });
+    led = nullptr;
+    for (int share = 0; share < team.size; share++) team.take(share, team.round);
+    led = &team, heap = &team.shares[0].heap;
+    team.await([&] { return team.unfinished == 0; });
+    if (team.failed.exchange(false)) throw std::bad_alloc();
+}
+
+}  // namespace mdflow

@@ -1,0 +1,11 @@
+foreach(name flows interface memory)
+  if(name STREQUAL memory AND (APPLE OR BUILD_SHARED_LIBS))  # it takes the library's malloc by the linker's --wrap
+    continue()
+  endif()
+  add_executable(test_${name} ${name}.cpp)
+  target_compile_features(test_${name} PRIVATE cxx_std_17)
+  target_link_libraries(test_${name} PRIVATE mdflow)
+  target_link_options(test_${name} PRIVATE $<$<BOOL:${MINGW}>:-static> $<$<BOOL:${EMSCRIPTEN}>:-sNODERAWFS -sEXIT_RUNTIME>
+                                           $<$<STREQUAL:${name},memory>:LINKER:--wrap=malloc>)
+  add_test(NAME ${name} COMMAND test_${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+endforeach()

@@ -1,0 +1,87 @@
+"""Presets as the bytes of a .mdflow file, which every build of the core loads; core/src/model.h has the layout."""
+
+import struct
+import zlib
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
+
+import numpy as np
+from torch import Tensor
+
+from mdflow.inference.refiner.backward import adviser
+from mdflow.inference.refiner.plans import Meet, Reverse, Search, Settle, Solve, Step, Vote
+from mdflow.kernels.ladder import HIDDEN, LAYERS
+from mdflow.networks.convolution import Convolution
+from mdflow.networks.ladderflow import LadderFlow
+from mdflow.networks.layers import Activated
+
+MAGIC, VERSION = b"MDFLOW\r\n", 1
+KINDS = (LadderFlow, Search, Vote, Settle, Solve, Reverse, Meet)
+
+
+class Recipe(NamedTuple):
+    """A LadderFlow that sees frames at 1/shrink of their size, the plan behind it, and that plan's weights."""
+
+    network: Any
+    shrink: int
+    plan: Sequence[Step]
+    weights: Mapping[str, np.ndarray]
+
+
+def parameters_of(network: Any) -> list[Tensor]:
+    """What the core needs of a network, in its order; nothing if it cannot compute that network."""
+    if type(network) is not LadderFlow or (network.hidden, network.fine_steps, network.shrink) != (HIDDEN, 0, 1):
+        return []
+    blocks = [*(getattr(network, name) for name in LAYERS), network.upsampling.weights]
+    layers: list[Any] = [block[0] if isinstance(block, Activated) else block for block in blocks]
+    plain = all(type(layer) is Convolution for layer in layers)
+    return [tensor for layer in layers for tensor in (layer.weight, layer.bias)] if plain else []
+
+
+def packed(presets: Mapping[str, Recipe]) -> bytes:
+    """The file; what presets share is in it once, and the first is the default."""
+    arrays: dict[bytes, int] = {}
+    plans = [
+        struct.pack("<16si", name.encode(), 1 + len(one.plan)) + _plan(one, arrays) for name, one in presets.items()
+    ]
+    body = b"".join([_wholes(len(arrays)), *arrays, _wholes(len(plans)), *plans])
+    return MAGIC + struct.pack("<3I", VERSION, len(MAGIC) + 12 + len(body), zlib.adler32(body)) + body
+
+
+def _plan(recipe: Recipe, arrays: dict[bytes, int]) -> bytes:
+    def place_of(weights: np.ndarray | None) -> int:
+        return -1 if weights is None else arrays.setdefault(_array(weights), len(arrays))
+
+    def of_network(network: Any) -> bytes:
+        weights = np.concatenate([one.detach().float().cpu().numpy().ravel() for one in parameters_of(network)])
+        return _wholes(place_of(weights), network.coarse_steps, network.finest_steps)
+
+    parts = [_wholes(KINDS.index(LadderFlow), recipe.shrink), of_network(recipe.network)]
+    for place, step in enumerate(recipe.plan):
+        parts.append(_wholes(KINDS.index(type(step)), step.cell))
+        if isinstance(step, Reverse):
+            parts.append(of_network(adviser()))
+        else:
+            parts += [_wholes(place_of(recipe.weights.get(str(place)))), _settings(step)]
+    return b"".join(parts)
+
+
+def _settings(step: Search | Vote | Settle | Solve | Meet) -> bytes:
+    if isinstance(step, Vote):
+        candidates = b"".join(_wholes(*candidate) for candidate in step.candidates)
+        return struct.pack("<ifi", step.hidden, step.calm, len(step.candidates)) + candidates
+    if isinstance(step, Solve):
+        return struct.pack("<iif", step.points, step.sweeps, step.softness)
+    return _wholes(*step[1:])
+
+
+def _array(weights: np.ndarray) -> bytes:
+    """In 16 bits if that loses nothing."""
+    with np.errstate(over="ignore"):
+        halves = weights.astype("<f2")
+    stored = halves if np.array_equal(halves, weights) else weights.astype("<f4")
+    return _wholes(8 * stored.itemsize, stored.size) + stored.tobytes() + bytes(-stored.nbytes % 4)
+
+
+def _wholes(*numbers: int) -> bytes:
+    return struct.pack(f"<{len(numbers)}i", *numbers)

@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# What scripts/machines.sh needs, from Debian 12's packages.
+set -euo pipefail
+tools=(cmake ninja pkg-config aarch64-linux-gnu-g++ qemu-aarch64 x86_64-w64-mingw32-g++-posix wine emcc node)
+packages=(cmake ninja-build pkg-config g++-aarch64-linux-gnu qemu-user g++-mingw-w64-x86-64-posix wine wine64 emscripten nodejs)
+missing=0
+for tool in "${tools[@]}"; do command -v "$tool" >/dev/null || missing=1; done
+[ "$missing" = 1 ] || exit 0
+root=()
+[ "$(id -u)" = 0 ] || root=(sudo)
+"${root[@]}" apt-get update -qq
+"${root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${packages[@]}" >/dev/null

@@ -1,0 +1,52 @@
+"""Write the core's built-in weights, and the flows that each of its builds is tested against.
+
+python scripts/pack_presets.py
+
+Run it after a change of LadderFlow's weights, of a plan or of a plan's weights. The flows are those of the reference
+steps in Python.
+"""
+
+from pathlib import Path
+
+import cv2
+import numpy as np
+
+from mdflow import Predictor
+from mdflow.inference._core_preset import recipe
+from mdflow.inference.presets import DEFAULT, SKETCHERS, shipped_network
+from mdflow.inference.refiner._packing import packed
+from mdflow.inference.refiner.pipeline import reviewed
+
+CORE = Path(__file__).resolve().parents[1] / "core"
+WEIGHTS, RECORDED = CORE / "weights" / "presets.mdflow", CORE / "tests" / "recorded"
+EVERY = 3  # rows and columns of a flow that are kept, as core/tests/flows.cpp reads them
+
+
+def presets() -> bytes:
+    """All presets in one file, the default first."""
+    recipes = {}
+    for speed in sorted(SKETCHERS, key=lambda speed: speed != DEFAULT):
+        found = recipe(speed, shipped_network(speed, "ladderflow"), SKETCHERS[speed].fit)
+        assert found is not None, f"the core cannot compute {speed}"
+        recipes[speed] = found
+    return packed(recipes)
+
+
+def reference_flow(speed: str) -> np.ndarray:
+    """Of the recorded frames, (rows,columns,2) float32."""
+    one, two = (cv2.imread(str(RECORDED / name), cv2.IMREAD_COLOR_RGB) for name in ("1.ppm", "2.ppm"))
+    assert one is not None and two is not None
+    flow = reviewed(speed, one, two, Predictor(speed=speed).sketch(one, two))
+    return flow.transpose(1, 2, 0)[::EVERY, ::EVERY].astype("<f4")
+
+
+def main() -> None:
+    """Write them all."""
+    WEIGHTS.write_bytes(presets())
+    for speed in SKETCHERS:
+        (RECORDED / f"{speed}.f32").write_bytes(reference_flow(speed).tobytes())
+    print(f"Wrote {WEIGHTS} and the flows in {RECORDED}.")
+
+
+if __name__ == "__main__":
+    main()

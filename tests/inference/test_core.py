@@ -1,0 +1,224 @@
+"""The core against its reference, the steps in Python; its built-in weights; and how a predictor uses it."""
+
+import copy
+import pickle
+from concurrent.futures import ThreadPoolExecutor
+
+import cv2
+import numpy as np
+import pytest
+import torch
+
+from mdflow import Predictor
+from mdflow.commands import main
+from mdflow.errors import InputError
+from mdflow.inference import predictor as predictor_module
+from mdflow.inference._core_preset import open_context, recipe
+from mdflow.inference.adapted import RESULT, speed_file
+from mdflow.inference.presets import SKETCHERS, shipped_network
+from mdflow.inference.refiner._packing import packed
+from mdflow.inference.refiner.pipeline import Review, reviewed
+from mdflow.inference.refiner.plans import EARLIER, NETWORK, Meet, Reverse, Search, Settle, Solve, Vote, own, sides
+from mdflow.inference.refiner.special_cases import with_still_ground
+from mdflow.kernels import _core
+from mdflow.kernels.review import CAMERA, FEATURES, SECOND, has_review
+from mdflow.kernels.settling import CLUES, VERDICTS
+from mdflow.networks.checkpoint import save_network
+from mdflow.opencv import DenseFlow
+from mdflow.ops.confidence import confidence_of
+from mdflow.ops.directions import forward_backward
+from scripts import pack_presets
+from teachers import load
+
+pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
+speeds = pytest.mark.parametrize("speed", SKETCHERS)
+PAIR = [cv2.imread(str(pack_presets.RECORDED / name), cv2.IMREAD_COLOR_RGB) for name in ("1.ppm", "2.ppm")]
+STALE = "run python scripts/pack_presets.py"
+
+
+def apart(one, other):
+    return np.linalg.norm(one - other, axis=2).mean()
+
+
+def with_plan(plan, fit="quarter", network=None):
+    """A context for a plan with weights by chance, and those."""
+    chance, weights = np.random.default_rng(0), {}
+    for place, step in enumerate(plan):
+        if isinstance(step, Vote):
+            count = (2 * FEATURES + SECOND + len(step.candidates)) * step.hidden + 2 * SECOND
+            weights[str(place)] = chance.normal(0, 0.1, count).astype(np.float32)
+        elif isinstance(step, Settle):
+            count = (1 + CLUES) * step.hidden + (1 + 2 * step.hidden) * (step.depth * step.hidden + VERDICTS)
+            weights[str(place)] = np.r_[np.ones(2 * step.sweeps), chance.normal(0, 0.05, count)].astype(np.float32)
+    whole = recipe("fast", network or load("ladderflow"), fit)._replace(plan=plan, weights=weights)
+    return open_context(packed({"own": whole})), weights
+
+
+def test_the_built_in_weights_are_those_of_the_plans():
+    assert bool(pack_presets.WEIGHTS.read_bytes() == pack_presets.presets()), STALE
+
+
+@speeds
+def test_the_recorded_flows_are_those_of_the_reference(speed):
+    flow = pack_presets.reference_flow(speed)
+    assert apart(np.fromfile(pack_presets.RECORDED / f"{speed}.f32", "<f4").reshape(flow.shape), flow) < 0.01, STALE
+
+
+@speeds
+@pytest.mark.parametrize("size", [(150, 203), (128, 192), (37, 50), (5, 3)])
+def test_a_predictor_computes_by_the_core_what_the_reference_does(speed, size, monkeypatch):
+    one, two = (image[-size[0] :, -size[1] :] for image in PAIR)
+    predict = Predictor(speed=speed)
+    expected = reviewed(speed, one, two, predict.sketch(one, two))
+    monkeypatch.setattr(predictor_module, "reviewed", None)
+    assert apart(predict(one, two), expected.transpose(1, 2, 0)) < 0.01
+
+
+@pytest.mark.parametrize("fit", ["half", "quarter"])
+@pytest.mark.parametrize(
+    "plan",
+    [
+        (),
+        (Search(32, 1, 2), Settle(16, 8, 0, 2), Solve(4, 3, 2), Vote(2, own(CAMERA) + sides(3, NETWORK), 40, calm=0.1)),
+        (Search(4, 1, 1), Search(1, 1, 1), Settle(1, 8, 5, 1), Vote(8, own(EARLIER), 8), Solve(2, 2, 3, 0.1)),
+        (Reverse(8), Meet(4), Vote(4, own(NETWORK)), Meet(8, last=True), Vote(1, own(CAMERA))),
+    ],
+    ids=len,
+)
+def test_other_plans_need_no_other_code(plan, fit):
+    context, weights = with_plan(plan, fit)
+    review = Review(*PAIR, Predictor(load("ladderflow"), fit).sketch(*PAIR))
+    review.follow(plan, weights)
+    assert apart(context.compute(PAIR, False)[0], review.result().transpose(1, 2, 0)) < 0.01
+
+
+@pytest.mark.parametrize(
+    ("plan", "said"),
+    [
+        ((Vote(4, own(CAMERA)),), "before any search"),
+        ((Search(1, 1, 1), Vote(4, own(CAMERA))), "before any search"),
+        ((Meet(4),), "no backward flow"),
+        ((Search(12, 1, 1),), "power of two"),
+        ((Settle(4, 24),), "not 8, 16 or 32"),
+        ((Solve(1, 1, 900),), "900 as sweeps"),
+    ],
+)
+def test_plans_that_cannot_be_followed_are_refused(plan, said):
+    with pytest.raises(InputError, match=said):
+        with_plan(plan)
+
+
+def test_the_pair_before_is_a_start_as_in_the_reference():
+    one, two, blind = PAIR[0], np.roll(PAIR[0], 24, axis=1), load("ladderflow").requires_grad_(False)
+    blind.head2.weight.zero_()
+    before = np.float32([24, 0]) * np.ones((150, 1, 1), np.float32) * (np.arange(203) % 50 < 40)[:, None]
+    review, (context, _) = Review(one, two, Predictor(blind, "quarter").sketch(one, two)), with_plan((), network=blind)
+    review.recall(before.transpose(2, 0, 1))
+    (flow,) = context.compute((one, two), False, before=before)
+    assert apart(flow, review.result().transpose(1, 2, 0)) < 0.01
+    assert apart(flow, context.compute((one, two), False)[0]) > 5
+
+
+def test_occlusion_and_confidence_are_those_of_the_reference():
+    context = open_context(pack_presets.WEIGHTS.read_bytes())
+    flow, hidden, sure, back, back_hidden, back_sure = context.compute(PAIR, False, list(_core.binding.OUTPUTS))
+    for mask, chance, images, flows in (
+        (hidden, sure, PAIR, (flow, back)),
+        (back_hidden, back_sure, PAIR[::-1], (back, flow)),
+    ):
+        assert ((mask == 0) != forward_backward(*flows)).mean() < 1e-4 < 0.005 < mask.mean() / 255
+        assert np.abs(chance - confidence_of(*images, *flows)).max() < 0.01
+
+
+def sprites(count, ground, noise=0.0, size=(150, 203)):
+    frames = np.zeros((2, *size, 3)) + ground
+    for y, x in np.random.default_rng(count).integers(8, np.subtract(size, 24), (count, 2)):
+        frames[0, y : y + 9, x : x + 9] = frames[1, y + 2 : y + 11, x + 5 : x + 14] = PAIR[0][:9, :9]
+    return list((frames + np.random.default_rng(0).normal(0, noise, frames.shape)).clip(0, 255).astype(np.uint8))
+
+
+@pytest.mark.parametrize(
+    ("frames", "stilled"),
+    [
+        (sprites(3, 0), True),
+        (sprites(9, (20, 190, 40), 3, (161, 230)), True),
+        (sprites(40, 255, size=(300, 400)), False),
+        (sprites(3, np.linspace(0, 90, 203)[:, None]), False),
+        ([np.roll(126 + PAIR[0] // 50, 6 * time, axis=1) for time in (0, 1)], False),
+    ],
+)
+def test_a_blank_background_stands_still_as_in_the_reference(frames, stilled):
+    still, moving = (Predictor(speed="fast", background=one)(*frames) for one in ("still", "moving"))
+    assert np.array_equal(still, with_still_ground(frames, moving.transpose(2, 0, 1).copy()).transpose(1, 2, 0))
+    assert (still == 0).any() == stilled and not (moving == 0).any()
+
+
+def test_a_moving_background_by_every_way(tmp_path):
+    frames, files = sprites(9, 0), [str(tmp_path / name) for name in ("1.png", "2.png")]
+    for file, frame in zip(files, frames, strict=True):
+        cv2.imwrite(file, frame)
+    assert main(["predict", *files, "--speed", "fast", "--background", "moving", "-o", str(tmp_path / "out")]) == 0
+    flow = cv2.readOpticalFlow(str(tmp_path / "out" / "flow" / "1.flo"))
+    assert np.array_equal(flow, DenseFlow("fast", background="moving").calc(*frames))
+    for found in (flow, Predictor(speed="fast", fit="small", background="moving")(*frames)):
+        assert np.median(found[..., 0]) > 1
+    with pytest.raises(InputError, match="choose from still, moving"):
+        Predictor(speed="fast", background="blank")
+
+
+def test_a_predictor_follows_its_network_and_can_be_copied_and_shared():
+    predict = Predictor(speed="fastest")
+    flow = predict(*PAIR)
+    for other in (copy.deepcopy(predict), pickle.loads(pickle.dumps(predict))):
+        assert np.array_equal(other(*PAIR), flow)
+    with ThreadPoolExecutor(3) as pool:
+        assert all(np.array_equal(found, flow) for found in pool.map(lambda _: predict(*PAIR), range(6)))
+    predict.network.head2.weight.data.mul_(2)
+    assert np.array_equal(predict(*PAIR), Predictor(predict.network, speed="fastest")(*PAIR))
+    assert not np.array_equal(predict(*PAIR), flow)
+
+
+def test_without_a_core_a_speed_says_that_it_takes_another_method(monkeypatch):
+    monkeypatch.setattr(_core, "library", lambda: None)
+    with pytest.warns(UserWarning, match="takes another method"):
+        assert Predictor(speed="fast").network.name == "fastflownet"
+
+
+@pytest.fixture
+def run(tmp_path):
+    """A folder as `mdflow adapt --speed fast` leaves it."""
+    network = shipped_network("fast", "ladderflow")
+    with torch.no_grad():
+        network.head2.weight.mul_(0.7)
+    speed_file(tmp_path, "fast").parent.mkdir()
+    save_network(speed_file(tmp_path, "fast"), network)
+    save_network(tmp_path / RESULT, load("fastflownet"))
+    return tmp_path
+
+
+@pytest.mark.parametrize("speed", ["fastest", "fast"])
+def test_what_was_learned_is_exported(run, speed):
+    assert main(["export", "--speed", speed, "--checkpoint", str(run), "-o", str(run / "mine.mdflow")]) == 0
+    context = _core.binding.Context(_core.library(), weights=run / "mine.mdflow")
+    (flow,) = context.compute(PAIR, False)
+    assert context.preset == speed
+    assert np.array_equal(flow, Predictor(speed=speed, checkpoint=run)(*PAIR))
+    assert not np.array_equal(flow, Predictor(speed=speed)(*PAIR))
+
+
+@pytest.mark.parametrize(
+    ("flags", "said"),
+    [
+        ("--speed best --checkpoint . -o a.mdflow", "not this fastflownet"),
+        ("--speed fast --option fine_steps=1 -o a.mdflow", "not this ladderflow"),
+        ("--speed fast --option coarse_steps=99 -o a.mdflow", "99 as coarse steps"),
+        ("--speed fast --checkpoint gone -o a.mdflow", "does not exist"),
+        ("--speed fast -o a.onnx", "to a .mdflow file"),
+        ("--speed fast --int8 -o a.mdflow", "leave out --int8"),
+        ("-o a.mdflow", "Nothing to export"),
+    ],
+)
+def test_what_cannot_be_exported_is_refused(run, flags, said, capsys, monkeypatch):
+    monkeypatch.chdir(run)
+    assert main(["export", *flags.split()]) == 2
+    assert said in capsys.readouterr().err and not list(run.glob("a.*"))
