@@ -12,10 +12,12 @@ Share = Annotated[float, Field(ge=0, le=1)]
 Count = Annotated[int, Field(ge=1)]
 Positive = Annotated[float, Field(gt=0)]
 Size = tuple[Count, Count]
+_Minutes = Annotated[float, Field(gt=0, le=100_000)]
 Seed = Annotated[int, Field(ge=0, lt=2**32)]
 
 # Words for weights to start from, where else a file is named.
 UNTRAINED, SHIPPED, AUTO = "untrained", "shipped", "auto"
+_FROM_TEACHER = "teacher"
 
 
 class SyntheticConfig(Settings):
@@ -170,7 +172,7 @@ class PartnerConfig(NetworkConfig):
     """A network that teaches another."""
 
     init: Path = Path(AUTO)
-    """As `network.init`."""
+    """As `network.init`; for the student also `teacher`: the teacher's weights, with more iterations."""
 
 
 class UnsupervisedConfig(Settings):
@@ -359,6 +361,8 @@ class PretrainConfig(RunConfig):
     """Weight of staying near the flow of the starting weights where the other frame shows nothing."""
     labels: Weight = 0.0
     """Weight of staying near it where the other frame shows the pixel."""
+    minutes: _Minutes | None = None
+    """How long the run takes by the clock, in place of its steps; such a run cannot be repeated bit for bit."""
 
 
 class DistillConfig(RunConfig):
@@ -381,8 +385,34 @@ class DistillConfig(RunConfig):
     """Weight of labels for pixels that the next frame hides, from the frame before (SMURF); needs video."""
     supervised: SupervisedConfig = SupervisedConfig()
     confidence: ConfidenceConfig = ConfidenceConfig()
+    minutes: _Minutes | None = None
+    """How long the run takes by the clock, in place of its steps; such a run cannot be repeated bit for bit."""
+    never_worse: bool = False
+    """Whether a network teaches only if validation finds it ahead, and a turn that did harm is taken back."""
+    offline: bool = False
+    """Whether pseudo-labels are made once a turn, refined, and learned under copy-paste and added camera motion."""
+    pairs: Count = 256
+    """Most pairs that get pseudo-labels in such a turn."""
 
     def turns(self) -> tuple[int, int]:
         """The steps of a round in which the student learns, and the teacher."""
         student, teacher = (self.steps if own is None else own for own in (self.student_steps, self.teacher_steps))
         return student, teacher
+
+
+# The defaults above are what stored runs, files of settings and Python programs build on. Without such a file the
+# commands lay these over them; they suit minutes of a processor.
+_ONE_PAIR_A_STEP: dict[str, Any] = {"batch_size": 1, "score_every": 1000, "panel_every": 1000, "data": {"workers": 0}}
+_FROM_NOTHING: dict[str, Any] = _ONE_PAIR_A_STEP | {
+    "self_weight": 0.0,
+    "loss": {"census_radius": 2, "smooth1": 2.0, "edge": 20.0, "gamma": 0.4},
+    "optimiser": {"learning_rate": 1e-3, "orthogonal": True},
+}
+_NEW_OPTIONS: dict[str, dict[str, Any]] = {"ladderflow": {"coarse_steps": 2}}  # of a network that `pretrain` makes
+_OFFLINE: dict[str, Any] = _ONE_PAIR_A_STEP | {
+    "offline": True,
+    "supervised": {"exponent": 0.4, "gamma": 0.55},
+    "optimiser": {"learning_rate": 1e-3, "orthogonal": True, "constant": 0.3, "weight_decay": 0.01, "ema": 0.99},
+}
+# Settings of `distill` that only the paper's way has, in which the other network labels each batch; not `augment.crop`.
+_ONLINE_ONLY = ("augment", "loss", "unsupervised", "labels", "multi_frame", "confidence.soft", "confidence.deviation")

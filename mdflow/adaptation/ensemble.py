@@ -15,8 +15,10 @@ import cv2
 import numpy as np
 from tqdm import tqdm
 
-from mdflow.data.batches import scaled
-from mdflow.data.sample import Dataset, Sample, evenly
+from mdflow.data.batches import _Covering as Covering  # noqa: F401 (imported from here too)
+from mdflow.data.batches import _covering as covering
+from mdflow.data.sample import Dataset, Sample
+from mdflow.data.sample import _spread_order as spread_places
 from mdflow.evaluation.examine import image_planes
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.inference.refiner.pipeline import grid_of, reviewed_both_ways
@@ -109,19 +111,6 @@ def confirmed(flow: np.ndarray, back: np.ndarray) -> np.ndarray:
     return np.linalg.norm(off, axis=2) < NEAR + SHARE * np.linalg.norm(flow, axis=2)
 
 
-class Covering:
-    """A dataset whose pairs are shrunk until they just cover a size (height, width)."""
-
-    def __init__(self, dataset: Dataset, size: tuple[int, int]) -> None:
-        self.name, self.dataset, self.size = dataset.name, dataset, size
-
-    def __len__(self) -> int:
-        return len(self.dataset)
-
-    def __getitem__(self, index: int) -> Sample:
-        return covering(self.dataset[index], self.size)
-
-
 def label(
     dataset: Dataset,
     committee: Callable[[np.ndarray, np.ndarray], np.ndarray],
@@ -154,19 +143,6 @@ def label(
     return Labelled(folder)
 
 
-def spread_places(length: int, count: int) -> Iterator[int]:
-    """Up to `count` places of a dataset, such that those so far are always spread over it."""
-    chosen = sorted(set(evenly(length, count)))
-    step = 1 << max(len(chosen) - 1, 1).bit_length()
-    seen: set[int] = set()
-    while step:
-        for place in range(0, len(chosen), step):
-            if place not in seen:
-                seen.add(place)
-                yield chosen[place]
-        step //= 2
-
-
 def labelled(
     pair: Sample, committee: Callable[[np.ndarray, np.ndarray], np.ndarray], size: tuple[int, int], finer: float = FINER
 ) -> Sample:
@@ -178,15 +154,6 @@ def labelled(
     else:
         flows = [committee(pair.image1, pair.image2), committee(pair.image2, pair.image1)]
     return covering(Sample(pair.name, pair.image1, pair.image2, flow12=flows[0], flow21=flows[1]), size)
-
-
-def covering(pair: Sample, size: tuple[int, int]) -> Sample:
-    """The pair, shrunk until it just covers a size."""
-    height, width = pair.image1.shape[:2]
-    cover = max(size[0] / height, size[1] / width)
-    if cover >= 1:
-        return pair
-    return scaled(pair, max(size[0], round(height * cover)), max(size[1], round(width * cover)))
 
 
 def write_labels(pair: Sample, path: Path) -> None:

@@ -7,6 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from mdflow.commands._unlabelled import open_labelled
 from mdflow.commands.adapt_footage import (
     FOOTAGE,  # noqa: F401 (imported from here too, as others below)
     curated_once,
@@ -35,12 +36,9 @@ from mdflow.commands.predictor import parse_size
 from mdflow.commands.speed import add_speed_argument
 from mdflow.commands.training import make_network, open_training_data, origin_of
 from mdflow.config import AdaptConfig, DistillConfig, NetworkConfig
-from mdflow.data import open_dataset
 from mdflow.data.batches import Cached
-from mdflow.data.datasets.labelled import labelled_places
 from mdflow.data.io import write_image
 from mdflow.data.sample import Dataset
-from mdflow.errors import InputError
 from mdflow.evaluation.at_speed import FROM_LABELS
 from mdflow.evaluation.evaluate import evaluate
 from mdflow.evaluation.examine import Examiner
@@ -272,14 +270,6 @@ def enlarged(training: Dataset, crop: tuple[int, int]) -> list[str]:
         f"The frames of {height}x{width} are enlarged to the crop size {crop[0]}x{crop[1]}, which adds no detail and "
         "makes every step slower; use a smaller --size."
     ]
-
-
-def open_labelled(root: str) -> Dataset:
-    """A dataset to measure on; InputError if it has no labels."""
-    dataset = open_dataset(root)
-    if not labelled_places(dataset):
-        raise InputError(f"'{root}' has no ground truth to evaluate against; give a labelled dataset.")
-    return dataset
 
 
 def measured(networks: list[Candidate], test: Dataset) -> dict[str, dict[str, float]]:

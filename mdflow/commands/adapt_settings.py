@@ -48,7 +48,8 @@ def refuse_what_has_no_effect(arguments: argparse.Namespace) -> None:
         return
     given = {"--student": arguments.student, "--student-init": arguments.student_init}
     flags = [flag for flag, value in given.items() if value]
-    foreign = [not belongs(setting, PretrainConfig) for setting in arguments.set]
+    (stage,) = stages_of(arguments)
+    foreign = [not belongs(setting, stage) for setting in arguments.set]
     flags += [f"--set {key}" for key, other in zip(keys, foreign, strict=True) if other]
     if flags:
         raise InputError(f"{', '.join(flags)} only applies to distillation; add --rounds 1 or more, or leave it out.")

@@ -8,7 +8,16 @@ from typing import Any
 import torch
 
 from mdflow.commands.predictor import parse_size
-from mdflow.config import AUTO, SHIPPED, UNTRAINED, NetworkConfig, PretrainConfig, RunConfig, SuperviseConfig
+from mdflow.config import (
+    _FROM_TEACHER,
+    AUTO,
+    SHIPPED,
+    UNTRAINED,
+    NetworkConfig,
+    PretrainConfig,
+    RunConfig,
+    SuperviseConfig,
+)
 from mdflow.data import open_datasets, split_options, split_weight
 from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset
@@ -24,21 +33,25 @@ from teachers import has_shipped, load, untrained
 HELD_OUT_SEED = 1_000_000  # added to the synthetic seed: scenes that no training sees
 
 
-def add_training_arguments(parser: argparse.ArgumentParser, kind: type[RunConfig], start: str = UNTRAINED) -> None:
-    """The flags of all training verbs; their help says the defaults of `kind`, and `start`, that of --init."""
-    defaults = kind()
+def add_training_arguments(
+    parser: argparse.ArgumentParser, kind: type[RunConfig], start: str = UNTRAINED, defaults: RunConfig | None = None
+) -> None:
+    """The flags of all training verbs; their help says `defaults`, else those of `kind`; `start` is that of --init."""
+    defaults = defaults or kind()
     crop = "x".join(map(str, defaults.augment.crop))
     parser.add_argument("-o", "--out", type=Path, metavar="RUN", help=f"the run folder (default {defaults.out})")
     parser.add_argument(
         "--init", type=Path, metavar="FILE", help=f"initial weights: a file, shipped or untrained (default {start})"
     )
     parser.add_argument("--size", type=parse_size, metavar="HxW", help=f"training crop size (default {crop})")
-    add_learning_arguments(parser, kind)
+    add_learning_arguments(parser, kind, defaults)
 
 
-def add_learning_arguments(parser: argparse.ArgumentParser, kind: type[RunConfig]) -> None:
+def add_learning_arguments(
+    parser: argparse.ArgumentParser, kind: type[RunConfig], defaults: RunConfig | None = None
+) -> None:
     """The flags of whatever learns: from which data, how long, by which settings."""
-    defaults = kind()
+    defaults = defaults or kind()
     sources = " ".join(defaults.data.sources)
     parser.add_argument(
         "--data", nargs="+", metavar="PATH", help=f"videos, folders, dataset roots, or synthetic (default {sources})"
@@ -118,14 +131,20 @@ def start_of(config: NetworkConfig) -> str:
 def origin_of(config: NetworkConfig) -> str:
     """Where the network's weights come from, for people."""
     start = start_of(config)
-    return {UNTRAINED: "from scratch", SHIPPED: "from the shipped weights"}.get(start, f"from {start}")
+    words = {UNTRAINED: "scratch", SHIPPED: "the shipped weights", _FROM_TEACHER: "the teacher's weights"}
+    return f"from {words.get(start, start)}"
 
 
-def announce(folder: RunFolder, config: RunConfig, learners: Sequence[tuple[NetworkConfig, int]]) -> None:
-    """Say what learns, from which start, for how many steps, from which data, into which folder."""
-    if folder.writes:
+def announce(folder: RunFolder, config: RunConfig, learners: Sequence[tuple[NetworkConfig, int]]) -> str:
+    """Say what learns, from which start, for how long, from which data, into which folder; that sentence."""
+    if minutes := getattr(config, "minutes", None):
+        each = ", and ".join(f"{one.name}, {origin_of(one)}" for one, _ in learners) + f", for {minutes:g} minutes"
+    else:
         each = " and ".join(f"{one.name}, {origin_of(one)}, for {steps} steps" for one, steps in learners)
-        print(f"Training {each}, on {', '.join(config.data.sources)}, into {config.out}.", flush=True)
+    sentence = f"Training {each}, on {', '.join(config.data.sources)}, into {config.out}."
+    if folder.writes:
+        print(sentence, flush=True)
+    return sentence
 
 
 def train_one(

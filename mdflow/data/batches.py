@@ -130,6 +130,19 @@ class Cached:
         return before(self.dataset, index)
 
 
+class _Covering:
+    """A dataset whose pairs are shrunk until they just cover a size (height, width)."""
+
+    def __init__(self, dataset: Dataset, size: tuple[int, int]) -> None:
+        self.name, self.dataset, self.size = dataset.name, dataset, size
+
+    def __len__(self) -> int:
+        return len(self.dataset)
+
+    def __getitem__(self, index: int) -> Sample:
+        return _covering(self.dataset[index], self.size)
+
+
 def with_flows(pair: Sample, kind: type) -> Sample:
     """The sample with its flows as another type of float, one vector a pixel."""
     flows = {name: getattr(pair, name) for name in ("flow12", "flow21")}
@@ -173,6 +186,15 @@ def cut(pair: Sample, size: tuple[int, int], resize: bool, rng: np.random.Genera
         if isinstance(array, np.ndarray)
     }
     return replace(pair, **parts)
+
+
+def _covering(pair: Sample, size: tuple[int, int]) -> Sample:
+    """The pair, shrunk until it just covers a size."""
+    height, width = pair.image1.shape[:2]
+    cover = max(size[0] / height, size[1] / width)
+    if cover >= 1:
+        return pair
+    return scaled(pair, max(size[0], round(height * cover)), max(size[1], round(width * cover)))
 
 
 def scaled(pair: Sample, height: int, width: int) -> Sample:

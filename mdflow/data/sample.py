@@ -1,6 +1,6 @@
 """What every dataset yields: one pair of frames and whatever is known about its flow."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import reduce
 from typing import Protocol
@@ -68,6 +68,12 @@ class Dataset(Protocol):
     def __getitem__(self, index: int) -> Sample: ...
 
 
+class _Pairs(list[Sample]):
+    """A dataset in memory."""
+
+    name = "pairs"
+
+
 def spread(dataset: Dataset | Sequence[Sample], count: int) -> list[Sample]:
     """`count` samples at equal distances from the first to the last, or all if there are fewer."""
     return [dataset[index] for index in evenly(len(dataset), count)]
@@ -76,3 +82,16 @@ def spread(dataset: Dataset | Sequence[Sample], count: int) -> list[Sample]:
 def evenly(length: int, count: int) -> list[int]:
     """The places of these samples."""
     return np.linspace(0, length - 1, min(count, length)).astype(int).tolist()
+
+
+def _spread_order(length: int, count: int) -> Iterator[int]:
+    """Up to `count` places of a dataset, such that those so far are always spread over it."""
+    chosen = sorted(set(evenly(length, count)))
+    step = 1 << max(len(chosen) - 1, 1).bit_length()
+    seen: set[int] = set()
+    while step:
+        for place in range(0, len(chosen), step):
+            if place not in seen:
+                seen.add(place)
+                yield chosen[place]
+        step //= 2

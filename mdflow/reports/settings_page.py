@@ -111,7 +111,16 @@ def own_defaults(kind: type[RunConfig]) -> str:
     }
     sentences = [f"Other defaults here: {listed(changed)}."] if changed else []
     if kind is PretrainConfig:
+        sentences.append(f"From new weights and without `--config`: {listed(flat(config._FROM_NOTHING))}.")
         sentences.append(f"Where it starts from trained weights: {listed(flat(trained_start()))}.")
+    if kind is DistillConfig:
+        online = ", ".join(f"`{key}`" for key in config._ONLINE_ONLY)
+        sentences.append(
+            "The command sets `never_worse`. Without `--config`, torchrun or a setting of the paper's way "
+            f"({online}; not `augment.crop`) it also has {listed(flat(config._OFFLINE))}."
+        )
+    if kind in (PretrainConfig, DistillConfig):
+        sentences.append("A GPU and torchrun keep the usual `batch_size` and `data.workers`.")
     return " ".join(sentences)
 
 

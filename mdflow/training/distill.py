@@ -1,25 +1,36 @@
 """MDFlow's stages 2 and 3: teacher and student teach each other over augmented video (Kong & Yang, TCSVT 2022)."""
 
+import math
 from functools import partial
+from typing import Any
 
 import torch
 from torch import Tensor
 
-from mdflow.config import DistillConfig
-from mdflow.data.batches import Batch, batches
+from mdflow.config import _ONLINE_ONLY, DistillConfig
+from mdflow.data.batches import Batch, _Covering, batches
 from mdflow.data.previous import require_previous
-from mdflow.data.sample import Dataset
+from mdflow.data.sample import Dataset, evenly
+from mdflow.errors import InputError
+from mdflow.evaluation._validation import Validation
 from mdflow.evaluation.examine import Examiner
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.occlusion import visible_inside
+from mdflow.system import ranks
+from mdflow.training._clock import Clock
+from mdflow.training._rounds import Rounds, Turn
 from mdflow.training.loop import train
 from mdflow.training.pretrain import cut_coloured, cut_crops
+from mdflow.training.pseudo_labels._offline import Labeller, hard_batches, label_terms
 from mdflow.training.pseudo_labels.confidence import reliable_mask
 from mdflow.training.pseudo_labels.imitation import imitation_loss, pseudo_labels
 from mdflow.training.pseudo_labels.multi_frame import hidden_labels
 from mdflow.training.pseudo_labels.uncertainty import foretelling, sureness
-from mdflow.training.runs.folder import RunFolder
+from mdflow.training.runs.folder import RunFolder, flat
 from mdflow.training.unsupervised import unsupervised_loss
+
+_LABELLING = 0.15  # the share of a turn's time in which pairs are labelled
+_SAMPLES_OF_A_PAIR = 8  # in a turn of given steps
 
 
 def teach_student(
@@ -73,35 +84,81 @@ def run(
     dataset: Dataset,
     held_out: Dataset,
     folder: RunFolder,
-) -> None:
-    """Let both networks learn in place, in turn, for `config.rounds` rounds; judged by label-free scores.
+    clock: Clock | None = None,
+    validation: Validation | None = None,
+) -> list[str]:
+    """Let both networks learn in place, in turn, for up to `config.rounds` rounds; judged by label-free scores.
 
-    InputError if config.multi_frame is set and no pair has a frame before it, or config.confidence.deviation and the
-    student does not estimate its uncertainty.
+    Gives a sentence for each turn that config.never_worse left out or took back. `clock` and `validation` are made here
+    unless given. InputError if config.multi_frame is set and no pair has a frame before it, or
+    config.confidence.deviation and the student does not estimate its uncertainty.
     """
+    _check(config)
     if config.multi_frame:
         require_previous(dataset, "multi_frame")
     if config.confidence.deviation is not None:
         foretelling(student)
-    examine = Examiner(held_out, config.score_pairs)
-    student_steps, teacher_steps = config.turns()
-    for number in range(1, config.rounds + 1):
-        turns = [
-            ("student", student, partial(teach_student, teacher, student, config), student_steps),
-            ("teacher", teacher, partial(teach_teacher, student, teacher, config), teacher_steps),
-        ]
-        for place, (learner_name, learner, step, steps) in enumerate(turns):
-            if steps == 0:
-                continue
-            shift = 1000 * (2 * number + place)  # no turn sees the batches of another again
-            previous = learner is student and config.multi_frame > 0
-            train(
-                learner=learner,
-                step=step,
-                stream=partial(batches, dataset, config, labels=False, shift=shift, previous=previous),
-                examine=examine,
-                config=config,
-                steps=steps,
-                folder=folder,
-                stage=f"round{number}_{learner_name}",
-            )
+    validation = validation or (
+        Validation(held_out, config.score_pairs, config.data.frame) if config.never_worse else None
+    )
+    clock = clock or (Clock(config.minutes, folder) if config.minutes else None)
+    examine = Examiner(_Covering(held_out, config.data.frame) if config.offline else held_out, config.score_pairs)
+    labeller = Labeller(dataset, config, [] if config.data.held_out else evenly(len(dataset), config.score_pairs))
+
+    def teach(turn: Turn) -> None:
+        seconds = clock.allot(turn.stage, turn.share) if clock else math.inf
+        way = _offline(config, turn, labeller, seconds) if config.offline else _online(config, turn, dataset, student)
+        steps, replan = clock.plan(turn.stage) if clock else (turn.steps, None)
+        rate = config.optimiser.model_copy(update={"learning_rate": turn.rate * config.optimiser.learning_rate})
+        settings = config.model_copy(update={"optimiser": rate})
+        train(
+            turn.learner,
+            examine=examine,
+            config=settings,
+            steps=steps,
+            folder=folder,
+            stage=turn.stage,
+            replan=replan,
+            **way,
+        )
+
+    return Rounds(config, teacher, student, teach, validation if config.never_worse else None).run()
+
+
+def _online(config: DistillConfig, turn: Turn, dataset: Dataset, student: FlowNetwork) -> dict[str, Any]:
+    """The steps and batches of a turn as the paper has them: the other network labels each batch."""
+    forward = turn.learner is student
+    previous = forward and config.multi_frame > 0
+    return {
+        "step": partial(teach_student if forward else teach_teacher, turn.other, turn.learner, config),
+        "stream": partial(batches, dataset, config, labels=False, shift=turn.shift, previous=previous),
+    }
+
+
+def _offline(config: DistillConfig, turn: Turn, labeller: Labeller, seconds: float) -> dict[str, Any]:
+    """Those of a turn whose pseudo-labels are made first. The teacher's own flow counts where it fits better."""
+    networks = [turn.other, turn.learner] if turn.stage.endswith("teacher") else [turn.other]
+    most = config.pairs if config.minutes else turn.steps * config.batch_size // _SAMPLES_OF_A_PAIR
+    labels = labeller(networks, most, _LABELLING * seconds)
+    return {
+        "step": lambda batch, progress: label_terms(config, turn.learner, batch),
+        "twin_step": partial(label_terms, config),
+        "stream": partial(hard_batches, labels, config, turn.shift),
+    }
+
+
+def _check(config: DistillConfig) -> None:
+    """InputError for settings that do not go together."""
+    if not config.offline:
+        return
+    if ranks.count() > 1:
+        raise InputError(f"offline=true is for one process, and there are {ranks.count()}; leave it out.")
+    usual, own = (flat(one.model_dump()) for one in (DistillConfig(), config))
+    changed = [key for key in usual if _only_online(key) and own[key] != usual[key]]
+    if changed:
+        raise InputError(f"{', '.join(changed)} would have no effect with offline=true; leave out one or the other.")
+
+
+def _only_online(key: str) -> bool:
+    """Whether a setting is one that only the paper's way has."""
+    return f"{key}.".startswith(tuple(f"{one}." for one in _ONLINE_ONLY)) and key != "augment.crop"

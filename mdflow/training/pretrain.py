@@ -9,13 +9,14 @@ import torch
 from torch import Tensor
 
 from mdflow.config import AugmentConfig, PretrainConfig
-from mdflow.data.batches import Batch, batches
+from mdflow.data.batches import Batch, _Covering, batches
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.examine import Examiner
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame, resize_flow
 from mdflow.ops.losses import endpoint_error, masked_mean
 from mdflow.ops.occlusion import visible_inside
+from mdflow.training._clock import UNKNOWN, Clock
 from mdflow.training.augment import Window, draw_window
 from mdflow.training.loop import train
 from mdflow.training.pseudo_labels.imitation import Pair, imitation_loss, pseudo_labels
@@ -116,19 +117,42 @@ def cut_coloured(batch: Batch, window: Window) -> Pair:
 
 def sees_itself_from(config: PretrainConfig) -> int:
     """The step from which on the network may be shown its own flow on coloured frames."""
+    if config.minutes:
+        return 0 if config.self_weight else UNKNOWN**2
     return math.floor(config.self_from * config.steps) if config.self_weight else config.steps
 
 
-def run(config: PretrainConfig, network: FlowNetwork, dataset: Dataset, held_out: Dataset, folder: RunFolder) -> None:
-    """Train `network` in place on unlabelled pairs, judged on `held_out` by label-free scores."""
+def run(
+    config: PretrainConfig,
+    network: FlowNetwork,
+    dataset: Dataset,
+    held_out: Dataset,
+    folder: RunFolder,
+    clock: Clock | None = None,
+) -> None:
+    """Train `network` in place on unlabelled pairs, judged on `held_out` by label-free scores.
+
+    `clock`: of config.minutes, where it runs already.
+    """
     start = copy.deepcopy(network).eval() if config.anchor or config.labels else None
+    steps, replan, twin_step = config.steps, None, None
+    if config.minutes:
+        running = clock or Clock(config.minutes, folder)
+        running.allot("pretrain", 1)
+        steps, replan = running.plan("pretrain")
+
+        def twin_step(twin: FlowNetwork, batch: Batch) -> dict[str, Tensor]:
+            return pretrain_step(twin, config, batch, running.progress, start)
+
     train(
         learner=network,
         step=lambda batch, progress: pretrain_step(network, config, batch, progress, start),
         stream=partial(batches, dataset, config, labels=False, coloured_from=sees_itself_from(config)),
-        examine=Examiner(held_out, config.score_pairs),
+        examine=Examiner(_Covering(held_out, config.data.frame) if config.minutes else held_out, config.score_pairs),
         config=config,
-        steps=config.steps,
+        steps=steps,
         folder=folder,
         stage="pretrain",
+        replan=replan,
+        twin_step=twin_step,
     )

@@ -114,6 +114,7 @@ def test_distillation_trains_both_from_given_weights(tmp_path, capsys):
     start = tmp_path / "first" / "network.safetensors"
     run = tmp_path / "run"
     options = ["--teacher", "fastflownet", "--init", start, "--student", "raft_small", "--rounds", 2]
+    options += ["--set", "never_worse=false", "--set", "offline=false"]
     assert call("distill", *options, "--set", "student.options.iterations=1", "-o", run) == 0
     assert capsys.readouterr().out.startswith(
         f"Training raft_small, from the shipped weights, for 4 steps and fastflownet, from {start}, for 4 steps, "
@@ -136,10 +137,11 @@ def test_distillation_trains_both_from_given_weights(tmp_path, capsys):
 def test_a_pretraining_from_trained_weights_takes_small_steps_and_an_anchor(tmp_path, monkeypatch):
     seen = []
     monkeypatch.setattr("mdflow.training.pretrain.run", lambda config, *_: seen.append(config))
+    monkeypatch.setattr("mdflow.commands._unlabelled.conclude", lambda *_: None)
     for number, more in enumerate(([], ["--init", "shipped"], ["--init", "shipped", "--set", "anchor=0.5"])):
         assert main(["pretrain", "-o", str(tmp_path / str(number)), "--set", "data.synthetic.length=2", *more]) == 0
     new, trained, changed = seen
-    assert (new.anchor, new.loss.reduced, new.loss.mask_from, new.optimiser.learning_rate) == (0, (2, 4, 8), 0.2, 4e-4)
+    assert (new.anchor, new.loss.reduced, new.loss.mask_from, new.optimiser.learning_rate) == (0, (2, 4, 8), 0.2, 1e-3)
     assert (trained.anchor, trained.loss.reduced, trained.loss.mask_from) == (1, (), 0)
     assert trained.optimiser.learning_rate == 1e-4
     assert changed == trained.model_copy(update={"anchor": 0.5, "out": changed.out})

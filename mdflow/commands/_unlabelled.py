@@ -1,0 +1,83 @@
+"""What `pretrain` and `distill` share: --minutes, --judge, the expected time, and the table at the end."""
+
+import argparse
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from mdflow.config import DistillConfig, PretrainConfig, RunConfig
+from mdflow.data import open_dataset
+from mdflow.data.datasets.labelled import labelled_places
+from mdflow.data.sample import Dataset
+from mdflow.errors import InputError
+from mdflow.evaluation._validation import Validation
+from mdflow.networks.network import FlowNetwork
+from mdflow.reports._training import report
+from mdflow.system import ranks
+from mdflow.system.settings import overlay
+from mdflow.training._clock import seconds_of_step
+from mdflow.training.devices import pick_device
+from mdflow.training.runs.folder import RunFolder
+
+FEW = 20  # steps, which are over before an estimate of their time would help
+
+
+def add_unlabelled_arguments(parser: argparse.ArgumentParser) -> None:
+    """--minutes and --judge."""
+    parser.add_argument("--minutes", type=float, help="how long it takes by the clock, in place of --steps")
+    parser.add_argument(
+        "--judge", nargs="+", default=[], metavar="ROOT", help="labelled datasets to evaluate on; not used for training"
+    )
+
+
+def minutes_of(arguments: argparse.Namespace) -> float | None:
+    """The flag; a program's own namespace may be older than it."""
+    minutes = getattr(arguments, "minutes", None)
+    if minutes is not None and arguments.steps is not None:
+        raise InputError(f"Both --minutes {minutes:g} and --steps {arguments.steps} were given; leave out one of them.")
+    return minutes
+
+
+def for_device(defaults: dict[str, Any], config: RunConfig) -> dict[str, Any]:
+    """A command's defaults, with full batches and a loader process where more than one processor computes."""
+    if ranks.count() == 1 and pick_device(config.device).type == "cpu":
+        return defaults
+    usual = RunConfig()
+    return overlay(defaults, {"batch_size": usual.batch_size, "data": {"workers": usual.data.workers}})
+
+
+def open_labelled(root: str) -> Dataset:
+    """A dataset to measure on; InputError if it has no labels."""
+    dataset = open_dataset(root)
+    if not labelled_places(dataset):
+        raise InputError(f"'{root}' has no ground truth to evaluate against; give a labelled dataset.")
+    return dataset
+
+
+def judges_of(arguments: argparse.Namespace) -> dict[str, Dataset]:
+    """The sets of --judge."""
+    return {root: open_labelled(root) for root in getattr(arguments, "judge", [])}
+
+
+def say_time(
+    folder: RunFolder, config: PretrainConfig | DistillConfig, work: Sequence[tuple[FlowNetwork, int]], passes: float
+) -> None:
+    """Say how long networks take for so many steps each; `passes`: what a step costs beside a supervised one."""
+    if not folder.writes or config.minutes or sum(steps for _, steps in work) < FEW:
+        return
+    minutes = passes * sum(steps * seconds_of_step(network, config) for network, steps in work if steps) / 60
+    about = f"{minutes / 60:.1f} hours" if minutes > 90 else f"{minutes:.0f} minutes" if minutes > 1.5 else "a minute"
+    print(f"These steps take about {about} here; --minutes sets the time in their place.", flush=True)
+
+
+def conclude(
+    folder: RunFolder,
+    lead: str,
+    remarks: Sequence[str],
+    networks: Mapping[str, FlowNetwork],
+    validation: Validation,
+    judges: Mapping[str, Dataset],
+) -> None:
+    """Print the table and the remarks, and write the report."""
+    if folder.writes:
+        print(f"\n{report(folder.path, lead, remarks, networks, validation, judges)}\n")
+        print(*remarks, f"Wrote {folder.path / 'report.html'}.", sep="\n")

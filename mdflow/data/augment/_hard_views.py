@@ -1,0 +1,63 @@
+"""Training samples that are harder than the pairs whose pseudo-labels they have."""
+
+import cv2
+import numpy as np
+
+from mdflow.data.augment.camera_motion import at_rest
+from mdflow.data.augment.copy_paste import Collages, placed, turned
+from mdflow.data.augment.distractors import waves
+from mdflow.data.batches import either_way
+from mdflow.data.sample import Sample
+
+EXACT = 0.3  # share of the samples that show one frame twice: their flow is exact, on blank surfaces too
+ZOOM = 0.45  # the smallest view, as a share of the largest that fits into a frame
+PACES = 0.003, 0.06  # the slowest and the fastest added motion, as shares of the view's width
+TURN, BEND = 0.8, 0.35  # turns and zooms, and bending, for each share of the pace
+
+
+class HardViews(Collages):
+    """Copy-paste samples whose background has a camera's motion and a smooth warp added, slow to fast.
+
+    No photometric loss reaches large motion or what leaves the frame; here both have labels (Stone et al., CVPR 2021).
+    """
+
+    def sample(self, number: int) -> Sample:
+        """The one of that number, in arrays."""
+        parts = {name: np.ascontiguousarray(one.permute(1, 2, 0).numpy()) for name, one in self[number].items()}
+        return Sample(f"{number:06d}", parts["image1"], parts["image2"], parts["flow12"], parts["valid1"][..., 0])
+
+    def ground(self, rng: np.random.Generator) -> tuple[list[np.ndarray], np.ndarray, np.ndarray]:
+        """Two views of a pair, their flow, and 255 where that is known."""
+        pair = either_way(self.dataset[int(rng.integers(len(self.dataset)))], rng)
+        pair = at_rest(pair) if rng.random() < EXACT else pair
+        assert pair.flow12 is not None  # the set is labelled
+        pace = np.exp(rng.uniform(*np.log(PACES)))
+        first, second = self._cameras(np.array(pair.image1.shape[1::-1]), pace, rng)
+        source = cv2.transform(self.places + self._bending(pace, rng), first)
+        columns, rows = cv2.split(source)
+        size, flags = self.sides.tolist(), cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
+        images = [
+            cv2.remap(pair.image1, columns, rows, cv2.INTER_LINEAR, borderMode=cv2.BORDER_REPLICATE),
+            cv2.warpAffine(pair.image2, second, size, flags=flags, borderMode=cv2.BORDER_REPLICATE),
+        ]
+        valid = np.ones(pair.image1.shape[:2], bool) if pair.valid1 is None else pair.valid1
+        known = cv2.remap(valid.view(np.uint8) * 255, columns, rows, cv2.INTER_NEAREST)
+        ends = source + cv2.remap(pair.flow12, columns, rows, cv2.INTER_LINEAR)
+        return images, cv2.transform(ends, cv2.invertAffineTransform(second)) - self.places, known
+
+    def _cameras(self, whole: np.ndarray, pace: float, rng: np.random.Generator) -> tuple[np.ndarray, np.ndarray]:
+        """For each view the affine map (2,3) to its frame of `whole` (width, height)."""
+        scales = min(whole / self.sides) * ZOOM ** rng.random() * rng.uniform(0.85, 1, 2)
+        linear = turned(rng.normal(0, 0.08)) * scales * np.where(rng.random(2) < [0.5, 0.15], -1, 1)
+        middle = whole / 2 + (whole - scales * self.sides) * rng.uniform(-0.5, 0.5, 2)
+        change = turned(rng.normal(0, 0.5 * TURN * pace)) * np.exp(rng.normal(0, TURN * pace))
+        change = change + rng.normal(0, 0.4 * TURN * pace, (2, 2))
+        way = linear @ (rng.normal(0, pace, 2) * self.sides) / 2
+        return placed(linear, self.sides / 2, middle - way), placed(linear @ change, self.sides / 2, middle + way)
+
+    def _bending(self, pace: float, rng: np.random.Generator) -> np.ndarray:
+        """A smooth displacement (H,W,2) of the first view, along one direction as parallax is."""
+        length = self.sides[0] * rng.uniform(0.25, 1)
+        way = rng.normal(0, BEND * min(pace, 0.1) * length, 2).astype(np.float32)
+        depth = waves(self.places.shape[:2], length, rng)
+        return cv2.merge([depth * way[0], depth * way[1]])

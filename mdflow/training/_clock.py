@@ -1,0 +1,107 @@
+"""How long a run takes: minutes in place of steps, also over stops, or the time that its steps will need."""
+
+import copy
+import json
+import time
+from collections import deque
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager
+
+import torch
+
+from mdflow.config import DistillConfig, PretrainConfig, RunConfig
+from mdflow.errors import InputError
+from mdflow.evaluation._validation import Validation
+from mdflow.networks import create
+from mdflow.networks.network import FlowNetwork
+from mdflow.system import ranks
+from mdflow.system.lanes import in_lanes
+from mdflow.system.storage import write_whole
+from mdflow.training.devices import pick_device, precision
+from mdflow.training.runs.folder import RunFolder
+
+UNKNOWN = 10**6  # the steps of a stage before one has been timed
+TIMED = 100  # the last steps, which say how long the next ones take
+NOTED_EVERY = 10.0  # seconds
+CONCLUDING = 3  # validations: as long takes what follows the last step, the report included
+
+
+class Clock:
+    """The time that a run has left; checkpoints/clock.json keeps it, when each stage ends, and the steps of those done.
+
+    `began`: by time.monotonic(), if what came before the first stage is to count. A `validation` of the `networks` is
+    timed, to leave room for what follows the last step.
+    """
+
+    def __init__(
+        self,
+        minutes: float,
+        folder: RunFolder,
+        began: float | None = None,
+        validation: Validation | None = None,
+        networks: Sequence[FlowNetwork] = (),
+    ) -> None:
+        self.folder, self.path = folder, folder.path / "checkpoints" / "clock.json"
+        try:
+            kept = json.loads(self.path.read_bytes()) if folder.writes and self.path.exists() else {}
+        except ValueError as error:
+            raise InputError(f"'{self.path}' is damaged; remove it to give the run its minutes anew.") from error
+        kept = ranks.from_first(kept)
+        self.ends: dict[str, float] = kept.get("ends", {})
+        self.done: dict[str, int] = kept.get("done", {})
+        self.zero = (time.monotonic() if began is None else began) - kept.get("seconds", 0.0)
+        self.seconds, self.noted, self.progress = 60 * minutes, 0.0, 0.0
+        if validation:
+            self.seconds -= CONCLUDING * validation.seconds_of([*networks, create("dis")]) / (len(networks) + 1)
+
+    def now(self) -> float:
+        """The seconds that the run has taken so far."""
+        return time.monotonic() - self.zero
+
+    def allot(self, stage: str, share: float) -> float:
+        """Give a stage a share of what is left, unless it has its time; the seconds to go."""
+        now = self.now()
+        return self.ends.setdefault(stage, now + share * (self.seconds - now)) - now
+
+    def plan(self, stage: str) -> tuple[int, Callable[[int], int] | None]:
+        """The `steps` and `replan` of mdflow.training.loop.train for a stage that was allotted its time."""
+        if stage in self.done:
+            return self.done[stage], None
+        times: deque[float] = deque([self.now()], maxlen=TIMED)
+
+        def replan(finished: int) -> int:
+            times.append(now := self.now())
+            more = max(self.ends[stage] - now, 0) * (len(times) - 1) / max(now - times[0], 1e-9)
+            steps = ranks.from_first(finished + int(more))
+            self.progress = finished / steps
+            if steps == finished:
+                self.done[stage] = steps
+            if steps == finished or now > self.noted + NOTED_EVERY:
+                self._note()
+            return steps
+
+        return UNKNOWN, replan
+
+    def _note(self) -> None:
+        self.noted = self.now()
+        if self.folder.writes:
+            write_whole(self.path, json.dumps({"seconds": self.noted, "ends": self.ends, "done": self.done}).encode())
+
+
+def lanes_for(config: PretrainConfig | DistillConfig) -> AbstractContextManager[None]:
+    """Two steps at a time on a processor, in a run that goes by the clock and so cannot be repeated anyway."""
+    alone = ranks.count() == 1 and pick_device(config.device).type == "cpu"
+    return in_lanes(bool(config.minutes) and alone and not config.deterministic)
+
+
+def seconds_of_step(network: FlowNetwork, config: RunConfig) -> float:
+    """How long a copy of the network takes forward and backward with this rank's share of a batch."""
+    network, device = copy.deepcopy(network).train(), pick_device(config.device)
+    images = torch.full((len(ranks.share(config.batch_size)), 3, *config.augment.crop), 0.5, device=device)
+    for _ in range(2):  # the first also finds its memory
+        began = time.monotonic()
+        with precision(config, device):
+            loss = torch.stack([flow.float().mean() for flow in network(images, images)]).sum()
+        loss.backward()
+        loss.item()  # a GPU has ended
+    return time.monotonic() - began

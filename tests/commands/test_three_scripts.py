@@ -1,0 +1,114 @@
+"""`pretrain` and `distill` with their own defaults, at a few pixels and steps."""
+
+import pytest
+import torch
+import yaml
+from films import write_moving
+from safetensors.torch import load_file
+
+from mdflow.commands import main
+from mdflow.config import DistillConfig
+from mdflow.system.settings import build
+from mdflow.training.runs.history import read_metrics
+from teachers import load
+
+SMALL = ["--size", "64x64", "--set", "data.frame=64x64", "--set", "score_pairs=2"]
+LADDER = ["--teacher", "ladderflow", "--student-init", "teacher"]
+
+
+@pytest.fixture
+def call(tmp_path):
+    frames = write_moving(tmp_path / "frames", count=4, step=3)
+    return lambda verb, *flags: main(
+        [verb, "--data", str(frames), "-o", str(tmp_path / verb), *SMALL, *map(str, flags)]
+    )
+
+
+@pytest.fixture
+def settings(call, tmp_path, monkeypatch):
+    """The config that flags give a distillation."""
+    monkeypatch.setattr("mdflow.training.distill.run", lambda *_: [])
+    monkeypatch.setattr("mdflow.commands._unlabelled.conclude", lambda *_: None)
+
+    def of(*flags):
+        assert call("distill", *flags) == 0
+        return build(DistillConfig, tmp_path / "distill" / "config.yaml")
+
+    return of
+
+
+def same(one, other):
+    return all(torch.equal(value, other[name]) for name, value in one.items())
+
+
+@pytest.mark.parametrize(
+    "student", [["raft", "--set", "student.options.iterations=1"], ["ladderflow", "--set", "labels=0.5"]]
+)
+def test_a_student_that_knows_nothing_leaves_the_shipped_teacher_as_it_is(call, tmp_path, capsys, student):
+    flags = ["--teacher", "fastflownet", "--student-init", "untrained", "--steps", 2, "--student", *student]
+    assert call("distill", *flags) == 0
+    assert same(load_file(tmp_path / "distill" / "teacher.safetensors"), load("fastflownet").state_dict())
+    assert "the student did not get ahead of the teacher" in capsys.readouterr().out
+
+
+def test_from_nothing_by_the_clock_with_a_table_and_a_report(call, tmp_path, capsys):
+    judge = "synthetic?length=1&size=[64,64]&texture_count=2"
+    assert call("pretrain", "--network", "ladderflow", "--minutes", 0.03, "--judge", judge) == 0
+    told = capsys.readouterr().out
+    assert told.startswith("Training ladderflow, from scratch, for 0.03 minutes, on ")
+    assert all(words in told for words in ("OpenCV's DIS", "\nstart ", "\ntrained ", f"EPE, {judge}"))
+    first = tmp_path / "pretrain" / "network.safetensors"
+    command = [*LADDER, "--init", first, "--minutes", 0.03, "--set", "never_worse=false"]
+    assert call("distill", *command) == 0
+    run = tmp_path / "distill"
+    assert {"round1_student", "round1_teacher"} <= set(read_metrics(run))
+    teacher, student = (load("ladderflow", run / f"{name}.safetensors") for name in ("teacher", "student"))
+    assert (teacher.coarse_steps, teacher.finest_steps, student.coarse_steps, student.finest_steps) == (2, 1, 3, 2)
+    assert not same(teacher.state_dict(), load_file(first))
+    page = (run / "report.html").read_text(encoding="utf-8")
+    assert page.count("<svg") == 2 and "data:image/jpeg" in page and "teacher at the start" in page
+    assert call("distill", *command, "--resume") == 0
+    assert same(teacher.state_dict(), load_file(run / "teacher.safetensors"))
+
+
+def test_many_steps_say_their_time_first(settings, capsys):
+    settings(*LADDER, "--steps", 10**6)
+    assert " hours here; --minutes sets" in capsys.readouterr().out.splitlines()[1]
+
+
+def test_a_file_of_settings_or_one_of_the_papers_way_keeps_its_meaning(settings, tmp_path):
+    recipe = tmp_path / "recipe.yaml"
+    recipe.write_text("steps: 3\n", encoding="utf-8")
+    for flags in (["--config", recipe], ["--set", "augment.relative=4", "--steps", 3]):
+        config = settings(*LADDER, *flags)
+        assert (config.offline, config.never_worse, config.batch_size) == (False, True, 4)
+        assert config.optimiser == DistillConfig().optimiser
+    config = settings(*LADDER, "--steps", 3)
+    assert (config.offline, config.never_worse, config.optimiser.orthogonal) == (True, True, True)
+
+
+def test_a_run_that_is_older_than_these_settings_goes_on_as_it_began(settings, tmp_path):
+    settings(*LADDER, "--steps", 3, "--set", "offline=false")
+    record = tmp_path / "distill" / "config.yaml"
+    values = yaml.safe_load(record.read_text(encoding="utf-8"))
+    old = {key: value for key, value in values.items() if key not in ("offline", "never_worse", "pairs", "minutes")}
+    record.write_text(yaml.safe_dump(old), encoding="utf-8")
+    (tmp_path / "distill" / "metrics.jsonl").touch()
+    config = settings("--resume")
+    assert (config.offline, config.never_worse, config.steps) == (False, False, 3)
+
+
+@pytest.mark.parametrize(
+    ("flags", "words"),
+    [
+        (["--minutes", 1, "--steps", 5], "leave out one of them"),
+        (["--minutes", 0], "'minutes' is 0"),
+        (["--student", "raft", "--student-init", "teacher"], "give --student fastflownet"),
+        ([*LADDER, "--set", "student.options.hidden=16"], "the teacher's weights do not fit the student"),
+        (["--set", "offline=true", "--set", "multi_frame=1"], "multi_frame would have no effect"),
+    ],
+)
+def test_what_does_not_go_together_is_refused_before_anything_is_written(call, tmp_path, capsys, flags, words):
+    assert call("distill", *flags) == 2
+    assert words in capsys.readouterr().err
+    assert not (tmp_path / "distill").exists()

@@ -1,0 +1,45 @@
+import math
+
+import pytest
+import torch
+from toy import Pairs, Translation
+
+from mdflow.evaluation._validation import Validation, improves_on, is_ahead
+from mdflow.networks import create
+from teachers import load
+
+
+@pytest.fixture(scope="module")
+def validation():
+    return Validation(Pairs(size=96), 2, (64, 96))
+
+
+def test_a_trained_network_is_ahead_of_no_flow_and_of_an_untrained_one(validation):
+    torch.manual_seed(0)
+    trained = validation(load("ladderflow"))
+    for other in (create("zero"), create("ladderflow")):
+        assert all(trained[name] < validation(other)[name] for name in ("score", "warped"))
+        assert is_ahead(trained, validation(other)) and not is_ahead(validation(other), trained)
+    assert not is_ahead(trained, trained)
+
+
+def test_weights_that_changed_in_place_are_measured_anew(validation):
+    network = Translation(0, 0)
+    before = validation(network)
+    assert validation(Translation(0, 0)) is before
+    network.motion.data[0] = 30
+    assert validation(network)["warped"] > before["warped"]
+
+
+def test_a_gain_on_the_video_does_not_pay_for_forgetting_other_scenes():
+    start = {"score": 10.0, "warped": 2.0, "rendered": 2.0}
+    assert improves_on(start | {"warped": 1.0, "rendered": 2.01}, start)
+    assert not improves_on(start | {"warped": 1.0, "rendered": 2.1}, start)
+
+
+def test_what_is_not_finite_is_behind_everything():
+    poor, broken = (
+        {"score": 28.0, "warped": 90.0, "rendered": 90.0},
+        {"score": 1.0, "warped": math.nan, "rendered": 1.0},
+    )
+    assert is_ahead(poor, broken) and not is_ahead(broken, poor)

@@ -1,0 +1,74 @@
+"""Who teaches whom, with networks whose one weight is their error."""
+
+import pytest
+from toy import Translation
+
+from mdflow.config import DistillConfig
+from mdflow.training._rounds import FINE_TUNING, Rounds
+
+DIS = 1.0
+
+
+def error(network):
+    return network.motion[0].item() if isinstance(network, Translation) else DIS
+
+
+def validation(network):
+    return dict.fromkeys(("score", "warped", "rendered"), error(network))
+
+
+def run(teacher, student, ends, /, judge=validation, **settings):
+    """The errors of both afterwards, each turn with the error that it began with, and the remarks."""
+    networks, turns, ends = (Translation(teacher), Translation(student)), [], iter(ends)
+
+    def teach(turn):
+        turns.append((turn, error(turn.learner)))
+        turn.learner.motion.data[0] = next(ends)
+
+    remarks = Rounds(DistillConfig(offline=True, **settings), *networks, teach, judge).run()
+    return [error(network) for network in networks], turns, " ".join(remarks)
+
+
+def test_a_student_that_gets_ahead_teaches_the_teacher():
+    errors, turns, remarks = run(4, 9, [3, 2])
+    assert (errors, remarks) == ([2, 3], "")
+    assert [(turn.stage, turn.share) for turn, _ in turns] == [("round1_student", 0.4), ("round1_teacher", 1)]
+
+
+def test_a_student_that_stays_behind_does_not_teach_and_the_user_is_told_what_to_do():
+    errors, turns, remarks = run(4, 9, [8], rounds=3)
+    assert errors == [4, 8] and len(turns) == 1
+    assert all(words in remarks for words in ("did not get ahead", "--student-init", "raft_small", "GPU"))
+
+
+def test_a_student_that_is_ahead_is_not_taught_and_leaves_its_time_to_the_teacher():
+    errors, [(turn, _)], remarks = run(4, 2, [3])
+    assert (errors, turn.stage, turn.share) == ([3, 2], "round1_teacher", 1)
+    assert "ahead of the teacher already" in remarks
+
+
+@pytest.mark.parametrize("end", [5, float("nan")])
+def test_a_turn_that_does_harm_is_taken_back_and_ends_the_rounds(end):
+    errors, turns, remarks = run(4, 2, [end], rounds=2)
+    assert errors == [4, 2] and len(turns) == 1
+    assert "round1_teacher: taken back" in remarks
+
+
+def test_one_architecture_hands_its_weights_on_and_all_turns_fill_the_time():
+    errors, turns, _ = run(8, 8, [7, 6, 5, 4], rounds=2, student={"init": "teacher"})
+    assert errors == [4, 5] and [began for _, began in turns] == [8, 7, 6, 5]
+    left, taken = 1.0, []
+    for turn, _ in turns:
+        taken.append(turn.share * left)
+        left -= taken[-1]
+    assert taken == pytest.approx([0.2, 0.3, 0.2, 0.3])
+
+
+def test_a_network_that_is_well_ahead_of_dis_is_only_fine_tuned():
+    _, turns, _ = run(DIS / 2, 9, [DIS / 4, DIS / 4])
+    assert [turn.rate for turn, _ in turns] == [1, FINE_TUNING]
+
+
+def test_without_validation_every_turn_is_taken_and_kept():
+    errors, _, remarks = run(4, 9, [8, 7], judge=None)
+    assert (errors, remarks) == ([7, 8], "")
