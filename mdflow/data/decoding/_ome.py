@@ -11,10 +11,10 @@ Plane = tuple[int, int, int]
 
 @dataclass(frozen=True)
 class Series:
-    """The first series (stage position, well) with pictures in a file.
+    """The first series (stage position, well) with frames in a file.
 
     places: of its planes in the file. times: of those that have one, as value and unit; interval: likewise.
-    series: how many have pictures there. elsewhere: whether other files hold more of this one.
+    series: how many have frames there. elsewhere: whether other files hold more of this one.
     """
 
     places: dict[Plane, int]
@@ -31,20 +31,26 @@ def first_series(description: str, count: int, name: str) -> Series | None:
     try:
         root = ElementTree.fromstring(description)
         own = {root.get("UUID"), name} - {None}
+        files = {file.get("FileName") for file in root.findall(".//{*}TiffData/{*}UUID")}
+        own |= files if len(files) == 1 else set()  # which may have been renamed
         every = root.findall(".//{*}Pixels")
         found = [(pixels, places) for pixels in every if (places := places_of(pixels, count, own))]
         if not found:
             return None
-        pixels, places = found[0]
+        films = [(pixels, places) for pixels, places in found if len({plane[:2] for plane in places}) > 1]
+        if not films and len(found) > 1:  # a program has written each frame as a series
+            frames = {(time, 0, c): place for time, (_, one) in enumerate(found) for (*_, c), place in one.items()}
+            return Series(frames, 1, False, (0, "s"))
+        pixels, places = (films or found)[0]
         times = {
             plane_of(plane, "The"): (float(plane.attrib["DeltaT"]), plane.get("DeltaTUnit", "s"))
             for plane in pixels.findall("{*}Plane[@DeltaT]")
         }
         interval = float(pixels.get("TimeIncrement", 0)), pixels.get("TimeIncrementUnit", "s")
-    except (ElementTree.ParseError, ValueError, KeyError):
+    except (ElementTree.ParseError, ValueError, KeyError, ZeroDivisionError):
         return None
     elsewhere = not all(is_here(block, own) for block in pixels.findall("{*}TiffData"))
-    return Series(places, len(found), elsewhere, interval, times)
+    return Series(places, len(films), elsewhere, interval, times)
 
 
 def places_of(pixels: Element, count: int, own: set[str | None]) -> dict[Plane, int]:

@@ -11,6 +11,7 @@ from mdflow.data.decoding._ome import Series, first_series
 from mdflow.data.decoding._times import SECONDS_IN
 
 NAMES = {"C": "channels", "Z": "depths", "P": "positions"}
+_CHANNELS_ALONE = "The stack has one time and depth: its channels are taken as frames."
 Axes = list[tuple[str, int]]
 """What the pictures differ in, T for time, with how many there are of each; the slowest first."""
 
@@ -44,7 +45,9 @@ def order_of(description: str, count: int, name: str = "") -> Order:
     moving = next((names.index(name) for name in "TZ" if name in names), 0)
     places = range(0, count, prod(size for _, size in axes[moving + 1 :]))[: axes[moving][1]]
     note = _note([(name, size) for name, size in axes if name != names[moving]])
-    if not fits:
+    if names == ["C"]:
+        note = _CHANNELS_ALONE
+    elif not fits:
         note = f"The stack's description does not fit its {count} pictures; all are taken as frames."
     interval = re.search(r"^finterval=(\d+(?:\.\d+)?(?:[eE][-+]?\d+)?)", description, re.MULTILINE)
     unit = re.search(r"^tunit=(.+)$", description.replace("\\u00B5", "u"), re.MULTILINE)
@@ -69,7 +72,7 @@ def _order_of_series(series: Series) -> Order:
     others = [("P", series.series), *(("TZC"[axis], sizes[axis]) for axis in range(moving + 1, 3))]
     notes = [_note([(name, size) for name, size in others if size > 1])]
     notes += ["Other files hold more of this recording; they are not read."] if series.elsewhere else []
-    notes += ["The stack has one time and depth: its channels are taken as frames."] if moving == 2 else []
+    notes += [_CHANNELS_ALONE] if moving == 2 else []
     interval = _seconds(*series.interval) or 1.0
     times = [_seconds(*series.times[plane]) for plane in planes if plane in series.times]
     if len(times) < len(planes) or not all(before < after for before, after in pairwise(times)):

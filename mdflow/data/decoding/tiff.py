@@ -12,6 +12,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from mdflow.data.decoding.damage import Damage, check_claim
+from mdflow.data.decoding.levels import say_once
 
 MAGICS = (b"II*\0", b"MM\0*", b"II+\0", b"MM\0+")
 TYPES = {1: "B", 2: "c", 3: "H", 4: "I", 6: "b", 7: "B", 8: "h", 9: "i", 11: "f", 12: "d", 13: "I", 16: "Q"}
@@ -95,7 +96,10 @@ class Page:
 
     def one(self, tag: int, otherwise: int) -> int:
         """The first value of a tag."""
-        return int((self.values(tag) or (otherwise,))[0])
+        try:
+            return int((self.values(tag) or (otherwise,))[0])
+        except (ValueError, OverflowError) as error:
+            raise Damage(f"its tag {tag} is no number") from error
 
     @property
     def size(self) -> tuple[int, int]:
@@ -104,7 +108,15 @@ class Page:
 
     @property
     def description(self) -> str:
-        """What a program wrote about the file, such as ImageJ about the order of a stack."""
+        """What a program wrote about the file, such as ImageJ about the order of a stack.
+
+        Micro-Manager writes two: OME's, which knows the stage positions, and behind it one for ImageJ.
+        """
+        before = self.tags.get(DESCRIPTION, 0) - 4 - 2 * struct.calcsize(self.file.word)
+        if before > self.offset and self.file.unpack("H", before)[0] == DESCRIPTION:
+            first = Page(self.file, self.offset, {DESCRIPTION: before}).text(DESCRIPTION)
+            if "DimensionOrder" in first:
+                return first
         return self.text(DESCRIPTION)
 
     def text(self, tag: int) -> str:
@@ -132,6 +144,8 @@ def finished(pixels: np.ndarray, page: Page) -> np.ndarray:
 
     Where black is stored as white they are turned over; missing pixels, as maps and radar have them, become NaN.
     """
+    if page.one(SAMPLES, 1) == 2 and not np.ptp(pixels):
+        say_once("A gray TIFF is blank but for its alpha channel, which is not read; save it as PNG.")
     if pixels.dtype == np.uint16:  # its ends, which mark missing pixels there, mdflow.data.decoding.levels passes over
         return np.iinfo(np.uint16).max - pixels if page.one(PHOTOMETRIC, 1) == WHITE_IS_ZERO else pixels
     if pixels.dtype == np.uint8 or NO_DATA not in page.tags:

@@ -66,3 +66,9 @@ def test_other_pictures_keep_their_colours(tmp_path, caplog, colour, alpha, said
     Image.fromarray(np.dstack([colour, alpha])).save(tmp_path / "a.png")
     assert np.array_equal(read_image(tmp_path / "a.png"), colour)
     assert ("Transparency" in caplog.text) == said
+
+
+def test_the_alpha_of_a_gray_tiff_is_out_of_reach_and_that_is_said(tmp_path, caplog):
+    Image.fromarray(BLACK).convert("LA").save(tmp_path / "a.tif")
+    assert not read_image(tmp_path / "a.tif").any()
+    assert "blank but for its alpha channel" in caplog.text

@@ -127,13 +127,31 @@ def test_of_several_positions_the_first_is_taken(tmp_path, kind):
     assert "2 positions and 2 channels" in stack.notes()[0]
 
 
+def test_a_series_for_each_time_is_one_film(tmp_path):
+    tifffile = pytest.importorskip("tifffile")
+    for frames, axes in ((NUMBERED[0], "CYX"), (NUMBERED[0, :, 0], "YX")):
+        with tifffile.TiffWriter(tmp_path / f"{axes}.tif", ome=True) as file:
+            for frame in frames:
+                file.write(frame, metadata={"axes": axes})
+        assert numbers(Stack(tmp_path / f"{axes}.tif")) == [0, 2, 4]
+
+
+def test_of_micro_managers_two_descriptions_that_with_the_positions_counts(tmp_path):
+    tifffile = pytest.importorskip("tifffile")
+    description = ome(planes([0, 1, 4, 5, 8, 9]), planes([2, 3, 6, 7, 10, 11]))
+    second = [(270, "s", 0, "ImageJ=1\nchannels=2\nframes=3\n", True)]
+    options = {"photometric": "minisblack", "metadata": None, "description": description, "extratags": second}
+    tifffile.imwrite(tmp_path / "a.tif", NUMBERED.reshape(12, 6, 7), **options)
+    assert numbers(Stack(tmp_path / "a.tif")) == [0, 4, 8]
+
+
 def ome(*images):
     pixels = '<Image><Pixels DimensionOrder="XYCZT" SizeC="2" SizeT="3" SizeZ="1">{}</Pixels></Image>'
     return f'<OME xmlns="ome" UUID="this">{"".join(map(pixels.format, images))}</OME>'
 
 
 def planes(places, file="this", channels=(0, 1)):
-    block = '<TiffData FirstT="{}" FirstC="{}" IFD="{}"><UUID>{}</UUID></TiffData>'
+    block = '<TiffData FirstT="{0}" FirstC="{1}" IFD="{2}"><UUID FileName="{3}.tif">{3}</UUID></TiffData>'
     every = [(time, channel) for time in range(3) for channel in channels]
     return "".join(block.format(*plane, place, file) for plane, place in zip(every, places, strict=True))
 
@@ -144,6 +162,8 @@ def planes(places, file="this", channels=(0, 1)):
         (ome(planes([0, 1, 4, 5, 8, 9]), planes([2, 3, 6, 7, 10, 11])), 12, [0, 4, 8], "2 positions"),
         (ome(planes(range(6), "other"), planes([1, 0, 3, 2, 5, 4])), 6, [1, 3, 5], "has 2 channels"),
         (ome(planes(range(3), "other", [0]) + planes(range(3), channels=[1])), 3, [0, 1, 2], "Other files"),
+        (ome(planes([1, 0, 3, 2, 5, 4], "renamed")), 6, [1, 3, 5], "has 2 channels"),
+        ("ImageJ=1\nchannels=2\n", 2, [0, 1], "its channels are taken as frames"),
         (ome("<TiffData/>"), 4, [0, 2], "2 channels"),  # broken off
         ("ImageJ=1\nchannels=2\nslices=2\norder=zct\n", 4, [0, 1], "2 channels"),
         ("ImageJ=1\nchannels=2\nframes=9\n", 4, [0, 1, 2, 3], "does not fit"),
