@@ -16,6 +16,7 @@ from mdflow.old_paths import NEW_PATHS
 def test_an_old_path_gives_what_stands_at_the_new_one(old, new):
     before, now = importlib.import_module(old), importlib.import_module(new)
     names = [name for name, value in vars(now).items() if getattr(value, "__module__", None) == new]
+    names = names or [name for name in vars(now) if name.isupper()]  # a module of constants
     assert names or hasattr(now, "__path__")
     for name in names:
         assert getattr(before, name) is getattr(now, name)

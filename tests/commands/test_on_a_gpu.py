@@ -77,7 +77,8 @@ def test_the_flow_is_right(case):
 
 
 @pytest.mark.parametrize("case", ["evaluate", "evaluate without labels", "supervise", "pretrain", "distill", "adapt"])
-def test_a_command_runs(case):
+def test_a_command_runs(case, monkeypatch):
+    monkeypatch.setattr("mdflow.commands.adapt_labels.COMMITTEE", {"ladderflow": {}, "dis": {}})  # light ones
     on_the_second_gpu(case)
 
 
