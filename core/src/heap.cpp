@@ -4,6 +4,10 @@
 #include <cstdlib>
 #include <new>
 
+#ifdef __linux__
+#include <sys/mman.h>
+#endif
+
 #if __has_include(<sanitizer/asan_interface.h>)
 #include <sanitizer/asan_interface.h>  // so that the sanitizer sees the ends of blocks; without it these do nothing
 #else
@@ -14,6 +18,16 @@
 namespace mdflow {
 
 constexpr size_t LINE = 64, SMALLEST_CHUNK = 8 << 20;
+
+// For fewer misses in the tables of pages; a refusal does no harm.
+static void ask_for_huge_pages([[maybe_unused]] uintptr_t start, [[maybe_unused]] size_t bytes)
+{
+#ifdef MADV_HUGEPAGE
+    constexpr uintptr_t PAGE = 2 << 20;
+    const uintptr_t first = (start + PAGE - 1) / PAGE, end = (start + bytes) / PAGE;
+    madvise(reinterpret_cast<void *>(first * PAGE), (end - first) * PAGE, MADV_HUGEPAGE);
+#endif
+}
 
 // It stands before its memory, and the next one behind that.
 struct alignas(LINE) Heap::Block {
@@ -46,6 +60,7 @@ struct Heap::Chunk {
         lines = std::max(lines, SMALLEST_CHUNK / LINE);
         void *memory = std::malloc((lines + 2) * LINE);
         if (!memory) throw std::bad_alloc();
+        ask_for_huge_pages(reinterpret_cast<uintptr_t>(memory), lines * LINE);
         Block *first = reinterpret_cast<Block *>((reinterpret_cast<uintptr_t>(memory) / LINE + 2) * LINE);
         *first = {lines, false};
         ASAN_POISON_MEMORY_REGION(first + 1, (lines - 1) * LINE);

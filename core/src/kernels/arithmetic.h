@@ -56,38 +56,26 @@ inline Lanes falling(Lanes values)
     return (Lanes)((127 - halvings) << 23) * (1 + left * (1 + left * (0.5f + left * (1.f / 6 + left * (1.f / 24)))));
 }
 
-// Every other lane of two registers in a row, from lane `odd` on.
-template <int odd, int... lane> inline Lanes every_other(Lanes a, Lanes b, std::integer_sequence<int, lane...>)
-{
-    return shuffled<(2 * lane + odd)...>(a, b);
-}
 // The lanes of a and of b by turns, from lane `first` on.
 template <int first, int... lane> inline Lanes by_turns(Lanes a, Lanes b, std::integer_sequence<int, lane...>)
 {
     return shuffled<(first + lane / 2 + (lane & 1) * LANES)...>(a, b);
 }
 
-// sums += inputs · weights (count, stride), for eight outputs.
-inline void accumulate(Lanes (&sums)[8], const Lanes *inputs, const float *weights, int count, int stride)
+// sums += inputs · weights (count, stride), for several registers of inputs that lie `apart`: each weight is read once.
+template <int several, int outputs>
+INLINED void accumulate(Lanes (&sums)[several][outputs], const Lanes *inputs, int apart, const float *weights, int count,
+                        int stride)
 {
 #pragma GCC unroll 2
     for (int i = 0; i < count; i++)
 #pragma GCC unroll 8
-        for (int j = 0; j < 8; j++) sums[j] += inputs[i] * weights[i * stride + j];
+        for (int j = 0; j < outputs; j++)
+#pragma GCC unroll 4
+            for (int k = 0; k < several; k++) sums[k][j] += inputs[k * apart + i] * weights[i * stride + j];
 }
 
 inline Lanes positive(Lanes values) { return (Lanes)((Wholes)values > 0 ? (Wholes)values : 0); }
-
-// The eight bytes at each place, as two registers of four.
-template <class Pixel> INLINED void fetch(const Pixel *image, Wholes places, Wholes *halves)
-{
-    typedef double Twos __attribute__((vector_size(sizeof(Lanes))));
-    Twos twos[2] = {};
-#pragma GCC unroll 16
-    for (int i = 0; i < LANES; i++) twos[2 * i / LANES][i % (LANES / 2)] = read<double>(image + places[i]);
-    halves[0] = (Wholes)every_other<0>((Lanes)twos[0], (Lanes)twos[1], EVERY_LANE);
-    halves[1] = (Wholes)every_other<1>((Lanes)twos[0], (Lanes)twos[1], EVERY_LANE);
-}
 
 }  // namespace
 }  // namespace mdflow

@@ -12,6 +12,7 @@ namespace {
 struct Map {
     int height = 0, width = 0, channels = 0;
     Buffer<float> numbers;
+    float largest = 0;  // of their sizes; 0: not known
 
     Map() = default;
     Map(int height, int width, int channels) : height(height), width(width), channels(channels), numbers(size()) {}
@@ -35,6 +36,7 @@ class Rounded {
 
     static float largest_of(const Map &map)
     {
+        if (map.largest > 0) return map.largest;
         Few most[MDFLOW_MAX_THREADS] = {};
         const int parts = map.size() < 20000 ? 1 : std::min(threads(), map.height);
         parallel(parts, [&](int part) {
@@ -107,7 +109,7 @@ class Rounded {
 };
 
 class Convolution : Layer {
-    static constexpr int PARTS = PANEL / FEW, CELLS = 8 / PARTS;  // registers and cells whose sums stay in registers
+    static constexpr int PARTS = PANEL / FEW, CELLS = 12 / PARTS;  // registers and cells whose sums stay in registers
 
   public:
     // With LeakyReLU of a slope behind it.
@@ -123,37 +125,53 @@ class Convolution : Layer {
     explicit Convolution(const Layer &layer) : Layer(layer) {}
 
     // So many rows of the result at a time.
-    template <int rows> void convolve(const Map &map, const Map &result, float slope) const
+    template <int rows> void convolve(const Map &map, Map &result, float slope) const
     {
         const Rounded rounded(map, rows > 1);
         const int panels = outputs / PANEL, tasks = parts_of(result.height, rows) * panels;
+        const Buffer<Few> sizes(tasks);
         in_bands(tasks, result.width * rows * side * side * inputs, [&](int first, int last) {
             for (int task = first; task < last; task++)
-                panel<rows>(rounded, result, task / panels * rows, task % panels * PANEL, slope);
+                sizes[task] = panel<rows>(rounded, result, task / panels * rows, task % panels * PANEL, slope);
         });
+        for (int task = 1; task < tasks; task++) sizes[0] = larger(sizes[task], sizes[0]);
+        result.largest = 1e-20f;
+        for (int i = 0; i < FEW; i++) result.largest = std::max(sizes[0][i], result.largest);
     }
 
-    template <int rows> void panel(const Rounded &rounded, const Map &result, Index y, Index output, float slope) const
+    // Returns the largest sizes that it has written.
+    template <int rows> Few panel(const Rounded &rounded, const Map &result, Index y, Index output, float slope) const
     {
-        const Index lines = rows > 1 ? 6 : side, group = output * groups / outputs * inputs;
-        for (Index x = 0; x < result.width; x += CELLS) {
+        const Index lines = rows > 1 ? 6 : side, group = output * groups / outputs * inputs, width = result.width;
+        const Index below = width * outputs, kept = std::min<Index>(rows, result.height - y),
+                    next = stride * groups * inputs;
+        const int16_t *start = group + rounded.at(rows > 1 ? y / 4 * 6 : y * stride + (side == 1), side == 1);
+        const float unit = rounded.unit, *own_biases = biases + output;
+        float *to = result.at(y, 0) + output;
+        Few most = {};
+        for (Index x = 0, channels = outputs; x < width; x += CELLS) {
             const int16_t *corners[CELLS];
-            for (Index i = 0; i < CELLS; i++)
-                corners[i] = group + rounded.at(rows > 1 ? y / 4 * 6 : y * stride + (side == 1),
-                                                std::min<Index>(x + i, result.width - 1) * stride + (side == 1));
+            for (Index i = 0; i < CELLS; i++) corners[i] = start + std::min(x + i, width - 1) * next;
             Few sums[6][PARTS * CELLS];
+            const auto sum = width - x > 2 * CELLS / 3 ? &Convolution::sum<CELLS>
+                             : width - x > CELLS / 3   ? &Convolution::sum<2 * CELLS / 3>
+                                                       : &Convolution::sum<CELLS / 3>;
             for (Index line = 0; line < lines; line++)
-                sum(corners, line * rounded.stride, output * lines + line * PANEL, sums[line]);
-            for (Index i = 0; i < PARTS * std::min<Index>(CELLS, result.width - x); i++) {
-                const Index channel = output + i % PARTS * FEW;
+                (this->*sum)(corners, line * rounded.stride, output * lines + line * PANEL, sums[line]);
+            for (size_t i = 0, end = PARTS * std::min<Index>(CELLS, width - x); i < end; i++) {
                 Few found[rows];
                 join<rows>(sums, i, found);
-                for (Index row = 0; row < rows && y + row < result.height; row++) {
-                    const Few value = rounded.unit * found[row] + few(biases + channel);
-                    write(result.at(y + row, x + i / PARTS) + channel, larger(value, slope * value));
+#pragma GCC unroll 4
+                for (Index row = 0; row < rows; row++) {
+                    if (row == kept) break;
+                    const Few value = unit * found[row] + few(own_biases + i % PARTS * FEW),
+                              active = larger(value, slope * value);
+                    write(to + row * below + (x + i / PARTS) * channels + i % PARTS * FEW, active);
+                    most = larger((Few)((Ints)active & 0x7fffffff), most);
                 }
             }
         }
+        return most;
     }
 
     template <int rows> INLINED void join(const Few (*sums)[PARTS * CELLS], int i, Few *to) const
@@ -168,24 +186,25 @@ class Convolution : Layer {
     }
 
     // Over one line of the kernel, which begins at `start` behind each corner; `first`: of its units.
-    __attribute__((noinline)) void sum(const int16_t *const *corners, Index start, Index first, Few *to) const
+    template <int cells> __attribute__((noinline)) void sum(const int16_t *const *corners, Index start, Index first,
+                                                            Few *to) const
     {
-        Products sums[PARTS * CELLS] = {};
+        Products sums[PARTS * cells] = {};
         const int16_t *weight = weights + first * side * inputs;
         const Index together = groups == 1 ? side : 1;  // columns whose inputs follow one another
         for (Index x = 0; x < side; x += together) {
             Index i = start + x * groups * inputs;
             const Index end = i + together * inputs;
             do {
-#pragma GCC unroll 8
-                for (int j = 0; j < PARTS * CELLS; j++)
+#pragma GCC unroll 12
+                for (int j = 0; j < PARTS * cells; j++)
                     sums[j].add((Shorts)(Ints{} + read<int>(corners[j / PARTS] + i)),
                                 read<Shorts>(weight + j % PARTS * 2 * FEW));
                 weight += 2 * PANEL;
             } while ((i += 2) < end);
         }
-#pragma GCC unroll 8
-        for (int i = 0; i < PARTS * CELLS; i++)
+#pragma GCC unroll 12
+        for (int i = 0; i < PARTS * cells; i++)
             to[i] = __builtin_convertvector(sums[i].sum(), Few) * few(units + first + i % PARTS * FEW);
     }
 };

@@ -27,7 +27,7 @@ struct Pair {
     template <class Make> Plane plane(Make make, int work = 3) const { return Plane::of(rows, columns, work, make); }
 
     // Of the cells from (y, x) on along a motion, to half a pixel.
-    Misfit misfit(int y, int x, Lanes u, Lanes v) const
+    INLINED Misfit misfit(int y, int x, Lanes u, Lanes v) const
     {
         const Wholes right = wholes(within(4 * (counted_from(x) + u) + 0.5f, 0, 2 * two.width - 2));
         const Wholes down = wholes(within(4 * (float(y) + v) + 0.5f, 0, 2 * two.height - 2));
@@ -48,14 +48,17 @@ struct Pair {
             }
             return folded((Ints)sums);
         };
-        Misfit found;
-        for (int lane = 0; lane < LANES; lane += 2) {
-            const FourInts a = cell(lane), b = cell(lane + 1),
-                           sums = shuffled<0, 4, 1, 5>(a, b) + shuffled<2, 6, 3, 7>(a, b);
-            std::memcpy((int *)&found.colour + lane, &sums, 8);
-            std::memcpy((int *)&found.pattern + lane, (const char *)&sums + 8, 8);
+        const auto two_cells = [&](int lane) __attribute__((always_inline)) {
+            const FourInts a = cell(lane), b = cell(lane + 1);
+            return shuffled<0, 4, 1, 5>(a, b) + shuffled<2, 6, 3, 7>(a, b);
+        };
+        FourInts colours[LANES / 4], patterns[LANES / 4];
+#pragma GCC unroll 2
+        for (int i = 0; i < LANES / 4; i++) {
+            const FourInts a = two_cells(4 * i), b = two_cells(4 * i + 2);
+            colours[i] = shuffled<0, 1, 4, 5>(a, b), patterns[i] = shuffled<2, 3, 6, 7>(a, b);
         }
-        return found;
+        return {joined(colours), joined(patterns)};
     }
 
     // The cells of image 2 where a motion ends.

@@ -66,6 +66,7 @@ class Ballot {
     const int registers;
     Buffer<Proposal> proposals;
     Plane misfits;
+    const float *near[3];  // their rows around the one that votes
 
     int slot(int y) const { return std::clamp(y, 0, pair.rows - 1) % KEPT; }
 
@@ -110,12 +111,18 @@ class Ballot {
             Lanes misfit = scene.fields[FLOW].misfit(y, x);
             if (any(open)) {
                 Proposal &proposal = at(y, x);
-                proposal.misfit = pair.misfit(y, x, proposal.u, proposal.v);
-                misfit = open ? proposal.misfit.whole() : misfit;
+                const Misfit found = pair.misfit(y, x, proposal.u, proposal.v);
+                proposal.misfit.colour = found.colour, proposal.misfit.pattern = found.pattern;
+                misfit = open ? found.whole() : misfit;
             }
             store(whole + x, misfit);
         }
         misfits.extend(slot(y));
+    }
+
+    void turn_to(int y)
+    {
+        for (int i = 0; i < 3; i++) near[i] = misfits.row(slot(y + (i - 1) * AROUND));
     }
 
     void evidence(int y, int x, Lanes *__restrict features) const
@@ -127,10 +134,7 @@ class Ballot {
             return absolute(scene.surface[plane][own] - scene.surface[plane][other]);
         };
         Lanes around = {};
-        for (int down = -AROUND; down <= AROUND; down += AROUND) {
-            const float *row = misfits.row(slot(y + down)) + x;
-            around += load(row - AROUND) + load(row) + load(row + AROUND);
-        }
+        for (const float *row : near) around += load(row + x - AROUND) + load(row + x) + load(row + x + AROUND);
         // Does the motion fit?
         for (const Wholes sums : {misfit.colour, misfit.pattern})
             *features++ = Misfit::around(sums), *features++ = Misfit::inside(sums);
@@ -164,23 +168,30 @@ struct Scorer {
     void context(const Lanes *features, Lanes *shared) const
     {
         for (int first = 0; first < hidden; first += 8) {
-            Lanes sums[8] = {};
-            accumulate(sums, features, of_own + first, FEATURES, hidden);
-            for (int j = 0; j < 8; j++) shared[first + j] = sums[j];
+            Lanes sums[1][8] = {};
+            accumulate(sums, features, 0, of_own + first, FEATURES, hidden);
+            for (int j = 0; j < 8; j++) shared[first + j] = sums[0][j];
         }
     }
-    Lanes score(int candidate, const Lanes *features, const Lanes *shared) const
+    // Of several candidates from one on, whose features follow each other.
+    template <int several> void score(int candidate, const Lanes *features, const Lanes *shared, Lanes *scores) const
     {
-        Lanes units[MOST], sums[8], score = {};
-        for (int first = 0; first < hidden; first += 8) {
-            for (int j = 0; j < 8; j++) sums[j] = shared[first + j] + biases[candidate * hidden + first + j];
-            accumulate(sums, features, of_candidate + first, FEATURES, hidden);
-            for (int j = 0; j < 8; j++) units[first + j] = positive(sums[j]);
+        Lanes units[several * MOST], sums[several][4];
+        const auto each = [](auto visit) {
+#pragma GCC unroll 12
+            for (int i = 0; i < 4 * several; i++) visit(i / 4, i % 4);
+        };
+        for (int first = 0; first < hidden; first += 4) {
+            each([&](int k, int j) { sums[k][j] = shared[first + j] + biases[(candidate + k) * hidden + first + j]; });
+            accumulate(sums, features, FEATURES, of_candidate + first, FEATURES, hidden);
+            each([&](int k, int j) { units[k * MOST + first + j] = positive(sums[k][j]); });
         }
-        for (int j = 0; j < SECOND; j++) sums[j] = second_bias[j] - Lanes{};
-        accumulate(sums, units, second, hidden, SECOND);
-        for (int j = 0; j < SECOND; j++) score += positive(sums[j]) * last[j];
-        return score;
+        for (int k = 0; k < several; k++) scores[k] = Lanes{};
+        for (int first = 0; first < SECOND; first += 4) {
+            each([&](int k, int j) { sums[k][j] = second_bias[first + j] - Lanes{}; });
+            accumulate(sums, units, MOST, second + first, hidden, SECOND);
+            each([&](int k, int j) { scores[k] += positive(sums[k][j]) * last[first + j]; });
+        }
     }
 };
 
@@ -202,6 +213,7 @@ template <class Visit> void each_register(const Scene &scene, Visit visit)
                 for (const Ballot &ballot : ballots) ballot.propose(y, spread);
                 for (const Ballot &ballot : ballots) ballot.compare(y, spread);
             }
+            for (Ballot &ballot : ballots) ballot.turn_to(y - AROUND);
             for (int x = 0; y - AROUND >= first && x < columns; x += LANES) {
                 const Wholes open = spreads((y - AROUND) % KEPT, x) >= scene.calm;
                 if (any(open)) visit(ballots, y - AROUND, x, open);
@@ -217,13 +229,15 @@ inline void vote_flow(const Pair &pair, const Election &election, const float *w
     const Scorer scorer{hidden, weights};
     std::copy_n(election.flows[FLOW], Index(2) * pair.rows * pair.columns, result);
     each_register(scene, [&, count = election.count](const Ballots &ballots, int y, int x, Wholes open) {
-        Lanes features[FEATURES], shared[MOST], scores[MOST], highest = Lanes{} - 1e30f, total = {}, u = {}, v = {};
-        for (int k = 0; k < count; k++) {
-            ballots[k].evidence(y, x, features);
+        Lanes features[3 * FEATURES], shared[MOST], scores[MOST], highest = Lanes{} - 1e30f, total = {}, u = {}, v = {};
+        for (int k = 0, several; k < count; k += several) {
+            several = count - k == 4 ? 2 : std::min(count - k, 3);
+            for (int i = 0; i < several; i++) ballots[k + i].evidence(y, x, features + i * FEATURES);
             if (k == 0) scorer.context(features, shared);
-            scores[k] = scorer.score(k, features, shared);
-            highest = larger(scores[k], highest);
+            const auto score = several == 3 ? &Scorer::score<3> : several == 2 ? &Scorer::score<2> : &Scorer::score<1>;
+            (scorer.*score)(k, features, shared, scores + k);
         }
+        for (int k = 0; k < count; k++) highest = larger(scores[k], highest);
         for (int k = 0; k < count; k++) {
             const Lanes share = falling(highest - scores[k]);
             total += share, u += share * ballots[k].at(y, x).u, v += share * ballots[k].at(y, x).v;

@@ -199,6 +199,7 @@ class Climb {
         each_cell(state, 100, [&](int y, int x) {
             for (int c = 0; c < HIDDEN; c += FEW) write(state.at(y, x) + c, hyperbolic_tangent(few(state.at(y, x) + c)));
         });
+        state.largest = 0;
         const Map correction = Convolution::of(layers.head2, Convolution::of(layers.head1, state), 1);
         for (Index cell = 0; cell < flow.cells(); cell++) write(flow[cell], few(flow[cell]) + few(correction[cell]));
     }

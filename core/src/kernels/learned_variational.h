@@ -36,14 +36,15 @@ template <int hidden> class Judge {
     {
         const Overlay::Row row = overlay[y];
         const Index stride = layers[0].stride;
-        for (int x = 0; x < width; x += LANES) {
-            Lanes clues[CLUES];
-            row.clues(x, clues);
-            for (int unit = 0; unit < hidden; unit += 8) {
-                Lanes sums[8];
-                for (int j = 0; j < 8; j++) sums[j] = weights[unit + j] - Lanes{};
-                accumulate(sums, clues, weights + hidden + unit, CLUES, hidden);
-                for (int j = 0; j < 8; j++) store(to + (unit + j) * stride + x, positive(sums[j]));
+        for (int x = 0; x < width; x += 2 * LANES) {
+            Lanes clues[2 * CLUES];
+            for (int k = 0; k < 2; k++) row.clues(x + k * LANES, clues + k * CLUES);
+            for (int unit = 0; unit < hidden; unit += 4) {
+                Lanes sums[2][4];
+                for (int j = 0; j < 8; j++) sums[j % 2][j / 2] = weights[unit + j / 2] - Lanes{};
+                accumulate(sums, clues, CLUES, weights + hidden + unit, CLUES, hidden);
+                for (int j = 0; j < 8; j++)
+                    store(to + (unit + j / 2) * stride + x + j % 2 * LANES, positive(sums[j % 2][j / 2]));
             }
         }
     }
@@ -168,7 +169,7 @@ template <int hidden> class Poser {
             for (int i = 0; i < 2; i++) two[i] = equation(row, x + i * LANES, verdicts, own, above);
             for (size_t i = 0; i < sizeof(Equation) / sizeof(Lanes); i++) {
                 const Lanes a = ((const Lanes *)two)[i], b = ((const Lanes *)(two + 1))[i];
-                *even++ = every_other<0>(a, b, EVERY_LANE), *odd++ = every_other<1>(a, b, EVERY_LANE);
+                *even++ = every_other<0>(a, b), *odd++ = every_other<1>(a, b);
             }
         }
     }

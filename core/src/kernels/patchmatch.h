@@ -43,8 +43,8 @@ class Patch {
     void attempt(int u, int v, Match &best) const
     {
         u = std::min(std::max(u, -x), other.width - 1 - x), v = std::min(std::max(v, -y), other.height - 1 - y);
-        const int found = cost(u, v);
-        if (found < best.cost) best = {u, v, found};
+        const int found = cost(u, v), better = -(found < best.cost);  // without a branch, which cannot be foreseen
+        best = {best.u + ((u - best.u) & better), best.v + ((v - best.v) & better), std::min(found, best.cost)};
     }
 };
 

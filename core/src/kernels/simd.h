@@ -231,6 +231,12 @@ struct Products {
     }
     INLINED Ints sum() const { return (Ints)vpaddq_s32(low, high); }
 };
+INLINED Words products(Shorts a, Shorts b)
+{
+    Products one = {};
+    one.add(a, b);
+    return (Words)one.sum();
+}
 #else
 struct Products {
     Words sums;
@@ -239,7 +245,65 @@ struct Products {
 };
 #endif
 
+// The eight bytes at each place, as two registers of four.
+template <class Pixel> INLINED void fetch(const Pixel *image, Wholes places, Wholes *halves)
+{
+    for (int first = 0; first < LANES; first += FEW) {
+        const auto at = [&](int lane) { return read<double>(image + uint32_t(places[first + lane])); };
+#ifdef WITH_AVX2  // no number crosses the middle of a register, which is slow
+        const auto four = [&](int lane) {
+            const __m256d low = _mm256_blend_pd(_mm256_set1_pd(at(lane)), _mm256_set1_pd(at(lane + 1)), 10);
+            const __m256d high = _mm256_blend_pd(_mm256_set1_pd(at(lane + 4)), _mm256_set1_pd(at(lane + 5)), 10);
+            return (Few)_mm256_blend_pd(low, high, 12);
+        };
+        const Few a = four(0), b = four(2), low = _mm256_shuffle_ps(a, b, 0x88), high = _mm256_shuffle_ps(a, b, 0xdd);
+#else
+        typedef double Two __attribute__((vector_size(16)));
+        const Few a = (Few)Two{at(0), at(1)}, b = (Few)Two{at(2), at(3)};
+        const Few low = shuffled<0, 2, 4, 6>(a, b), high = shuffled<1, 3, 5, 7>(a, b);
+#endif
+        write((int *)halves + first, low), write((int *)(halves + 1) + first, high);
+    }
+}
+
+// In one register. By way of memory it would have to wait until all parts are written.
+INLINED Wholes joined(const FourInts *parts)
+{
+#if defined(WITH_AVX2) && !defined(WIDE_LANES)
+    return (Wholes)_mm256_set_m128i((__m128i)parts[1], (__m128i)parts[0]);
+#else
+    return read<Wholes>(parts);
+#endif
+}
+
+// Every other lane of two registers in a row, from lane `odd` on.
+template <int odd> INLINED Few every_other(Few a, Few b)
+{
+#ifdef WITH_AVX2
+    return (Few)_mm256_permute4x64_pd((__m256d)_mm256_shuffle_ps(a, b, odd ? 0xdd : 0x88), 0xd8);
+#else
+    return shuffled<odd, 2 + odd, 4 + odd, 6 + odd>(a, b);
+#endif
+}
+
+// Pixels of three bytes, each with one more that is not to be read. This reads 4 * FEW bytes.
+INLINED Words spread(const uint8_t *bytes)
+{
+#ifdef WITH_AVX2
+    const Bytes both = (Bytes)_mm256_set_m128i(read<__m128i>(bytes + 12), read<__m128i>(bytes));
+    return (Words)_mm256_shuffle_epi8(
+        (Native)both, _mm256_setr_epi32(0x020100, 0x050403, 0x080706, 0x0b0a09, 0x020100, 0x050403, 0x080706, 0x0b0a09));
+#else
+    return Words{read<uint32_t>(bytes), read<uint32_t>(bytes + 3), read<uint32_t>(bytes + 6), read<uint32_t>(bytes + 9)};
+#endif
+}
+
 #ifdef WIDE_LANES
+template <int odd> INLINED Lanes every_other(Lanes a, Lanes b)
+{
+    return shuffled<odd, 2 + odd, 4 + odd, 6 + odd, 8 + odd, 10 + odd, 12 + odd, 14 + odd, 16 + odd, 18 + odd, 20 + odd,
+                    22 + odd, 24 + odd, 26 + odd, 28 + odd, 30 + odd>(a, b);
+}
 INLINED Lanes larger(Lanes a, Lanes b) { return a > b ? a : b; }
 INLINED Lanes smaller(Lanes a, Lanes b) { return a < b ? a : b; }
 INLINED bool any(Wholes holds) { return any(read<Ints>(&holds) | read<Ints>((const char *)&holds + REGISTER)); }

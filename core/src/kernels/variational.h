@@ -33,7 +33,7 @@ class Rows {
         Index i = 0;
         for (; 2 * (i + LANES) <= width; i += LANES) {
             const Lanes a = load(values + 2 * i), b = load(values + 2 * i + LANES);
-            store(even + i, every_other<0>(a, b, EVERY_LANE)), store(odd + i, every_other<1>(a, b, EVERY_LANE));
+            store(even + i, every_other<0>(a, b)), store(odd + i, every_other<1>(a, b));
         }
         for (Index x = 2 * i; x < width; x++) (*this)(row, x) = values[x];
         extend(row, width);
@@ -78,12 +78,16 @@ class System {
     const int height = images.height, width = images.width, halves;  // halves of sweeps
     const Rows u0{width, 1}, v0{width, 1};                           // the flow that was given
     const Rows u{width, halves + 2}, v{width, halves + 2};           // and that so far
-    const Rows mean{width, 5}, change{width, 5};  // of image 1 and image 2 seen along the flow that was given
-    // How strongly a pixel is tied to the next one and to that below, and its equation, solved.
-    const Rows next{width, halves}, below{width, halves + 1}, constant1{width, halves}, constant2{width, halves};
-    const Rows inverse11{width, halves}, inverse12{width, halves}, inverse22{width, halves};
+    const Rows mean{width, 5}, change{width, 5};               // of image 1 and image 2 seen along the flow that was given
+    const Rows next{width, halves}, below{width, halves + 1};  // how strongly a pixel is tied to those
+    struct Equation {
+        Lanes constant1, constant2, inverse11, inverse12, inverse22;
+    };
+    const Index registers = parts_of(width, 2 * LANES);
+    const Buffer<Equation> equations{2 * halves * registers};
     const Buffer<float> means{width + LANES}, changes{width + LANES};
 
+    Equation *equations_of(int y, int odd) const { return &equations[(2 * (y % halves) + odd) * registers]; }
     int inside(int y) const { return std::clamp(y, 0, height - 1); }
 
   public:
@@ -100,7 +104,8 @@ class System {
             if (y + 1 >= 0 && y + 1 < height) take(u, v, y + 1, so_far);
             if (y >= std::max(low - 1, 0) && y < height) tie(y);
             if (y < low) continue;
-            if (y < height) take(u0, v0, y, given), equate(y, 0), equate(y, 1);
+            if (y < height && so_far == given) equate<true>(y, 0), equate<true>(y, 1);
+            if (y < height && so_far != given) take(u0, v0, y, given), equate<false>(y, 0), equate<false>(y, 1);
             for (int half = 0; half < halves; half++)
                 if (y - half >= std::max(first - (halves - 1 - half), 0) && y - half < height) relax(y - half, (y + 1) & 1);
             if (const Index done = y + 1 - halves; done >= first)
@@ -165,7 +170,7 @@ class System {
         if (lowest) below.clear(y);
     }
 
-    void equate(Index y, int odd) const
+    template <bool first> void equate(Index y, int odd) const
     {
         const auto pixel = [&](const Rows &map, int down, int right) { return map.at(inside(y + down), odd, right); };
         const float *gray = pixel(mean, 0, 0), *left = pixel(mean, 0, -2), *right = pixel(mean, 0, 2);
@@ -179,11 +184,10 @@ class System {
         const float *given1 = pixel(u0, 0, 0), *given2 = pixel(v0, 0, 0);
         const float *found1 = pixel(u, 0, 0), *found2 = pixel(v, 0, 0);
         const float last_column = width - 1, last_row = images.height - 1;
-        float *i11 = pixel(inverse11, 0, 0), *i12 = pixel(inverse12, 0, 0), *i22 = pixel(inverse22, 0, 0);
-        float *c1 = pixel(constant1, 0, 0), *c2 = pixel(constant2, 0, 0);
+        Equation *one = equations_of(y, odd);
         Lanes column;
         for (int i = 0; i < LANES; i++) column[i] = 2 * i + odd;
-        for (Index i = 0; 2 * i + odd < width; i += LANES, column += 2 * LANES) {
+        for (Index i = 0; 2 * i + odd < width; i += LANES, column += 2.f * LANES, one++) {
             const Lanes twice = 2 * load(gray + i);
             const Lanes xx = 0.25f * (load(left + i) + load(right + i) - twice);
             const Lanes yy = 0.25f * (load(above + i) + load(under + i) - twice);
@@ -191,10 +195,11 @@ class System {
             const Lanes xt = 0.5f * (load(change2 + i) - load(change1 + i));
             const Lanes yt = 0.5f * (load(change4 + i) - load(change3 + i));
             // How far the gradient along the flow is from that of image 1, to first order, in pixels.
-            const Lanes a = load(given1 + i), b = load(given2 + i), du = load(found1 + i) - a, dv = load(found2 + i) - b;
+            const Lanes a = load((first ? found1 : given1) + i), b = load((first ? found2 : given2) + i);
+            const Lanes du = load(found1 + i) - a, dv = load(found2 + i) - b;
             const Lanes flat = squared(xy) + energy.flat * energy.flat;
             const Lanes unit1 = squared(inverse_root(xx * xx + flat)), unit2 = squared(inverse_root(yy * yy + flat));
-            const Lanes error1 = xt + xx * du + xy * dv, error2 = yt + xy * du + yy * dv;
+            const Lanes error1 = first ? xt : xt + xx * du + xy * dv, error2 = first ? yt : yt + xy * du + yy * dv;
             const Lanes robust = inverse_root(error1 * error1 * unit1 + error2 * error2 * unit2 + 0.01f);
             // Nothing is known of what leaves the frame.
             const Lanes end = column + a, row = float(y) + b;
@@ -202,33 +207,35 @@ class System {
             const Lanes weight1 = known * unit1, weight2 = known * unit2;
             const Lanes a11 = weight1 * xx * xx + weight2 * xy * xy, a12 = xy * (weight1 * xx + weight2 * yy);
             const Lanes a22 = weight1 * xy * xy + weight2 * yy * yy;
-            store(c1 + i, a11 * a + a12 * b - weight1 * xx * xt - weight2 * xy * yt);
-            store(c2 + i, a12 * a + a22 * b - weight1 * xy * xt - weight2 * yy * yt);
+            one->constant1 = a11 * a + a12 * b - weight1 * xx * xt - weight2 * xy * yt;
+            one->constant2 = a12 * a + a22 * b - weight1 * xy * xt - weight2 * yy * yt;
             const Lanes ties = load(tie1 + i) + load(tie2 + i) + load(tie3 + i) + load(tie4 + i) + 1e-6f;
             const Lanes b11 = a11 + ties, b22 = a22 + ties, whole = 1 / (b11 * b22 - a12 * a12);
-            store(i11 + i, b22 * whole), store(i12 + i, -a12 * whole), store(i22 + i, b11 * whole);
+            one->inverse11 = b22 * whole, one->inverse12 = -a12 * whole, one->inverse22 = b11 * whole;
         }
     }
 
     // Every other pixel of the row goes beyond what its neighbours ask of it.
-    void relax(Index y, int odd) const
+    __attribute__((noinline)) void relax(Index y, int odd) const
     {
         const float beyond = energy.beyond;
         const int above = inside(y - 1), under = inside(y + 1);
-        const float *u1 = u.at(y, odd, -1), *u2 = u.at(y, odd, 1), *u3 = u.at(above, odd), *u4 = u.at(under, odd);
-        const float *v1 = v.at(y, odd, -1), *v2 = v.at(y, odd, 1), *v3 = v.at(above, odd), *v4 = v.at(under, odd);
+        const float *u1 = u.at(y, odd, -1), *u3 = u.at(above, odd), *u4 = u.at(under, odd);
+        const float *v1 = v.at(y, odd, -1), *v3 = v.at(above, odd), *v4 = v.at(under, odd);
         const float *tie1 = next.at(y, odd, -1), *tie2 = next.at(y, odd);
         const float *tie3 = below.at(y - 1, odd), *tie4 = below.at(y, odd);
-        const float *i11 = inverse11.at(y, odd), *i12 = inverse12.at(y, odd), *i22 = inverse22.at(y, odd);
-        const float *c1 = constant1.at(y, odd), *c2 = constant2.at(y, odd);
+        const Equation *one = equations_of(y, odd);
         float *along = u.at(y, odd), *down = v.at(y, odd);
-        for (Index i = 0; 2 * i + odd < width; i += LANES) {
+        for (Index i = 0, end = (width - odd + 1) / 2; i < end; i += LANES, one++) {
             const Lanes w1 = load(tie1 + i), w2 = load(tie2 + i), w3 = load(tie3 + i), w4 = load(tie4 + i);
-            const Lanes pull1 = load(c1 + i) + w1 * load(u1 + i) + w2 * load(u2 + i) + w3 * load(u3 + i) + w4 * load(u4 + i);
-            const Lanes pull2 = load(c2 + i) + w1 * load(v1 + i) + w2 * load(v2 + i) + w3 * load(v3 + i) + w4 * load(v4 + i);
-            const Lanes a = load(along + i), b = load(down + i), across = load(i12 + i);
-            store(along + i, a + beyond * (load(i11 + i) * pull1 + across * pull2 - a));
-            store(down + i, b + beyond * (across * pull1 + load(i22 + i) * pull2 - b));
+            const Lanes pull1 =
+                one->constant1 + w1 * load(u1 + i) + w2 * load(u1 + i + 1) + w3 * load(u3 + i) + w4 * load(u4 + i);
+            const Lanes pull2 =
+                one->constant2 + w1 * load(v1 + i) + w2 * load(v1 + i + 1) + w3 * load(v3 + i) + w4 * load(v4 + i);
+            const Lanes a = load(along + i), b = load(down + i);
+            const Lanes du = one->inverse11 * pull1 + one->inverse12 * pull2 - a,
+                        dv = one->inverse12 * pull1 + one->inverse22 * pull2 - b;
+            store(along + i, a + beyond * du), store(down + i, b + beyond * dv);
         }
     }
 };

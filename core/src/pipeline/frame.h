@@ -26,12 +26,11 @@ class Frame {
         constexpr float SIDE = 0.20945361f, MIDDLE = 1 - 2 * SIDE;  // of a Gaussian of 0.7 pixels
         const int height = picture.height, width = picture.width;
         Band across(height, width, 1, 3);
-        const Buffer<float> line(width + 2);
+        const Buffer<float> line(width + 2 + FEW);
         for (int y = first; y < last; y++) {
             across.fill(y - 1, y + 1, [&, width](int y, float *__restrict to) {
-                const uint32_t *from = picture.row(y);
-                float *__restrict own = &line[1];
-                for (int x = 0; x < width; x++) own[x] = gray_of(from[x]);
+                float *own = &line[1];
+                gray_levels(picture.row(y), own, width);
                 own[-1] = own[mirrored(-1, width)], own[width] = own[mirrored(width, width)];
                 for (int x = 0; x < width; x++) to[x] = MIDDLE * own[x] + SIDE * (own[x - 1] + own[x + 1]);
             });
@@ -82,7 +81,13 @@ class Frame {
             for (int y = first, columns = picture.width; y < last; y++) {
                 const uint32_t *from = picture.row(y - RIM);
                 uint8_t *__restrict to = &kept[Index(y) * stride + RIM];
-                for (int x = 0; x < columns; x++) to[x] = gray_of(from[x]);
+                for (int x = 0; x < columns; x += 4 * FEW) {  // up to 31 bytes too many, into the tail
+                    const auto two = [&](int at) {
+                        const Ints both = (Ints)narrowed(gray_of(from + at), gray_of(from + at + FEW));
+                        return (Ints)((Words)(both | both >> 8) << 16) >> 16;
+                    };
+                    write(to + x, narrowed(two(x), two(x + 2 * FEW)));
+                }
                 std::memset(to - RIM, to[0], RIM), std::memset(to + columns, to[columns - 1], stride - RIM - columns);
             }
         });
@@ -95,14 +100,10 @@ class Frame {
         const Picture &picture = pixels(2 * cell);
         Buffer<float> &kept = level(cell).gray;
         if (kept) return kept.get();
-        kept = Buffer<float>(Index(picture.height) * picture.width);
-        in_bands(picture.height, 2 * picture.width, [&](int first, int last) {
-            if (cell == 1) return soften(picture, first, last, kept.get());
-            const uint32_t *from = picture.row(0);
-            float *to = kept.get();
-            for (Index i = Index(first) * picture.width, end = Index(last) * picture.width; i < end; i++)
-                to[i] = gray_of(from[i]);
-        });
+        const Index count = Index(picture.height) * picture.width;
+        kept = Buffer<float>(count + FEW);
+        if (cell > 1) return gray_levels(picture.row(0), kept.get(), count), kept.get();
+        in_bands(height, 2 * width, [&](int first, int last) { soften(picture, first, last, kept.get()); });
         return kept.get();
     }
 };

@@ -102,12 +102,11 @@ inline Grid initial_flow(const Step &step, const Picture &one, const Picture &tw
         const float row = within(float(steps[1] * (y + 0.5) + 0.5 * (top - 1)), 0, flow.rows - 1), down = row - int(row);
         const float *above = flow.row(part, int(row)), *under = flow.row(part, std::min(int(row) + 1, flow.rows - 1));
         const float scale = float(1 / steps[part]);
-        const Buffer<float> line(flow.columns + 1);
-        for (int x = 0; x < flow.columns; x++) line[x] = scale * (above[x] + down * (under[x] - above[x]));
-        line[flow.columns] = 0;
-        for (int x = 0; x < result.columns; x++) {
-            const int first = places[x];
-            to[x] = line[first] + (places[x] - first) * (line[first + 1] - line[first]);
+        for (int x = 0, end = result.columns, last = flow.columns - 1; x < end; x++) {
+            const int first = places[x], next = std::min(first + 1, last);
+            const float left = above[first] + down * (under[first] - above[first]),
+                        right = above[next] + down * (under[next] - above[next]);
+            to[x] = scale * (left + (places[x] - first) * (right - left));
         }
     });
 }

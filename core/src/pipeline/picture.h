@@ -1,4 +1,4 @@
-// Images of R, G, B and a byte that is not read. Rounding is OpenCV's, which the reference in Python uses.
+// Images of R, G, B and a zero. Rounding is OpenCV's, which the reference in Python uses.
 
 #pragma once
 
@@ -12,7 +12,8 @@ struct Picture {
     Buffer<uint32_t> pixels;
 
     Picture() = default;
-    Picture(int height, int width) : height(height), width(width), pixels(Index(height) * width) {}
+    Picture(int height, int width)
+        : height(height), width(width), pixels(Index(height) * width + 4 * FEW) {}  // to read registers
 
     // Beyond its edges it goes on as it ends.
     uint32_t *row(int y) const { return pixels.get() + Index(std::clamp(y, 0, height - 1)) * width; }
@@ -31,9 +32,21 @@ struct Picture {
 
 inline int channel(uint32_t pixel, int which) { return pixel >> 8 * which & 255; }
 
-inline int gray_of(uint32_t pixel)
+// Two channels at a time have 16 bits each to be summed in.
+constexpr uint32_t TWO = 0x00ff00ff;
+
+// The gray levels of a register of pixels.
+INLINED Ints gray_of(const uint32_t *pixels)
 {
-    return (9798 * channel(pixel, 0) + 19235 * channel(pixel, 1) + 3735 * channel(pixel, 2) + 16384) >> 15;
+    const Shorts channels = read<Shorts>(pixels);
+    const Words outer = products(channels & 255, (Shorts)(Words{} + (9798 | 3735 << 16)));
+    return (Ints)(outer + products(channels >> 8, (Shorts)(Words{} + 19235)) + 16384) >> 15;
+}
+
+// Of pixels; up to a register more is written.
+inline void gray_levels(const uint32_t *from, float *to, Index count)
+{
+    for (Index x = 0; x < count; x += FEW) write(to + x, __builtin_convertvector(gray_of(from + x), Few));
 }
 
 // A place up to one beyond an end, mirrored at the last pixel.
@@ -44,7 +57,12 @@ inline int mirrored(int place, int length)
 
 template <int bytes, bool blue_first> void convert(const uint8_t *__restrict from, uint32_t *__restrict to, Index width)
 {
-    for (Index x = 0; x < width; x++) {
+    Index x = 0;
+    for (; bytes > 1 && bytes * x + 4 * FEW <= bytes * width; x += FEW) {
+        const Words pixels = (bytes == 3 ? spread(from + 3 * x) : read<Words>(from + 4 * x)) & 0xffffff;
+        write(to + x, blue_first ? (pixels & 0xff00) | pixels >> 16 | (pixels & 255) << 16 : pixels);
+    }
+    for (; x < width; x++) {
         const uint8_t *pixel = from + bytes * x;
         to[x] = bytes == 1 ? *pixel * 0x10101 : pixel[2 * blue_first] | pixel[1] << 8 | pixel[2 * !blue_first] << 16;
     }
@@ -59,62 +77,92 @@ inline Picture picture_of(const mdflow_image &image)
     });
 }
 
-// Two channels at a time have 16 bits each to be summed in.
-constexpr uint32_t TWO = 0x00ff00ff;
-
-inline uint32_t mean_of(uint32_t a, uint32_t b, uint32_t c, uint32_t d)
+// make(x) gives the register of pixels from x on. Nothing is written behind the row, which may be another thread's.
+template <class Make> INLINED void fill_row(uint32_t *to, Index width, Make make)
 {
-    const uint32_t outer = (a & TWO) + (b & TWO) + (c & TWO) + (d & TWO) + 0x20002;
-    const uint32_t green = (a & 0xff00) + (b & 0xff00) + (c & 0xff00) + (d & 0xff00) + 0x200;
-    return (outer >> 2 & TWO) | (green >> 2 & 0xff00);
+    Index x = 0;
+    for (; x + FEW <= width; x += FEW) write(to + x, make(x));
+    if (x == width) return;
+    const auto last = make(x);
+    std::memcpy(to + x, &last, (width - x) * sizeof *to);
 }
 
-// The means of 2x2 pixels; a last column is there twice.
-inline void halve_rows(const uint32_t *above, const uint32_t *under, uint32_t *__restrict to, Index width)
+// Red and blue, and green, in 16 bits each.
+struct Sums {
+    Shorts outer, green;
+
+    static INLINED Sums of(Shorts pixels) { return {pixels & 255, pixels >> 8}; }
+    static INLINED Sums at(const uint32_t *pixels) { return of(read<Shorts>(pixels)); }
+    INLINED Sums operator+(const Sums &other) const { return {outer + other.outer, green + other.green}; }
+    template <int shift> INLINED Shorts mean() const
+    {
+        constexpr uint16_t HALF = 1 << (shift - 1);
+        return (outer + HALF) >> shift | (green + HALF) >> shift << 8;
+    }
+};
+
+// The means of 2x2 pixels of rows with an even width.
+inline void halve_rows(const uint32_t *above, const uint32_t *under, uint32_t *to, Index half_width)
 {
-    for (Index x = 0; x < width / 2; x++) to[x] = mean_of(above[2 * x], above[2 * x + 1], under[2 * x], under[2 * x + 1]);
-    if (width % 2) to[width / 2] = mean_of(above[width - 1], above[width - 1], under[width - 1], under[width - 1]);
+    fill_row(to, half_width, [=](Index x) {
+        const auto two = [=](const uint32_t *row) {
+            const Few a = read<Few>(row + 2 * x), b = read<Few>(row + 2 * x + FEW);
+            return Sums::of((Shorts)every_other<0>(a, b)) + Sums::of((Shorts)every_other<1>(a, b));
+        };
+        return (two(above) + two(under)).mean<2>();
+    });
 }
 
 // By (1 2 1) / 4 both ways.
 class Blur {
     const Picture &picture;
-    const Buffer<uint32_t> sums{2 * (picture.width + 2)};
+    const Index width = picture.width, stride = width + 2 * FEW;
+    const Buffer<uint32_t> sums{2 * stride + FEW};
 
   public:
     explicit Blur(const Picture &picture) : picture(picture) {}
 
-    void operator()(int y, uint32_t *__restrict to) const
+    void operator()(int y, uint32_t *to) const
     {
-        const Index width = picture.width;
         const uint32_t *above = picture.row(y - 1), *own = picture.row(y), *under = picture.row(y + 1);
-        uint32_t *__restrict outer = sums.get() + 1, *__restrict green = outer + width + 2;
-        for (Index x = 0; x < width; x++) {
-            outer[x] = (above[x] & TWO) + 2 * (own[x] & TWO) + (under[x] & TWO);
-            green[x] = (above[x] & 0xff00) + 2 * (own[x] & 0xff00) + (under[x] & 0xff00);
+        uint32_t *outer = sums.get() + FEW, *green = outer + stride;
+        for (Index x = 0, end = width; x < end; x += FEW) {
+            const Sums middle = Sums::at(own + x), all = Sums::at(above + x) + middle + middle + Sums::at(under + x);
+            write(outer + x, all.outer), write(green + x, all.green);
         }
-        outer[-1] = outer[0], outer[width] = outer[width - 1], green[-1] = green[0], green[width] = green[width - 1];
-        for (Index x = 0; x < width; x++)
-            to[x] = ((outer[x - 1] + 2 * outer[x] + outer[x + 1] + 0x80008) >> 4 & TWO) |
-                    ((green[x - 1] + 2 * green[x] + green[x + 1] + 0x800) >> 4 & 0xff00);
+        for (uint32_t *line : {outer, green}) line[-1] = line[0], line[width] = line[width - 1];
+        fill_row(to, width, [=](Index x) {
+            const auto at = [=](Index x) { return Sums{read<Shorts>(outer + x), read<Shorts>(green + x)}; };
+            return (at(x - 1) + at(x) + at(x) + at(x + 1)).mean<4>();
+        });
     }
 };
 
 inline Picture blurred(const Picture &picture)
 {
-    return Picture::of(picture.height, picture.width, 3, [&](int y, uint32_t *to) { Blur{picture}(y, to); });
+    Picture result(picture.height, picture.width);
+    in_bands(result.height, 3 * result.width, [&](int first, int last) {
+        const Blur blur(picture);
+        for (int y = first; y < last; y++) blur(y, result.row(y));
+    });
+    return result;
 }
 
 // At half the size. Unblurred, fine patterns would turn into coarse ones that move otherwise.
 inline Picture halved(const Picture &picture)
 {
     const int width = picture.width;
-    return Picture::of(parts_of(picture.height, 2), parts_of(width, 2), 14, [&](int y, uint32_t *to) {
+    Picture half(parts_of(picture.height, 2), parts_of(width, 2));
+    in_bands(half.height, 7 * width, [&](int first, int last) {
         const Blur blur(picture);
-        const Buffer<uint32_t> two(2 * width);
-        blur(2 * y, &two[0]), blur(std::min(2 * y + 1, picture.height - 1), &two[width]);
-        halve_rows(&two[0], &two[width], to, width);
+        const Picture two(2, width + 1);
+        for (int y = first; y < last; y++) {
+            for (int i = 0; i < 2; i++)
+                blur(std::min(2 * y + i, picture.height - 1), two.row(i)), two.row(i)[width] = two.row(i)[width - 1];
+            halve_rows(two.row(0), two.row(1), half.row(y), half.width);
+        }
     });
+    return half;
 }
 
 // Where a pixel of a resized line lies: between `first` and the next, whose share is in 2048ths.
@@ -133,28 +181,36 @@ struct Between {
 inline Picture resized(const Picture &picture, int height, int width)
 {
     if (picture.height == 2 * height && picture.width == 2 * width)
-        return Picture::of(height, width, 3, [&](int y, uint32_t *to) {
-            halve_rows(picture.row(2 * y), picture.row(2 * y + 1), to, 2 * width);
-        });
-    const Buffer<int> lefts(width), rights(width), shares(width);
+        return Picture::of(height, width, 3,
+                           [&](int y, uint32_t *to) { halve_rows(picture.row(2 * y), picture.row(2 * y + 1), to, width); });
+    const Buffer<int> lefts(width), rights(width), shares(width + FEW);
     for (int x = 0; x < width; x++) {
         const Between place = Between::of(x, picture.width, width);
-        lefts[x] = std::max(place.first, 0), rights[x] = std::min(place.first + 1, picture.width - 1),
-        shares[x] = place.share;
+        lefts[x] = std::max(place.first, 0), rights[x] = std::min(place.first + 1, picture.width - 1);
+        shares[x] = (2048 - place.share) | place.share << 16;
     }
-    return Picture::of(height, width, 12, [&](int y, uint32_t *__restrict to) {
+    return Picture::of(height, width, 12, [&](int y, uint32_t *to) {
         const Between down = Between::of(y, picture.height, height);
-        const uint32_t *above = picture.row(down.first), *under = picture.row(down.first + 1);
-        for (int x = 0, end = width; x < end; x++) {
-            uint32_t pixel = 0;
-            for (int c = 0; c < 3; c++) {
-                const auto along = [&](const uint32_t *row) {
-                    return (channel(row[lefts[x]], c) * (2048 - shares[x]) + channel(row[rights[x]], c) * shares[x]) >> 4;
-                };
-                pixel |= (((2048 - down.share) * along(above) >> 16) + (down.share * along(under) >> 16) + 2) >> 2 << 8 * c;
+        fill_row(to, width, [&, above = picture.row(down.first), under = picture.row(down.first + 1)](Index x) {
+            uint32_t corners[4][FEW] = {};
+            for (Index i = 0; i < std::min<Index>(FEW, width - x); i++) {
+                const int left = lefts[x + i], right = rights[x + i];
+                corners[0][i] = above[left], corners[1][i] = above[right], corners[2][i] = under[left],
+                corners[3][i] = under[right];
             }
-            to[x] = pixel;
-        }
+            Words pixels = {};
+            for (int shift = 0; shift < 24; shift += 8) {
+                const auto along = [&](int first, uint32_t share) {
+                    const Words two = (read<Words>(corners[first]) >> shift & 255) |
+                                      (read<Words>(corners[first + 1]) >> shift & 255) << 16;
+                    return products((Shorts)(products((Shorts)two, read<Shorts>(&shares[x])) >> 4),
+                                    (Shorts)(Words{} + share)) >>
+                           16;
+                };
+                pixels |= (along(0, 2048 - down.share) + along(2, down.share) + 2) >> 2 << shift;
+            }
+            return pixels;
+        });
     });
 }
 
