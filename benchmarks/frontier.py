@@ -1,12 +1,13 @@
 """Error against time of ways to flow on a processor: which of them no other beats in both.
 
 python -m benchmarks.frontier --middlebury ROOT --kitti2015 ROOT --chairs ROOT --sintel ROOT
-    [--network NAME=FILE ...] [--only TEXT ...] [--runs 7] [--threads 1] [--chart FILE.png] [--json FILE]
+    [--data PATH ...] [--network NAME=FILE ...] [--only TEXT ...] [--size HxW ...] [--yardstick NAME]
+    [--runs 7] [--threads 1] [--chart FILE.png] [--json FILE]
 
-Time: of a pair at 448x1024, by turns in one process, as a multiple of OpenCV's DIS (medium). Error: the mean EPE on
-each set as a share of DIS's; the passes of a root in Sintel's layout are one set. Besides OpenCV's ways and the shipped
-networks, `--network` adds a checkpoint, of a published release too; ONNX Runtime and OpenVINO run one of the networks
-where they are installed, with that network's error.
+Time: of a pair at 448x1024, by turns in one process, as a multiple of OpenCV's DIS (medium); each `--size` adds a table
+of times. Error: the mean EPE on each set as a share of DIS's; the passes of a root in Sintel's layout are one set, and
+so is each `--data`. Besides OpenCV's ways and the shipped networks, `--network` adds a checkpoint, of a published
+release too; ONNX Runtime and OpenVINO run one of the networks where they are installed, with its error.
 """
 
 import argparse
@@ -24,7 +25,8 @@ import numpy as np
 from benchmarks.timing import Turn, add_options, machine, prepare, take_measured_turns
 from mdflow import Predictor
 from mdflow.commands.evaluate import FITS_OF_SETS, ROOTS, sets_at
-from mdflow.commands.predictor import name_and_checkpoint
+from mdflow.commands.predictor import name_and_checkpoint, parse_size
+from mdflow.data import open_dataset
 from mdflow.data.datasets.labelled import labelled_only
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset
@@ -135,9 +137,9 @@ def planes(image: np.ndarray) -> np.ndarray:
     return np.ascontiguousarray(image.transpose(2, 0, 1)[None])
 
 
-def measure_times(ways: list[Way], runs: int) -> None:
+def measure_times(ways: list[Way], runs: int, size: tuple[int, int] = SIZE) -> None:
     """Let all ways take turns on one pair."""
-    sample = Synthetic(length=1, size=SIZE, motion=(8, 8))[0]
+    sample = Synthetic(length=1, size=size, motion=(8, 8))[0]
     calls = {way.name: partial(way.predict("pad"), sample.image1, sample.image2) for way in ways}
     turns = take_measured_turns(calls, runs)
     for way in ways:
@@ -162,6 +164,7 @@ def open_sets(arguments: argparse.Namespace) -> dict[str, list[Dataset]]:
         name: [labelled_only(one, root) for root in getattr(arguments, name) for _, _, one in sets_at(name, root)]
         for name in ROOTS
     }
+    sets |= {Path(path).name: [labelled_only(open_dataset(path), path)] for path in arguments.data}
     if not any(sets.values()):
         raise InputError(f"No set to measure errors on; give one or more of {' '.join(f'--{name}' for name in ROOTS)}.")
     return {name: datasets for name, datasets in sets.items() if datasets}
@@ -226,6 +229,9 @@ def main() -> None:
     parser.set_defaults(threads=1)
     for name in ROOTS:
         parser.add_argument(f"--{name}", action="append", default=[], metavar="ROOT")
+    parser.add_argument("--data", action="append", default=[], metavar="PATH", help="one more labelled set")
+    parser.add_argument("--size", action="append", default=[], type=parse_size, metavar="HxW", help="times there too")
+    parser.add_argument("--yardstick", choices=[way.name for way in opencv_ways()], default=YARDSTICK)
     parser.add_argument("--network", action="append", default=[], metavar="NAME=FILE", help="one more")
     parser.add_argument("--only", action="append", default=[], metavar="TEXT", help="ways with it in their names")
     parser.add_argument("--chart", type=Path, metavar="FILE")
@@ -238,19 +244,31 @@ def main() -> None:
         ways = chosen_ways(arguments, Path(folder))
         measure_times(ways, arguments.runs)
         measure_errors(ways, sets)
-    yardstick = next(way for way in ways if way.name == YARDSTICK)
+    yardstick = next(way for way in ways if way.name == arguments.yardstick)
     print(f"{machine()}\n\n{table(ways, yardstick)}")
     if arguments.chart:
         draw(ways, yardstick, arguments.chart)
     if arguments.json:
         figures = {way.name: {"ms": way.turns, "epe": way.errors} for way in ways}
         arguments.json.write_text(json.dumps(figures, indent=2) + "\n")
+    for size in arguments.size:
+        print(f"\n{times_at([way for way in ways if way.errors_of is None], yardstick, tuple(size), arguments.runs)}")
+
+
+def times_at(ways: list[Way], yardstick: Way, size: tuple[int, int], runs: int) -> str:
+    """A table of the ways' times for frames of another size."""
+    measure_times(ways, runs, size)
+    lines = []
+    for way in ways:
+        times, median = way.times_of(yardstick), statistics.median(turn.processor for turn in way.turns)
+        lines.append([way.name, f"{times.processor:.2f}", f"{times.wall:.2f}", f"{median:.1f}"])
+    return text_table([f"at {size[0]}x{size[1]}", "time", "on the wall", "ms"], lines)
 
 
 def chosen_ways(arguments: argparse.Namespace, folder: Path) -> list[Way]:
     """Those that --only names, by default all; the yardstick always. `folder` is for exported networks."""
     ways = [*opencv_ways(), *speed_ways(), *network_ways(arguments.network)]
-    chosen = [way for way in ways if way.name == YARDSTICK or wanted(way.name, arguments.only)]
+    chosen = [way for way in ways if way.name == arguments.yardstick or wanted(way.name, arguments.only)]
     published = "FastFlowNet, as published"
     if wanted(f"{published}, by ONNX Runtime, by OpenVINO", arguments.only) and published in (w.name for w in chosen):
         chosen += runtime_ways(load("fastflownet", fine_iterations=0), published, arguments.threads, folder)
