@@ -6,7 +6,7 @@ READY = $(VENV)/.ready
 CPP = $(shell find mdflow/kernels core/include core/src core/tests -name '*.h' -o -name '*.cpp')
 RUN_TESTS = OMP_NUM_THREADS=1 $(BIN)/python -m pytest
 
-.PHONY: help demo test test-fast coverage lint types format settings sanitize package oldest browser hooks clean
+.PHONY: help demo test test-fast coverage lint types format settings sanitize package machines oldest browser hooks clean
 
 help:  ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -44,6 +44,10 @@ sanitize: $(READY)  ## Run the tests of the C++ kernels under the address and un
 
 package: $(READY)  ## Install from a wheel, an sdist and a git URL, and predict with each
 	$(BIN)/python scripts/check_package.py
+
+machines:  ## Build the core for x86-64, ARM64, Windows, WebAssembly and without SIMD, and test each
+	bash scripts/install_cross_compilers.sh
+	bash scripts/machines.sh
 
 oldest:  ## Run the fast tests with the oldest versions that setup.cfg allows
 	$(MAKE) test-fast VENV=.venv-oldest CONSTRAINTS=constraints-oldest.txt

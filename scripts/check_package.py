@@ -4,7 +4,8 @@ python scripts/check_package.py
 
 Only mdflow itself is installed anew: what it needs at run time is taken from the environment that runs this. The
 kernels come compiled in the wheel. The other two are built as if there were no compiler, and give a wheel for every
-platform.
+platform; one of them then finds a compiler for the core's sources, the other does not. Last, mdflow_core is built and
+tested beside NumPy and OpenCV alone.
 """
 
 import os
@@ -14,10 +15,12 @@ import sysconfig
 import tempfile
 import venv
 from pathlib import Path
+from zipfile import ZipFile
 
 ROOT = Path(__file__).resolve().parents[1]
 CLIP = ROOT / "data" / "hands.mp4"
 NO_COMPILER = {"CXX": "no-compiler"}
+LARGEST_CORE = 5_000_000  # bytes of its wheel
 
 
 def main() -> None:
@@ -26,26 +29,40 @@ def main() -> None:
         run([sys.executable, "-m", "pip", "wheel", "--no-deps", "--no-build-isolation", "-w", folder, "."], ROOT)
         run([sys.executable, "-c", f"from setuptools import build_meta; build_meta.build_sdist({folder!r})"], ROOT)
         (wheel,), (sdist,) = Path(folder).glob("*-py3-none-linux_x86_64.whl"), Path(folder).glob("*.tar.gz")
-        check(Path(folder) / "from_wheel", str(wheel), {"HOME": folder}, compiles=False)
-        check(Path(folder) / "from_sdist", str(sdist), NO_COMPILER)
-        check(Path(folder) / "from_git", f"git+file://{ROOT}", NO_COMPILER)
-    print("3 passed, 0 failed")
+        assert len([name for name in ZipFile(wheel).namelist() if "/prebuilt/" in name]) == 6, "libraries are missing"
+        check(Path(folder) / "from_wheel", str(wheel), {"HOME": folder} | NO_COMPILER, "ladderflow")
+        check(Path(folder) / "from_sdist", str(sdist), {}, "ladderflow")
+        check(Path(folder) / "from_git", f"git+file://{ROOT}", NO_COMPILER, "takes another method")
+        check_core(Path(folder) / "core")
+    print("4 passed, 0 failed")
 
 
-def check(place: Path, source: str, environment: dict[str, str], compiles: bool = True) -> None:
-    """Install from a source in a place of its own, and predict the flow of a clip there."""
+def check(place: Path, source: str, environment: dict[str, str], expected: str) -> None:
+    """Install from a source in a place of its own, and predict a clip there in an environment; it says `expected`."""
     venv.create(place, with_pip=True)
     python = place / "bin" / "python"
     (own,) = place.glob("lib/python*/site-packages")
     (own / "others.pth").write_text(sysconfig.get_path("purelib") + "\n")
     install = ["install", "--quiet", "--no-deps", "--force-reinstall", source]
-    run([str(python), "-m", "pip", *install], place, environment)
-    said = run([str(place / "bin" / "mdflow"), "predict", str(CLIP), "-o", "flow"], place, environment)
+    run([str(python), "-m", "pip", *install], place, NO_COMPILER)
+    said = run([str(place / "bin" / "mdflow"), "predict", str(CLIP), "-o", "flow", "--to", "5"], place, environment)
     assert (place / "flow" / "colour.mp4").stat().st_size > 0, f"nothing predicted from {source}"
-    assert compiles or "compiling" not in said, "the wheel's kernels were not taken"
+    assert expected in said, said
     where = run([str(python), "-c", "import mdflow; print(mdflow.__file__)"], place, environment)
     assert where.startswith(str(own)), f"{source} was not installed, but {where}"
     print(f"predicted with mdflow from {source}", flush=True)
+
+
+def check_core(place: Path) -> None:
+    """Build the wheel of mdflow_core, and test it in an environment of its own."""
+    venv.create(place, with_pip=True)
+    python = str(place / "bin" / "python")
+    run([python, "-m", "pip", "wheel", "--no-deps", str(ROOT / "core")], place)
+    (wheel,) = place.glob("mdflow_core-*-py3-none-*.whl")
+    assert wheel.stat().st_size <= LARGEST_CORE, f"{wheel.name} has {wheel.stat().st_size} bytes"
+    run([python, "-m", "pip", "install", str(wheel), "opencv-contrib-python-headless"], place)
+    run([python, str(ROOT / "core" / "tests" / "check_wheel.py")], place)
+    print(f"computed with {wheel.name}, {wheel.stat().st_size / 1e6:.1f} MB", flush=True)
 
 
 def run(command: list[str], folder: Path, environment: dict[str, str] | None = None) -> str:

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The tests of the C++ kernels, compiled so that each read or write beyond a map, and each undefined result, ends them.
+# The tests of the C++ kernels and the core, compiled so that each read or write beyond a map, and each undefined result, ends them.
 set -euo pipefail
 compiler=${CXX:-g++}
 checks="-fsanitize=address,undefined -fno-sanitize-recover=undefined"
@@ -8,4 +8,4 @@ export CXX="sh -c '$compiler \"\$@\" -O1 -g1 $checks' $compiler"
 # Python was not built for them, so they are loaded before it, and what it never frees is no leak of the kernels.
 export LD_PRELOAD="$($compiler -print-file-name=libasan.so) $($compiler -print-file-name=libubsan.so)"
 export ASAN_OPTIONS=detect_leaks=0 UBSAN_OPTIONS=print_stacktrace=1 OMP_NUM_THREADS=1
-exec python -m pytest tests/kernels -p no:cacheprovider -k "not triton" "$@"
+exec python -m pytest tests/kernels tests/inference/test_core.py -p no:cacheprovider -k "not triton" "$@"

@@ -45,3 +45,26 @@ jobs:
       - run: python -m mdflow shard data/hands.mp4 -o runs/shards
       - run: python -m mdflow pretrain --network ladderflow --data runs/shards -o runs/first --steps 2 --size 64x64
       - run: python -m pytest -n 2 -m "not slow"
+  core:
+    strategy:
+      fail-fast: false
+      matrix: {os: [ubuntu-24.04-arm, macos-latest]}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - run: cmake -S core -B build && cmake --build build -j 3 && ctest --test-dir build --verbose
+  core-wheels:
+    strategy:
+      fail-fast: false
+      matrix: {os: [ubuntu-latest, ubuntu-24.04-arm, windows-latest, macos-latest]}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with: {python-version: "3.11"}
+      - run: python -m pip install cibuildwheel
+      - run: python -m cibuildwheel core --output-dir wheels
+      - uses: actions/upload-artifact@v4
+        with: {name: "wheels-${{ matrix.os }}", path: wheels}

@@ -4,6 +4,7 @@ python core/tests/check_wheel.py
 """
 
 import importlib.util
+import os
 import pickle
 import sys
 import unittest
@@ -62,6 +63,15 @@ class Wheel(unittest.TestCase):
             self.assertRaisesRegex(ValueError, said, wrong)
         self.assertWarnsRegex(UserWarning, "changes nothing", self.dis.setFinestScale, 0)
         assert self.dis.getFinestScale() == 0
+
+    @unittest.skipUnless(sys.platform == "linux", "forks")
+    def test_a_forked_process_computes_too(self):
+        dis = DenseFlow("fast", threads=2)
+        dis.calc(*BGR)
+        child = os.fork()
+        if not child:
+            os._exit(not np.array_equal(dis.calc(*BGR), self.flow))
+        assert os.waitpid(child, 0)[1] == 0
 
     @unittest.skipUnless(importlib.util.find_spec("cv2"), "needs OpenCV")
     def test_umat(self):

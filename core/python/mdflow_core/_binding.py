@@ -46,7 +46,7 @@ class Context:
         background: str = "still",
         instructions: str | None = None,
     ) -> None:
-        self.library, self.handle, self.lock, self.process = library, c_void_p(), threading.Lock(), os.getpid()
+        self.library, self.handle = library, c_void_p()
         if background not in BACKGROUNDS:
             raise ValueError(f"Unknown background {background!r}; choose from {', '.join(BACKGROUNDS)}.")
         if threads not in range(MAX_THREADS + 1):
@@ -59,9 +59,14 @@ class Context:
         library.mdflow_compute.argtypes = c_void_p, POINTER(Image), POINTER(Image), c_void_p, c_void_p, c_char_p
         library.mdflow_preset.restype = library.mdflow_instructions.restype = c_char_p
         library.mdflow_destroy.restype = None
-        self.call("mdflow_create", byref(options), byref(self.handle))
+        self.options = options
+        self.create()
         self.preset = library.mdflow_preset(self.handle).decode()
         self.instructions = library.mdflow_instructions(self.handle).decode()
+
+    def create(self) -> None:
+        self.handle, self.lock, self.process = c_void_p(), threading.Lock(), os.getpid()
+        self.call("mdflow_create", byref(self.options), byref(self.handle))
 
     def __del__(self, process=os.getpid) -> None:
         if self.handle and self.process == process():  # a forked process would wait for threads that it has not
@@ -83,6 +88,8 @@ class Context:
         flow: np.ndarray | None = None,
     ) -> list[np.ndarray]:
         """The `wanted` of OUTPUTS for two uint8 images. `flow`: a C-contiguous float32 array (H,W,2) to write to."""
+        if self.process != os.getpid():  # forked, without the context's threads
+            self.create()
         one, two = (rows_of(image) for image in images)
         size = one.shape[:2]
         if before is not None:
