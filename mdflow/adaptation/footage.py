@@ -29,7 +29,6 @@ from mdflow.data.mixture import Mixture
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import MovedFrames
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import lanes
 from mdflow.training.augment import draw_window
@@ -105,7 +104,7 @@ def steps_in(seconds: float, network: FlowNetwork, config: AdaptConfig, labels: 
 
 def share_of_crops(network: FlowNetwork, config: AdaptConfig) -> float:
     """In how many of the steps crops are learned: in all, unless a FastFlowNet has its views."""
-    return config.crops if isinstance(network, FastFlowNet) and (config.wide or config.close) else 1.0
+    return config.crops if network.windowed and (config.wide or config.close) else 1.0
 
 
 def turns(share: float, steps: int) -> int:
@@ -165,7 +164,7 @@ def old_scenes(labels: Dataset, network: FlowNetwork, config: AdaptConfig, start
     """What each step from `start` on rehearses. Of sparing steps only a few do: mostly they lose the fastest things."""
     if not spares(config):
         # Other networks would spend most of their time on enlarged scenes.
-        return rehearsals(network, config.seed, start, isinstance(network, FastFlowNet) and lacks_speed(labels))
+        return rehearsals(network, config.seed, start, network.windowed and lacks_speed(labels))
     fast = lacks_speed(labels)
     large = fast and not config.detail_alone  # those go without the finest level
     scenes = rehearsals(network, config.seed + 1, turns(REHEARSING, start), fast, enlarged=large)

@@ -1,45 +1,45 @@
-"""The parts of a FastFlowNet that may rest while others learn: what does not learn forgets nothing, and costs less."""
+"""The groups of parameters that may be frozen while others learn: those forget nothing, and cost less."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
 
 from torch import Tensor
 
-from mdflow.networks.fastflownet import FastFlowNet
-from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.network import FlowNetwork
 
 
 def coarse_weights(network: FlowNetwork) -> list[Tensor]:
-    """Those by which FastFlowNet finds fast motion; none of another network."""
-    return weights_in(network, tuple(f"{part}{level}" for part in ("decoder", "rconv", "up") for level in (4, 5, 6)))
+    """Those by which it finds large motion; as of each group, none if the network names no such."""
+    return _group(network, "coarse")
 
 
 def feature_weights(network: FlowNetwork) -> list[Tensor]:
-    """Its encoder and its level at 1/8; none of another network."""
-    return weights_in(network, ("pconv", "decoder3", "rconv3", "up3"))
+    """Its encoder and the level before the finest."""
+    return _group(network, "features")
 
 
 def finest_weights(network: FlowNetwork) -> list[Tensor]:
-    """Its level at 1/4, which also makes the fine iterations; none of another network."""
-    return weights_in(network, ("decoder2", "rconv2"))
+    """Its finest level."""
+    return _group(network, "finest")
 
 
 def slow_weights(network: FlowNetwork) -> list[Tensor]:
-    """Those that gain little on footage for what they forget: an encoder, and FastFlowNet's two coarsest levels."""
-    if isinstance(network, LadderFlow):
-        return [weight for name, weight in network.named_parameters() if name.startswith(("half", "quarter", "eighth"))]
-    return weights_in(network, ("pconv", "decoder5", "rconv5", "decoder6", "rconv6"))
+    """Those that gain little on a video for what they forget."""
+    return _group(network, "slow")
 
 
 def rests_but_for_detail(network: FlowNetwork) -> bool:
-    """Whether it is a FastFlowNet of which only the finest level learns just now."""
-    return isinstance(network, FastFlowNet) and not coarse_weights(network) and not feature_weights(network)
+    """Whether all of it but its finest level is frozen just now."""
+    return "finest" in network.parameter_groups and not coarse_weights(network) and not feature_weights(network)
+
+
+def _group(network: FlowNetwork, name: str) -> list[Tensor]:
+    return weights_in(network, network.parameter_groups.get(name, ()))
 
 
 def weights_in(network: FlowNetwork, parts: tuple[str, ...]) -> list[Tensor]:
-    """The weights that learn in those parts of a FastFlowNet whose names begin so."""
-    if not isinstance(network, FastFlowNet):
+    """The weights that learn in the parts whose names begin so; none of a network that names no groups."""
+    if not network.parameter_groups:
         return []
     return [weight for name, weight in network.named_parameters() if name.startswith(parts) and weight.requires_grad]
 

@@ -8,7 +8,6 @@ from mdflow.data.batches import reverse
 from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation.examine import errors_of
 from mdflow.inference.refiner.pipeline import shrunk
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 
 CELL = 16  # pixels a side
@@ -21,8 +20,7 @@ class Disputed:
 
     def __init__(self, labels: Dataset, network: FlowNetwork) -> None:
         self.name, self.labels, network = labels.name, labels, copy.deepcopy(network)
-        if isinstance(network, FastFlowNet):  # a quarter of the time for much the same places
-            network.fine_iterations = network.finest_iterations = 0
+        network.coarsen()  # the places are much the same
         distances, self.maps = [], []
         for pair, distance in errors_of(network, map(self.way, range(2 * len(labels)))):
             distance = np.nan_to_num(distance, posinf=0)

@@ -23,7 +23,6 @@ from mdflow.adaptation.freezing import feature_weights, finest_weights, resting,
 from mdflow.adaptation.rehearsal import rehearsals
 from mdflow.config import AdaptConfig
 from mdflow.data.batches import Batch
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.lanes import side_by_side
 from mdflow.training.devices import to_device
@@ -106,7 +105,7 @@ def optimiser_for(network: FlowNetwork, config: AdaptConfig) -> torch.optim.Opti
     weights: list[Tensor] = [network.get_parameter(f"{name}.weight") for name in moments]
     inverses = dict(zip(weights, side_by_side(inverted, moments.values()), strict=True))
     slowed = dict.fromkeys(slow_weights(network), config.slow_pace)
-    fading = config.fading * (DETAIL if isinstance(network, FastFlowNet) and config.detail_alone else 1)
+    fading = config.fading * (DETAIL if "finest" in network.parameter_groups and config.detail_alone else 1)
     return Sparing(plain.param_groups, inverses, config.sparing, slowed, fading)
 
 

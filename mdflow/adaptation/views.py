@@ -20,7 +20,6 @@ from mdflow.data.augment.self_warp import restaged
 from mdflow.data.batches import Batch, Cached, cut, either_way, label_planes, planes
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset, Sample
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame
 from mdflow.ops.losses import supervised_loss
@@ -96,7 +95,7 @@ def view_losses(network: FlowNetwork, config: AdaptConfig, batch: Batch, detail:
     last = config.supervised.model_copy(update={"level_weights": ()})
     if config.wide:
         image1, image2, flow, known = (batch[f"wide_{part}"].float() for part in PARTS)
-        if isinstance(network, FastFlowNet) and (config.close or not detail) and not plain.level_weights:
+        if network.windowed and (config.close or not detail) and not plain.level_weights:
             coarse = Coarse(network, image1, image2)
             terms["wide"] = config.wide * supervised_loss(coarse.flows, flow, known, plain)
             if detail and batch.get("own"):
@@ -106,11 +105,11 @@ def view_losses(network: FlowNetwork, config: AdaptConfig, batch: Batch, detail:
                 return terms | {"close": config.close * close}
         else:
             terms["wide"] = config.wide * judged_loss(network, image1, image2, flow, known, plain)
-    elif batch.get("overview") and isinstance(network, FastFlowNet) and not rests_but_for_detail(network):
+    elif batch.get("overview") and network.windowed and not rests_but_for_detail(network):
         image1, image2, flow, known = (batch[f"wide_{part}"].float() for part in PARTS)
         terms["wide"] = supervised_loss(Coarse(network, image1, image2).flows, flow, known, plain)
     # Of other networks the fine iterations would take most of the time.
-    if detail and config.close and isinstance(network, FastFlowNet):
+    if detail and config.close and network.windowed:
         image1, image2, flow, known = (batch[f"close_{part}"] for part in PARTS)
         weight = known * inside_frame(flow)
         terms["close"] = config.close * judged_loss(network.eval(), image1, image2, flow, weight, last)

@@ -5,13 +5,14 @@ found in the whole frame, as they do in use; from a crop of that size fast thing
 """
 
 from itertools import islice
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 import torch
 from torch import Tensor
 
 from mdflow.networks.fastflownet import FINEST, LEVELS, FastFlowNet
 from mdflow.networks.layers import normalize_features, scaled, subtract_mean
+from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame, resize_flow, warp
 
 COUNT, SIZE = 3, (96, 128)
@@ -35,7 +36,8 @@ class Windows(NamedTuple):
 class Coarse:
     """A pair (1,3,H,W) after the levels down to 1/8: their `flows`, and what the fine levels go on from."""
 
-    def __init__(self, network: FastFlowNet, image1: Tensor, image2: Tensor) -> None:
+    def __init__(self, network: FlowNetwork, image1: Tensor, image2: Tensor) -> None:
+        network = cast(FastFlowNet, network)  # what is `windowed` has its methods
         self.network, self.images = network, subtract_mean(image1, image2)
         pyramids1, pyramids2 = (network.by_frame_size(one)[0] for one in network.encode_pair(image1, image2))
         found = list(islice(network.decode_passes(pyramids1, pyramids2), LEVELS * len(pyramids1) - 1))

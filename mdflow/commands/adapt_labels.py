@@ -18,7 +18,6 @@ from mdflow.evaluation.at_speed import FromLabels
 from mdflow.evaluation.composed import Composed
 from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import KnownMotion, with_camera
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import dump
 from mdflow.system.storage import write_whole
@@ -91,7 +90,7 @@ def learn_labels(
 
     deadline = None
     if not goes_on:
-        if labels.mean < config.near and config.close and isinstance(network, FastFlowNet):
+        if labels.mean < config.near and config.close and "finest" in network.parameter_groups:
             print("That is near, so only detail is learned.", flush=True)
             encoder = {"features": 0.0} if spares(config) else {"features": FEATURES, "overview": OVERVIEW}
             config = config.model_copy(update={"wide": 0.0, "coarse": False} | encoder)

@@ -3,6 +3,7 @@
 import math
 from collections.abc import Iterator
 from itertools import islice
+from typing import ClassVar
 
 import torch
 import torch.nn.functional as F
@@ -76,6 +77,13 @@ class FastFlowNet(FlowNetwork):
 
     stride = 64
     div_flow = 20.0  # the decoders work in units of 20 pixels of the full image
+    windowed = True
+    parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {
+        "coarse": tuple(f"{part}{level}" for part in ("decoder", "rconv", "up") for level in (4, 5, 6)),
+        "features": ("pconv", "decoder3", "rconv3", "up3"),
+        "finest": ("decoder2", "rconv2"),  # which also makes the fine iterations
+        "slow": ("pconv", "decoder5", "rconv5", "decoder6", "rconv6"),
+    }
 
     def __init__(
         self,
@@ -154,6 +162,10 @@ class FastFlowNet(FlowNetwork):
     def fine_stages(self) -> list[tuple[int, int]]:
         """The size of each more look at the frames, and its iterations: training goes without."""
         return [] if self.training else fine_stages(self.fine_iterations, self.finest_iterations)
+
+    def coarsen(self) -> None:
+        """No fine iterations: a quarter of the time."""
+        self.fine_iterations = self.finest_iterations = 0
 
     def finest_features(self, images: Tensor) -> Tensor:
         """Features at 1/4 of centred images."""

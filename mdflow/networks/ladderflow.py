@@ -1,6 +1,7 @@
 """LadderFlow: this project's own light network, one small decoder that climbs every level of the pyramid."""
 
 import math
+from typing import ClassVar
 
 import torch
 import torch.nn.functional as F
@@ -50,6 +51,7 @@ class LadderFlow(FlowNetwork):
 
     stride = 8
     stepwise = True
+    parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {"slow": ("half", "quarter", "eighth")}  # the encoder
 
     def __init__(
         self, coarse_steps: int = 1, finest_steps: int = 1, fine_steps: int = 0, shrink: int = 1, hidden: int = 48

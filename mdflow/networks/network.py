@@ -2,7 +2,7 @@
 
 import json
 from abc import ABC, abstractmethod
-from typing import Any
+from typing import Any, ClassVar
 
 import torch
 from torch import Tensor, nn
@@ -24,10 +24,17 @@ class FlowNetwork(nn.Module, ABC):
     those before it, so each has to be judged. `name` and `options` say how
     mdflow.networks.create made it; a state dict carries them in its metadata, which torch.save keeps and
     load_state_dict passes over.
+
+    For fine-tuning (mdflow.adaptation), `parameter_groups` says how the names of a group's parameters begin: "coarse"
+    finds large motion, "features" feeds the "finest" level, and "slow" forgets more than it gains. A network names
+    those that it has. `windowed`: its finest level can run on windows of a frame, from what its coarse levels found in
+    all of it (mdflow.adaptation.windows).
     """
 
     stride: int
     stepwise: bool = False
+    windowed: bool = False
+    parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {}
     name: str
     options: dict[str, object]
 
@@ -61,6 +68,9 @@ class FlowNetwork(nn.Module, ABC):
         A network that saves work by stopping at a coarser one overrides this.
         """
         return self.forward(image1, image2, last_only=True)[-1]
+
+    def coarsen(self) -> None:
+        """From now on leave out costly iterations that only add detail; a network that can overrides this."""
 
     def grown(self, state: dict[str, Tensor]) -> dict[str, Tensor]:
         """The weights that training starts from where `state` is of this network with other options.
