@@ -15,6 +15,7 @@ from pathlib import Path
 import numpy as np
 
 from benchmarks.labels import error
+from mdflow.adaptation._selection import Shrunk
 from mdflow.data import open_dataset
 from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset, Sample
@@ -27,7 +28,6 @@ from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import PRESETS
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import text_table
-from mdflow.training.adapt import Shrunk
 from teachers import load
 
 NETWORK = "fastflownet"
@@ -87,7 +87,7 @@ def main() -> None:
     runs, speed, sets = arguments.runs, arguments.speed, [open_dataset(root) for root in arguments.on]
     found = on_sets(runs, sets, speed) if sets else (on_clip(run, speed) for run in runs)
     rows = [[str(run), *row] for run, row in zip(runs, found, strict=True)]
-    print(text_table(["run", *(arguments.on or ["known motion", "camera", "composed"])], rows, 1))
+    print(text_table(["run", *(arguments.on or ["warped frames", "camera motion", "3-frame error"])], rows, 1))
 
 
 if __name__ == "__main__":

@@ -7,8 +7,8 @@ import argparse
 
 import numpy as np
 
+from mdflow.adaptation._network_stage import COMMITTEE
 from mdflow.adaptation.ensemble import Committee
-from mdflow.commands.adapt_labels import COMMITTEE
 from mdflow.data import open_dataset
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.metrics import endpoint_error

@@ -272,51 +272,51 @@ class SuperviseConfig(RunConfig):
 
 
 class AdaptConfig(RunConfig):
-    """`mdflow adapt`: a network learns what several networks together see in the footage."""
+    """`mdflow adapt`: fine-tuning on the pseudo-labels that a teacher ensemble gives a video."""
 
     network: NetworkConfig = NetworkConfig(init=Path(SHIPPED))
     supervised: SupervisedConfig = SupervisedConfig(exponent=0.7, gamma=0.4)
     pairs: Count = 128
-    """Most pairs of the footage that get labels."""
+    """Most pairs of the video that get pseudo-labels."""
     wide: Weight = 1.0
-    """Weight of a nearly whole frame at its own size, learned in each step."""
+    """Weight of the loss on a nearly whole frame at its own size, in each step."""
     close: Weight = 4.0
-    """Weight of small parts of one, learned through FastFlowNet's fine iterations."""
+    """Weight of the loss on small windows of one, through FastFlowNet's fine iterations."""
     detail: Share = 0.25
-    """Share of the steps that have those parts, 0 in the command with `sparing`; all without `wide` or `coarse`."""
+    """Share of the steps that have those windows and train the finest level; all without `wide` or `coarse`."""
     crops: Share = 0.05
     """Share of FastFlowNet's steps that have crops of shrunk frames too; other networks have them in all."""
     focus: Share = 0.7
-    """Share of the whole frames and their parts that show where the network differs most from the labels."""
+    """Share of the frames and windows chosen by hard-example mining: where network and pseudo-labels differ most."""
     exact: Share = 0.6
-    """Share of the whole frames that get exact labels: things are pasted in, and half are bent by their flow."""
+    """Share of the whole frames with copy-paste augmentation; half of these are also a synthetic warp."""
     shaken: Share = 0.6
-    """Share of the views that get a camera's motion, where the footage's own is steady; half of it without `wide`."""
+    """Share of the samples with synthetic camera motion, if the video's camera is steady; half without `wide`."""
     near: Weight = 0.7
-    """If FastFlowNet starts within so many pixels of the labels, only detail is learned: `wide` 0, `coarse` false."""
+    """If FastFlowNet's EPE to the pseudo-labels starts below this, `wide` is 0 and `coarse` false."""
     coarse: bool = True
-    """Whether its three coarsest decoders learn; on slow footage they only forget fast motion."""
+    """Whether its three coarsest decoders learn; on slow video they only forget large motion."""
     features: Share = 1.0
-    """Share of the steps in which its encoder and its level at 1/8 learn; none where only detail is learned."""
+    """Share of the steps in which its encoder and its level at 1/8 learn; `near` lowers it."""
     overview: Share = 0.0
-    """Share of those steps that have a shaken whole frame, even without `wide`, or the coarse levels slip."""
+    """Share of those steps that have a whole frame under synthetic camera motion, even without `wide`."""
     scenes: Annotated[float, Field(ge=0, lt=1)] = 0.5
-    """Share of synthetic scenes among the crops, half of it among small parts and the speeds' steps; 0: none at all."""
+    """Share of synthetic scenes among the crops, half of it among windows and the presets' steps; 0: none at all."""
     rehearsal: Weight = 2.0
-    """Weight of staying at the start's flow on a synthetic scene in most steps, with `sparing` in every eighth."""
+    """Weight of replay: staying at the start's flow on synthetic scenes; with `sparing` in every eighth step."""
     sparing: Weight = 0.0
-    """Above 0: steps, at so many times the rate, spare what other scenes use. 6 in the command, for FastFlowNet."""
+    """Above 0: Muon preconditioned against forgetting synthetic scenes, at so many times the learning rate."""
     fading: Share = 0.0
-    """Share of its change that a weight gives up in each such step, at the full rate; 0.005 in the command."""
+    """Decay towards the start (L2-SP): the share of its change that a weight gives up in such a step."""
     slow_pace: Share = 1.0
-    """Share of their pace at which the encoder and FastFlowNet's two coarsest levels learn; 0.3 in the command."""
+    """Layer-wise learning rate in such steps: the factor for the encoder and FastFlowNet's two coarsest levels."""
     moved: Annotated[float, Field(ge=0, lt=1)] = 0.25
-    """Share of crops and small parts that get a known motion, to find it as exactly as before; half for wide views."""
+    """Share of the crops and windows that are a synthetic warp of one frame; half of it for whole frames."""
     speeds: Annotated[float, Field(ge=0, lt=1)] = 0.25
-    """Share of the minutes in which LadderFlow learns the labels too, for the speeds; 0: it does not."""
+    """Share of the minutes in which LadderFlow, the presets' network, learns the pseudo-labels; 0: it does not."""
     trust: Share = 0.85
-    """The result lies this share of the way to the trained weights, all of it in the command with `sparing`."""
-    # Labels of the footage as it is: what augmentation adds, these frames do not have.
+    """Weight interpolation: the result lies this share of the way from the start to the trained weights."""
+    # The video as it is: what augmentation adds, these frames do not have.
     augment: AugmentConfig = AugmentConfig(
         flip_vertical=0, zoom=(0, 0), stretch=0, rotation=0, colour=0, asymmetric=0, eraser=0
     )
@@ -414,5 +414,10 @@ _OFFLINE: dict[str, Any] = _ONE_PAIR_A_STEP | {
     "supervised": {"exponent": 0.4, "gamma": 0.55},
     "optimiser": {"learning_rate": 1e-3, "orthogonal": True, "constant": 0.3, "weight_decay": 0.01, "ema": 0.99},
 }
+# `adapt`: the clock replaces the steps, and the video's shape the crop, unless they are given.
+_ADAPTING: dict[str, Any] = {"steps": 400, "batch_size": 2, "checkpoint_every": 50, "augment": {"crop": [192, 256]}}
+# Over those, for FastFlowNet. Replay alone forgets as little but gains a third as much; without the decay the loss on
+# other scenes grows with the steps; and the finest level would learn the pseudo-labels' own small errors.
+_PRECONDITIONED: dict[str, Any] = {"sparing": 6.0, "fading": 0.005, "slow_pace": 0.3, "detail": 0.0, "trust": 1.0}
 # Settings of `distill` that only the paper's way has, in which the other network labels each batch; not `augment.crop`.
 _ONLINE_ONLY = ("augment", "loss", "unsupervised", "labels", "multi_frame", "confidence.soft", "confidence.deviation")

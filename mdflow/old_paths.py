@@ -11,9 +11,13 @@ from types import ModuleType
 from typing import Any, cast
 
 NEW_PATHS = {
-    "mdflow.adapt": "mdflow.training.adapt",
+    "mdflow.adapt": "mdflow.legacy.stages",
     "mdflow.augment": "mdflow.training.augment",
     "mdflow.checkpoint": "mdflow.networks.checkpoint",
+    "mdflow.commands.adapt_footage": "mdflow.adaptation._sources",
+    "mdflow.commands.adapt_labels": "mdflow.adaptation._network_stage",
+    "mdflow.commands.adapt_settings": "mdflow.legacy.adapt_settings",
+    "mdflow.commands.adapt_speeds": "mdflow.adaptation._preset_stage",
     "mdflow.compiled": "mdflow.inference.compiled",
     "mdflow.confidence": "mdflow.training.pseudo_labels.confidence",
     "mdflow.correlation": "mdflow.ops.correlation",
@@ -102,6 +106,7 @@ NEW_PATHS = {
     "mdflow.submission": "mdflow.evaluation.submission",
     "mdflow.supervise": "mdflow.training.supervise",
     "mdflow.training": "mdflow.training.loop",
+    "mdflow.training.adapt": "mdflow.legacy.stages",
     "mdflow.training.clutter": "mdflow.data.augment.occluders",
     "mdflow.training.descent": "mdflow.training.optimiser",
     "mdflow.training.disagreement": "mdflow.adaptation.hard_examples",

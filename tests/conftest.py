@@ -22,6 +22,7 @@ SLOW = (  # files and folders whose tests train, export, start processes or comp
     "kernels/test_triton.py",
     "kernels/test_triton_census.py",
     "kernels/test_triton_correlation.py",
+    "legacy",
     "networks",
     "scripts",
     "system/test_ranks.py",

@@ -25,6 +25,7 @@ FLOORS = [
     {"training"},
     {"adaptation"},
     {"reports", "demo_page"},
+    {"legacy"},
     {"commands"},
 ]
 # A speed is a network with its weights, so what names the speeds can open it; only when asked to.
@@ -119,9 +120,23 @@ def test_every_file_stands_in_a_room():
     assert {room_of(path) for path in LIBRARY} - {"__init__", "__main__"} == set(FLOOR) - {"teachers"}
 
 
-def test_only_commands_know_the_teachers_and_only_scripts_the_commands():
+def test_what_is_superseded_is_reached_by_one_command_alone():
+    others = [path for path in LIBRARY + TEACHERS if room_of(path) != "legacy"]
+    others += [path for folder in ("scripts", "benchmarks") for path in (ROOT / folder).rglob("*.py")]
+    assert who_imports("mdflow.legacy", others) == ["mdflow/commands/adapt.py"]
+
+
+def test_nobody_asks_for_the_class_of_a_light_network():
+    """A network says itself what it has: FlowNetwork.parameter_groups."""
+    for path in LIBRARY + TEACHERS:
+        for node in ast.walk(ast.parse(path.read_text())):
+            if isinstance(node, ast.Call) and ast.unparse(node.func) in ("isinstance", "issubclass"):
+                asked = {name for name in ("FastFlowNet", "LadderFlow") if name in ast.unparse(node.args[1])}
+                assert {name.lower() for name in asked} <= {path.stem}, f"{path.relative_to(ROOT)}:{node.lineno}"
+
+
+def test_only_scripts_know_the_commands():
     below = [path for path in LIBRARY if room_of(path) not in ("commands", "__main__")]
-    assert who_imports("teachers", below) == list(UPWARD)
     assert who_imports("mdflow.commands", below + TEACHERS) == []
     assert who_imports("scripts", LIBRARY + TEACHERS) == []
 

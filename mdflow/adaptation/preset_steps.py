@@ -1,6 +1,7 @@
 """LadderFlow learns the labels of footage as the speeds show it their frames: shrunk, and nearly whole.
 
 The review behind it finds the detail, but seldom a motion that the sketch has lost. So nothing finer is learned.
+There is no replay: it costs a third of the gain, and keeps large motion at `fast` alone.
 """
 
 import math

@@ -1,34 +1,28 @@
-"""What the training verbs share: flags, config, data, the network to start from."""
+"""What the training verbs share: flags, config, validation data, what they say."""
 
 import argparse
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
-import torch
-
 from mdflow.commands.predictor import parse_size
 from mdflow.config import (
-    _FROM_TEACHER,
-    AUTO,
-    SHIPPED,
     UNTRAINED,
     NetworkConfig,
     PretrainConfig,
     RunConfig,
     SuperviseConfig,
 )
-from mdflow.data import open_datasets, split_options, split_weight
+from mdflow.data import split_options, split_weight
 from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset
-from mdflow.data.tolerant import Tolerant, left_out_of
+from mdflow.data.tolerant import left_out_of
 from mdflow.errors import InputError
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.storage import write_whole
-from mdflow.training.loop import pick_device
+from mdflow.training._start import make_network, open_sources, open_training_data, origin_of, start_of
 from mdflow.training.runs.folder import Run, RunFolder, open_run, run_config
-from teachers import has_shipped, load, untrained
 
 HELD_OUT_SEED = 1_000_000  # added to the synthetic seed: scenes that no training sees
 
@@ -99,42 +93,6 @@ def build_config(
     )
 
 
-def make_network(config: NetworkConfig, run: RunConfig) -> FlowNetwork:
-    """The network to train, from config.init: a file's weights with the options recorded there, or new by the seed.
-
-    Raises InputError if it has nothing to train, or cannot take the run's crops.
-    """
-    torch.manual_seed(run.seed)
-    start = start_of(config)
-    if start == UNTRAINED:
-        network = untrained(config.name, **config.options)
-    else:
-        network = load(config.name, None if start == SHIPPED else start, **config.options)
-    if not any(parameter.requires_grad for parameter in network.parameters()):
-        raise InputError(f"'{config.name}' has no weights to train; choose another network.")
-    height, width = run.augment.crop
-    if height % network.stride or width % network.stride:
-        raise InputError(
-            f"The crop {height}x{width} does not fit '{config.name}'; give a --size of multiples of {network.stride}."
-        )
-    return network.to(pick_device(run.device))
-
-
-def start_of(config: NetworkConfig) -> str:
-    """Where the network's weights come from: a file, SHIPPED or UNTRAINED."""
-    start = str(config.init)
-    if start == AUTO:
-        start = SHIPPED if has_shipped(config.name) else UNTRAINED
-    return start
-
-
-def origin_of(config: NetworkConfig) -> str:
-    """Where the network's weights come from, for people."""
-    start = start_of(config)
-    words = {UNTRAINED: "scratch", SHIPPED: "the shipped weights", _FROM_TEACHER: "the teacher's weights"}
-    return f"from {words.get(start, start)}"
-
-
 def announce(folder: RunFolder, config: RunConfig, learners: Sequence[tuple[NetworkConfig, int]]) -> str:
     """Say what learns, from which start, for how long, from which data, into which folder; that sentence."""
     if minutes := getattr(config, "minutes", None):
@@ -190,12 +148,6 @@ def write_result(folder: RunFolder, name: str, network: FlowNetwork) -> None:
         print(f"Wrote {path}.")
 
 
-def open_training_data(config: RunConfig) -> Dataset:
-    """The dataset to train on, in memory if config.data.cache."""
-    dataset = Tolerant(open_sources(config, config.data.sources), config.data.unreadable)
-    return Cached(dataset) if config.data.cache else dataset
-
-
 def open_held_out(config: RunConfig) -> Dataset:
     """What a training is judged on: data.held_out, or synthetic scenes that it does not see, or its own pairs.
 
@@ -222,9 +174,3 @@ def without_seed(source: str) -> str:
         return source
     kept = "&".join(part for part in plain.partition("?")[2].split("&") if not part.startswith(("seed=", "length=")))
     return name + (f"?{kept}" if kept else "") + (f":{weight:g}" if weight is not None else "")
-
-
-def open_sources(config: RunConfig, sources: Sequence[str], **synthetic: object) -> Dataset:
-    """The sources, of which a supervised run takes the labelled pairs; `synthetic` replaces settings of that set."""
-    settings = config.data.synthetic.model_dump() | synthetic
-    return open_datasets(sources, labelled=isinstance(config, SuperviseConfig), **settings)

@@ -1,5 +1,6 @@
-"""The report of an adaptation: what was done to which footage, what it gave, before and after side by side."""
+"""The report of an adaptation: what was done to which video, what it gave, before and after side by side."""
 
+import textwrap
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import accumulate
@@ -7,6 +8,9 @@ from pathlib import Path
 
 import numpy as np
 
+from mdflow.adaptation._result import Adaptation, epe_key
+from mdflow.adaptation._selection import Candidate, best
+from mdflow.data.io import write_image
 from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation.at_speed import FROM_LABELS
 from mdflow.evaluation.composed import COMPOSED
@@ -17,10 +21,9 @@ from mdflow.evaluation.quality import CENSUS_OF_UNRELATED, unexplained
 from mdflow.inference.outputs.visualize import error_image, flow_to_colour, panel, typical_speed
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.networks.network import FlowNetwork
-from mdflow.reports import page
+from mdflow.reports import page, tables
 from mdflow.reports.chart import Line, line_chart
 from mdflow.reports.tables import Column, Row
-from mdflow.training.adapt import Candidate, best
 from mdflow.training.runs.history import Curve, read_metrics
 
 SHOWN_PAIRS = 3
@@ -29,16 +32,20 @@ UNEXPLAINED = (
     "Unexplained: the difference between frame 1 and frame 2 warped by the flow. Black is none; white is that of "
     "unrelated texture, as where frame 2 hides the pixel."
 )
+_MEANING = (
+    "Warped frames, camera motion: the video's own frames, moved by a known flow or by a synthetic pan, turn and zoom. "
+    "3-frame error: two flows in a row against the one that skips a frame."
+)
 LABEL_FREE = (
     Column("score", "score", ".2f"),
     Column("census", "census", ".2f"),
     Column("consistency", "consistency px", ".2f"),
     Column("visible", "visible %", ".1f"),
-    Column(KNOWN, "known motion px", ".3f"),
-    Column(CAMERA, "camera px", ".3f"),
-    Column(COMPOSED, "composed px", ".3f"),
+    Column(KNOWN, "EPE, warped frames", ".3f"),
+    Column(CAMERA, "EPE, camera motion", ".3f"),
+    Column(COMPOSED, "3-frame error px", ".3f"),
 )
-AT_SPEED = (Column(FROM_LABELS, "from the labels px", ".3f"), *LABEL_FREE[-3:])
+AT_SPEED = (Column(FROM_LABELS, "EPE to pseudo-labels", ".3f"), *LABEL_FREE[-3:])
 LABELLED = (Column("epe", "EPE px", ".2f"), Column("fl", "Fl-all %", ".1f"), Column("score", "score", ".2f"))
 Figures = Mapping[str, float]
 
@@ -62,7 +69,30 @@ class Account:
     speeds: Mapping[str, Sequence[Candidate]] = field(default_factory=dict)
 
 
-CURATION = ("clip", "frames", "pairs used", "left out")
+CURATION = ("video", "frames", "pairs used", "left out")
+
+
+def _write_outcome(result: Adaptation, command: str) -> str:
+    """Write report.html and before_after.png into the folder of an adaptation; its figures for the terminal."""
+    account = Account(
+        command, result.starts, result.candidates, result.others, result.curated, result.judged, result.speeds
+    )
+    start, chosen, video = result.candidates[0], best(result.candidates), next(iter(result.shown.values()))
+    picture, _ = comparison(video[len(video) // 2], start.network, chosen.network)
+    write_image(result.out / "before_after.png", picture)
+    write_report(result.out / "report.html", account, result.folders, result.shown)
+    rows = [([one.name], one.figures) for one in (*result.others, *result.candidates)]
+    parts = ["\nOn your video, without ground truth (lower is better, except for the visible share):"]
+    parts += [tables.figure_table(["network"], rows, LABEL_FREE)]
+    if result.speeds:
+        parts += ["The presets:", tables.figure_table(["preset", "network"], speed_rows(account), AT_SPEED)]
+    before, after = start.figures["score"], chosen.figures["score"]
+    lines = [f"The result is '{chosen.name}': label-free score {before:.2f} at the start, {after:.2f} now."]
+    if FROM_LABELS in start.figures:
+        parts += [textwrap.fill(_MEANING, 120)]
+        lines += [lead(start, chosen)]
+    lines += [*speed_leads(account), f"Wrote {result.out}/network.safetensors, report.html and before_after.png."]
+    return "\n\n".join([*parts, "\n".join(lines)])
 
 
 def write_report(path: Path, account: Account, folders: Sequence[Path], shown: Mapping[str, Dataset]) -> None:
@@ -73,7 +103,7 @@ def write_report(path: Path, account: Account, folders: Sequence[Path], shown: M
         *map(page.note, account.starts),
         page.section("Figures", *figure_sections(account)),
         *(
-            [page.section("At the speeds", *speed_sections(account, next(iter(shown.values()))))]
+            [page.section("The presets", *speed_sections(account, next(iter(shown.values()))))]
             if account.speeds
             else []
         ),
@@ -85,7 +115,7 @@ def write_report(path: Path, account: Account, folders: Sequence[Path], shown: M
     ]
     if account.curated:
         body.append(page.section("Curation", page.table(CURATION, account.curated)))
-    page.write_page(path, page.page("Flow adapted to your footage", lead(start, result), body))
+    page.write_page(path, page.page("Flow adapted to your video", lead(start, result), body))
 
 
 def lead(start: Candidate, result: Candidate) -> str:
@@ -106,10 +136,9 @@ def figure_sections(account: Account) -> list[str]:
     figures = {one.name: one.figures for one in everyone}
     parts = [
         page.note(
-            "On the footage, without ground truth. Lower is better, except for the visible share. The score is the "
-            f"census distance; an occluded pixel counts as {CENSUS_OF_UNRELATED:g}. Known motion: the error where the "
-            "footage's own frames were moved by a flow that is known. Camera: the same for a pan, turn and zoom. "
-            "Composed: how far two flows in a row are from the one that skips a frame. The marked row is the result."
+            "On your video, without ground truth. Lower is better, except for the visible share. The score is the "
+            f"census distance; an occluded pixel counts as {CENSUS_OF_UNRELATED:g}. Consistency: between forward and "
+            f"backward flow. {_MEANING} The marked row is the result."
         ),
         figure_table(figures, LABEL_FREE, marked),
     ]
@@ -117,11 +146,6 @@ def figure_sections(account: Account) -> list[str]:
         parts += [page.note(f"Evaluated on {root}, which was not used for training or selection:")]
         parts += [figure_table({one.name: found[one.name] for one in everyone}, LABELLED, marked)]
     return parts
-
-
-def epe_key(root: str) -> str:
-    """The name of the figure that is a speed's EPE on a labelled set."""
-    return f"EPE px, {root}"
 
 
 def speed_rows(account: Account) -> list[Row]:
@@ -132,15 +156,15 @@ def speed_rows(account: Account) -> list[Row]:
 def speed_leads(account: Account) -> list[str]:
     """The outcome at each speed in one sentence."""
     speeds = account.speeds.items()
-    return [labels_lead(f"Speed {speed}", found[0], best(found, FROM_LABELS), "shipped") for speed, found in speeds]
+    return [labels_lead(f"Preset {speed}", found[0], best(found, FROM_LABELS), "shipped") for speed, found in speeds]
 
 
 def labels_lead(who: str, start: Candidate, result: Candidate, first: str = "original") -> str:
     """What came of learning labels, in one sentence; `first` is a word for the weights of the start."""
     if result is start:
-        return f"{who} keeps the {first} weights: the adapted ones did not pass every test."
+        return f"{who} keeps the {first} weights: the adapted ones did not pass validation."
     before, after = (one.figures[FROM_LABELS] for one in (start, result))
-    return f"{who} takes '{result.name}': {before:.3f} px from the labels at the start, {after:.3f} now."
+    return f"{who} takes '{result.name}': EPE to the pseudo-labels {before:.3f} px at the start, {after:.3f} now."
 
 
 def speed_sections(account: Account, footage: Dataset) -> list[str]:
@@ -148,8 +172,8 @@ def speed_sections(account: Account, footage: Dataset) -> list[str]:
     columns = [*AT_SPEED, *(Column(epe_key(root), epe_key(root), ".3f") for root in account.judged)]
     parts = [
         page.note(
-            "LadderFlow and its review, as predict runs them with this folder as its --checkpoint. The labels are "
-            "model-labelled, not the truth; of a long film they are those of pairs that LadderFlow did not learn."
+            "LadderFlow and the refiner, as predict runs them with this folder as its --checkpoint. Pseudo-labels "
+            "are no ground truth; of a long video these are of pairs that LadderFlow was not trained on."
         )
     ]
     for sentence, found in zip(speed_leads(account), account.speeds.values(), strict=True):
@@ -182,7 +206,7 @@ def charts(folders: Sequence[Path], start: float) -> list[str]:
     scores[0] = scores[0]._replace(points=[(0, start), *scores[0].points])
     losses = [line_of(turn, totals(stages[turn]), begins[turn], "loss") for turn in turns]
     return [
-        page.note("Label-free score on the footage:"),
+        page.note("Label-free score on your video:"),
         line_chart(scores, "step", "score", {"start": start}),
         page.note("Training loss; its terms differ between stages:"),
         line_chart(losses, "step", "loss"),

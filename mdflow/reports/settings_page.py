@@ -35,8 +35,6 @@ file (not for `adapt`):
     mdflow pretrain --config mine.yaml --set augment.crop=192x256 --set data.sources=[clips,more/clips]
 
 Flags override the file, and `--set` overrides both. A run folder's `config.yaml` holds all settings of that run.
-`mdflow adapt` with `--rounds`, `--init untrained` or a setting that only `pretrain` has goes by those of `pretrain` and
-`distill` ([why](adapt.md#learning-from-the-images-alone)).
 
 This page is made from `mdflow/config.py` by `make settings`.
 """
@@ -110,6 +108,12 @@ def own_defaults(kind: type[RunConfig]) -> str:
         key: value for key, value in flat(kind().model_dump(mode="json")).items() if usual.get(key, value) != value
     }
     sentences = [f"Other defaults here: {listed(changed)}."] if changed else []
+    if kind is AdaptConfig:
+        sentences.append(
+            f"The command and `mdflow.adapt` also have {listed(flat(config._ADAPTING))}; unless they are given, "
+            "the clock then decides the steps, and the video's shape the crop and `data.frame`. "
+            f"For FastFlowNet with Muon, `scenes` and `sparing` above 0: {listed(config._PRECONDITIONED)}."
+        )
     if kind is PretrainConfig:
         sentences.append(f"From new weights and without `--config`: {listed(flat(config._FROM_NOTHING))}.")
         sentences.append(f"Where it starts from trained weights: {listed(flat(trained_start()))}.")

@@ -9,9 +9,9 @@ import torch
 from films import blocks, write_moving
 from safetensors.torch import load_file
 
+from mdflow.adaptation._sources import divided
 from mdflow.commands import main
 from mdflow.commands.adapt import open_labelled
-from mdflow.commands.adapt_footage import divided
 from mdflow.data.io import write_flow, write_image
 from mdflow.data.packing.packed import MAGIC
 from mdflow.errors import InputError

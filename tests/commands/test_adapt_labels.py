@@ -8,11 +8,12 @@ import yaml
 from films import write_moving
 from safetensors.torch import load_file
 
+from mdflow.adaptation import _network_stage
 from mdflow.adaptation.footage import crop_for
-from mdflow.commands import adapt_labels, main
+from mdflow.commands import main
 from mdflow.commands.adapt import add_arguments
-from mdflow.commands.adapt_settings import config_of, stages_of
 from mdflow.config import AdaptConfig, DistillConfig, PretrainConfig
+from mdflow.legacy.adapt_settings import config_of, stages_of
 from mdflow.training import async_steps as overlap
 from mdflow.training.runs.folder import read_checkpoint
 from mdflow.training.runs.history import read_metrics
@@ -29,7 +30,7 @@ def frames(tmp_path):
 @pytest.fixture(autouse=True)
 def alone(monkeypatch):
     """The strong network would take most of a test's time."""
-    monkeypatch.setattr(adapt_labels, "COMMITTEE", {"dis": {}})
+    monkeypatch.setattr(_network_stage, "COMMITTEE", {"dis": {}})
 
 
 def test_the_network_learns_labels_that_stay_in_the_run(tmp_path, frames, capsys):
@@ -37,7 +38,7 @@ def test_the_network_learns_labels_that_stay_in_the_run(tmp_path, frames, capsys
     command = ["adapt", str(frames), "-o", str(run), *FEW]
     assert main(command) == 0
     printed = capsys.readouterr().out
-    assert "adapted to the footage" in printed and "known motion px" in (run / "report.html").read_text()
+    assert "\nadapted " in printed and "EPE, warped frames" in (run / "report.html").read_text()
     assert len(list((run / "labels").glob("*.npz"))) == 3
     before = load_file(run / "footage" / "checkpoints" / "best_footage.safetensors")
     assert main(command) == 2
@@ -57,7 +58,7 @@ def test_the_curve_of_the_report_is_of_the_pairs_that_its_start_is(tmp_path, cap
 
 def test_it_takes_as_many_steps_as_the_minutes_have(tmp_path, frames, monkeypatch):
     given = []
-    monkeypatch.setattr(adapt_labels.footage, "steps_in", lambda seconds, *_: given.append(seconds) or 3)
+    monkeypatch.setattr(_network_stage.footage, "steps_in", lambda seconds, *_: given.append(seconds) or 3)
     timed = [*FEW[2:4], *FEW[4:], "--minutes", "5"]
     assert main(["adapt", str(frames), "-o", str(tmp_path / "run"), *timed]) == 0
     assert 60 < given[0] < 300
@@ -101,13 +102,15 @@ def test_the_crop_has_the_shape_of_the_footage(frame, crop):
 
 
 def test_the_clock_ends_a_training_that_was_planned_too_long(tmp_path, frames, monkeypatch):
-    monkeypatch.setattr(adapt_labels.footage, "steps_in", lambda *_: 3000)
-    monkeypatch.setattr(adapt_labels.footage, "FEWEST", 10)
+    monkeypatch.setattr(_network_stage.footage, "steps_in", lambda *_: 3000)
+    monkeypatch.setattr(_network_stage.footage, "FEWEST", 10)
     command = ["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW[2:], "--set", "close=0", "--minutes", "0.001"]
     for words in (command, [*command, "--resume"]):
         assert main(words) == 0
         assert read_checkpoint(tmp_path / "run/footage/checkpoints/last_footage")["step"] == 10
-    assert all(name in (tmp_path / "run" / "report.html").read_text() for name in ("camera px", "composed px"))
+    assert all(
+        name in (tmp_path / "run" / "report.html").read_text() for name in ("EPE, camera motion", "3-frame error px")
+    )
 
 
 @pytest.mark.parametrize(("setting", "coarse"), [("near=100", False), ("near=0", True), ("wide=1", True)])
@@ -151,12 +154,15 @@ def test_sparing_steps_teach_the_finest_level_alone_near_the_labels(tmp_path, fr
     ("given", "overlaps"),
     [(["--minutes", "0.001"], True), (FEW[:2], False), (["--minutes", "0.001", "--set", "deterministic=true"], False)],
 )
-def test_steps_overlap_only_where_a_run_cannot_be_repeated_anyway(tmp_path, frames, monkeypatch, given, overlaps):
+def test_steps_overlap_only_where_a_run_cannot_be_repeated_anyway(
+    tmp_path, frames, monkeypatch, capsys, given, overlaps
+):
     made, real = [], overlap.Overlap
     monkeypatch.setattr(overlap, "Overlap", lambda learner, *rest: made.append(learner.name) or real(learner, *rest))
-    monkeypatch.setattr(adapt_labels.footage, "FEWEST", 3)
+    monkeypatch.setattr(_network_stage.footage, "FEWEST", 3)
     assert main(["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW[2:], "--set", "speeds=0.25", *given]) == 0
     assert made == ["fastflownet", "ladderflow"] * overlaps
+    assert ("too short for the least, 3 steps" in capsys.readouterr().out) == ("--minutes" in given)
     assert "decoder2" in learned_in(tmp_path / "run")
 
 

@@ -8,9 +8,11 @@ import pytest
 import torch
 from films import write_moving
 
+from mdflow.adaptation import _network_stage, _preset_stage
+from mdflow.adaptation._preset_stage import at_speed, held_apart, save_speeds, speeds_of
+from mdflow.adaptation._selection import Candidate
 from mdflow.adaptation.ensemble import Labelled
-from mdflow.commands import adapt_labels, adapt_speeds, main
-from mdflow.commands.adapt_speeds import at_speed, held_apart, save_speeds, speeds_of
+from mdflow.commands import main
 from mdflow.config import AdaptConfig
 from mdflow.data.io import read_flow, read_image
 from mdflow.errors import InputError
@@ -20,7 +22,6 @@ from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import save_network
 from mdflow.opencv import DenseFlow
 from mdflow.system.stopping import Stopped
-from mdflow.training.adapt import Candidate
 from mdflow.training.runs.folder import read_checkpoint
 from teachers import load
 
@@ -42,7 +43,7 @@ def pair(frames):
 @pytest.fixture(autouse=True)
 def alone(monkeypatch):
     """The strong network would take most of a test's time."""
-    monkeypatch.setattr(adapt_labels, "COMMITTEE", {"dis": {}})
+    monkeypatch.setattr(_network_stage, "COMMITTEE", {"dis": {}})
 
 
 def changed(name, by):
@@ -71,8 +72,8 @@ def test_the_command_that_adapt_prints_uses_what_it_learned(tmp_path, frames, ca
     monkeypatch.chdir(tmp_path)
     assert main(["adapt", "frames", "-o", "my run", "--steps", "2", *FEW]) == 0
     printed = capsys.readouterr().out
-    assert "Speed fast " in printed and "Speed balanced " in printed
-    assert "from the labels px" in (tmp_path / "my run/report.html").read_text()
+    assert "Preset fast " in printed and "Preset balanced " in printed
+    assert "EPE to pseudo-labels" in (tmp_path / "my run/report.html").read_text()
     assert main(shlex.split(printed.split("Use it:")[1])[1:]) == 0
     assert "Its weights are my run/speeds/balanced.safetensors" in capsys.readouterr().out
 
@@ -91,12 +92,12 @@ def test_a_run_that_is_stopped_in_its_last_stage_goes_on_to_the_steps_of_its_clo
         train(**arguments | {"steps": 2, "replan": None})
         raise Stopped("Stopped.")
 
-    train = adapt_speeds.train
-    monkeypatch.setattr(adapt_labels.footage, "steps_in", lambda *_: 3)
-    monkeypatch.setattr(adapt_speeds, "train", stopped)
+    train = _preset_stage.train
+    monkeypatch.setattr(_network_stage.footage, "steps_in", lambda *_: 3)
+    monkeypatch.setattr(_preset_stage, "train", stopped)
     command = ["adapt", str(frames), "-o", str(tmp_path / "run"), "--speed", "fast", *FEW]
     assert main(command) != 0
-    monkeypatch.setattr(adapt_speeds, "train", train)
+    monkeypatch.setattr(_preset_stage, "train", train)
     assert main([*command, "--resume"]) == 0
     assert read_checkpoint(tmp_path / "run/speeds/checkpoints/last_sketch")["step"] == 5
 

@@ -78,7 +78,7 @@ def test_the_flow_is_right(case):
 
 @pytest.mark.parametrize("case", ["evaluate", "evaluate without labels", "supervise", "pretrain", "distill", "adapt"])
 def test_a_command_runs(case, monkeypatch):
-    monkeypatch.setattr("mdflow.commands.adapt_labels.COMMITTEE", {"ladderflow": {}, "dis": {}})  # light ones
+    monkeypatch.setattr("mdflow.adaptation._network_stage.COMMITTEE", {"ladderflow": {}, "dis": {}})  # light ones
     on_the_second_gpu(case)
 
 

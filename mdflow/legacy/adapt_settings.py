@@ -1,21 +1,24 @@
-"""The settings of each stage of `mdflow adapt`, from its flags."""
+"""The stages that the flags of `mdflow adapt` ask for, and the settings of those that learn by photometric loss."""
 
 import argparse
-from functools import partial
 from typing import Any
 
-from mdflow.adaptation.footage import STAGE, frame_for
-from mdflow.adaptation.projected_muon import spares
-from mdflow.commands.adapt_labels import for_steps
-from mdflow.config import SHIPPED, UNTRAINED, AdaptConfig, DistillConfig, PretrainConfig
+from mdflow.adaptation._settings import (
+    SIZE,
+    STEPS,
+    can_spare,  # noqa: F401 (imported from here too)
+    config_for,
+    derived_settings,
+    refuse_out,
+)
+from mdflow.config import _PRECONDITIONED, SHIPPED, UNTRAINED, AdaptConfig, DistillConfig, PretrainConfig
 from mdflow.errors import InputError
 from mdflow.system.settings import build, split_setting
 from mdflow.training.pretrain import trained_start
 from mdflow.training.runs.folder import run_config
-from teachers import has_shipped, known_name
+from teachers import has_shipped
 
-STEPS, SIZE, STUDENT = 400, [192, 256], "raft_small"
-SPARING = {"sparing": 6.0, "fading": 0.005, "slow_pace": 0.3, "detail": 0.0, "trust": 1.0}  # docs/ablation.md
+STUDENT, SPARING = "raft_small", _PRECONDITIONED
 AnyStage = PretrainConfig | DistillConfig | AdaptConfig
 
 
@@ -42,8 +45,7 @@ def rounds_of(arguments: argparse.Namespace) -> int:
 def refuse_what_has_no_effect(arguments: argparse.Namespace) -> None:
     """Raise InputError for settings of rounds that are not asked for, and for folders of stages."""
     keys = [split_setting(setting)[0] for setting in arguments.set]
-    if "out" in keys:
-        raise InputError("The run folder is set by -o; leave out --set out.")
+    refuse_out(arguments.set)
     if arguments.rounds:
         return
     given = {"--student": arguments.student, "--student-init": arguments.student_init}
@@ -58,10 +60,13 @@ def refuse_what_has_no_effect(arguments: argparse.Namespace) -> None:
 def config_of(kind: type[AnyStage], arguments: argparse.Namespace, footage: bool, roots: list[str]) -> AnyStage:
     """A stage's config: a budget that a CPU can bear, then the flags, then those of --set that it knows."""
     pretraining, each_round = steps_of(arguments)
+    overrides = [setting for setting in arguments.set if belongs(setting, kind)]
+    flags = {"batch_size": arguments.batch_size, "seed": arguments.seed, "device": arguments.device}
+    flags["data__sources"] = ([str(arguments.out / "curated")] if footage else []) + roots
     if kind is AdaptConfig:
-        folder, steps = STAGE, pretraining
-        own, typed = label_settings(arguments), typed_network(arguments)
-    elif kind is PretrainConfig:
+        flags |= typed_network(arguments)
+        return config_for(arguments.out, arguments.resume, overrides, arguments.steps, arguments.size, **flags)
+    if kind is PretrainConfig:
         folder, steps = "pretrain", pretraining
         own, typed = pretrain_settings(arguments), typed_network(arguments)
     else:
@@ -78,30 +83,9 @@ def config_of(kind: type[AnyStage], arguments: argparse.Namespace, footage: bool
         "data": {"frame": [3 * height // 2, 3 * width // 2]},
         "augment": {"crop": [height, width]},
     }
-    configured = partial(
-        run_config,
-        kind,
-        arguments.resume,
-        overrides=[setting for setting in arguments.set if belongs(setting, kind)],
-        out=arguments.out / folder,
-        steps=None if arguments.steps is None else steps,
-        batch_size=arguments.batch_size,
-        augment__crop=arguments.size,
-        seed=arguments.seed,
-        device=arguments.device,
-        data__sources=([str(arguments.out / "curated")] if footage else []) + roots,
-        **typed,
-    )
-    if kind is AdaptConfig and can_spare(config := configured(base=shared | own | SPARING)):
-        return config
-    return configured(base=shared | own)
-
-
-def can_spare(config: AnyStage) -> bool:
-    """Whether sparing steps are taken: they were measured for FastFlowNet, and are a kind of Muon."""
-    if not isinstance(config, AdaptConfig):
-        return False
-    return spares(config) and config.optimiser.orthogonal and known_name(config.network.name) == "fastflownet"
+    flags |= {"out": arguments.out / folder, "steps": None if arguments.steps is None else steps}
+    flags |= {"augment__crop": arguments.size} | typed
+    return run_config(kind, arguments.resume, None, overrides, shared | own, **flags)
 
 
 def steps_of(arguments: argparse.Namespace) -> tuple[int, int]:
@@ -121,7 +105,8 @@ def steps_of(arguments: argparse.Namespace) -> tuple[int, int]:
 def belongs(setting: str, kind: type[AnyStage]) -> bool:
     """Whether a --set is this stage's: one of the other stage alone is not."""
     key = split_setting(setting)[0].partition(".")[0]
-    return key in kind.model_fields or key not in {**PretrainConfig.model_fields, **DistillConfig.model_fields}
+    theirs = {*PretrainConfig.model_fields, *DistillConfig.model_fields} - {"minutes"}  # which is a flag here
+    return key in kind.model_fields or key not in theirs
 
 
 def typed_network(arguments: argparse.Namespace) -> dict[str, Any]:
@@ -141,18 +126,15 @@ def typed_pair(arguments: argparse.Namespace) -> dict[str, Any]:
 
 
 def label_settings(arguments: argparse.Namespace) -> dict[str, Any]:
-    """What learning the labels alone has: frames are shrunk to the crop, and judged twice."""
-    steps, (height, width) = STEPS if arguments.steps is None else arguments.steps, arguments.size or SIZE
-    keys = {split_setting(one)[0] for one in arguments.set}
-    decided = {"near": 0} if keys & {"wide", "coarse", "features", "overview"} else {}
-    return {"data": {"frame": frame_for((height, width))}} | for_steps(steps) | decided
+    """What learning pseudo-labels alone has."""
+    return derived_settings(arguments.steps, arguments.size, arguments.set)
 
 
 def pretrain_settings(arguments: argparse.Namespace) -> dict[str, Any]:
     """What pretraining alone has.
 
-    Trained weights do not gain by their own flow on augmented frames in so few steps (docs/ablation.md); what
-    they know of the pixels that leave the frame is kept (docs/adapt.md).
+    Trained weights do not gain by their own flow on augmented frames in so few steps; what they know of the pixels
+    that leave the frame is kept.
     """
     start = arguments.init or SHIPPED
     settings: dict[str, Any] = {"network": {"name": arguments.network or "fastflownet", "init": start}}

@@ -1,4 +1,4 @@
-"""The end of `mdflow adapt`: the network of the speeds learns the labels too, and is judged behind their review."""
+"""The second stage of `adapt`: the presets' network learns the pseudo-labels, and is validated behind the refiner."""
 
 import shutil
 import time
@@ -8,10 +8,10 @@ from pathlib import Path
 
 from mdflow.adaptation import footage
 from mdflow.adaptation import preset_steps as sketching
+from mdflow.adaptation._network_stage import REPORTING, Plan, candidates_of, labels_folder, on_time
+from mdflow.adaptation._selection import Candidate, TrainingSplit, best, judged
 from mdflow.adaptation.ensemble import Confirmed, Labelled
 from mdflow.adaptation.projected_muon import optimiser_for
-from mdflow.commands.adapt_labels import REPORTING, Plan, candidates_of, labels_folder, on_time
-from mdflow.commands.training import make_network
 from mdflow.config import SHIPPED, AdaptConfig, NetworkConfig, SupervisedConfig
 from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset
@@ -24,7 +24,7 @@ from mdflow.inference.presets import shipped_network, usual_network
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import build
-from mdflow.training.adapt import Candidate, TrainingSplit, best, judged
+from mdflow.training._start import make_network
 from mdflow.training.deadline import Deadline
 from mdflow.training.loop import train
 from mdflow.training.runs.folder import begun, open_run

@@ -1,4 +1,4 @@
-"""How `mdflow adapt` uses its minutes: labels for the footage first, then as many steps as there is time for."""
+"""The first stage of `adapt`: pseudo-labels for the video, then as many steps on them as there is time for."""
 
 import shutil
 import time
@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from mdflow.adaptation import footage
+from mdflow.adaptation._selection import Candidate, Stage, TrainingSplit, best, between, judged
 from mdflow.adaptation.ensemble import Committee, Confirmed, label
 from mdflow.adaptation.hard_examples import Disputed
 from mdflow.adaptation.projected_muon import spares
@@ -21,7 +22,6 @@ from mdflow.evaluation.known_motion import KnownMotion, with_camera
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import dump
 from mdflow.system.storage import write_whole
-from mdflow.training.adapt import Candidate, Stage, TrainingSplit, best, between, judged
 from mdflow.training.deadline import Deadline
 from mdflow.training.loop import Examine
 from mdflow.training.runs.folder import begun, open_run
@@ -33,7 +33,7 @@ CHOOSING = 2  # the same for this stage, whose judgement is larger
 LABELLING = 0.3  # the share of this stage's time in which pairs are labelled
 FEATURES = 0.4  # where only detail is learned, without `sparing`: the encoder serves fast motion too, and forgets it
 OVERVIEW = 0.5  # the same: unwatched, the coarse levels behind it come to slip on the footage's repeating surfaces
-# Who sees the footage beside the network itself: what costs least for its labels (docs/ablation.md).
+# The teacher ensemble beside the network itself: what costs least for its pseudo-labels (benchmarks/labels.py).
 COMMITTEE: dict[str, dict[str, Any]] = {
     "fastflownet": {"fine_iterations": 1},
     "raft_small": {"iterations": 8, "fine_iterations": 0, "finest_iterations": 0},
@@ -80,7 +80,7 @@ def learn_labels(
     size = max(size_for(frame), config.data.frame)
     found = label(data.training, committee, place, size, config.pairs, limit, finer=1)
     labels = Disputed(Cached(Confirmed(found)), network)
-    print(f"{len(labels)} pairs are labelled; {network.name} differs from them by {labels.mean:.2f} px.", flush=True)
+    print(f"{len(labels)} pairs have pseudo-labels; {network.name}'s EPE to them is {labels.mean:.2f} px.", flush=True)
     judging = time.monotonic()
     known = KnownMotion(Examiner(data.held_out, config.score_pairs), labels, config.score_pairs)
     known = with_camera(known, data.held_out, 2 * config.score_pairs)
@@ -91,7 +91,7 @@ def learn_labels(
     deadline = None
     if not goes_on:
         if labels.mean < config.near and config.close and "finest" in network.parameter_groups:
-            print("That is near, so only detail is learned.", flush=True)
+            print("That is close already, so the coarse levels are frozen.", flush=True)
             encoder = {"features": 0.0} if spares(config) else {"features": FEATURES, "overview": OVERVIEW}
             config = config.model_copy(update={"wide": 0.0, "coarse": False} | encoder)
         if plan.minutes is not None:
@@ -99,6 +99,8 @@ def learn_labels(
             deadline = Deadline(left, config.steps, footage.FEWEST, footage.MOST)
             deadline.steps = footage.steps_in(left, network, config, labels)
             config = config.model_copy(update=for_steps(deadline.steps))
+            if deadline.steps == footage.FEWEST:
+                print(f"The time left is too short for the least, {footage.FEWEST} steps; it takes longer.", flush=True)
         folder = open_run(config, plan.resume, plan.overwrite)
         folder.keep_start(network=network)
     with on_time(config, deadline):
@@ -130,7 +132,7 @@ def candidates_of(
     start: Candidate, trained: FlowNetwork, trust: float, examine: Examine, by: str = "score"
 ) -> list[Candidate]:
     """The start, the adapted network, and where that is no better `by` a figure one that goes half as far."""
-    found = [start, judged("adapted to the footage", between(start.network, trained, trust), examine)]
+    found = [start, judged("adapted", between(start.network, trained, trust), examine)]
     if best(found, by) is start:
         found.append(judged("adapted half as far", between(start.network, trained, trust / 2), examine))
     return found

@@ -1,20 +1,29 @@
-"""The footage that `mdflow adapt` learns from: clips to curate, and data sets."""
+"""What `adapt` learns from: videos to curate, and data sets."""
 
-import argparse
 import json
 import shutil
 from pathlib import Path
-from typing import Any
+from typing import Any, Protocol
 
-from mdflow.commands.curate import clips_of, curate_all
 from mdflow.data import DATASETS, known_layout, recognise
-from mdflow.data.curation.curate import Rules
+from mdflow.data.curation.curate import Curation, Rules, curate
 from mdflow.data.curation.curated import PAIRS_FILE, extract, require_apart
 from mdflow.data.decoding.pixels import write_bytes
+from mdflow.data.reading.clips import clips_of
 from mdflow.errors import InputError
 from mdflow.inference.outputs.results import make_folder
 
 FOOTAGE = ("video", "frames")  # of mdflow.data.DATASETS: what is curated
+
+
+class _Start(Protocol):
+    """What is to be done with a run that is there already."""
+
+    @property
+    def resume(self) -> bool: ...
+
+    @property
+    def overwrite(self) -> bool: ...
 
 
 def divided(sources: list[str]) -> tuple[list[Path], list[str]]:
@@ -31,7 +40,7 @@ def is_set(source: str) -> bool:
     return (recognise(path) if path.is_dir() else known_layout(path)) not in FOOTAGE
 
 
-def curated_once(clips: list[Path], folder: Path, arguments: argparse.Namespace) -> list[list[str]]:
+def curated_once(clips: list[Path], folder: Path, arguments: _Start) -> list[list[str]]:
     """Curate the clips into `folder` unless an earlier start did; a row of the report for each clip."""
     record, names = folder / "clips.json", [str(clip) for clip in clips]
     anew = arguments.overwrite and not arguments.resume
@@ -49,6 +58,22 @@ def curated_once(clips: list[Path], folder: Path, arguments: argparse.Namespace)
     reports = [json.loads(path.read_text(encoding="utf-8")) for path in folder.glob("*.json")]
     found = {report["source"]: report for report in reports if "source" in report}
     return [curation_row(name, found.get(name)) for name in names]
+
+
+def curate_all(clips: list[Path], rules: Rules) -> list[Curation]:
+    """Curate each clip and print its figures; say which of several cannot be used."""
+    curations, refused = [], []
+    for clip in clips:
+        try:
+            curations.append(curate(clip, rules))
+            print(curations[-1].summary(), flush=True)
+        except InputError as error:
+            refused.append(str(error))
+            if len(clips) > 1:
+                print(f"left out: {error}", flush=True)
+    if not curations:
+        raise InputError(refused[0] if len(refused) == 1 else f"None of {len(refused)} clips can be used.")
+    return curations
 
 
 def refuse_clips_in(folder: Path, clips: list[Path]) -> None:

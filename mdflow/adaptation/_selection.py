@@ -1,4 +1,4 @@
-"""Adapting a network to one kind of footage: the stages of MDFlow from given weights, and a choice without labels."""
+"""Model selection without ground truth: the candidates of an adaptation, and which of them is the result."""
 
 import copy
 import math
@@ -14,11 +14,8 @@ from mdflow.data.previous import before
 from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation.at_speed import FROM_LABELS
 from mdflow.evaluation.composed import COMPOSED
-from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import CAMERA, KNOWN
-from mdflow.networks.checkpoint import load_network
 from mdflow.networks.network import FlowNetwork
-from mdflow.training import distill, pretrain
 from mdflow.training.loop import Examine
 from mdflow.training.runs.folder import RunFolder
 
@@ -54,9 +51,6 @@ class TrainingSplit:
     held_out: Dataset
 
 
-Footage = TrainingSplit  # its name in release 0.1
-
-
 class Shrunk:
     """A dataset whose frames are at most `width` pixels wide: what a large video is judged at in bearable time."""
 
@@ -76,31 +70,6 @@ class Shrunk:
     def before(self, index: int) -> int | None:
         """The pair whose second frame is the first of this pair."""
         return before(self.dataset, index)
-
-
-def adapt(
-    pretraining: Stage[PretrainConfig],
-    rounds: Stage[DistillConfig] | None,
-    network: FlowNetwork,
-    student: FlowNetwork | None,
-    data: TrainingSplit,
-) -> list[Candidate]:
-    """Pretrain `network` on the footage, then let it and `student` teach each other; the candidates, start first.
-
-    After the first stage the network goes on from the best candidate, which may be the start. Without `rounds` there
-    is no second stage. Both networks are trained in place. A stage whose checkpoint is in its folder is resumed.
-    """
-    examine = Examiner(data.held_out, pretraining.config.score_pairs)
-    found = [judged("start", network, examine)]
-    pretrain.run(pretraining.config, network, data.training, data.held_out, pretraining.folder)
-    found += kept(pretraining.folder, "pretrain", "pretrained on the footage", examine)
-    if rounds is None or student is None:
-        return found
-    network.load_state_dict(best(found).network.state_dict())
-    distill.run(rounds.config, network, student, data.training, data.held_out, rounds.folder)
-    for number in range(1, rounds.config.rounds + 1):
-        found += kept(rounds.folder, f"round{number}_teacher", f"distilled from the student, round {number}", examine)
-    return found
 
 
 def best(candidates: Sequence[Candidate], by: str = "score") -> Candidate:
@@ -145,9 +114,3 @@ def judged(name: str, network: FlowNetwork, examine: Examine) -> Candidate:
     """A candidate that is a copy of the network as it is now."""
     unchanging = copy.deepcopy(network).eval()
     return Candidate(name, unchanging, examine(unchanging).figures)
-
-
-def kept(folder: RunFolder, stage: str, name: str, examine: Examine) -> list[Candidate]:
-    """The checkpoint that a stage kept as its best; none if no step of it gave finite flow."""
-    path = folder.path / "checkpoints" / f"best_{stage}.safetensors"
-    return [judged(name, load_network(path), examine)] if path.exists() else []

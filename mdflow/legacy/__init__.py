@@ -1,0 +1,1 @@
+"""What only older programs and stored runs reach. Nothing new builds on it."""

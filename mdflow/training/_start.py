@@ -1,0 +1,63 @@
+"""What a training starts from, by its config: the network and the data."""
+
+from collections.abc import Sequence
+
+import torch
+
+from mdflow.config import _FROM_TEACHER, AUTO, SHIPPED, UNTRAINED, NetworkConfig, RunConfig, SuperviseConfig
+from mdflow.data import open_datasets
+from mdflow.data.batches import Cached
+from mdflow.data.sample import Dataset
+from mdflow.data.tolerant import Tolerant
+from mdflow.errors import InputError
+from mdflow.networks.network import FlowNetwork
+from mdflow.training.devices import pick_device
+from teachers import has_shipped, load, untrained
+
+
+def make_network(config: NetworkConfig, run: RunConfig) -> FlowNetwork:
+    """The network to train, from config.init: a file's weights with the options recorded there, or new by the seed.
+
+    Raises InputError if it has nothing to train, or cannot take the run's crops.
+    """
+    torch.manual_seed(run.seed)
+    start = start_of(config)
+    if start == UNTRAINED:
+        network = untrained(config.name, **config.options)
+    else:
+        network = load(config.name, None if start == SHIPPED else start, **config.options)
+    if not any(parameter.requires_grad for parameter in network.parameters()):
+        raise InputError(f"'{config.name}' has no weights to train; choose another network.")
+    height, width = run.augment.crop
+    if height % network.stride or width % network.stride:
+        raise InputError(
+            f"The crop {height}x{width} does not fit '{config.name}'; give a --size of multiples of {network.stride}."
+        )
+    return network.to(pick_device(run.device))
+
+
+def start_of(config: NetworkConfig) -> str:
+    """Where the network's weights come from: a file, SHIPPED or UNTRAINED."""
+    start = str(config.init)
+    if start == AUTO:
+        start = SHIPPED if has_shipped(config.name) else UNTRAINED
+    return start
+
+
+def origin_of(config: NetworkConfig) -> str:
+    """Where the network's weights come from, for people."""
+    start = start_of(config)
+    words = {UNTRAINED: "scratch", SHIPPED: "the shipped weights", _FROM_TEACHER: "the teacher's weights"}
+    return f"from {words.get(start, start)}"
+
+
+def open_training_data(config: RunConfig) -> Dataset:
+    """The dataset to train on, in memory if config.data.cache."""
+    dataset = Tolerant(open_sources(config, config.data.sources), config.data.unreadable)
+    return Cached(dataset) if config.data.cache else dataset
+
+
+def open_sources(config: RunConfig, sources: Sequence[str], **synthetic: object) -> Dataset:
+    """The sources, of which a supervised run takes the labelled pairs; `synthetic` replaces settings of that set."""
+    settings = config.data.synthetic.model_dump() | synthetic
+    return open_datasets(sources, labelled=isinstance(config, SuperviseConfig), **settings)
