@@ -15,6 +15,7 @@ SLOW = (  # files and folders whose tests train, export, start processes or comp
     "data/curation",
     "demo_page/test_browser.py",
     "demo_page/test_static_page.py",
+    "demo_page/test_static_presets.py",
     "deployment",
     "evaluation/test_evaluate.py",
     "examples",

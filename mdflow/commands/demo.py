@@ -13,15 +13,20 @@ from mdflow.demo_page.desk import Desk, Networks, numbered
 from mdflow.demo_page.upload import Limits
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError, missing
+from mdflow.inference._core_preset import recipe
+from mdflow.inference.adapted import is_run
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.presets import preset, shipped_network
+from mdflow.inference.presets import SKETCHERS, own_network, shipped_network
+from mdflow.inference.refiner._packing import Recipe
 from mdflow.networks.network import FlowNetwork
 from mdflow.training.loop import pick_device
 
 NETWORKS = ("dis",)
 SPEEDS = ("balanced", "fast", "best")
+_STATIC_SPEEDS = ("fast", "fastest", "balanced", "best")
+_ADAPTED_SPEEDS = ("fast", "balanced")  # those that `mdflow adapt` learns for; with all four a page is above 3 MB
 HOST = "127.0.0.1"
-SIZE = (320, 448)  # of the page for any web server: a second a pair or less
+SIZE = (320, 448)  # on the page for any web server
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -37,24 +42,25 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         "--static",
         type=Path,
         metavar="FOLDER",
-        help="write a static page instead, whose networks run in the browser",
+        help="write a static page instead, which computes in the browser",
     )
     parser.add_argument(
         "--size",
         type=parse_size,
         default=SIZE,
         metavar="HxW",
-        help="with --static: size of the frames for the networks",
+        help="with --static: size of the frames for a --network, and of a camera's",
     )
     parser.add_argument(
         "--runtime",
         type=Path,
         metavar="FOLDER",
-        help="with --static: unpacked onnxruntime-web package (default: downloaded by npm)",
+        help="with --static and --network: unpacked onnxruntime-web package (default: downloaded by npm)",
     )
     parser.add_argument("--overwrite", action="store_true", help="with --static: write into a folder that is not empty")
-    add_speed_argument(
-        parser, "add the network that predict uses at this speed; may be repeated", action="append", default=[]
+    add_speed_argument(parser, "offer this preset; may be repeated", action="append", default=[])
+    parser.add_argument(
+        "--checkpoint", metavar="FILE", help="weights of the speeds: a folder of mdflow adapt, or a .safetensors file"
     )
     parser.add_argument("--host", default=HOST, help="address to listen on (default: this machine only)")
     parser.add_argument("--port", type=int, help="default: the first free port from 7860")
@@ -67,6 +73,9 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 def run(arguments: argparse.Namespace) -> None:
     """Serve until interrupted; what was uploaded and shown is removed at the end."""
     check_numbers(arguments)
+    checkpoint = getattr(arguments, "checkpoint", None)  # a program may have made the arguments itself
+    if checkpoint:
+        _check_checkpoint(arguments)
     if arguments.static:
         write_static(arguments)
         return
@@ -74,7 +83,8 @@ def run(arguments: argparse.Namespace) -> None:
     device = pick_device(arguments.device)
     chosen = arguments.network or arguments.speed
     speeds, others = (arguments.speed, arguments.network or []) if chosen else (SPEEDS, NETWORKS)
-    networks = {speed: Predictor(speed=speed, device=device) for speed in speeds} | open_networks(others, device)
+    presets = {speed: Predictor(speed=speed, device=device, checkpoint=checkpoint) for speed in speeds}
+    networks = presets | open_networks(others, device)
     with tempfile.TemporaryDirectory(prefix="mdflow-demo-") as folder:
         serve(Desk(networks, Path(folder), limits, device), arguments.host, arguments.port)
 
@@ -90,14 +100,35 @@ def write_static(arguments: argparse.Namespace) -> None:
         if isinstance(network, OnnxPredictor):
             raise InputError(f"'{text}' is an ONNX file; --static takes a network, which it exports itself.")
         networks[numbered(name if file is None else f"{name}, {Path(file).stem}", networks)] = network
-    # The network of a speed alone: a browser has no refinement, and takes several times as long as the machine could.
-    for speed in arguments.speed:
-        networks[f"{preset(speed).network}, {speed}"] = shipped_network(speed)
-    if not networks:
-        networks[preset("fast").network] = shipped_network("fast")
+    checkpoint = getattr(arguments, "checkpoint", None)
+    usual = _ADAPTED_SPEEDS if checkpoint else _STATIC_SPEEDS
+    speeds = arguments.speed or (() if networks else usual)
+    presets = {speed: _recipe_at(speed, checkpoint) for speed in speeds}
     require_empty_folder(arguments.static, arguments.overwrite)
-    write_page(arguments.static, networks, arguments.size, arguments.runtime)
+    write_page(arguments.static, networks, arguments.size, arguments.runtime, presets)
     print(f"Wrote the page to {arguments.static}. Try it: python -m http.server -d {arguments.static}")
+
+
+def _recipe_at(speed: str, checkpoint: str | None) -> Recipe:
+    """A preset for the core, with the shipped weights or those of a checkpoint."""
+    usual = SKETCHERS[speed]
+    network = own_network(speed, checkpoint, usual.network) if checkpoint else shipped_network(speed, usual.network)
+    found = recipe(speed, network, usual.fit)
+    if found is None:
+        raise InputError(
+            f"For the speed {speed}, '{checkpoint}' has a {network.name} that the C library cannot compute; choose "
+            f"another --speed, make weights by `mdflow adapt --speed {speed}`, or give --network {network.name}=FILE."
+        )
+    return found
+
+
+def _check_checkpoint(arguments: argparse.Namespace) -> None:
+    """Raise InputError for a --checkpoint that no speed would take."""
+    given = arguments.checkpoint
+    if arguments.network and not arguments.speed:
+        raise InputError("--checkpoint is for the speeds; add --speed, or give a network's as --network NAME=FILE.")
+    if not is_run(given) and not (Path(given).is_file() and Path(given).suffix == ".safetensors"):
+        raise InputError(f"'{given}' is neither the folder of a finished `mdflow adapt` nor a .safetensors file.")
 
 
 def check_numbers(arguments: argparse.Namespace) -> None:

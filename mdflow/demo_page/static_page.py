@@ -1,4 +1,8 @@
-"""A page that any web server can hand out: the network runs in the visitor's browser, by ONNX Runtime's web build."""
+"""A page that any web server can hand out, and that computes in the visitor's browser.
+
+Presets run in the core as WebAssembly (presets/mdflow.wasm, which scripts/build_page_module.sh makes), other networks
+in ONNX Runtime's web build.
+"""
 
 import json
 import shutil
@@ -12,6 +16,7 @@ from pathlib import Path
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.errors import InputError
 from mdflow.inference.outputs.results import make_folder
+from mdflow.inference.refiner._packing import Recipe, packed
 from mdflow.networks.network import FlowNetwork
 
 PACKAGE, VERSION = "onnxruntime-web", "1.31.1"
@@ -23,21 +28,37 @@ LICENSE_TEXT = (
 )
 
 
-def write_page(folder: Path, networks: Mapping[str, FlowNetwork], size: tuple[int, int], runtime: Path | None) -> None:
-    """Write the page into `folder`, with the networks by the names that it shows.
+def write_page(
+    folder: Path,
+    networks: Mapping[str, FlowNetwork],
+    size: tuple[int, int],
+    runtime: Path | None,
+    presets: Mapping[str, Recipe] | None = None,
+) -> None:
+    """Write the page into `folder`, with the networks by the names that it shows, and the presets by their speeds.
 
-    size: (height, width) of the frames as a network sees them; others are scaled to fit. runtime: an unpacked
-    onnxruntime-web, else npm brings it. InputError where there is neither, or for a network that cannot be exported.
+    size: (height, width) of the frames as a network sees them, and of a camera's; others are scaled to fit.
+    runtime: for networks an unpacked onnxruntime-web, else npm brings it. InputError where there is neither, or for a
+    network that cannot be exported.
     """
     make_folder(folder)
-    copy_runtime(folder, runtime)
+    if networks or not presets:
+        copy_runtime(folder, runtime)
     listed = []
     for number, (name, network) in enumerate(networks.items(), start=1):
         file = f"network{number}.onnx"
         write_model(to_onnx(network, size), folder / file)
         listed.append({"name": name, "file": file, "size": list(size)})
+    if presets:
+        listed += [{"name": speed, "preset": speed, "size": list(size)} for speed in presets]
+        (folder / "presets.mdflow").write_bytes(packed(presets))
+        _copy_parts("presets", folder)
     (folder / "networks.json").write_text(json.dumps(listed), encoding="utf-8")
-    for part in files("mdflow.demo_page").joinpath("static").iterdir():
+    _copy_parts("static", folder)
+
+
+def _copy_parts(name: str, folder: Path) -> None:
+    for part in files("mdflow.demo_page").joinpath(name).iterdir():
         (folder / part.name).write_bytes(part.read_bytes())
 
 

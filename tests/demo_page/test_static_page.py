@@ -118,14 +118,14 @@ def test_a_folder_with_something_in_it_is_not_written_into(tmp_path, capsys):
     assert "--overwrite" in capsys.readouterr().err
 
 
-def test_the_page_has_the_networks_of_the_speeds_asked_for(tmp_path, monkeypatch):
-    written = {}
-    monkeypatch.setattr(static_page, "write_page", lambda folder, networks, *rest: written.update(networks))
-    assert main(["demo", "--static", str(tmp_path / "page"), "--speed", "fast", "--speed", "best"]) == 0
-    assert {name: network.fine_iterations for name, network in written.items()} == {
-        "fastflownet, fast": 0,
-        "fastflownet, best": 1,
-    }
+def test_a_page_may_have_networks_and_speeds(tmp_path, runtime, monkeypatch):
+    monkeypatch.setattr(static_page, "to_onnx", lambda network, size: None)
+    monkeypatch.setattr(static_page, "write_model", lambda model, path: None)
+    flags = ["--speed", "best", "--network", "ladderflow", "--runtime", str(runtime)]
+    assert main(["demo", "--static", str(tmp_path / "page"), *flags]) == 0
+    listed = json.loads((tmp_path / "page" / "networks.json").read_text())
+    assert [one.get("preset") or one["file"] for one in listed] == ["network1.onnx", "best"]
+    assert {"mdflow.wasm", RUNTIME[2]} <= {path.name for path in (tmp_path / "page").iterdir()}
 
 
 @pytest.mark.parametrize(

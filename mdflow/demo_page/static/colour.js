@@ -10,6 +10,9 @@ function hue(angle) {
   return COLOURS[next].map((value, channel) => (1 - share) * COLOURS[next - 1][channel] + share * value);
 }
 
+const STEPS = 4096; // of the angle: neighbours differ by less than one level of a colour
+const HUES = Float32Array.from(Array.from({ length: STEPS }, (_, step) => hue((2 * Math.PI * step) / STEPS)).flat());
+
 // The speed in pixels that 99 % of the vectors stay below, at least 1: what has full colour.
 export function typicalSpeed(flow) {
   const speeds = [];
@@ -18,15 +21,15 @@ export function typicalSpeed(flow) {
   return Math.max(speeds.sort((a, b) => a - b)[Math.floor(0.99 * (speeds.length - 1))], 1);
 }
 
-// flow: x and y of each pixel in turn.
-export function colours(flow, width, height) {
-  const picture = new ImageData(width, height);
-  const largest = typicalSpeed(flow);
+// flow: x and y of each pixel in turn. largest: the speed that has full colour.
+export function colours(flow, width, height, largest) {
+  const picture = new ImageData(width, height), { data } = picture;
   for (let i = 0; i < width * height; i++) {
     const x = flow[2 * i], y = flow[2 * i + 1];
-    const share = Math.min(Math.hypot(x, y) / largest, 1);
-    hue(Math.atan2(y, x)).forEach((value, channel) => { picture.data[4 * i + channel] = 255 - share * (255 - value); });
-    picture.data[4 * i + 3] = 255;
+    const share = Math.min(Math.sqrt(x * x + y * y) / largest, 1);
+    const step = Math.round((STEPS * Math.atan2(y, x)) / (2 * Math.PI)) & (STEPS - 1);
+    for (let c = 0; c < 3; c++) data[4 * i + c] = 255 - share * (255 - HUES[3 * step + c]);
+    data[4 * i + 3] = 255;
   }
   return picture;
 }

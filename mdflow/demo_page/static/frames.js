@@ -4,8 +4,8 @@ const LARGEST = 1280; // the longer side of what is shown and written: larger fr
 const SHORTEST = 0.004, LONGEST = 2.1; // seconds that a frame of a film may last
 const NEAR = 0.0165; // seconds: in less than this no frame is expected behind a longer one
 
-function drawn(source, width, height) {
-  const scale = Math.min(LARGEST / Math.max(width, height), 1);
+export function drawn(source, width, height, largestScale = LARGEST / Math.max(width, height)) {
+  const scale = Math.min(largestScale, 1);
   const canvas = document.createElement("canvas");
   [canvas.width, canvas.height] = [width, height].map((side) => Math.max(Math.round(side * scale), 1));
   canvas.getContext("2d", { willReadFrequently: true }).drawImage(source, 0, 0, canvas.width, canvas.height);

@@ -32,7 +32,7 @@ function placeIn([height, width], frame) {
 }
 
 // The flow at the frames' size and in their pixels: x and y of each pixel in turn; and the network's milliseconds.
-export async function estimate(file, size, frame1, frame2) {
+export async function estimate({ file, size }, frame1, frame2) {
   const place = placeIn(size, frame1);
   const run = await session(file);
   const begin = performance.now();

@@ -1,0 +1,174 @@
+"""The presets on the page for any web server: the committed WebAssembly against the native core, and a camera."""
+
+import json
+import re
+from pathlib import Path
+
+import cv2
+import numpy as np
+import pytest
+import torch
+from test_static_page import BROWSER, MISSING, by_python
+
+from mdflow.commands import main
+from mdflow.data.datasets.synthetic import Synthetic
+from mdflow.data.io import read_flow, write_image
+from mdflow.inference.adapted import RESULT, speed_file
+from mdflow.inference.predictor import Predictor
+from mdflow.inference.presets import SKETCHERS, shipped_network
+from mdflow.networks import create
+from mdflow.networks.checkpoint import save_network
+
+RECORDED = Path(__file__).parents[2] / "core" / "tests" / "recorded"  # frames on which roundings decide little
+PAIR = [cv2.imread(str(RECORDED / name), cv2.IMREAD_COLOR_RGB) for name in ("1.ppm", "2.ppm")]
+STALE = "mdflow.wasm is not the core of today; run scripts/build_page_module.sh"
+HEIGHT, WIDTH, STEP = 96, 128, 2  # the camera's frames, which move right by so many pixels and repeat after 64
+SEEN = "number => Number(document.body.dataset.done) >= number"
+KEEP_STREAM = """const open = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);
+navigator.mediaDevices.getUserMedia = async (wish) => (window.stream = await open(wish));"""
+
+
+@pytest.fixture(scope="module")
+def browser(tmp_path_factory):
+    """Chromium, with a film as its camera."""
+    if MISSING:
+        pytest.skip(f"not installed: {', '.join(MISSING)}")
+    from playwright.sync_api import sync_playwright
+
+    film = tmp_path_factory.mktemp("camera") / "film.y4m"
+    gray, no_colour = Synthetic(1, (HEIGHT, WIDTH), (2, 4), texture_count=4)[0].image1[..., 1], b"\x80"
+    frames = (np.roll(gray, shift, axis=1).tobytes() + no_colour * (gray.size // 2) for shift in range(0, WIDTH, STEP))
+    film.write_bytes(b"FRAME\n".join([f"YUV4MPEG2 W{WIDTH} H{HEIGHT} F5:1 Ip A1:1 C420jpeg\n".encode(), *frames]))
+    flags = ["--use-fake-device-for-media-stream", f"--use-file-for-fake-video-capture={film}"]
+    with sync_playwright() as playwright, playwright.chromium.launch(executable_path=BROWSER, args=flags) as browser:
+        yield browser
+
+
+@pytest.fixture
+def page(browser):
+    with browser.new_page() as page:
+        errors = []
+        page.set_default_timeout(120_000)
+        page.on("pageerror", lambda error: errors.append(error))
+        yield page
+    assert errors == []
+
+
+@pytest.fixture
+def run(tmp_path):
+    """A folder as of `mdflow adapt`, with other weights for each speed."""
+    (tmp_path / "run" / "speeds").mkdir(parents=True)
+    save_network(tmp_path / "run" / RESULT, create("fastflownet"))
+    for speed, factor in (("fast", 0.9), ("balanced", 0.8)):
+        network = shipped_network(speed, "ladderflow")
+        with torch.no_grad():
+            for weights in network.parameters():
+                weights *= factor
+        save_network(speed_file(tmp_path / "run", speed), network)
+    return tmp_path / "run"
+
+
+def written(folder, *flags):
+    """The names that a new page offers; it needs no other program, and has at most 3 MB."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("mdflow.demo_page.static_page.fetched", None)
+        assert main(["demo", "--static", str(folder), *map(str, flags)]) == 0
+    assert sum(path.stat().st_size for path in folder.iterdir()) <= 3e6
+    return [one["name"] for one in json.loads((folder / "networks.json").read_text())]
+
+
+def downloaded(page, folder):
+    with page.expect_download() as download:
+        page.click("#flo")
+    download.value.save_as(folder / "web.flo")
+    return read_flow(folder / "web.flo")[0]
+
+
+def flows(page, folder, speeds):
+    """Of the page in folder/page, by speed."""
+    for name, image in zip("ab", PAIR, strict=True):
+        write_image(folder / f"{name}.png", image)
+    with by_python(folder / "page") as address:
+        page.goto(address)
+        page.wait_for_selector("body[data-ready]")
+        assert [worker.url for worker in page.workers] == [f"{address}worker.js"]
+        page.set_input_files("#files", [folder / "a.png", folder / "b.png"])
+        for speed in speeds:
+            if speed != speeds[0]:
+                page.select_option("#network", speed)
+            page.wait_for_selector(f"#status:text-matches('^{speed}: ')")
+            yield speed, downloaded(page, folder)
+
+
+def distance(one, other):
+    return np.linalg.norm(one - other, axis=-1).mean()
+
+
+def test_every_speed_gives_the_native_flow(page, tmp_path):
+    speeds = written(tmp_path / "page")
+    assert speeds[0] == "fast" and set(speeds) == set(SKETCHERS)
+    for speed, flow in flows(page, tmp_path, speeds):
+        assert distance(flow, Predictor(speed=speed)(*PAIR)) < 0.01, STALE
+
+
+def test_adapted_weights_give_their_own_flow(page, tmp_path, run):
+    speeds = written(tmp_path / "page", "--checkpoint", run)
+    assert speeds == ["fast", "balanced"]
+    for speed, flow in flows(page, tmp_path, speeds):
+        own, shipped = (Predictor(speed=speed, checkpoint=one)(*PAIR) for one in (run, None))
+        assert distance(flow, own) < distance(flow, shipped) / 3
+
+
+def test_the_camera_shows_its_motion_until_it_is_stopped(page, tmp_path):
+    written(tmp_path / "page", "--speed", "fast", "--size", f"{HEIGHT}x{WIDTH}")
+    page.add_init_script(KEEP_STREAM)
+    with by_python(tmp_path / "page") as address:
+        page.goto(address)
+        page.click("#camera")
+        assert "allow it in the browser's settings" in page.inner_text("#status.wrong")
+        page.context.grant_permissions(["camera"])
+        page.click("#camera")
+        page.wait_for_function(SEEN, arg=6)
+        page.click("text=Stop the camera")
+        assert page.evaluate("stream.getTracks().map((track) => track.readyState)") == ["ended"]
+        assert re.match(rf"fast: .* of {WIDTH}×{HEIGHT},", page.inner_text("#status"))
+        right, down = np.median(downloaded(page, tmp_path), axis=(0, 1))
+    steps = round(right / STEP)  # a busy machine leaves frames out
+    assert steps >= 1 and (right, down) == pytest.approx((steps * STEP, 0), abs=0.3)
+
+
+def test_a_file_that_is_lost_or_cut_is_named(page, tmp_path):
+    written(tmp_path / "page", "--speed", "fastest")
+    weights = tmp_path / "page" / "presets.mdflow"
+    weights.write_bytes(weights.read_bytes()[:1000])
+    write_image(tmp_path / "a.png", np.zeros((8, 8, 3), np.uint8))
+    with by_python(tmp_path / "page") as address:
+        page.goto(address)
+        page.set_input_files("#files", [tmp_path / "a.png"] * 2)
+        assert "The weights have 1000 bytes of" in page.inner_text("#status.wrong")
+        for name in ("mdflow.wasm", "worker.js"):
+            page.route(f"**/{name}", lambda route: route.fulfill(status=404))
+            page.goto(address)
+            assert name in page.inner_text("#status.wrong")
+
+
+def test_weights_that_no_speed_takes_are_refused(tmp_path, run, capsys):
+    speed_file(run, "fast").unlink()
+    for flags, words in (
+        ([run], "has a fastflownet that the C library cannot compute"),
+        ([tmp_path], "is neither the folder of a finished"),
+        ([run, "--network", "ladderflow"], "--checkpoint is for the speeds"),
+    ):
+        assert main(["demo", "--static", str(tmp_path / "page"), "--checkpoint", *map(str, flags)]) == 2
+        assert words in capsys.readouterr().err
+    assert not (tmp_path / "page").exists()
+
+
+def test_the_served_page_takes_adapted_weights_too(run, monkeypatch):
+    desks = []
+    monkeypatch.setattr("mdflow.commands.demo.serve", lambda desk, *_: desks.append(desk))
+    assert main(["demo", "--speed", "fast", "--checkpoint", str(run)]) == 0
+    own, shipped = (
+        next(one.parameters()) for one in (desks[0].networks["fast"].network, shipped_network("fast", "ladderflow"))
+    )
+    torch.testing.assert_close(own.cpu(), 0.9 * shipped)
