@@ -3,7 +3,7 @@ PYTHON ?= python3
 VENV ?= .venv
 BIN = $(VENV)/bin
 READY = $(VENV)/.ready
-CPP = $(shell find mdflow/kernels core/include core/src core/tests -name '*.h' -o -name '*.cpp')
+CPP = $(shell find mdflow/kernels core/include core/src core/tests examples/c examples/camera -name '*.[ch]' -o -name '*.cpp')
 RUN_TESTS = OMP_NUM_THREADS=1 $(BIN)/python -m pytest
 
 .PHONY: help demo test test-fast coverage lint types format settings sanitize package machines oldest browser hooks clean
@@ -45,7 +45,7 @@ sanitize: $(READY)  ## Run the tests of the C++ kernels under the address and un
 package: $(READY)  ## Install from a wheel, an sdist and a git URL, and predict with each
 	$(BIN)/python scripts/check_package.py
 
-machines:  ## Build the core for x86-64, ARM64, Windows, WebAssembly and without SIMD, and test each
+machines:  ## Build the core for x86-64, ARM64, Windows, WebAssembly and without SIMD, and test each, the examples, threads and the fuzzer
 	bash scripts/install_cross_compilers.sh
 	bash scripts/machines.sh
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Build the core for each machine and run its tests there, the recorded flows among them.
-#   scripts/machines.sh [native] [scalar] [arm64] [windows] [wasm]      by default all, $JOBS at a time, in $BUILD
+#   scripts/machines.sh [native] [scalar] [arm64] [windows] [wasm] [threads] [fuzz]
+# By default all, $JOBS at a time, in $BUILD
 set -euo pipefail
 cd "$(dirname "$0")/.."
 build=$(realpath -m "${BUILD:-build/machines}")
@@ -13,22 +14,30 @@ tested() {
     ctest --test-dir "$build/$1" --verbose --no-tests=error
 }
 
-# NAME, CMake's name of the system, the processor, the compilers' names with % for gcc and g++, the emulator.
-crossed() {
-    tested "$1" -DCMAKE_SYSTEM_NAME="$2" -DCMAKE_SYSTEM_PROCESSOR="$3" -DCMAKE_C_COMPILER="${4/\%/gcc}" \
-        -DCMAKE_CXX_COMPILER="${4/\%/g++}" -DCMAKE_CROSSCOMPILING_EMULATOR="$5"
+# NAME, a folder of examples/, then CMake's options: it finds the library where that is installed.
+example() {
+    cmake --install "$build/$1" --prefix "$build/$1/installed"
+    cmake -S "examples/$2" -B "$build/$1/$2" -G Ninja -DCMAKE_PREFIX_PATH="$build/$1/installed" "${@:3}"
+    cmake --build "$build/$1/$2"
 }
 
-# A program in C finds the installed library by CMake and by pkg-config.
+# NAME, CMake's name of the system, the processor, the compilers' names with % for gcc and g++, the emulator.
+crossed() {
+    local system=(-DCMAKE_SYSTEM_NAME="$2" -DCMAKE_SYSTEM_PROCESSOR="$3" -DCMAKE_C_COMPILER="${4/\%/gcc}")
+    tested "$1" "${system[@]}" -DCMAKE_CXX_COMPILER="${4/\%/g++}" -DCMAKE_CROSSCOMPILING_EMULATOR="$5"
+    example "$1" c "${system[@]}" -DCMAKE_EXE_LINKER_FLAGS=-static
+    python3 core/tests/check_examples.py flow ${5//;/ } "$build/$1"/c/flow*
+}
+
+# The examples find the installed library by CMake and by pkg-config.
 installed() {
-    local prefix=$build/installed
-    cmake --install "$build/native" --prefix "$prefix"
-    cmake -S core/tests/installed -B "$build/user" -G Ninja -DCMAKE_PREFIX_PATH="$prefix"
-    cmake --build "$build/user"
-    "$build/user/user"
-    PKG_CONFIG_PATH=$(dirname "$(find "$prefix" -name mdflow.pc)") pkg-config --cflags --libs mdflow |
-        xargs cc -std=c99 -Wall -Werror -o "$build/user/by_pkg_config" core/tests/installed/user.c
-    "$build/user/by_pkg_config"
+    example native c
+    python3 core/tests/check_examples.py flow "$build/native/c/flow"
+    example native camera
+    python3 core/tests/check_examples.py camera "$build/native/camera/camera"
+    PKG_CONFIG_PATH=$(dirname "$(find "$build/native/installed" -name mdflow.pc)") pkg-config --cflags --libs mdflow |
+        xargs cc -std=c99 -Wall -Werror -o "$build/native/by_pkg_config" examples/c/flow.c
+    python3 core/tests/check_examples.py flow "$build/native/by_pkg_config"
 }
 
 machine() {
@@ -45,7 +54,8 @@ machine() {
         wasm)
             MDFLOW_EXPECT=simd128 tested wasm -DCMAKE_CROSSCOMPILING_EMULATOR="node;--no-experimental-fetch" \
                 -DCMAKE_TOOLCHAIN_FILE="$(em-config EMSCRIPTEN_ROOT)/cmake/Modules/Platform/Emscripten.cmake" ;;
-        *) echo "Unknown machine '$1'; choose from native, scalar, arm64, windows, wasm." >&2; exit 2 ;;
+        threads | fuzz) bash core/tests/sanitized.sh "$1" "$build/$1" ;;
+        *) echo "Unknown machine '$1'; choose from native, scalar, arm64, windows, wasm, threads, fuzz." >&2; exit 2 ;;
     esac
 }
 
@@ -53,10 +63,10 @@ if [ $# = 1 ]; then
     mkdir -p "$build"
     log=$(mktemp)
     exec 3>&1 >"$log" 2>&1
-    trap 'if [ $? = 0 ]; then grep -o "[a-z].* px from.*" "$log" | sed "s/^/$1: /"; else cat "$log"; fi >&3; rm "$log"' EXIT
+    trap 'if [ $? = 0 ]; then grep -oE "[a-z].* px from.*|^two contexts.*|^Done .* runs.*" "$log" | sed "s/^/$1: /"; else cat "$log"; fi >&3; rm "$log"' EXIT
     machine "$1"
 else
-    [ $# -gt 0 ] || set -- windows native wasm arm64 scalar
+    [ $# -gt 0 ] || set -- windows native wasm arm64 scalar threads fuzz
     printf '%s\n' "$@" | xargs -P "${JOBS:-2}" -n 1 bash scripts/machines.sh
     echo "$# passed, 0 failed"
 fi

@@ -1,5 +1,0 @@
-cmake_minimum_required(VERSION 3.18)
-project(user LANGUAGES C)
-find_package(mdflow 0.1 REQUIRED)
-add_executable(user user.c)
-target_link_libraries(user PRIVATE mdflow::mdflow)

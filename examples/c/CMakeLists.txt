@@ -1,0 +1,5 @@
+cmake_minimum_required(VERSION 3.18)
+project(flow LANGUAGES C)
+find_package(mdflow 0.1 REQUIRED)
+add_executable(flow flow.c)
+target_link_libraries(flow PRIVATE mdflow::mdflow)

@@ -1,0 +1,7 @@
+cmake_minimum_required(VERSION 3.18)
+project(camera LANGUAGES CXX)
+find_package(mdflow 0.1 REQUIRED)
+find_package(OpenCV REQUIRED COMPONENTS core imgproc videoio highgui)
+add_executable(camera camera.cpp)
+target_compile_features(camera PRIVATE cxx_std_17)
+target_link_libraries(camera PRIVATE mdflow::mdflow ${OpenCV_LIBS})
