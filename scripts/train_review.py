@@ -1,86 +1,36 @@
 """Train the review on synthetic scenes: SPEED.safetensors in a folder, as mdflow/inference/weights has.
 
-python scripts/train_review.py FOLDER [--speed SPEED ...] [--textures FOLDER]
+python scripts/train_review.py FOLDER [--speed SPEED ...] [--textures FOLDER] [--start FOLDER] [--scenes FOLDER]
+
+After a stop the same command goes on behind the last step that was learned; name only the speeds that are left.
 """
 
 import argparse
-from collections.abc import Iterator, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-import cv2
 import numpy as np
 import torch
 from safetensors.numpy import load_file, save
-from tqdm import trange
 
-from mdflow import Predictor
-from mdflow.data.augment.occluders import Labelled, cluttered, encoded, with_decoys
-from mdflow.data.datasets.synthetic import Synthetic
-from mdflow.inference.presets import shipped_network
-from mdflow.inference.refiner.pipeline import Review
-from mdflow.inference.refiner.plans import PLANS, Step, weights_file
+from mdflow.inference.refiner.plans import PLANS, weights_file
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
-from mdflow.training.refiner.missed_objects import with_intruder
-from mdflow.training.refiner.train import Lesson, train_review
-
-SIZE = (320, 448)
-GRAY = 10  # one of so many hard scenes has no colour
-ENCODED = 0.15  # the share of pairs that go through H.264
-INTRUDED = 0.3  # the share of pairs with one to three intruders
+from mdflow.training.refiner._lessons import lessons_of
+from mdflow.training.refiner._pairs import pairs_of
+from mdflow.training.refiner.train import trained_steps
 
 
-def rendered(scenes: Synthetic) -> Iterator[Labelled]:
-    """Two images, their flow (2,H,W) and where it is known, of each scene."""
-    for index in trange(len(scenes), desc="scenes", disable=None):
-        pair = scenes[index]
-        assert pair.flow12 is not None  # it is rendered
-        images = [pair.image1, pair.image2]
-        if scenes.appearance and index % GRAY == 0:
-            images = [cv2.cvtColor(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY), cv2.COLOR_GRAY2RGB) for image in images]
-        yield *images, np.ascontiguousarray(pair.flow12.transpose(2, 0, 1)), pair.known1
+def averaged(trained: Mapping[str, np.ndarray], start: Mapping[str, np.ndarray]) -> dict[str, np.ndarray]:
+    """The weights halfway from their start to where a training took them; those of added candidates as trained.
 
-
-def pairs_of(count: int, textures: Path | None, seed: int) -> Iterator[Labelled]:
-    """Pairs that the shipped networks have not seen: of six, three are hard, one has decoys too, two are cluttered."""
-    sixth, rng = -(-count // 6), np.random.default_rng(seed)
-    hard = rendered(Synthetic(
-        4 * sixth, SIZE, (0.5, 56), 211 + seed, camera=0.5, hard=0.45, regular=0.05, filmed=0.2, still=0.03,
-        textures=textures, texture_count=min(count, 256),
-    ))  # fmt: skip
-    clear = list(rendered(Synthetic(
-        sixth, SIZE, (0.5, 10), 77 + seed, camera=0.6, hard=0.2, appearance=False,
-        textures=textures, texture_count=min(count, 64),
-    )))  # fmt: skip
-    surfaces = [pair[0] for pair in clear]
-    for index in range(count):
-        pair = cluttered(clear[index // 6], surfaces, rng) if index % 3 == 1 else next(hard)
-        if index % 6 == 2:
-            pair = with_decoys(pair, surfaces, rng)
-        yield encoded(pair, int(rng.integers(18, 32))) if rng.random() < ENCODED else pair
-
-
-def lessons_of(pairs: Sequence[Labelled], speed: str, seed: int) -> Iterator[Lesson]:
-    """Each pair with the flow that the network of a speed gives to the review; for "balanced" the finer FastFlowNet."""
-    network = shipped_network(speed) if speed == "balanced" else None
-    sketch, rng = Predictor(network, speed=speed, review=True).sketch, np.random.default_rng(seed)
-    for one, two, truth, known in pairs:
-        lesson = Lesson(Review(one, two, sketch(one, two)), truth, known)
-        for _ in range(rng.integers(1, 4) if rng.random() < INTRUDED else 0):
-            lesson = with_intruder(lesson, pairs[int(rng.integers(len(pairs)))][0], rng)
-        yield lesson
-
-
-def borrowed(speed: str, folder: Path) -> dict[Step, np.ndarray]:
-    """The steps that the other speeds take from "balanced", in the folder or as shipped.
-
-    Trained behind a coarse sketch they learn to distrust it, and erase fast things that it found in real frames.
+    The trained ones alone trust a light network too much, and leave up to a tenth more of its error.
     """
-    if speed == "balanced":
-        return {}
-    path = weights_file("balanced", folder)
-    weights = load_file(path if path.exists() else weights_file("balanced"))
-    return {PLANS["balanced"][int(place)]: values for place, values in weights.items()}
+    weights = {place: values.copy() for place, values in trained.items()}
+    for place, first in start.items():
+        common = min(len(first), len(weights[place]))
+        weights[place][:common] = (weights[place][:common] + first[:common]) / 2
+    return weights
 
 
 def main(words: Sequence[str] | None = None) -> None:
@@ -89,16 +39,26 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("folder", type=Path)
     parser.add_argument("--speed", action="append", choices=PLANS, help="may be repeated (default: all)")
     parser.add_argument("--textures", type=Path, help="images for half of the surfaces, see video_textures.py")
-    parser.add_argument("--pairs", type=int, default=1200, help="each takes up to 12 MB of memory")
+    parser.add_argument("--start", type=Path, help="weights to go on from, place by place, and to average with")
+    parser.add_argument("--scenes", type=Path, help="a folder that keeps the pairs for later runs, 2 MB each")
+    parser.add_argument("--pairs", type=int, default=1620, help="each takes 4 MB of memory, for best 12")
     parser.add_argument("--steps", type=int, default=6000, help="of each vote; a settling takes a quarter")
     parser.add_argument("--seed", type=int, default=0)
     arguments = parser.parse_args(words)
+    speeds = arguments.speed or list(PLANS)
+    starts = {speed: load_file(weights_file(speed, arguments.start)) if arguments.start else {} for speed in speeds}
     arguments.folder.mkdir(parents=True, exist_ok=True)
-    pairs = list(pairs_of(arguments.pairs, arguments.textures, arguments.seed))
-    for speed in sorted(arguments.speed or PLANS, key=lambda speed: speed != "balanced"):
+    pairs = list(pairs_of(arguments.pairs, arguments.textures, arguments.seed, arguments.scenes))
+    for speed in speeds:
+        path = weights_file(speed, arguments.folder)
+        begun = path.with_suffix(".begun")
+        kept = load_file(begun) if begun.exists() else {}
         lessons = list(lessons_of(pairs, speed, arguments.seed))
-        path, known = weights_file(speed, arguments.folder), borrowed(speed, arguments.folder)
-        write_whole(path, save(train_review(PLANS[speed], lessons, arguments.steps, arguments.seed, known)))
+        for weights in trained_steps(PLANS[speed], lessons, arguments.steps, arguments.seed, kept, starts[speed]):
+            write_whole(begun, save(weights))
+        write_whole(path, save(averaged(load_file(begun), starts[speed])))
+        begun.unlink()
+        del lessons
         print(f"Wrote {path}.", flush=True)
 
 

@@ -3,14 +3,18 @@
 import cv2
 import numpy as np
 import pytest
-from safetensors.numpy import load_file
+import torch
+from safetensors.numpy import load_file, save_file
 
 from mdflow.inference.refiner.pipeline import Grid, Review
-from mdflow.inference.refiner.plans import PLANS, weights_of
-from mdflow.kernels.review import has_review
+from mdflow.inference.refiner.plans import PLANS, Vote, weights_of
+from mdflow.kernels.review import FEATURES, has_review
+from mdflow.kernels.settling import CLUES
 from mdflow.ops.directions import warp
 from mdflow.training.refiner import missed_objects as intruders
-from mdflow.training.refiner.train import Lesson
+from mdflow.training.refiner._lessons import mended
+from mdflow.training.refiner.train import Lesson, Scorer
+from mdflow.training.refiner.variational import Settler
 from scripts import train_review
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
@@ -30,21 +34,42 @@ def test_an_intruder_moves_as_its_label_says(monkeypatch, seed):
     assert not lesson.truth[:, ~lesson.known].any()
 
 
-def test_fast_has_the_weights_of_balanced_where_it_has_its_steps(tmp_path):
-    weights = train_review.train_review(PLANS["fast"][:6], [], 0, borrowed=train_review.borrowed("fast", tmp_path))
-    assert len(weights) == 4
-    assert all(np.array_equal(values, weights_of("fast")[place]) for place, values in weights.items())
+@pytest.mark.parametrize("place", ["2", "3"])
+def test_a_training_begins_with_the_weights_it_is_given(place):
+    step, weights = PLANS["balanced"][int(place)], weights_of("balanced")[place]
+    if isinstance(step, Vote):
+        network = Scorer(3 + 2 * torch.randn(9, len(step.candidates), FEATURES), step.hidden)
+    else:
+        network = Settler(step, 3 + 2 * torch.randn(CLUES, 9))
+    network.unpack(weights)
+    assert network.packed() == pytest.approx(weights, abs=1e-3)
+
+
+def test_trained_weights_are_averaged_with_their_start_as_far_as_that_goes():
+    weights = train_review.averaged({"2": np.float32([4, 2, 7]), "3": np.float32([5])}, {"2": np.float32([2, 0])})
+    assert {place: values.tolist() for place, values in weights.items()} == {"2": [3, 1, 7], "3": [5]}
+
+
+def test_a_better_start_keeps_some_faults_of_the_network_and_all_where_the_truth_is_unknown():
+    truth, known = np.full((2, 320, 448), 16, np.float32), np.indices((320, 448))[0] >= 80
+    sketch = Grid(np.zeros((2, 40, 56), np.float32), 8)
+    exact, faulty = (mended(sketch, truth, known, rng).flows for rng in (None, np.random.default_rng(0)))
+    assert not exact[:, :10].any() and not faulty[:, :10].any()
+    assert (exact[:, 10:] == 2).all()
+    assert 0.02 < (faulty[:, 10:] < 1).mean() < 0.5
 
 
 @pytest.mark.slow
-def test_trained_votes_bring_their_scenes_nearer_to_the_truth(tmp_path, monkeypatch):
-    monkeypatch.setattr(train_review, "borrowed", lambda *_: {})
-    train_review.main([str(tmp_path), "--speed", "fast", "--pairs", "4", "--steps", "300"])
+def test_a_stopped_training_goes_on_and_brings_its_scenes_nearer_to_the_truth(tmp_path):
+    first = {place: weights_of("fast")[place] for place in "23"}
+    save_file(first, tmp_path / "fast.begun")
+    train_review.main([str(tmp_path), "--speed", "fast", "--pairs", "3", "--steps", "160", "--scenes", str(tmp_path)])
     weights = load_file(tmp_path / "fast.safetensors")
+    assert all(np.array_equal(weights[place], values) for place, values in first.items())
     assert {key: one.shape for key, one in weights.items()} == {
         key: one.shape for key, one in weights_of("fast").items()
     }
-    pairs = list(train_review.pairs_of(4, None, 0))
+    pairs = list(train_review.pairs_of(3, tmp_path / "no textures are needed", 0, tmp_path))
 
     def error(weights):
         total = 0
@@ -53,4 +78,4 @@ def test_trained_votes_bring_their_scenes_nearer_to_the_truth(tmp_path, monkeypa
             total += np.linalg.norm(review.on(1, review.flow) - truth, axis=0)[known].mean()
         return total
 
-    assert error(weights) < 0.8 * error({key: 0 * one for key, one in weights.items()})
+    assert error(weights) < 0.8 * error({key: 0 * one for key, one in weights.items()} | first)

@@ -3,13 +3,14 @@
 From a few large flat things under noise the review would learn to smooth small steps of the flow away.
 """
 
+import string
 from collections.abc import Sequence
 
 import av
 import cv2
 import numpy as np
 
-from mdflow.data.augment.distractors import add_wall, shadowed, vignetted, waves
+from mdflow.data.augment.distractors import add_wall, banded, shadowed, vignetted, waves
 from mdflow.data.scenes.scenery import random_direction
 
 Labelled = tuple[np.ndarray, ...]  # two images (H,W,3) uint8, their flow (2,H,W), and where that is known (H,W)
@@ -48,6 +49,51 @@ def with_decoys(pair: Labelled, textures: Sequence[np.ndarray], rng: np.random.G
         noise = rng.uniform(0, 6)
         images = [cv2.convertScaleAbs(one + rng.normal(0, noise, one.shape)) for one in vignetted(images, rng)]
     return *images, np.ascontiguousarray(flow), known
+
+
+def with_bands(pair: Labelled, rng: np.random.Generator) -> Labelled:
+    """A pair under bands of flickering light."""
+    return *banded(list(pair[:2]), rng), *pair[2:]
+
+
+def with_subtitles(pair: Labelled, rng: np.random.Generator) -> Labelled:
+    """A pair with lines of letters that stand still, most often white with a dark rim."""
+    height, width = pair[3].shape
+    letters, scale = np.zeros((height, width), np.uint8), rng.uniform(0.5, 1.3)
+    left, top = (rng.uniform([0, 0.1], [0.4, 0.9]) * [width, height]).astype(int).tolist()
+    font, stroke = int(rng.choice([0, 2, 3])), int(rng.integers(1, 4))
+    for line in range(rng.integers(1, 4)):
+        text = "".join(rng.choice(list(string.ascii_lowercase + "AEHT015      "), rng.integers(6, 36)))
+        cv2.putText(letters, text, (left, top + int(36 * scale * line)), font, scale, (255,), stroke, cv2.LINE_AA)
+    rim = cv2.dilate(letters, np.ones((int(rng.choice([1, 3, 3, 5])),) * 2, np.uint8))
+    colour = rng.uniform(60, 255, 3) if rng.random() < 0.3 else np.full(3, rng.uniform(220, 255))
+    cover, ink = rim[..., None] / np.float32(255), letters[..., None] * (colour / 255).astype(np.float32)
+    images = [cv2.convertScaleAbs((1 - cover) * image + ink) for image in pair[:2]]
+    return *images, np.where(rim > 127, np.float32(0), pair[2]), pair[3] | (rim > 127)
+
+
+def with_fence(pair: Labelled, rng: np.random.Generator) -> Labelled:
+    """A pair with a row of equal slats, open or closed between them, that moves about as the scene does."""
+    size = height, width = pair[3].shape
+    rows, columns = np.indices(size, np.float32)
+    angle, period = rng.choice([0, 0, np.pi / 2]) + rng.normal(0, 0.15), np.exp(rng.uniform(np.log(8), np.log(48)))
+    wave = np.sin((np.cos(angle) * columns + np.sin(angle) * rows) * (2 * np.pi / period)) + rng.uniform(-0.6, 0.4)
+    slats = (0.5 + wave * period / 8).clip(0, 1).astype(np.float32)
+    (x, y), (across, down) = rng.uniform(0.3, 0.7, 2) * [width, height], rng.uniform(0.15, 0.5, 2) * [width, height]
+    alpha = np.minimum(across - np.abs(columns - x), down - np.abs(rows - y)).clip(0, 1)
+    light, dark = rng.uniform(0, 255, (2, 1)) + rng.normal(0, 15, (2, 3))
+    is_open = rng.random() < 0.4
+    colours = light + (0 if is_open else dark - light) * (1 - slats[..., None])
+    colours = colours + waves(size, 30, rng)[..., None] * 6 * rng.random() ** 2
+    layer = np.dstack([colours, alpha * slats if is_open else alpha]).astype(np.float32)
+    drift = np.median(pair[2][:, ::8, ::8], axis=(1, 2))
+    way = drift * (1 + 0.5 * rng.random() ** 3) + rng.normal(0, 2 * rng.random() ** 2, 2)
+    motion = (way[:, None, None] + relief(size, rng.random(), rng)).astype(np.float32)
+    first, noise, images = seen_along(layer, motion), rng.uniform(0, 3), []
+    for image, shown in zip(pair[:2], (first, layer), strict=True):
+        grainy = shown[..., :3] + noise * rng.standard_normal(image.shape, np.float32)
+        images.append(cv2.convertScaleAbs((image + shown[..., 3:].clip(0, 1) * (grainy - image)).clip(0)))
+    return *images, np.where(first[..., 3] > 0.5, motion, pair[2]), pair[3] | (first[..., 3] > 0.5)
 
 
 def encoded(pair: Labelled, coarseness: int) -> Labelled:

@@ -7,6 +7,7 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.sample import Sample
+from mdflow.data.scenes._featureless import featureless
 from mdflow.data.scenes.hardness import hard_textures, with_shadows
 from mdflow.data.scenes.recording import compress, expose, open_shutter
 from mdflow.data.scenes.regular import regular_surfaces
@@ -29,6 +30,7 @@ class Synthetic:
     camera's shutter blurs where they move (flow and occlusion are of the middle of the exposure), half of them
     compressed. still: the share of scenes where nothing shows a motion: nothing moves at all, or things move before a
     blank ground, whose flow is zero. textures: a folder of the user's own images to take half of the textures from.
+    featureless: the share of moving scenes that are cartoons, have blank things and skies, or lie in haze.
     Pairs are the consecutive frames of each sequence, `frames` − 1 of them a sequence.
     """
 
@@ -45,6 +47,7 @@ class Synthetic:
     textures: Path | None = None
     texture_count: int = 96
     still: float = 0.0
+    featureless: float = 0.0
 
     name = "synthetic"
 
@@ -87,7 +90,9 @@ class Synthetic:
         speed = float(np.exp(rng.uniform(*np.log(self.motion))))
         make = camera_scene if rng.random() < self.camera else layered_scene
         chance = np.random.default_rng([self.seed, sequence, 4])
-        kind = chance.random()
+        kind, look = chance.random(), np.random.default_rng([self.seed, sequence, 7])
+        if look.random() < self.featureless:
+            return featureless(look, make(rng, self.bank, self.bank, *self.size, speed), self.bank, self.size, speed)
         if kind >= self.hard + self.regular:
             return make(rng, self.bank, self.bank, *self.size, speed)
         things = hard_textures(chance, self.bank)

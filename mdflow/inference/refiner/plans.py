@@ -86,6 +86,7 @@ def corners(away: int, field: int = FLOW) -> tuple[Candidate, ...]:
     return tuple(Candidate(field, right, down) for down in (away, -away) for right in (away, -away))
 
 
+_GIVEN = (Candidate(NETWORK),)  # so that a vote can undo what the steps before it did to a good flow
 COARSE: tuple[Step, ...] = (
     Search(16, 4, 8),
     Search(8, 2, 8),
@@ -111,7 +112,17 @@ PLANS: dict[str, tuple[Step, ...]] = {
         Settle(2, 8, 1, 12),
         Solve(1, 1, 6, softness=0.04),
     ),
-    "balanced": (*COARSE, Settle(2, 16, 1, 16), Solve(1, 1)),
+    "balanced": (
+        *COARSE[:4],
+        Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(8) + _GIVEN, 24),
+        *COARSE[5:8],
+        Vote(4, own(EARLIER) + sides(1) + corners(3) + sides(8) + _GIVEN, calm=0.65),
+        Settle(4, 16, 4, 16),
+        Vote(4, own(MATCHES) + corners(1) + sides(3) + corners(12), calm=1.25),
+        Settle(4, 16, 3, 16),
+        Settle(2, 16, 1, 16),
+        Solve(1, 1),
+    ),
     "best": (
         Reverse(4),
         *COARSE,

@@ -16,7 +16,7 @@ from mdflow.training.muon import Orthogonal
 from mdflow.training.refiner.variational import Settler
 
 CELLS, BATCH = 500, 256  # cells that are taken of a pair, and for a step
-RATE = 1e-2
+RATE, AGAIN = 1e-2, 0.4  # the learning rate, and its share for weights that were trained before
 PATCH, PATCHES, AT_ONCE = 40, 2, 6  # for a settling: cells a side, how many such of a pair, and for a step
 DECIDED = 0.1  # weight of the candidates' own errors: a right mean of wrong motions is luck
 SMALL = 0.3  # pixels of mean error: beyond it a pair counts less, so that a few lost ones do not decide
@@ -69,6 +69,21 @@ class Scorer(nn.Module):
         parts = candidate.T, (own - candidate).T, self.second.weight.T, self.second.bias, self.last.weight
         return torch.cat([part.flatten() for part in (*parts, self.biases - own @ self.mean)]).numpy()
 
+    @torch.no_grad()
+    def unpack(self, packed: np.ndarray) -> None:
+        """Take on the weights that `packed` gave; candidates that were added since begin as the second one."""
+        hidden = self.biases.shape[1]
+        sizes = [FEATURES * hidden, FEATURES * hidden, hidden * SECOND, SECOND, SECOND]
+        *parts, biases = torch.tensor(packed).split([*sizes, len(packed) - sum(sizes)])
+        candidate, shared = (part.view(FEATURES, hidden).T for part in parts[:2])
+        self.of_candidate.weight.copy_(candidate * self.deviation)
+        self.of_own.weight.copy_((candidate + shared) * self.deviation)
+        self.second.load_state_dict({"weight": parts[2].view(hidden, SECOND).T, "bias": parts[3]})
+        self.last.weight.copy_(parts[4])
+        biases = (biases.view(-1, hidden) + (candidate + shared) @ self.mean)[: len(self.biases)]
+        self.biases[:] = biases[1]
+        self.biases[: len(biases)] = biases
+
 
 def examples_of(lesson: Lesson, vote: Vote, count: int, rng: np.random.Generator) -> Examples:
     """About so many cells of a pair: wrong ones are drawn more often, and count as much less."""
@@ -87,11 +102,13 @@ def examples_of(lesson: Lesson, vote: Vote, count: int, rng: np.random.Generator
     return Examples(seen.half(), off, counts)
 
 
-def fit(parts: Sequence[Examples], hidden: int, steps: int) -> Scorer:
-    """A scorer that brings the vote near to the truth."""
+def fit(parts: Sequence[Examples], hidden: int, steps: int, start: np.ndarray | None = None) -> Scorer:
+    """A scorer that brings the vote near to the truth, from the weights `start` on."""
     evidence, errors, weights = (torch.cat(column) for column in zip(*parts, strict=True))
     alone, errors = errors.norm(dim=2), errors.transpose(1, 2).contiguous()
     scorer = Scorer(evidence[:: len(evidence) // 10_000 + 1].float(), hidden)
+    if start is not None:
+        scorer.unpack(start)
 
     def loss() -> Tensor:
         batch = torch.randint(len(evidence), (BATCH,))
@@ -99,7 +116,7 @@ def fit(parts: Sequence[Examples], hidden: int, steps: int) -> Scorer:
         voted = (shares[:, None] * errors.index_select(0, batch)).sum(2).norm(dim=1)
         return weights[batch] * (voted + DECIDED * (shares * alone.index_select(0, batch)).sum(1))
 
-    descend(scorer, loss, steps, RATE)
+    descend(scorer, loss, steps, RATE if start is None else AGAIN * RATE)
     return scorer
 
 
@@ -132,17 +149,57 @@ def patches_of(lesson: Lesson, step: Settle, rng: np.random.Generator) -> list[T
     ]
 
 
-def fit_settler(patches: Sequence[Tensor], step: Settle, steps: int) -> Settler:
-    """A settler that brings the flow near to the truth."""
+def fit_settler(patches: Sequence[Tensor], step: Settle, steps: int, start: np.ndarray | None = None) -> Settler:
+    """A settler that brings the flow near to the truth, from the weights `start` on."""
     settler = Settler(step, torch.stack(list(patches[:: len(patches) // 200 + 1]), 1))
+    if start is not None:
+        settler.unpack(start)
 
     def loss() -> Tensor:
         batch = torch.stack([patches[index] for index in torch.randint(len(patches), (AT_ONCE,))], 1)
         evidence, flow, truth, weights = batch.split([sum(EVIDENCE), 2, 2, 1])
         return weights * ((settler(evidence, flow) - truth).square().sum(0) + 1e-6).sqrt()
 
-    descend(settler, loss, steps, 2 * RATE)
+    descend(settler, loss, steps, 2 * (RATE if start is None else AGAIN * RATE))
     return settler
+
+
+def trained_steps(
+    plan: Sequence[Step],
+    lessons: Sequence[Lesson],
+    steps: int,
+    seed: int,
+    kept: Mapping[str, np.ndarray],
+    start: Mapping[str, np.ndarray],
+) -> Iterator[dict[str, np.ndarray]]:
+    """The weights of a plan by their places, each time that one more is learned from what those before left.
+
+    A vote learns in so many steps, a settling in a quarter of them, from its weights in `start` if it has some.
+    Those that are `kept` do not learn.
+    """
+    weights, done = dict(kept), 0
+
+    def brought_to(place: int) -> Iterator[Lesson]:
+        for lesson in tqdm(lessons, desc=f"step {place + 1} of {len(plan)}", disable=None):
+            lesson.review.follow(plan[:place], weights, done)
+            yield lesson
+            lesson.review.forget_images()
+
+    for place, step in enumerate(plan):
+        if str(place) in kept or not isinstance(step, Vote | Settle):
+            continue
+        rng, begun = np.random.default_rng([seed, place]), start.get(str(place))
+        torch.manual_seed(int(rng.integers(2**31)))
+        if isinstance(step, Vote):
+            parts = [examples_of(lesson, step, CELLS, rng) for lesson in brought_to(place)]
+            weights[str(place)] = fit(parts, step.hidden, steps, begun).packed()
+            del parts
+        else:
+            patches = [patch for lesson in brought_to(place) for patch in patches_of(lesson, step, rng)]
+            weights[str(place)] = fit_settler(patches, step, steps // 4, begun).packed()
+            del patches
+        done = place
+        yield dict(weights)
 
 
 def train_review(
@@ -152,29 +209,6 @@ def train_review(
     seed: int = 0,
     borrowed: Mapping[Step, np.ndarray] | None = None,
 ) -> dict[str, np.ndarray]:
-    """The weights of a plan by their places, each learned from what those before left.
-
-    A vote learns in so many steps, a settling in a quarter of them. One that comes again keeps its weights, and so
-    does one that is `borrowed`.
-    """
-    rng = np.random.default_rng(seed)
-    torch.manual_seed(seed)
-    weights: dict[str, np.ndarray] = {}
-    known, done = dict(borrowed or {}), 0
-
-    def brought_to(place: int) -> Iterator[Lesson]:
-        for lesson in tqdm(lessons, desc=f"step {place + 1} of {len(plan)}", disable=None):
-            lesson.review.follow(plan[:place], weights, done)
-            yield lesson
-            lesson.review.forget_images()
-
-    for place, step in enumerate(plan):
-        if isinstance(step, Vote) and step not in known:
-            parts = [examples_of(lesson, step, CELLS, rng) for lesson in brought_to(place)]
-            known[step], done = fit(parts, step.hidden, steps).packed(), place
-        elif isinstance(step, Settle) and step not in known:
-            patches = [patch for lesson in brought_to(place) for patch in patches_of(lesson, step, rng)]
-            known[step], done = fit_settler(patches, step, steps // 4).packed(), place
-        if step in known:
-            weights[str(place)] = known[step]
-    return weights
+    """The last of `trained_steps`, from weights by chance; a step that is `borrowed` keeps those."""
+    kept = {str(place): borrowed[step] for place, step in enumerate(plan) if borrowed and step in borrowed}
+    return [kept, *trained_steps(plan, lessons, steps, seed, kept, {})][-1]

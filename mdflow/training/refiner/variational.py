@@ -71,6 +71,20 @@ class Settler(nn.Module):
         layers = [torch.cat([bias, weight.T.flatten()]) for bias, weight in self.layers()]
         return torch.cat([2 * self.beyond.sigmoid(), *layers]).numpy()
 
+    @torch.no_grad()
+    def unpack(self, packed: np.ndarray) -> None:
+        """Take on the weights that `packed` gave."""
+        layers = [self.first, *self.between, self.last]
+        sizes = [parameter.numel() for layer in layers for parameter in reversed(list(layer.parameters()))]
+        beyond, *parts = torch.tensor(packed).split([len(self.beyond), *sizes])
+        self.beyond.copy_((beyond / 2).logit(1e-6))
+        for layer, bias, flat in zip(layers, parts[::2], parts[1::2], strict=True):
+            weight = flat.view(-1, len(bias)).T
+            if layer is self.first:
+                bias, weight = bias + weight @ self.mean, weight * self.deviation
+            loud = LOUD if layer is self.last else 1
+            layer.load_state_dict({"bias": bias / loud, "weight": weight / loud})
+
 
 def linear(maps: Tensor, bias: Tensor, weight: Tensor) -> Tensor:
     """A layer at each cell."""

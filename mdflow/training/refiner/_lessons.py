@@ -1,0 +1,53 @@
+"""Pairs with flows of every quality to start from: behind one weak network the refiner would trust no flow at all."""
+
+from collections.abc import Callable, Iterator, Sequence
+
+import numpy as np
+
+from mdflow.data.augment.distractors import waves
+from mdflow.data.augment.occluders import Labelled, with_bands, with_fence, with_subtitles
+from mdflow.inference.predictor import Predictor
+from mdflow.inference.presets import shipped_network
+from mdflow.inference.refiner.pipeline import Grid, Review, shrunk
+from mdflow.training.refiner.missed_objects import with_intruder
+from mdflow.training.refiner.train import Lesson
+
+ADDED = (with_fence, 0.05), (with_bands, 0.06), (with_subtitles, 0.06)  # each to this share of the pairs
+INTRUDED = 0.3  # the share of pairs with one to three intruders
+STARTS = {"own": 0.35, "fastflownet": 0.3, "mended": 0.25, "truth": 0.1}  # shares
+
+Sketch = Callable[[np.ndarray, np.ndarray], Grid]
+
+
+def lessons_of(pairs: Sequence[Labelled], speed: str, seed: int) -> Iterator[Lesson]:
+    """Each pair with one of the STARTS: the flow of the speed's own network, of FastFlowNet, or a better one."""
+    own = Predictor(speed=speed, review=True).sketch
+    other = Predictor(shipped_network(speed), speed=speed, review=True).sketch
+    for index, pair in enumerate(pairs):
+        rng = np.random.default_rng([seed, index, 1])
+        for add, share in ADDED:
+            pair = add(pair, rng) if rng.random() < share else pair
+        one, two, truth, known = pair
+        kind = rng.choice(list(STARTS), p=list(STARTS.values()))
+        start = (other if kind == "fastflownet" else own)(one, two)
+        if kind in ("mended", "truth"):
+            start = mended(start, truth, known, rng if kind == "mended" else None)
+        lesson = Lesson(Review(one, two, start), truth, known)
+        for _ in range(rng.integers(1, 4) if rng.random() < INTRUDED else 0):
+            lesson = with_intruder(lesson, pairs[int(rng.integers(len(pairs)))][0], rng)
+        yield lesson
+
+
+def mended(sketch: Grid, truth: np.ndarray, known: np.ndarray, rng: np.random.Generator | None) -> Grid:
+    """The true flow (2,H,W) on the cells of a network's, where it is known.
+
+    With `rng` as a strong network might give it: the faults of this one stay in some places, and all is a little off.
+    """
+    flows, cell = sketch
+    true = np.stack([shrunk(plane.astype(np.float32), cell) for plane in truth]) / cell
+    size = true.shape[1:]
+    faults = (shrunk(known.astype(np.float32), cell) < 1).astype(np.float32)
+    if rng is not None:
+        faults = np.maximum(faults, (3 * (waves(size, 100 / cell, rng) - rng.uniform(0, 1.5))).clip(0, 1))
+        true += np.stack([waves(size, 40 / cell, rng) for _ in range(2)]) * (rng.uniform(0, 0.7) / cell)
+    return Grid(true + faults * (flows - true), cell)
