@@ -82,11 +82,13 @@ extern "C" int LLVMFuzzerInitialize(int *, char ***)
 
 extern "C" size_t LLVMFuzzerMutate(uint8_t *input, size_t size, size_t room);
 
-// Most of libFuzzer's changes shift the words of a plan, which is then refused. Every other change sets one word.
+// Most of libFuzzer's changes shift the words of a plan, which is then refused. Every other change sets one word
+// instead, or cuts the end off.
 extern "C" size_t LLVMFuzzerCustomMutator(uint8_t *input, size_t size, size_t room, unsigned seed)
 {
     std::mt19937 random(seed);
     if (size < 5 || random() % 2) return LLVMFuzzerMutate(input, size, room);
+    if (random() % 4 == 0) return 1 + random() % size;
     uint8_t *place = input + 1 + random() % ((size - 1) / 4) * 4;
     const uint32_t power = 1u << random() % 13, any = random();
     const uint32_t values[] = {any % 8, power, -power, word(place) + 1, word(place) - 1, any};
