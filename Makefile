@@ -11,8 +11,12 @@ RUN_TESTS = OMP_NUM_THREADS=1 $(BIN)/python -m pytest
 help:  ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
 
-demo: $(READY)  ## Adapt a network to a small clip, in five minutes
-	$(BIN)/python -m mdflow adapt data/hands.mp4 -o runs/demo --minutes 5 --overwrite
+demo: $(READY)  ## Train a network from nothing on the sample clip by the three scripts, in five minutes
+	$(BIN)/python scripts/pretrain_unsup.py --network ladderflow --data data/hands.mp4 --minutes 1.5 -o runs/demo/first --overwrite
+	$(BIN)/python scripts/distill.py --teacher ladderflow --init runs/demo/first/network.safetensors --student-init teacher \
+	  --data data/hands.mp4 --minutes 3 -o runs/demo/second --overwrite
+	$(BIN)/python scripts/eval_sintel_kitti.py --network ladderflow=runs/demo/first/network.safetensors \
+	  --network ladderflow=runs/demo/second/teacher.safetensors --network dis --synthetic 16
 
 test: $(READY)  ## Run all tests, and list the slowest
 	$(RUN_TESTS) -n 2 --durations=25

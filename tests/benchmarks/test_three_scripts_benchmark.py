@@ -1,0 +1,21 @@
+import argparse
+import importlib
+from pathlib import Path
+
+import pytest
+from toy import Pairs, Translation
+
+from benchmarks.three_scripts import ROWS, command_of, errors
+
+
+@pytest.mark.parametrize("row", ROWS)
+def test_each_row_is_a_command_that_goes_by_the_clock(row):
+    verb, *words = command_of(row, Path("my runs"), "clips", 2)
+    command, parser = importlib.import_module(f"mdflow.commands.{verb}"), argparse.ArgumentParser()
+    command.add_arguments(parser)
+    config = command._config_of(parser.parse_args(words))
+    assert config.minutes and (config.seed, config.out) == (2, Path("my runs", row))
+
+
+def test_errors_are_those_of_each_set():
+    assert errors(Translation(2, 3), [[Pairs()[0]], [Pairs()[1]]]).tolist() == [3, 3]
