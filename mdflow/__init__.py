@@ -8,10 +8,35 @@ from mdflow.old_paths import OldPaths
 
 if TYPE_CHECKING:
     from mdflow.adaptation import adapt
+    from mdflow.data import open_dataset
+    from mdflow.data.io import read_flow, read_image, write_flow, write_image
+    from mdflow.errors import InputError
+    from mdflow.inference.outputs.visualize import flow_to_colour
     from mdflow.inference.predictor import Predictor
+    from mdflow.opencv import DenseFlow
 
-__all__ = ["Predictor", "__version__", "adapt"]
+__all__ = [
+    "DenseFlow",
+    "InputError",
+    "Predictor",
+    "__version__",
+    "adapt",
+    "flow_to_colour",
+    "open_dataset",
+    "read_flow",
+    "read_image",
+    "write_flow",
+    "write_image",
+]
 __version__ = "0.1.0"
+_HOMES = {
+    "DenseFlow": "mdflow.opencv",
+    "InputError": "mdflow.errors",
+    "Predictor": "mdflow.inference.predictor",
+    "flow_to_colour": "mdflow.inference.outputs.visualize",
+    "open_dataset": "mdflow.data",
+    **dict.fromkeys(("read_flow", "read_image", "write_flow", "write_image"), "mdflow.data.io"),
+}
 
 sys.meta_path.insert(0, OldPaths)  # before the usual finders, which would load a moved file once more
 
@@ -22,10 +47,8 @@ def __dir__() -> list[str]:
 
 def __getattr__(name: str) -> object:
     # `import mdflow` alone answers at once: torch is loaded with the first name that needs it.
-    if name == "Predictor":
-        from mdflow.inference.predictor import Predictor
-
-        return Predictor
+    if name in _HOMES:
+        return getattr(import_module(_HOMES[name]), name)
     if name == "adapt":  # also the path of an earlier module, which can therefore be called as the function
         return import_module("mdflow.adapt")
     raise AttributeError(f"module 'mdflow' has no attribute '{name}'")

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import numpy as np
 
+import mdflow
 from mdflow.data.io import write_image
 
 PAGE = Path(__file__).parents[1] / "docs" / "python.md"
@@ -23,3 +24,9 @@ def test_the_pieces_run_one_after_the_other(tmp_path, monkeypatch):
     assert names["figures"]["epe"] < 3
     assert names["flow12"].grad.abs().sum() > 0
     assert names["costs"].shape == (1, 81, 28, 64)
+
+
+def test_the_page_lists_all_that_the_package_exports():
+    for name in set(mdflow.__all__) - {"__version__"}:
+        assert f"`{name}`" in PAGE.read_text()
+        assert callable(getattr(mdflow, name))

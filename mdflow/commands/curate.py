@@ -5,7 +5,8 @@ import math
 from dataclasses import replace
 from pathlib import Path
 
-from mdflow.data.curation.curate import Curation, Rules, curate
+from mdflow.adaptation._sources import curate_all
+from mdflow.data.curation.curate import Rules
 from mdflow.data.curation.curated import extract, require_new
 from mdflow.data.reading.clips import clips_of
 from mdflow.errors import InputError
@@ -40,19 +41,3 @@ def run(arguments: argparse.Namespace) -> None:
     extract(curations, arguments.out)
     pairs = sum(len(curation.pairs) for curation in curations)
     print(f"{pairs} pairs of {len(curations)} clip(s) in {arguments.out}; look at the contact sheets there.")
-
-
-def curate_all(clips: list[Path], rules: Rules) -> list[Curation]:
-    """Curate each clip and print its figures; say which of several cannot be used."""
-    curations, refused = [], []
-    for clip in clips:
-        try:
-            curations.append(curate(clip, rules))
-            print(curations[-1].summary(), flush=True)
-        except InputError as error:
-            refused.append(str(error))
-            if len(clips) > 1:
-                print(f"left out: {error}", flush=True)
-    if not curations:
-        raise InputError(refused[0] if len(refused) == 1 else f"None of {len(refused)} clips can be used.")
-    return curations
