@@ -19,7 +19,6 @@ from mdflow.inference.presets import SKETCHERS, shipped_network
 from mdflow.inference.refiner._packing import packed
 from mdflow.inference.refiner.pipeline import Review, reviewed
 from mdflow.inference.refiner.plans import EARLIER, NETWORK, Meet, Reverse, Search, Settle, Solve, Vote, own, sides
-from mdflow.inference.refiner.special_cases import with_still_ground
 from mdflow.kernels import _core
 from mdflow.kernels.review import CAMERA, FEATURES, SECOND, has_review
 from mdflow.kernels.settling import CLUES, VERDICTS
@@ -148,9 +147,13 @@ def sprites(count, ground, noise=0.0, size=(150, 203)):
     ],
 )
 def test_a_blank_background_stands_still_as_in_the_reference(frames, stilled):
-    still, moving = (Predictor(speed="fast", background=one)(*frames) for one in ("still", "moving"))
-    assert np.array_equal(still, with_still_ground(frames, moving.transpose(2, 0, 1).copy()).transpose(1, 2, 0))
-    assert (still == 0).any() == stilled and not (moving == 0).any()
+    sketch = Predictor(speed="fast").sketch(*frames)
+    for background in ("moving", "still"):
+        whole = recipe("fast", shipped_network("fast", "ladderflow"), "quarter")._replace(plan=())
+        (flow,) = open_context(packed({"own": whole}), 2, background).compute(frames, False)
+        expected = Review(*frames, sketch).result(background).transpose(1, 2, 0)
+        assert apart(flow, expected) < 0.01 and np.array_equal(flow == 0, expected == 0)
+        assert (flow == 0).any() == (stilled and background == "still")
 
 
 def test_a_moving_background_by_every_way(tmp_path):
@@ -161,7 +164,7 @@ def test_a_moving_background_by_every_way(tmp_path):
     flow = cv2.readOpticalFlow(str(tmp_path / "out" / "flow" / "1.flo"))
     assert np.array_equal(flow, DenseFlow("fast", background="moving").calc(*frames))
     for found in (flow, Predictor(speed="fast", fit="small", background="moving")(*frames)):
-        assert np.median(found[..., 0]) > 1
+        assert np.median(found, axis=(0, 1)) == pytest.approx((5, 2), abs=1)
     with pytest.raises(InputError, match="choose from still, moving"):
         Predictor(speed="fast", background="blank")
 

@@ -17,7 +17,7 @@ inline void compute(const Request &request)
         const Grid flow = follow(request.model.steps, first, second, before);
         if (!result) result = (otherwise = Buffer<float>(Index(2) * one.height * one.width)).get();
         give_pixels(flow, one.height, one.width, result);
-        if (request.still_background) still_background(first.whole(), second.whole(), result);
+        (request.still_background ? still_background : moving_background)(first.whole(), second.whole(), result);
         return result;
     };
     const bool judged = outputs.occlusion || outputs.confidence || outputs.backward_occlusion || outputs.backward_confidence;

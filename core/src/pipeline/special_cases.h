@@ -53,6 +53,7 @@ inline uint32_t smooth_at(const Picture &picture, int y, int x)
 }
 
 constexpr int NOISIEST = 10;  // gray levels
+constexpr int WIDE = 33;      // pixels
 
 struct Histogram {
     int counts[256] = {}, all = 0;
@@ -223,7 +224,7 @@ inline bool shows_motion(const Picture &one, const Picture &two, const float *fl
 // No motion in a flow (height, width, 2) on one even colour that lies around all things.
 inline void still_background(const Picture &one, const Picture &two, float *flow)
 {
-    constexpr int THINGS = 16, WIDE = 33;
+    constexpr int THINGS = 16;
     if (std::min(one.height, one.width) < WIDE) return;
     const std::optional<Colours> colours = background_colours(one);
     if (!colours || !background_colours(two)) return;
@@ -235,6 +236,33 @@ inline void still_background(const Picture &one, const Picture &two, float *flow
     if (shows_motion(one, two, flow, wide)) return;
     for (Index i = 0; i < Index(wide.rows) * wide.columns; i++)
         if (wide.values[i] == 2) flow[2 * i] = flow[2 * i + 1] = 0;
+}
+
+// A grid plus ever coarser and fainter copies of it, so that each value reaches every place.
+inline Grid far_reaching(const Grid &grid)
+{
+    if (grid.cells() == 1) return grid;
+    const Grid sums = enlarged(far_reaching(coarser(grid)), grid.rows, grid.columns, grid.cell);
+    float *to = sums[0];
+    const float *own = grid[0];
+    for (Index i = 0, end = grid.planes * grid.cells(); i < end; i++) to[i] = own[i] + 0.25f * to[i];
+    return sums;
+}
+
+// The motion of the nearest things in a flow (height, width, 2), on one even colour that lies around all of them.
+inline void moving_background(const Picture &one, const Picture &two, float *flow)
+{
+    if (std::min(one.height, one.width) < WIDE) return;
+    const std::optional<Colours> colours = background_colours(one);
+    if (!colours || !background_colours(two)) return;
+    const Mask even = mask_of(one, *colours).counted(1, 5);
+    const Grid sums = far_reaching(Grid(3, one.height, one.width, 1).filled(3, [&](int plane, Index y, float *to) {
+        for (int x = 0; x < one.width; x++)
+            to[x] = even.row(y)[x] ? 0 : plane < 2 ? flow[2 * (y * one.width + x) + plane] : 1;
+    }));
+    const float *u = sums[0], *v = sums[1], *weight = sums[2];
+    for (Index i = 0; i < sums.cells(); i++)
+        if (even.values[i] && weight[i] > 0) flow[2 * i] = u[i] / weight[i], flow[2 * i + 1] = v[i] / weight[i];
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ from mdflow.inference.refiner.backward import inverse, sketch_back
 from mdflow.inference.refiner.carrying import better_of, carried
 from mdflow.inference.refiner.plans import PLANS, Meet, Reverse, Search, Settle, Solve, Step, Vote, weights_of
 from mdflow.inference.refiner.refinement import SMALLEST, gray_levels
-from mdflow.inference.refiner.special_cases import kept_where_exact, with_still_ground
+from mdflow.inference.refiner.special_cases import _with_moving_ground, kept_where_exact, with_still_ground
 from mdflow.kernels.refinement import refine_flow
 from mdflow.kernels.review import CAMERA, Pair
 from mdflow.kernels.settling import Overlay, rimmed
@@ -113,8 +113,7 @@ class Review:
 
     def result(self, background: str = "still") -> np.ndarray:
         """The flow (2,H,W) in pixels, when all steps are taken; a blank background is "still" or "moving"."""
-        flow = self.on(1, self.flow)
-        return with_still_ground(self.images, flow) if background == "still" else flow
+        return (with_still_ground if background == "still" else _with_moving_ground)(self.images, self.on(1, self.flow))
 
     def meet(self, other: "Review", cell: int) -> None:
         """Take the flow of the other way as the matches of image 2, and its inverse as those of image 1."""

@@ -14,6 +14,7 @@ NOISE = 4.0  # a ground may vary by so many deviations of its noise
 EVEN, NOISIEST = 2, 10  # gray levels: the least and the most that this allows
 THINGS = 16  # more, such as particles, cells or stars, show a motion that goes on between them
 WIDE = 33  # pixels: narrower gaps move with what is around them
+_COARSER = 0.25  # a moving ground counts things that are twice as far off by so much, area for area
 FITS_BETTER = 0.8  # times the misfit of no motion: then the ground has a faint pattern that moves
 
 
@@ -58,6 +59,26 @@ def with_still_ground(images: Sequence[np.ndarray], flow: np.ndarray) -> np.ndar
         if not shows_motion(first, second, flow, ground):
             np.copyto(flow, 0, where=ground)
     return flow
+
+
+def _with_moving_ground(images: Sequence[np.ndarray], flow: np.ndarray) -> np.ndarray:
+    """The flow, in place, with the motion of the nearest things on one even colour that lies around all of them."""
+    colours = None if min(flow.shape[1:]) < WIDE else ground_colours(images[0])
+    if colours is None or ground_colours(images[1]) is None:
+        return flow
+    things = cv2.medianBlur(cv2.inRange(cv2.blur(images[0], (3, 3)), *colours), 3) == 0
+    sums = _spread(np.dstack([*(flow * things), things]).astype(np.float32)).transpose(2, 0, 1)
+    return np.asarray(np.divide(sums[:2], sums[2], out=flow, where=~things & (sums[2] > 0)))
+
+
+def _spread(maps: np.ndarray) -> np.ndarray:
+    """Maps (H,W,3) plus ever coarser and fainter copies of them, so that each value reaches every place."""
+    height, width = maps.shape[:2]
+    if height == width == 1:
+        return maps
+    even = cv2.copyMakeBorder(maps, 0, height % 2, 0, width % 2, cv2.BORDER_REPLICATE)
+    coarse = _spread(cv2.resize(even, None, fx=0.5, fy=0.5, interpolation=cv2.INTER_AREA))
+    return np.asarray(maps + _COARSER * cv2.resize(coarse, even.shape[1::-1])[:height, :width])
 
 
 def ground_colours(image: np.ndarray) -> tuple[np.ndarray, np.ndarray] | None:
