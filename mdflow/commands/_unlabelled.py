@@ -13,7 +13,7 @@ from mdflow.evaluation._validation import Validation
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports._training import report
 from mdflow.system import ranks
-from mdflow.system.settings import overlay
+from mdflow.system.settings import overlay, split_setting
 from mdflow.training._clock import seconds_of_step
 from mdflow.training.devices import pick_device
 from mdflow.training.runs.folder import RunFolder
@@ -30,10 +30,10 @@ def add_unlabelled_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def minutes_of(arguments: argparse.Namespace) -> float | None:
-    """The flag; a program's own namespace may be older than it."""
-    minutes = getattr(arguments, "minutes", None)
-    if minutes is not None and arguments.steps is not None:
-        raise InputError(f"Both --minutes {minutes:g} and --steps {arguments.steps} were given; leave out one of them.")
+    """The flag, which a program's own namespace may lack; InputError if steps are given too."""
+    minutes, keys = getattr(arguments, "minutes", None), {split_setting(one)[0] for one in arguments.set}
+    if (minutes is not None or "minutes" in keys) and (arguments.steps is not None or "steps" in keys):
+        raise InputError("Both minutes and steps were given for the length of the run; leave out one of them.")
     return minutes
 
 

@@ -102,6 +102,7 @@ def test_a_run_that_is_older_than_these_settings_goes_on_as_it_began(settings, t
     ("flags", "words"),
     [
         (["--minutes", 1, "--steps", 5], "leave out one of them"),
+        (["--minutes", 1, "--set", "steps=5"], "leave out one of them"),
         (["--minutes", 0], "'minutes' is 0"),
         (["--student", "raft", "--student-init", "teacher"], "give --student fastflownet"),
         ([*LADDER, "--set", "student.options.hidden=16"], "the teacher's weights do not fit the student"),
