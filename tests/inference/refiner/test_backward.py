@@ -7,7 +7,7 @@ import torch
 
 from mdflow.inference.refiner.backward import adviser, inverse, sketch_back
 from mdflow.inference.refiner.pipeline import Grid, reviewed_both_ways
-from mdflow.inference.refiner.plans import COARSE, weights_of
+from mdflow.inference.refiner.plans import PLANS, Settle, Vote, weights_of
 from mdflow.kernels.review import has_review
 
 ONE = cv2.resize(np.random.default_rng(0).integers(0, 256, (25, 38, 3), np.uint8), (151, 99))
@@ -38,7 +38,7 @@ def test_both_ways_are_mended_from_sketches_that_are_pixels_off():
         assert np.abs(flow.transpose(1, 2, 0)[10:-10, 10:-10] - [6, -2]).mean() < 0.05
 
 
-def test_best_begins_with_the_weights_of_balanced():
-    shared = [weights for name, weights in weights_of("balanced").items() if int(name.split(".")[0]) < len(COARSE)]
-    assert shared
-    assert all(any(np.array_equal(one, other) for other in weights_of("best").values()) for one in shared)
+@pytest.mark.parametrize("speed", PLANS)
+def test_a_preset_has_weights_for_its_learned_steps_and_no_others(speed):
+    learned = {str(place) for place, step in enumerate(PLANS[speed]) if isinstance(step, Vote | Settle)}
+    assert set(weights_of(speed)) == learned
