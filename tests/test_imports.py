@@ -186,12 +186,10 @@ def run_python(code: str, *arguments: str) -> str:
 @pytest.mark.parametrize("code", ["import mdflow", "from mdflow import Predictor", "import mdflow.commands"])
 def test_imports_take_less_than_three_seconds(code):
     """Of the processor; or, where PyTorch alone takes most of them, less than twice as long as that."""
-
-    def seconds(statement: str) -> float:
-        return float(run_python(f"import time; {statement}; print(time.process_time())"))
-
-    taken = seconds(code)
-    assert taken < 3 or ("Predictor" in code and taken < 2 * seconds("import torch"))
+    first = "import torch" if "Predictor" in code else "pass"
+    timed = f"import time; {first}; then = time.process_time(); {code}; print(then, time.process_time())"
+    before, taken = map(float, run_python(timed).split())
+    assert taken < max(3, 2 * before)
 
 
 def test_the_predictor_needs_nothing_of_training():
