@@ -27,7 +27,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.settings import build, split_setting
 from mdflow.training import distill
-from mdflow.training._clock import Clock, lanes_for
+from mdflow.training._clock import Clock
 from mdflow.training.runs.folder import open_run
 from teachers import known_name
 
@@ -73,16 +73,15 @@ def run(arguments: argparse.Namespace) -> None:
     work = [(network, steps) for network, (_, steps) in zip((student, teacher), learners, strict=True)]
     _unlabelled.say_time(folder, config, work, _PASSES[config.offline])
     shown = {"teacher at the start": copy.deepcopy(teacher), "student": student, "teacher": teacher}
-    with lanes_for(config):
-        validation = Validation(held_out, config.score_pairs, config.data.frame)
-        clock = Clock(config.minutes, folder, began, validation, [teacher, student]) if config.minutes else None
-        try:
-            remarks = distill.run(config, teacher, student, dataset, held_out, folder, clock, validation)
-        finally:
-            list_left_out(folder, dataset)
-        for name, network in (("teacher", teacher), ("student", student)):
-            write_result(folder, name, network)
-        _unlabelled.conclude(folder, lead, remarks, shown, validation, judges)
+    validation = Validation(held_out, config.score_pairs, config.data.frame)
+    clock = Clock(config.minutes, folder, began, validation, [teacher, student]) if config.minutes else None
+    try:
+        remarks = distill.run(config, teacher, student, dataset, held_out, folder, clock, validation)
+    finally:
+        list_left_out(folder, dataset)
+    for name, network in (("teacher", teacher), ("student", student)):
+        write_result(folder, name, network)
+    _unlabelled.conclude(folder, lead, remarks, shown, validation, judges)
 
 
 def learners_of(config: DistillConfig) -> list[tuple[PartnerConfig, int]]:

@@ -21,7 +21,7 @@ from mdflow.evaluation._validation import Validation
 from mdflow.system import ranks
 from mdflow.system.settings import build
 from mdflow.training import pretrain
-from mdflow.training._clock import Clock, lanes_for
+from mdflow.training._clock import Clock
 from mdflow.training.pretrain import trained_start
 from mdflow.training.runs.folder import open_run
 from teachers import known_name
@@ -48,15 +48,14 @@ def run(arguments: argparse.Namespace) -> None:
     (network,) = folder.keep_start(network=network)
     _unlabelled.say_time(folder, config, [(network, config.steps)], _PASSES)
     start = copy.deepcopy(network)
-    with lanes_for(config):
-        validation = Validation(held_out, config.score_pairs, config.data.frame)
-        clock = Clock(config.minutes, folder, began, validation, [start]) if config.minutes else None
-        try:
-            pretrain.run(config, network, dataset, held_out, folder, clock)
-        finally:
-            list_left_out(folder, dataset)
-        write_result(folder, "network", network)
-        _unlabelled.conclude(folder, lead, [], {"start": start, "trained": network}, validation, judges)
+    validation = Validation(held_out, config.score_pairs, config.data.frame)
+    clock = Clock(config.minutes, folder, began, validation, [start]) if config.minutes else None
+    try:
+        pretrain.run(config, network, dataset, held_out, folder, clock)
+    finally:
+        list_left_out(folder, dataset)
+    write_result(folder, "network", network)
+    _unlabelled.conclude(folder, lead, [], {"start": start, "trained": network}, validation, judges)
 
 
 def _config_of(arguments: argparse.Namespace) -> PretrainConfig:

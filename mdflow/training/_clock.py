@@ -5,17 +5,15 @@ import json
 import time
 from collections import deque
 from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager
 
 import torch
 
-from mdflow.config import DistillConfig, PretrainConfig, RunConfig
+from mdflow.config import RunConfig
 from mdflow.errors import InputError
 from mdflow.evaluation._validation import Validation
 from mdflow.networks import create
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
-from mdflow.system.lanes import in_lanes
 from mdflow.system.storage import write_whole
 from mdflow.training.devices import pick_device, precision
 from mdflow.training.runs.folder import RunFolder
@@ -50,7 +48,7 @@ class Clock:
         self.ends: dict[str, float] = kept.get("ends", {})
         self.done: dict[str, int] = kept.get("done", {})
         self.zero = (time.monotonic() if began is None else began) - kept.get("seconds", 0.0)
-        self.seconds, self.noted, self.progress = 60 * minutes, 0.0, 0.0
+        self.seconds, self.noted = 60 * minutes, 0.0
         if validation:
             self.seconds -= CONCLUDING * validation.seconds_of([*networks, create("dis")]) / (len(networks) + 1)
 
@@ -73,7 +71,6 @@ class Clock:
             times.append(now := self.now())
             more = max(self.ends[stage] - now, 0) * (len(times) - 1) / max(now - times[0], 1e-9)
             steps = ranks.from_first(finished + int(more))
-            self.progress = finished / steps
             if steps == finished:
                 self.done[stage] = steps
             if steps == finished or now > self.noted + NOTED_EVERY:
@@ -86,12 +83,6 @@ class Clock:
         self.noted = self.now()
         if self.folder.writes:
             write_whole(self.path, json.dumps({"seconds": self.noted, "ends": self.ends, "done": self.done}).encode())
-
-
-def lanes_for(config: PretrainConfig | DistillConfig) -> AbstractContextManager[None]:
-    """Two steps at a time on a processor, in a run that goes by the clock and so cannot be repeated anyway."""
-    alone = ranks.count() == 1 and pick_device(config.device).type == "cpu"
-    return in_lanes(bool(config.minutes) and alone and not config.deterministic)
 
 
 def seconds_of_step(network: FlowNetwork, config: RunConfig) -> float:

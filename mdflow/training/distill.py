@@ -142,7 +142,6 @@ def _offline(config: DistillConfig, turn: Turn, labeller: Labeller, seconds: flo
     labels = labeller(networks, most, _LABELLING * seconds)
     return {
         "step": lambda batch, progress: label_terms(config, turn.learner, batch),
-        "twin_step": partial(label_terms, config),
         "stream": partial(hard_batches, labels, config, turn.shift),
     }
 

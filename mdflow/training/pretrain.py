@@ -135,15 +135,11 @@ def run(
     `clock`: of config.minutes, where it runs already.
     """
     start = copy.deepcopy(network).eval() if config.anchor or config.labels else None
-    steps, replan, twin_step = config.steps, None, None
+    steps, replan = config.steps, None
     if config.minutes:
-        running = clock or Clock(config.minutes, folder)
-        running.allot("pretrain", 1)
-        steps, replan = running.plan("pretrain")
-
-        def twin_step(twin: FlowNetwork, batch: Batch) -> dict[str, Tensor]:
-            return pretrain_step(twin, config, batch, running.progress, start)
-
+        clock = clock or Clock(config.minutes, folder)
+        clock.allot("pretrain", 1)
+        steps, replan = clock.plan("pretrain")
     train(
         learner=network,
         step=lambda batch, progress: pretrain_step(network, config, batch, progress, start),
@@ -154,5 +150,4 @@ def run(
         folder=folder,
         stage="pretrain",
         replan=replan,
-        twin_step=twin_step,
     )

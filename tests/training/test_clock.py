@@ -29,7 +29,7 @@ def steps_taken(clock, stage, share, time, start=0, stop_after=None):
 def test_stages_share_the_minutes_that_are_left(tmp_path, time):
     clock = Clock(2, RunFolder(tmp_path), began=time.now - 20)
     assert [steps_taken(clock, "one", 0.25, time), steps_taken(clock, "other", 1, time)] == [50, 150]
-    assert (clock.now(), clock.progress) == (120, 1)
+    assert clock.now() == 120
 
 
 def test_a_killed_run_goes_on_for_the_rest_of_its_minutes(tmp_path, time):
