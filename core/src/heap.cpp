@@ -29,30 +29,39 @@ static void ask_for_huge_pages([[maybe_unused]] uintptr_t start, [[maybe_unused]
 #endif
 }
 
-// It stands before its memory, and the next one behind that.
+// It stands before its memory.
 struct alignas(LINE) Heap::Block {
     size_t lines;  // with itself
-    bool taken;
+    Chunk *chunk;
+    Block *next;  // of a free one: the next such in its chunk
 };
 
 struct Heap::Chunk {
     Chunk *next;
-    Block *first, *end;
+    Block *free;  // the first; no two of them touch
 
     Block *take(size_t lines)
     {
-        for (Block *block = first; block < end; block += block->lines) {
-            if (block->taken) continue;
-            while (block + block->lines < end && !block[block->lines].taken) block->lines += block[block->lines].lines;
-            if (block->lines < lines) continue;
-            if (block->lines > lines) {
-                ASAN_UNPOISON_MEMORY_REGION(block + lines, LINE);
-                block[lines] = {block->lines - lines, false};
-            }
-            *block = {lines, true};
-            return block;
+        Block **link = &free;
+        while (*link && (*link)->lines < lines) link = &(*link)->next;
+        Block *block = *link;
+        if (!block) return nullptr;
+        *link = block->next;
+        if (block->lines > lines) {
+            ASAN_UNPOISON_MEMORY_REGION(block + lines, LINE);
+            block[lines] = {block->lines - lines, this, block->next};
+            *link = block + lines, block->lines = lines;
         }
-        return nullptr;
+        return block;
+    }
+
+    void give(Block *block)
+    {
+        Block **link = &free, *before = nullptr;
+        while (*link && *link < block) before = *link, link = &before->next;
+        block->next = *link, *link = block;
+        for (Block *one : {block, before})
+            if (one && one + one->lines == one->next) one->lines += one->next->lines, one->next = one->next->next;
     }
 
     static Chunk *of(size_t lines)
@@ -62,9 +71,10 @@ struct Heap::Chunk {
         if (!memory) throw std::bad_alloc();
         ask_for_huge_pages(reinterpret_cast<uintptr_t>(memory), lines * LINE);
         Block *first = reinterpret_cast<Block *>((reinterpret_cast<uintptr_t>(memory) / LINE + 2) * LINE);
-        *first = {lines, false};
+        Chunk *chunk = new (memory) Chunk{nullptr, first};
+        *first = {lines, chunk, nullptr};
         ASAN_POISON_MEMORY_REGION(first + 1, (lines - 1) * LINE);
-        return new (memory) Chunk{nullptr, first, first + lines};
+        return chunk;
     }
 };
 
@@ -85,8 +95,8 @@ void *Heap::take(uint64_t bytes)
 void Heap::give(void *memory)
 {
     Block *block = static_cast<Block *>(memory) - 1;
-    block->taken = false;
     ASAN_POISON_MEMORY_REGION(memory, (block->lines - 1) * LINE);
+    block->chunk->give(block);
 }
 
 void Heap::release()

@@ -71,7 +71,7 @@ struct Team::State {
     // Tasks follow each other closely, and to wake a sleeper takes longer than many of them.
     template <class Holds> void await(Holds holds)
     {
-        const auto end = std::chrono::steady_clock::now() + std::chrono::microseconds(100);
+        const auto end = std::chrono::steady_clock::now() + std::chrono::microseconds(500);
         while (!holds() && std::chrono::steady_clock::now() < end) continue;
         if (holds()) return;
         std::unique_lock<std::mutex> lock(mutex);

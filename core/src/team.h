@@ -4,9 +4,11 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <memory>
 
 #include "heap.h"
+#include "mdflow.h"
 
 namespace mdflow {
 
@@ -39,12 +41,30 @@ template <class Task> void parallel(int count, const Task &task)
     run_tasks(count, [](const void *with, int i) { (*static_cast<const Task *>(with))(i); }, &task);
 }
 
-// task(first, last) for the rows of each thread. `work`: about how many instructions a row takes; little is not shared.
-template <class Task> void in_bands(int rows, Index work, const Task &task)
+// `work`: about how many instructions a row takes; little is not shared.
+inline int bands_of(int rows, Index work)
 {
     constexpr int64_t WORTH = 10000;
-    const int parts = int(std::clamp<int64_t>(int64_t(rows) * work / WORTH, 1, std::max(std::min(threads(), rows), 1)));
+    return int(std::clamp<int64_t>(int64_t(rows) * work / WORTH, 1, std::max(std::min(threads(), rows), 1)));
+}
+
+// task(first, last) for the rows of each thread.
+template <class Task> void in_bands(int rows, Index work, const Task &task)
+{
+    const int parts = bands_of(rows, work);
     parallel(parts, [&](int part) { task(rows * part / parts, rows * (part + 1) / parts); });
+}
+
+// For rows of unequal work: two threads go towards each other. task(y, step, more) takes the row y, then y + step and so
+// on, each after more() has said yes.
+template <class Task> void from_both_ends(int rows, Index work, const Task &task)
+{
+    const int parts = bands_of(rows, work);
+    std::atomic<int> taken[(MDFLOW_MAX_THREADS + 1) / 2] = {};
+    parallel(parts, [&](int part) {
+        const int pair = part / 2, first = rows * 2 * pair / parts, last = rows * std::min(2 * pair + 2, parts) / parts;
+        task(part % 2 ? last - 1 : first, part % 2 ? -1 : 1, [&] { return taken[pair]++ < last - first; });
+    });
 }
 
 }  // namespace mdflow

@@ -100,7 +100,8 @@ class Claims {
         Lanes from_back, from_claim, misfit;
     };
 
-    Claims(const Pair &pair, const float *back) : claims(Index(pair.rows) * pair.columns)
+    explicit Claims(const Pair &pair) : claims(Index(pair.rows) * pair.columns) {}
+    void begin(const Pair &pair, const float *back)
     {
         const Plane u(pair.rows, pair.columns, back), v(pair.rows, pair.columns, back + Index(pair.rows) * pair.columns);
         for (int y = 0; y < pair.rows; y++)
@@ -122,15 +123,18 @@ class Claims {
                 }
             }
     }
-    Found at(Wholes ends, Lanes u, Lanes v) const
+    // It reads nothing that `enter` writes.
+    Lanes from_back(Wholes ends, Lanes u, Lanes v) const
     {
-        Wholes back, motion;
-        Lanes misfit;
-        for (int i = 0; i < LANES; i++) {
-            const Claim &claim = claims[ends[i]];
-            back[i] = claim.back, motion[i] = claim.motion, misfit[i] = claim.misfit;
-        }
-        return {from(back, u, v), from(motion, u, v), misfit};
+        Wholes back;
+        for (int i = 0; i < LANES; i++) back[i] = claims[ends[i]].back;
+        return from(back, u, v);
+    }
+    INLINED Found at(Wholes ends, Lanes u, Lanes v) const
+    {
+        Wholes first[2], last[2];  // two of a claim's three numbers
+        fetch(&claims[0].back, 3 * ends, first), fetch(&claims[0].motion, 3 * ends, last);
+        return {from(first[0], u, v), from(first[1], u, v), (Lanes)last[1]};
     }
 };
 
@@ -157,7 +161,7 @@ struct Field {
     }
     Lanes dispute(const Pair &pair, const Claims &claims, int y, int x) const
     {
-        return claims.at(pair.ends(y, x, u(y, x), v(y, x)), u(y, x), v(y, x)).from_back;
+        return claims.from_back(pair.ends(y, x, u(y, x), v(y, x)), u(y, x), v(y, x));
     }
 };
 

@@ -28,7 +28,7 @@ struct Scene {
     Vector<Field> fields;
     std::array<Plane, 4> surface, slopes;
 
-    Scene(const Pair &pair, const Election &election) : pair(pair), election(election), claims(pair, election.back)
+    Scene(const Pair &pair, const Election &election) : pair(pair), election(election), claims(pair)
     {
         const auto named = [&](int field) {
             return std::any_of(election.candidates, election.candidates + election.count,
@@ -39,6 +39,7 @@ struct Scene {
         fields.resize(count);
         parallel(count, [&](int i) {
             if (i <= CAMERA || named(i)) fields[i].take(pair, election.flows[i]);
+            if (i == FLOW) claims.begin(pair, election.back);
             if (i == MATCHES) surface = surface_of(pair.one);
         });
         parallel(count + 1, [&](int task) {
@@ -47,8 +48,8 @@ struct Scene {
                 slopes = slopes_of(pair, fields[FLOW]);
             else if (i == FLOW || named(i))
                 fields[i].judge(pair, claims);
+            if (i == FLOW) claims.enter(pair, fields[FLOW].u, fields[FLOW].v, fields[FLOW].misfit);
         });
-        claims.enter(pair, fields[FLOW].u, fields[FLOW].v, fields[FLOW].misfit);
     }
 };
 
@@ -201,22 +202,23 @@ using Ballots = Vector<Ballot>;
 template <class Visit> void each_register(const Scene &scene, Visit visit)
 {
     const int rows = scene.pair.rows, columns = scene.pair.columns, count = scene.election.count;
-    in_bands(rows, 100 * count * columns, [&](int first, int last) {
+    from_both_ends(rows, 100 * count * columns, [&](int y, int step, auto more) {
         Ballots ballots;
         ballots.reserve(count);
         for (int k = 0; k < count; k++) ballots.emplace_back(scene, scene.election.candidates[k]);
         const Plane spreads(KEPT, columns);
-        for (int y = std::max(first - AROUND, 0); y < last + AROUND; y++) {
-            if (y < rows) {
-                float *spread = spreads.row(y % KEPT);
+        for (int next = y - step * AROUND; more(); y += step) {
+            for (; next != y + step * (AROUND + 1); next += step) {
+                if (next < 0 || next >= rows) continue;
+                float *spread = spreads.row(next % KEPT);
                 std::fill_n(spread, columns + LANES, 0.0f);
-                for (const Ballot &ballot : ballots) ballot.propose(y, spread);
-                for (const Ballot &ballot : ballots) ballot.compare(y, spread);
+                for (const Ballot &ballot : ballots) ballot.propose(next, spread);
+                for (const Ballot &ballot : ballots) ballot.compare(next, spread);
             }
-            for (Ballot &ballot : ballots) ballot.turn_to(y - AROUND);
-            for (int x = 0; y - AROUND >= first && x < columns; x += LANES) {
-                const Wholes open = spreads((y - AROUND) % KEPT, x) >= scene.calm;
-                if (any(open)) visit(ballots, y - AROUND, x, open);
+            for (Ballot &ballot : ballots) ballot.turn_to(y);
+            for (int x = 0; x < columns; x += LANES) {
+                const Wholes open = spreads(y % KEPT, x) >= scene.calm;
+                if (any(open)) visit(ballots, y, x, open);
             }
         }
     });

@@ -14,10 +14,18 @@ struct Match {
     int u = 0, v = 0, cost = INT_MAX;  // in pixels
 };
 
+// Without a branch, which cannot be foreseen.
+INLINED void keep_better(Match &best, Match other)
+{
+    const int better = -(other.cost < best.cost);
+    best = {best.u + ((other.u - best.u) & better), best.v + ((other.v - best.v) & better), std::min(other.cost, best.cost)};
+}
+
 // A cell of one image, held against places of the other.
 class Patch {
-    const Looks other;
-    const int y, x;
+    const Index stride;
+    const uint64_t *const there;      // the cell's place in the other image
+    const int left, right, up, down;  // the longest motions that end in it
     Bytes lines[SIDE * 4 / PIXELS];
 
     static Bytes line(const uint64_t *cell, Index stride, int part)
@@ -26,25 +34,57 @@ class Patch {
         return read<Bytes>(cell + (i - 2) * stride - i % 2 * 2 + part * PIXELS % 4);
     }
 
-  public:
-    Patch(const Looks &own, const Looks &other, int row, int column) : other(other), y(2 * row), x(2 * column)
+    // Of a motion by so many places that ends in the image, or a pixel beside it.
+    INLINED auto distances(Index motion) const
     {
-        for (int i = 0; i < SIDE * 4 / PIXELS; i++) lines[i] = line(own.at(y, x), own.stride, i);
-    }
-    // Of a motion that ends in the image, or a pixel beside it.
-    int cost(int u, int v) const
-    {
-        const uint64_t *cell = other.at(y + v, x + u);
-        auto sums = byte_sums(lines[0], line(cell, other.stride, 0));
+        auto sums = byte_sums(lines[0], line(there + motion, stride, 0));
 #pragma GCC unroll 12
-        for (int i = 1; i < SIDE * 4 / PIXELS; i++) sums += byte_sums(lines[i], line(cell, other.stride, i));
-        return total(sums);
+        for (int i = 1; i < SIDE * 4 / PIXELS; i++) sums += byte_sums(lines[i], line(there + motion, stride, i));
+        return sums;
     }
-    void attempt(int u, int v, Match &best) const
+
+  public:
+    INLINED Patch(const Looks &own, const Looks &other, int row, int column)
+        : stride(other.stride),
+          there(other.at(2 * row, 2 * column)),
+          left(-2 * column),
+          right(other.width - 1 + left),
+          up(-2 * row),
+          down(other.height - 1 + up)
     {
-        u = std::min(std::max(u, -x), other.width - 1 - x), v = std::min(std::max(v, -y), other.height - 1 - y);
-        const int found = cost(u, v), better = -(found < best.cost);  // without a branch, which cannot be foreseen
-        best = {best.u + ((u - best.u) & better), best.v + ((v - best.v) & better), std::min(found, best.cost)};
+        for (int i = 0; i < SIDE * 4 / PIXELS; i++) lines[i] = line(own.at(2 * row, 2 * column), stride, i);
+    }
+    INLINED std::array<int, 4> costs(FourInts u, FourInts v) const
+    {
+        const FourInts by = v * int(stride) + u;
+        const uint64_t all = totals(distances(by[0]), distances(by[1]), distances(by[2]), distances(by[3]));
+        return {uint16_t(all), uint16_t(all >> 16), uint16_t(all >> 32), uint16_t(all >> 48)};
+    }
+    INLINED void attempt(int u, int v, Match &best) const
+    {
+        u = std::min(std::max(u, left), right), v = std::min(std::max(v, up), down);
+        keep_better(best, {u, v, total(distances(v * stride + u))});
+    }
+    // Of equal ones the first is taken.
+    INLINED void attempt(FourInts u, FourInts v, Match &best) const
+    {
+        u = u < left ? left : u, u = u > right ? right : u, v = v < up ? up : v, v = v > down ? down : v;
+        const auto [a, b, c, d] = costs(u, v);
+        const int least = std::min(std::min(4 * a, 4 * b + 1), std::min(4 * c + 2, 4 * d + 3));
+        keep_better(best, {u[least & 3], v[least & 3], least >> 2});
+    }
+};
+
+// Four steps by chance, up to a reach in pixels each way; those from `count` on are none.
+struct Trials {
+    FourInts u, v;
+
+    INLINED Trials(uint64_t &chance, FourInts reach, int count)
+    {
+        const auto next = [&](int i) { return i < count ? int((chance = chance * 6364136223846793005u + 1) >> 32) : 0; };
+        const FourInts bits = {next(0), next(1), next(2), next(3)};  // by Knuth's multiplier
+        reach &= FourInts{0, 1, 2, 3} < count;
+        u = ((bits >> 16 & 0xffff) * (2 * reach + 1) >> 16) - reach, v = ((bits & 0xffff) * (2 * reach + 1) >> 16) - reach;
     }
 };
 
@@ -60,8 +100,9 @@ class alignas(64) Search {  // two threads write to two of them
     Vector<Match> matches;
     uint64_t chance = 1;
 
-    template <class Step> void each_cell(int direction, Step step)
+    template <class Step> INLINED void each_cell(int direction, Step step)
     {
+        const Looks own = this->own, other = this->other;  // which no write can change
         for (int i = 0; i < own.rows; i++)
             for (int j = 0; j < own.columns; j++) {
                 const int row = direction > 0 ? i : own.rows - 1 - i, column = direction > 0 ? j : own.columns - 1 - j;
@@ -87,41 +128,45 @@ class alignas(64) Search {  // two threads write to two of them
     // What the other image has found here, the way back.
     void answer(const Search &back)
     {
-        for (int row = 0; row < own.rows; row++)
-            for (int column = 0; column < own.columns; column++) {
-                const Match found = back.matches[Index(row) * own.columns + column];
-                const int y = (2 * row + found.v) / 2, x = (2 * column + found.u) / 2;
-                Patch(own, other, y, x).attempt(-found.u, -found.v, matches[Index(y) * own.columns + x]);
-            }
+        in_bands(own.rows, 30 * own.columns, [&](int first, int last) {
+            const Looks own = this->own, other = this->other;
+            const Match *found = back.matches.data();
+            for (int row = 0; row < own.rows; row++)
+                for (int column = 0; column < own.columns; column++, found++) {
+                    const int y = (2 * row + found->v) / 2, x = (2 * column + found->u) / 2;
+                    if (y < first || y >= last) continue;
+                    Patch(own, other, y, x).attempt(-found->u, -found->v, matches[Index(y) * own.columns + x]);
+                }
+        });
     }
 
     void sweep(int direction, int trials)
     {
+        static constexpr FourInts REACHES[] = {{1, 12, 4, 24}, {1, 8, 16, 40}};
+        Match *const all = matches.data(), beside;
+        const Index back = direction * own.columns;
+        uint64_t state = chance;
         each_cell(direction, [&](const Patch &patch, Index cell, int rows_done, int columns_done) {
-            Match best = matches[cell];
-            const Match beside = matches[cell - (columns_done ? direction : 0)];
-            const Match over = matches[cell - (rows_done ? direction * own.columns : 0)];
-            patch.attempt(over.u, over.v, best), patch.attempt(beside.u, beside.v, best);
+            Match best = all[cell];
+            const Match over = all[cell - (rows_done ? back : 0)];
+            patch.attempt(over.u, over.v, best);
+            if (columns_done) patch.attempt(beside.u, beside.v, best);
             const Match from = best;
-            for (int trial = 0; trial < trials; trial++) {
-                constexpr int REACHES[] = {1, 12, 4, 24, 1, 8, 16, 40};  // pixels
-                const int reach = REACHES[trial % 8];
-                chance = chance * 6364136223846793005u + 1;  // Knuth's multiplier
-                const auto drawn = [&](int shift) {
-                    return int((chance >> shift & 0xffff) * (2 * reach + 1) >> 16) - reach;
-                };
-                patch.attempt(from.u + drawn(48), from.v + drawn(32), best);
+            for (int done = 0; done < trials; done += 4) {
+                const Trials steps(state, REACHES[done / 4 % 2], trials - done);
+                patch.attempt(from.u + steps.u, from.v + steps.v, best);
             }
-            matches[cell] = best;
+            all[cell] = beside = best;
         });
+        chance = state;
     }
 
     void give(float *flow)
     {
         each_cell(1, [&](const Patch &patch, Index cell, int, int) {
             const auto [u, v, cost] = matches[cell];
-            flow[cell] = 0.5f * (u + tip(patch.cost(u - 1, v), cost, patch.cost(u + 1, v)));
-            flow[cells + cell] = 0.5f * (v + tip(patch.cost(u, v - 1), cost, patch.cost(u, v + 1)));
+            const auto [left, right, up, down] = patch.costs(u + FourInts{-1, 1, 0, 0}, v + FourInts{0, 0, -1, 1});
+            flow[cell] = 0.5f * (u + tip(left, cost, right)), flow[cells + cell] = 0.5f * (v + tip(up, cost, down));
         });
     }
 };

@@ -112,7 +112,7 @@ template <int... place, class Register> INLINED Register shuffled(Register a, Re
 // average: rounded up.                                          distance: of each byte.
 // pair_sums: of neighbouring lanes, twice as wide.              products: of signed 16-bit lanes, summed in pairs.
 // nearest: of two such whole numbers the even one.              narrowed: both in a row; the values must fit.
-// byte_sums: a register of which `total` is the sum of all distances.
+// byte_sums: a register of which `total` is the sum of all distances.    totals: of four such, in 16 bits each.
 #if defined(WITH_AVX2) || defined(WITH_SSE2)
 #ifdef WITH_AVX2
 #define X86(name) _mm256_##name
@@ -205,6 +205,13 @@ INLINED int total(Longs sums)
     const FourInts four = folded((Ints)sums);
     return (four + shuffled<2, 3, 0, 1>(four, four))[0];
 }
+INLINED uint64_t totals(Longs a, Longs b, Longs c, Longs d)
+{
+    const Longs all = (a | b << 16) | (c << 32 | d << 48);
+    uint64_t sum = 0;
+    for (int i = 0; i < REGISTER / 8; i++) sum += all[i];
+    return sum;
+}
 #else
 INLINED Shorts byte_sums(Bytes a, Bytes b) { return pair_sums(distance(a, b)); }
 INLINED int total(Shorts sums)
@@ -212,6 +219,10 @@ INLINED int total(Shorts sums)
     Words four = pair_sums(sums);
     four += shuffled<2, 3, 0, 1>(four, four);
     return four[0] + four[1];
+}
+INLINED uint64_t totals(Shorts a, Shorts b, Shorts c, Shorts d)
+{
+    return total(a) | uint64_t(total(b)) << 16 | uint64_t(total(c)) << 32 | uint64_t(total(d)) << 48;
 }
 #endif
 

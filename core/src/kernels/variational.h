@@ -95,9 +95,8 @@ class System {
 
     // The rows `first` to `last` of a flow, and as many more as each sweep must pass on: so any number of threads gives the
     // same.
-    void solve(const float *given, const float *so_far, float *result, int first, int last) const
+    void solve(const float *given, const float *so_far, float *result, bool by_pixel, int first, int last) const
     {
-        const Index plane = Index(height) * width;
         const int low = std::max(first - halves + 1, 0);
         for (int y = low - 5; y < last + halves - 1; y++) {
             if (y + 2 >= 0 && y + 2 < height) see(y + 2, given);
@@ -108,8 +107,7 @@ class System {
             if (y < height && so_far != given) take(u0, v0, y, given), equate<false>(y, 0), equate<false>(y, 1);
             for (int half = 0; half < halves; half++)
                 if (y - half >= std::max(first - (halves - 1 - half), 0) && y - half < height) relax(y - half, (y + 1) & 1);
-            if (const Index done = y + 1 - halves; done >= first)
-                u.give(done, result + done * width, width), v.give(done, result + plane + done * width, width);
+            if (y + 1 - halves >= first) give(y + 1 - halves, result, by_pixel);
         }
     }
 
@@ -117,6 +115,16 @@ class System {
     void take(const Rows &along, const Rows &down, Index y, const float *flow) const
     {
         along.take(y, flow + y * width, width), down.take(y, flow + (height + y) * width, width);
+    }
+
+    void give(Index y, float *result, bool by_pixel) const
+    {
+        float *along = by_pixel ? means.get() : result + y * width;  // between two rows those are free
+        float *down = by_pixel ? changes.get() : result + (height + y) * width;
+        u.give(y, along, width), v.give(y, down, width);
+        if (!by_pixel) return;
+        float *__restrict to = result + 2 * y * width;
+        for (Index x = 0, end = width; x < end; x++) to[2 * x] = along[x], to[2 * x + 1] = down[x];
     }
 
     void see(Index y, const float *flow) const
@@ -134,9 +142,14 @@ class System {
             std::memcpy(&u, along + x, bytes), std::memcpy(&v, down + x, bytes), std::memcpy(&own, gray1 + x, bytes);
             const Lanes column = within(counted_from(x) + u, 0, width - 1), row = within(float(y) + v, 0, images.height - 1);
             const Wholes left = wholes(within(column, 0, width - 2)), top = wholes(within(row, 0, images.height - 2));
+            const Wholes places = top * width + left;
+            const bool in_a_row = !any(places != places[0] + wholes(counted_from(0)));
             const auto between = [&](const float *image) {
                 Wholes two[2];
-                fetch(image, top * width + left, two);
+                if (in_a_row)
+                    two[0] = read<Wholes>(image + places[0]), two[1] = read<Wholes>(image + places[0] + 1);
+                else
+                    fetch(image, places, two);
                 return (Lanes)two[0] + (column - floats(left)) * ((Lanes)two[1] - (Lanes)two[0]);
             };
             const Lanes above = between(gray2), value = above + (row - floats(top)) * (between(gray2 + width) - above);
@@ -241,14 +254,17 @@ class System {
 };
 
 // flow and result (2, height, width) in pixels, images of at least 2x2. `points`: how often the equations are made anew.
-inline void refine_flow(const Images &images, const Energy &energy, const float *flow, float *result, int points, int sweeps)
+// `by_pixel`: the result is (height, width, 2).
+inline void refine_flow(const Images &images, const Energy &energy, const float *flow, float *result, int points, int sweeps,
+                        bool by_pixel = false)
 {
     const Buffer<float> between(points > 1 ? Index(2) * images.height * images.width : 0);
     const float *so_far = flow;
     for (int left = points - 1; left >= 0; left--) {
         float *to = left % 2 ? between.get() : result;
-        in_bands(images.height, 50 * images.width,
-                 [&](int first, int last) { System(images, energy, sweeps).solve(flow, so_far, to, first, last); });
+        in_bands(images.height, 50 * images.width, [&](int first, int last) {
+            System(images, energy, sweeps).solve(flow, so_far, to, by_pixel && !left, first, last);
+        });
         so_far = to;
     }
 }

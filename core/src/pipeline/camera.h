@@ -9,47 +9,55 @@ namespace {
 
 class Camera {
     static constexpr int SAMPLES = 400;  // cells that say how it moves
-    struct Sample {
-        double place[3];  // 1, and column and row from -1 to 1
-        float motion[2];
+    struct Samples {
+        const int count;
+        Buffer<double> places[2]{Buffer<double>(count), Buffer<double>(count)};  // column and row from -1 to 1
+        Buffer<float> motions[2]{Buffer<float>(count), Buffer<float>(count)};
     };
     typedef double Factors[3][2];
 
-    static Vector<Sample> samples_of(const Grid &flow)
+    static Samples samples_of(const Grid &flow)
     {
         const int step = std::max(int(std::sqrt(double(flow.cells()) / SAMPLES)), 1);
         const auto spread = [](int place, int length) { return float(2.0 * place / std::max(length - 1, 1) - 1); };
-        Vector<Sample> samples;
-        samples.reserve(parts_of(flow.rows, step) * parts_of(flow.columns, step));
-        for (int y = 0; y < flow.rows; y += step)
-            for (int x = 0; x < flow.columns; x += step)
-                samples.push_back({{1, spread(x, flow.columns), spread(y, flow.rows)},
-                                   {within(flow.row(0, y)[x], -1e9f, 1e9f), within(flow.row(1, y)[x], -1e9f, 1e9f)}});
+        Samples samples{parts_of(flow.rows, step) * parts_of(flow.columns, step)};
+        for (int y = 0, i = 0; y < flow.rows; y += step)
+            for (int x = 0; x < flow.columns; x += step, i++) {
+                samples.places[0][i] = spread(x, flow.columns), samples.places[1][i] = spread(y, flow.rows);
+                for (int part = 0; part < 2; part++) samples.motions[part][i] = within(flow.row(part, y)[x], -1e9f, 1e9f);
+            }
         return samples;
     }
 
-    static float median(const Vector<Sample> &samples, int part)
+    static float median(const Samples &samples, int part)
     {
-        Vector<float> values(samples.size());
-        for (size_t i = 0; i < samples.size(); i++) values[i] = samples[i].motion[part];
+        Vector<float> values(&samples.motions[part][0], &samples.motions[part][0] + samples.count);
         const auto middle = values.begin() + values.size() / 2;
         std::nth_element(values.begin(), middle, values.end());
         return values.size() % 2 ? *middle : 0.5f * (*middle + *std::max_element(values.begin(), middle));
     }
 
-    static void improve(const Vector<Sample> &samples, bool strictly, Factors &fit)
+    static void improve(const Samples &samples, bool strictly, Factors &fit)
     {
-        double rows[3][5] = {};  // the normal equations with both of their right sides
-        for (const Sample &one : samples) {
-            const auto off = [&](int i) {
-                return one.motion[i] - fit[0][i] - fit[1][i] * one.place[1] - fit[2][i] * one.place[2];
+        const double *x = samples.places[0].get(), *y = samples.places[1].get();
+        const float *u = samples.motions[0].get(), *v = samples.motions[1].get();
+        const Buffer<double> room(samples.count);
+        double *__restrict shares = room.get();
+        for (int i = 0; i < samples.count; i++) {
+            const auto off = [&](float motion, int part) {
+                return motion - fit[0][part] - fit[1][part] * x[i] - fit[2][part] * y[i];
             };
-            const double share = 1 / (1 + 20 * std::sqrt(off(0) * off(0) + off(1) * off(1)));
-            for (int i = 0; i < 3; i++)
-                for (int j = 0; j < 5; j++)
-                    rows[i][j] +=
-                        (strictly ? share * share : share) * one.place[i] * (j < 3 ? one.place[j] : one.motion[j - 3]);
+            const double share = 1 / (1 + 20 * std::sqrt(off(u[i], 0) * off(u[i], 0) + off(v[i], 1) * off(v[i], 1)));
+            shares[i] = strictly ? share * share : share;
         }
+        double rows[3][5] = {};  // the normal equations with both of their right sides
+        for (int i = 0; i < samples.count; i++) {
+            const double place[] = {1, x[i], y[i], u[i], v[i]};
+#pragma GCC unroll 15
+            for (int k = 0; k < 15; k++)
+                if (k % 5 >= k / 5) rows[k / 5][k % 5] += shares[i] * place[k / 5] * place[k % 5];
+        }
+        rows[1][0] = rows[0][1], rows[2][0] = rows[0][2], rows[2][1] = rows[1][2];
         for (int i = 2; i >= 0; i--) rows[i][i] += 1e-6 * rows[0][0];
         for (int i = 0; i < 3; i++)
             for (int other = 0; other < 3; other++) {
@@ -64,7 +72,7 @@ class Camera {
 
     explicit Camera(const Grid &flow)
     {
-        const Vector<Sample> samples = samples_of(flow);
+        const Samples samples = samples_of(flow);
         Factors fit = {{median(samples, 0), median(samples, 1)}};
         for (int round = 0; round < 6; round++) improve(samples, round >= 3, fit);
         for (int i = 0; i < 2; i++) {

@@ -14,9 +14,8 @@ inline void compute(const Request &request)
     const mdflow_outputs &outputs = request.outputs;
     Buffer<float> own[2];  // flows that the caller needs but does not want
     const auto flow_of = [&](Frame &first, Frame &second, const float *before, float *result, Buffer<float> &otherwise) {
-        const Grid flow = follow(request.model.steps, first, second, before);
         if (!result) result = (otherwise = Buffer<float>(Index(2) * one.height * one.width)).get();
-        give_pixels(flow, one.height, one.width, result);
+        follow(request.model.steps, first, second, before, result);
         (request.still_background ? still_background : moving_background)(first.whole(), second.whole(), result);
         return result;
     };

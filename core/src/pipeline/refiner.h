@@ -79,21 +79,33 @@ class Refiner {
         return result;
     }
 
+    static bool solvable(const Grid &start) { return std::min(start.rows, start.columns) >= 16; }
+
+    void solve(const Step &step, const Grid &start, float *result, bool by_pixel) const
+    {
+        constexpr float SMOOTHNESS = 1.2f, EDGE = 10, FLAT_GRADIENT = 0.5f, BEYOND = 1.9f;
+        refine_flow({one.gray(step.cell), two.gray(step.cell), start.rows, start.columns},
+                    {SMOOTHNESS, step.softness, EDGE, FLAT_GRADIENT, BEYOND}, start[0], result, step.points, step.sweeps,
+                    by_pixel);
+    }
+
     Grid solved(const Step &step, const Grid &start) const
     {
-        constexpr int SMALLEST = 16;
-        constexpr float SMOOTHNESS = 1.2f, EDGE = 10, FLAT_GRADIENT = 0.5f, BEYOND = 1.9f;
-        if (std::min(start.rows, start.columns) < SMALLEST) return start;
+        if (!solvable(start)) return start;
         const Grid result = start.alike();
-        refine_flow({one.gray(step.cell), two.gray(step.cell), start.rows, start.columns},
-                    {SMOOTHNESS, step.softness, EDGE, FLAT_GRADIENT, BEYOND}, start[0], result[0], step.points, step.sweeps);
+        solve(step, start, result[0], false);
         return result;
     }
 
   public:
     Refiner(Frame &one, Frame &two, const Grid &start) : one(one), two(two), flow(start), earlier(start), network(start) {}
 
-    const Grid &result() const { return flow; }
+    // Into the caller's array (height, width, 2), after a `last` solve on single pixels if that is not null.
+    void give(float *result, const Step *last) const
+    {
+        const Grid start = last ? on(1, flow) : flow;
+        last &&solvable(start) ? solve(*last, start, result, true) : give_pixels(start, one.height, one.width, result);
+    }
 
     // In a video, starts from the flow (height, width, 2) of the pair before where that goes on and fits better.
     void recall(const float *before)
@@ -129,8 +141,8 @@ class Refiner {
     }
 };
 
-// `before`: null, or the flow of the pair before.
-inline Grid follow(const std::vector<Step> &plan, Frame &one, Frame &two, const float *before)
+// `before`: null, or the flow of the pair before. It may be the `result`; both are (height, width, 2).
+inline void follow(const std::vector<Step> &plan, Frame &one, Frame &two, const float *before, float *result)
 {
     constexpr int MOST_VOTERS = 9000000;  // in larger frames than 4K single pixels have no vote: it would take gigabytes
     Refiner forth(one, two, initial_flow(plan[0], one.whole(), two.whole()));
@@ -138,6 +150,7 @@ inline Grid follow(const std::vector<Step> &plan, Frame &one, Frame &two, const 
     if (before) forth.recall(before);
     for (const Step &step : plan) {
         if (step.kind == INITIAL || (step.cell == 1 && step.kind != SOLVE && one.height * one.width > MOST_VOTERS)) continue;
+        if (&step == &plan.back() && step.kind == SOLVE && step.cell == 1) return forth.give(result, &step);
         if (step.kind == REVERSE) {
             back.emplace(two, one, backward_flow(step, one.pixels(step.cell), two.pixels(step.cell)));
         } else if (step.kind == MEET) {
@@ -148,7 +161,7 @@ inline Grid follow(const std::vector<Step> &plan, Frame &one, Frame &two, const 
             if (back) back->advance(step);
         }
     }
-    return forth.result();
+    forth.give(result, nullptr);
 }
 
 }  // namespace
