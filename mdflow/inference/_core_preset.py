@@ -8,6 +8,7 @@ import torch
 from torch import Tensor
 
 from mdflow.errors import InputError
+from mdflow.inference._host import float32_by_default, processor_by_default
 from mdflow.inference.refiner._packing import Recipe, packed, parameters_of
 from mdflow.inference.refiner.pipeline import _plan_of
 from mdflow.kernels import _core
@@ -43,7 +44,8 @@ class CorePreset:
         try:
             context = idle.pop()
         except IndexError:
-            context = open_context(packed({"own": recipe}), threads, self.background)
+            with float32_by_default(), processor_by_default():  # a plan may load a network of its own
+                context = open_context(packed({"own": recipe}), threads, self.background)
         found: list[np.ndarray] = context.compute(images, False, wanted, before)
         idle.append(context)
         return found

@@ -145,10 +145,13 @@ class Predictor:
         `before`: in a film, the flow to image1 from the frame before it, as this gave it. Refinement and review
         take it where it goes on so, which is nearer to the truth and steadier (mdflow.inference.refiner.carrying).
         """
+        if not isinstance(image1, Tensor) and not isinstance(image2, Tensor):  # the core needs none of PyTorch's modes
+            self._follow_network()
+            (image1, image2), fit = self._prepare(image1, image2)
+            if whole := self._for_core(fit):
+                return self._by_core(whole, [image1, image2], *flows_before(before, (1, 2, *fit.original)))
         with self._predicting(image1, image2):
             pair, fit = self._prepare(image1, image2)
-            if not isinstance(image1, Tensor) and (whole := self._for_core(fit)):
-                return self._by_core(whole, pair, *flows_before(before, (1, 2, *fit.original)))
             if self.review and has_review():
                 flow = self._reviewed(pair, fit, before)
             else:

@@ -44,12 +44,13 @@ def same(one: Tensor, other: Tensor) -> bool:
         return False
     if not (one.is_contiguous() and other.is_contiguous()):
         return torch.equal(one, other)
-    pointers = (ctypes.c_void_p(each.data_ptr()) for each in (one, other))
     # At 20 GB/s, where torch.equal compares one number at a time.
-    return c_library().memcmp(*pointers, ctypes.c_size_t(one.nbytes)) == 0
+    return c_library().memcmp(one.data_ptr(), other.data_ptr(), one.nbytes) == 0
 
 
 @functools.cache
 def c_library() -> ctypes.CDLL:
     """What C comes with; looked for where there are kernels alone."""
-    return ctypes.CDLL("msvcrt" if sys.platform == "win32" else None)
+    library = ctypes.CDLL("msvcrt" if sys.platform == "win32" else None)
+    library.memcmp.argtypes = ctypes.c_void_p, ctypes.c_void_p, ctypes.c_size_t
+    return library

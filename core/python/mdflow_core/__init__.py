@@ -114,9 +114,9 @@ class DenseFlow:
         if name[:3] not in ("get", "set") or name[3:] not in _DIS_SETTINGS:
             raise AttributeError(f"'DenseFlow' has no '{name}'")
 
-        def change(value: object) -> None:
+        def change(val: object) -> None:  # OpenCV's name of the argument
             warnings.warn(f"{name} is a setting of DIS flow and changes nothing here; choose a speed.", stacklevel=2)
-            self._settings[name[3:]] = value
+            self._settings[name[3:]] = val
 
         return change if name[:3] == "set" else lambda: self._settings[name[3:]]
 

@@ -32,10 +32,12 @@ def parameters_of(network: Any) -> list[Tensor]:
     """What the core needs of a network, in its order; nothing if it cannot compute that network."""
     if type(network) is not LadderFlow or (network.hidden, network.fine_steps, network.shrink) != (HIDDEN, 0, 1):
         return []
-    blocks = [*(getattr(network, name) for name in LAYERS), network.upsampling.weights]
-    layers: list[Any] = [block[0] if isinstance(block, Activated) else block for block in blocks]
-    plain = all(type(layer) is Convolution for layer in layers)
-    return [tensor for layer in layers for tensor in (layer.weight, layer.bias)] if plain else []
+    # Asked at every frame: a module's attributes and indices take several times as long as its dictionaries.
+    blocks: list[Any] = [*map(network._modules.get, LAYERS), network.upsampling.weights]
+    layers: list[Any] = [block._modules["0"] if isinstance(block, Activated) else block for block in blocks]
+    if not all(type(layer) is Convolution and "weight" in layer._parameters for layer in layers):
+        return []
+    return [layer._parameters[name] for layer in layers for name in ("weight", "bias")]
 
 
 def packed(presets: Mapping[str, Recipe]) -> bytes:
