@@ -43,10 +43,11 @@ class Preset(NamedTuple):
 # Each speed as the core computes it, and with FastFlowNet: where the review is left out, or options or a fit are given.
 # What each costs and how far off it is: python -m benchmarks.frontier, docs/speed.md.
 _LONGER, _PUBLISHED = {"coarse_steps": 3, "finest_steps": 2}, {"fine_iterations": 0}
+_COARSER = {"coarse_steps": 3, "finest_steps": 1}
 _SPEEDS = {
     "fastest": (Preset("ladderflow", {}, "eighth", 1), Preset("fastflownet", _PUBLISHED, "quarter", 1)),
     "fast": (Preset("ladderflow", {}, "quarter", 1), Preset("fastflownet", _PUBLISHED, "small", 1)),
-    "balanced": (Preset("ladderflow", _LONGER, "half", 2), Preset("fastflownet", _PUBLISHED, None, 2)),
+    "balanced": (Preset("ladderflow", _COARSER, "half", 2), Preset("fastflownet", _PUBLISHED, None, 2)),
     "best": (Preset("ladderflow", _LONGER, "half", 2), Preset("fastflownet", {"fine_iterations": 1}, None, 2)),
 }
 SKETCHERS = {speed: both[0] for speed, both in _SPEEDS.items()}

@@ -107,7 +107,7 @@ PLANS: dict[str, tuple[Step, ...]] = {
         Search(8, 1, 4),
         Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES), 24),
         Settle(8, 32, 4, 14),
-        Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(8), 24),
+        Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(8), 24, calm=1),
         Settle(4, 16, 4, 16),
         Settle(2, 8, 1, 12),
         Solve(1, 1, 6, softness=0.04),
