@@ -54,11 +54,13 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         "inputs",
         nargs="+",
         metavar="INPUT",
-        help="two images, a folder of frames, one or more videos, or a folder of videos; - for a film from a pipe",
+        help="two images, a folder of frames, one or more videos, or a folder of videos; - for a video from a pipe",
     )
     parser.add_argument("-o", "--out", type=Path, required=True, metavar="OUT", help="output folder")
     parser.add_argument(
-        "--network", metavar="NAME[=FILE]", help=f"the network, with its checkpoint or 'untrained' (default {NETWORK})"
+        "--network",
+        metavar="NAME[=FILE]",
+        help=f"the network, with its checkpoint or 'untrained' (default: the preset's, or with --option {NETWORK})",
     )
     parser.add_argument(
         "--onnx",
@@ -66,7 +68,9 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         metavar="FILE",
         help="run this file of mdflow export instead of a network; does not need PyTorch",
     )
-    add_speed_argument(parser, f"how fast or how exact (default {DEFAULT}, if no network or option is given)")
+    add_speed_argument(
+        parser, f"the preset: how fast or how exact (default {DEFAULT}, if no network or option is given)"
+    )
     add_predictor_arguments(parser)
     parser.add_argument("--stage", choices=STAGES, help="stage of a --checkpoint folder written by mdflow quantize")
     parser.add_argument(

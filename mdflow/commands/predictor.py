@@ -37,7 +37,7 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--checkpoint",
         metavar="FILE",
-        help="weights of the network; at a speed also a folder of mdflow adapt (default: those that come with mdflow)",
+        help="weights of the network; with a preset also a folder of mdflow adapt (default: the shipped ones)",
     )
     parser.add_argument(
         "--option",
@@ -55,12 +55,12 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--refine",
         action=argparse.BooleanOptionalAction,
-        help="refine the network's flow on the images",
+        help="add a plain variational refinement behind the network",
     )
     parser.add_argument(
         "--review",
         action=argparse.BooleanOptionalAction,
-        help="also sharpen its edges and search for what it missed; every --speed does, behind its own network",
+        help="add the refiner, which sharpens edges and searches for what the network missed; every preset has it",
     )
     parser.add_argument(
         "--background",
