@@ -74,7 +74,7 @@ def to_onnx(network: FlowNetwork, size: Size, dynamic: bool = False, kind: str =
 
 def traced(network: FlowNetwork, size: Size, dynamic: bool):  # onnx is optional: no type
     """The network alone as an onnx.ModelProto, from CORE_INPUTS, padded to its stride, to CORE_OUTPUT."""
-    from onnxscript.optimizer import optimize_ir
+    from onnxscript.optimizer import fold_constants, optimize_ir
 
     rows, columns = (-(-length // network.stride) for length in size)
     rows, columns = (max(rows, 2), max(columns, 2)) if dynamic else (rows, columns)
@@ -93,6 +93,9 @@ def traced(network: FlowNetwork, size: Size, dynamic: bool):  # onnx is optional
                 dynamic_shapes=(free, free) if dynamic else None,
                 optimize=False,
             )
+            # The optimiser's time grows with the square of the nodes, so the many that are constants go first.
+            fold_constants(program.model, onnx_shape_inference=True, output_size_limit=FOLDED)
+            optimize_ir(program.model, num_iterations=0)
             optimize_ir(program.model, output_size_limit=FOLDED)
     except Exception as error:  # the exporter wraps whatever its many parts raise
         raise InputError(f"'{network.name}' cannot be exported: {obstacle(error, network)}.") from error

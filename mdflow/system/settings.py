@@ -31,6 +31,7 @@ NAME = "name"  # the setting of a group that a single word means
 
 # A date that is none is a ValueError, brackets by the thousand are a RecursionError.
 YAML_TROUBLE = (yaml.YAMLError, ValueError, RecursionError)
+_DEEPEST = 100  # lists and groups within each other; the parser's time grows with the square of it
 
 # In place of pydantic's words, by its types of errors.
 MUST = {
@@ -119,8 +120,13 @@ def plain_key(key: str) -> str:
 
 def plain_yaml(text: str) -> Any:
     """The value of a YAML text without aliases: a few lines of them can stand for more than any memory holds."""
-    if any(isinstance(event, yaml.AliasEvent) for event in yaml.parse(text, Loader=yaml.SafeLoader)):
-        raise yaml.YAMLError("it has an alias (*name); write the value out")
+    depth = 0
+    for event in yaml.parse(text, Loader=yaml.SafeLoader):
+        if isinstance(event, yaml.AliasEvent):
+            raise yaml.YAMLError("it has an alias (*name); write the value out")
+        depth += isinstance(event, yaml.CollectionStartEvent) - isinstance(event, yaml.CollectionEndEvent)
+        if depth > _DEEPEST:
+            raise yaml.YAMLError(f"it is nested more than {_DEEPEST} deep")
     return yaml.safe_load(text)
 
 
