@@ -4,7 +4,8 @@ VENV ?= .venv
 BIN = $(VENV)/bin
 READY = $(VENV)/.ready
 CPP = $(shell find mdflow/kernels core/include core/src core/tests examples/c examples/camera -name '*.[ch]' -o -name '*.cpp')
-RUN_TESTS = OMP_NUM_THREADS=1 $(BIN)/python -m pytest
+# With worksteal each process takes a long row of tests, so that few fixtures are made twice, and none ends early.
+RUN_TESTS = OMP_NUM_THREADS=1 $(BIN)/python -m pytest --dist worksteal
 
 .PHONY: help demo test test-fast coverage lint types format settings sanitize package machines oldest browser hooks clean
 

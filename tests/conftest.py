@@ -1,10 +1,17 @@
-"""Which tests `make test-fast` leaves out."""
+"""What tests share, and which of them `make test-fast` leaves out."""
 
+import copy
+import functools
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 import torch
 
+from mdflow.data.datasets import synthetic
+from mdflow.deployment import export
+from mdflow.kernels import _core, native
+from mdflow.networks import create
 from mdflow.system.lanes import in_lanes
 
 TESTS = Path(__file__).parent
@@ -39,6 +46,41 @@ SLOW = (  # files and folders whose tests train, export, start processes or comp
 QUICK = ("commands/test_command_line.py", "networks/test_upsampling.py", "networks/test_raft_update.py")  # of those
 
 
+@pytest.fixture(scope="session", autouse=True)
+def shared_textures():
+    """Synthetic sets of one seed share their procedural textures, which take seconds to make; none may change them."""
+    make_textures = synthetic.make_textures
+
+    @functools.lru_cache(maxsize=32)
+    def kept(count, seed):
+        textures = make_textures(count, seed)
+        for texture in textures:
+            texture.flags.writeable = False
+        return textures
+
+    def shared(count, seed, folder=None):
+        return list(kept(count, seed)) if folder is None else make_textures(count, seed, folder)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(synthetic, "make_textures", shared)
+        yield
+
+
+@pytest.fixture(scope="session")
+def kept_traces():
+    """An untrained LadderFlow, and the exporter's tracing with a memory."""
+    torch.manual_seed(0)
+    return create("ladderflow").eval(), functools.cache(export.traced)
+
+
+@pytest.fixture
+def ladderflow_to_export(kept_traces, monkeypatch):
+    """A LadderFlow whose exports at one size share one trace, which takes most of a minute."""
+    network, traced = kept_traces
+    monkeypatch.setattr(export, "traced", lambda *arguments: copy.deepcopy(traced(*arguments)))
+    return network
+
+
 @pytest.fixture
 def two_threads():
     """PyTorch has two threads, whatever the machine."""
@@ -53,6 +95,13 @@ def lanes(two_threads):
     """Two lanes are open."""
     with in_lanes():
         yield
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_xdist_setupnodes() -> None:
+    """On a fresh machine compile both libraries once, or each process would compile them for itself."""
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda compiled: compiled(), (_core.library, native.native_library)))
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

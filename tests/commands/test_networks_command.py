@@ -1,4 +1,6 @@
 from mdflow.commands import main
+from mdflow.deployment.profile import COUNTED
+from teachers import KNOWN
 
 
 def test_costs_and_checkpoints_are_listed(capsys):
@@ -10,6 +12,13 @@ def test_costs_and_checkpoints_are_listed(capsys):
     assert rows["zero"] == ["-", "-", "1"]
     assert [line.split()[0] for line in checkpoints.splitlines()[2:]] == ["lightflow", "raft_mdflow"]
     assert "EPE 3.45" in checkpoints
+
+
+def test_without_names_all_are_listed(capsys, monkeypatch):
+    monkeypatch.setitem(COUNTED, "iterations", 1)
+    assert main(["networks"]) == 0
+    costs = capsys.readouterr().out.split("\n\n")[0]
+    assert [line.split()[0] for line in costs.splitlines()[2:]] == list(KNOWN)
 
 
 def test_early_stops_do_not_lower_the_count_of_deqflow(capsys):

@@ -8,6 +8,7 @@ from mdflow.commands import main, quickstart
 from mdflow.evaluation.evaluate import evaluate
 from teachers import load
 
+SIZE = [64, 128]
 KEPT = {
     "teacher": ("fastflownet", "FastFlowNet, distilled from RAFT (small)"),
     "student": ("raft_small", "RAFT (small), distilled from FastFlowNet"),
@@ -19,9 +20,10 @@ def test_every_stage_is_measured_and_its_weights_are_kept(tmp_path, monkeypatch,
     for name, steps in {"PRETRAIN": 3, "STUDENT": 1, "TEACHER": 1, "ADAPT": 2}.items():
         monkeypatch.setattr(quickstart, f"{name}_STEPS", steps)
     monkeypatch.setattr(quickstart, "TEST_PAIRS", 1)
-    data = quickstart.SHARED["data"] | {"workers": 0}
-    data["synthetic"] = data["synthetic"] | {"length": 2}
-    monkeypatch.setitem(quickstart.SHARED, "data", data)
+    data = quickstart.SHARED["data"] | {"workers": 0, "frame": SIZE}
+    data["synthetic"] = data["synthetic"] | {"length": 2, "size": SIZE, "texture_count": 4}
+    small = {"data": data, "batch_size": 1, "augment": quickstart.SHARED["augment"] | {"crop": SIZE}}
+    monkeypatch.setattr(quickstart, "SHARED", quickstart.SHARED | small)
     judged_on, open_held_out = [], quickstart.open_held_out
 
     def remembered(config):

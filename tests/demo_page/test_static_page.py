@@ -25,9 +25,8 @@ from mdflow.demo_page import static_page
 from mdflow.demo_page.static_page import RUNTIME, write_page
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
-from mdflow.networks import create
 
-SIZE = (64, 96)
+SIZE = (72, 104)  # as in tests/examples/test_cpp.py, which shares the export
 BROWSER = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))), None)
 MISSING = [] if importlib.util.find_spec("playwright") else ["playwright"]
 MISSING += [] if BROWSER else ["Chromium"]
@@ -90,9 +89,9 @@ def runtime(tmp_path):
     return tmp_path / "package"
 
 
-def test_a_page_has_its_networks_and_the_runtime(tmp_path, runtime):
+def test_a_page_has_its_networks_and_the_runtime(tmp_path, runtime, ladderflow_to_export):
     names = ["<b>light</b>", "other"]
-    write_page(tmp_path / "page", {name: create("ladderflow").eval() for name in names}, SIZE, runtime)
+    write_page(tmp_path / "page", dict.fromkeys(names, ladderflow_to_export), SIZE, runtime)
     listed = json.loads((tmp_path / "page" / "networks.json").read_text())
     assert [one["name"] for one in listed] == names
     assert all((tmp_path / "page" / one["file"]).stat().st_size > 10**5 for one in listed)
@@ -160,10 +159,10 @@ def test_a_page_that_cannot_start_says_so(browser):
             assert remedy in page.inner_text("#status.wrong")
 
 
-def test_the_browser_gives_the_flow_of_the_network(browser, tmp_path):
+def test_the_browser_gives_the_flow_of_the_network(browser, tmp_path, ladderflow_to_export):
     program("npm")
     served = by_nginx if Path("/etc/nginx/mime.types").exists() else by_python
-    network = create("ladderflow").eval()
+    network = ladderflow_to_export
     write_page(tmp_path / "page", {"light": network}, SIZE, None)
     pair = Synthetic(1, SIZE, (2, 4), texture_count=4)[0]
     for name, image in (("a", pair.image1), ("b", pair.image2)):

@@ -1,4 +1,4 @@
-"""One export of the shipped FastFlowNet at a small odd size serves all tests here: it takes ten seconds."""
+"""One export of the shipped FastFlowNet at a small odd size serves all tests here: it takes a minute."""
 
 import copy
 import json
@@ -15,7 +15,7 @@ from mdflow.commands import main
 from mdflow.commands.export import images_of
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import read_flow, write_image
-from mdflow.deployment.calibration import calibrate
+from mdflow.deployment.calibration import observe, wide_ranges
 from mdflow.deployment.export import FOLDED, OPSET, compare, obstacle, to_onnx, write_model
 from mdflow.deployment.integer import put_integers, to_integer_onnx
 from mdflow.deployment.runtime import OnnxPredictor
@@ -24,7 +24,7 @@ from mdflow.evaluation.evaluate import evaluate
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
-from mdflow.networks.quantized import IntegerConvolution, convolutions, quantize
+from mdflow.networks.quantized import IntegerConvolution, Ranges, convolutions, quantize
 from mdflow.ops.correlation import LocalCorrelation
 from mdflow.ops.geometry import resize_flow, warp
 from teachers import load
@@ -53,6 +53,11 @@ def exported(tmp_path_factory):
     path = tmp_path_factory.mktemp("exported") / "model.onnx"
     write_model(model, path)
     return network, model, path
+
+
+def ranges_on(network, samples):
+    """Ranges as a calibration has them, without its search among them, which runs the network twice a convolution."""
+    return {name: wide_ranges(seen) for name, seen in observe(network, samples).items()}
 
 
 def test_the_file_gives_the_flow_of_pytorch_at_an_odd_size(exported, scenes):
@@ -84,8 +89,8 @@ def test_a_file_names_its_network_and_all_options(exported):
     assert (said["network"], json.loads(said["options"])) == ("fastflownet", network.options)
 
 
-def test_a_file_holds_weights_and_computes_the_places_of_pixels():
-    model = to_onnx(load("fastflownet", fine_iterations=0), (192, 640))
+def test_a_file_holds_weights_and_computes_the_places_of_pixels(exported):
+    _, model, _ = exported
     large = [one.name for one in model.graph.initializer if np.prod(one.dims) > FOLDED]
     assert large
     assert all(name.endswith(".weight") for name in large)
@@ -152,7 +157,7 @@ def test_a_file_is_evaluated_like_a_network_with_and_without_labels(exported, sc
 
 def test_the_integer_file_does_what_its_simulation_does_in_less_than_a_third_of_the_bytes(exported, scenes, tmp_path):
     network, model, path = exported
-    ranges = calibrate(network, [scenes[0], scenes[1]]).ranges
+    ranges = ranges_on(network, [scenes[0], scenes[1]])
     in_floats = ["pconv1_1.0", "decoder4.conv3.0", "decoder5.conv7"]
     quantized = quantize(network, ranges, ranges.keys() - in_floats)
     write_model(put_integers(copy.deepcopy(model), convolutions(quantized)), tmp_path / "int.onnx")
@@ -165,9 +170,9 @@ def test_the_integer_file_does_what_its_simulation_does_in_less_than_a_third_of_
     assert not any(one.data_type == onnx.TensorProto.FLOAT and np.prod(one.dims) > FOLDED for one in constants)
 
 
-def test_a_quantised_network_is_not_exported_as_if_it_were_none(exported, scenes):
+def test_a_quantised_network_is_not_exported_as_if_it_were_none(exported):
     network, _, _ = exported
-    ranges = dict.fromkeys(["decoder2.conv7"], calibrate(network, [scenes[0]]).ranges["decoder2.conv7"])
+    ranges = {"decoder2.conv7": Ranges((-1, 1), (-1, 1))}
     with pytest.raises(InputError, match="is quantised; export it with --int8"):
         to_onnx(quantize(network, ranges, ranges), (64, 128))
 
@@ -211,7 +216,7 @@ def test_the_command_exports_checks_and_says_what_the_file_takes(tmp_path, capsy
 
 def test_the_command_exports_the_integers_of_a_quantised_network(tmp_path, capsys, monkeypatch, exported):
     network, model, _ = exported
-    ranges = calibrate(network, images_of("synthetic", SIZE, any_size=False)).ranges
+    ranges = ranges_on(network, images_of("synthetic", SIZE, any_size=False))
     # The features alone: on frames this small the decoders round what moves the flow by tenths of a pixel.
     integers = [name for name in ranges if "decoder" not in name]
     quantized = quantize(network, ranges, integers)
@@ -231,7 +236,7 @@ def test_a_file_for_any_size_is_checked_at_two():
 
 
 class Small(FlowNetwork):
-    """One level of a pyramid: features at a quarter, the cost volume, what it says warped back."""
+    """One level of a pyramid: features at a quarter, warped by a first flow, and their cost volume."""
 
     name, stride = "small", 8
 
@@ -246,7 +251,7 @@ class Small(FlowNetwork):
         return [self.features(image1)], [self.features(image2)]
 
     def estimate(self, features1, features2):
-        coarse = self.decoder(self.correlate(features1[0], features2[0]))
+        coarse = (features1[0] - features2[0])[:, :2]
         fine = self.decoder(self.correlate(features1[0], warp(features2[0], coarse)))
         height, width = fine.shape[-2:]
         return [resize_flow(fine, (4 * height, 4 * width))]

@@ -7,13 +7,11 @@ from pathlib import Path
 import cv2
 import numpy as np
 import pytest
-import torch
 
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import read_flow
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.inference.predictor import Predictor
-from mdflow.networks import create
 
 SOURCE = Path(__file__).parents[2] / "examples" / "cpp"
 
@@ -31,9 +29,8 @@ def built(tmp_path_factory) -> Path:
     return folder / "flow"
 
 
-def test_the_example_gives_the_flow_of_the_network(built, tmp_path):
-    torch.manual_seed(0)
-    network = create("ladderflow").eval()
+def test_the_example_gives_the_flow_of_the_network(built, tmp_path, ladderflow_to_export):
+    network = ladderflow_to_export
     write_model(to_onnx(network, (72, 104)), tmp_path / "flow.onnx")
     pair = Synthetic(1, (72, 104), (2, 4), texture_count=4)[0]
     for name, image in (("a", pair.image1), ("b", pair.image2)):

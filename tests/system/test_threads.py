@@ -16,7 +16,7 @@ NAMES = ("GOMP_SPINCOUNT", "OMP_WAIT_POLICY")
 def test_every_command_asks_before_torch_loads_openmp():
     environment = {name: value for name, value in os.environ.items() if name not in NAMES}
     done = subprocess.run(
-        [sys.executable, "-m", "mdflow", "networks"],
+        [sys.executable, "-m", "mdflow", "networks", "zero"],
         capture_output=True,
         text=True,
         check=True,
