@@ -82,6 +82,13 @@ def ladderflow_to_export(kept_traces, monkeypatch):
 
 
 @pytest.fixture
+def small_rehearsals(monkeypatch):
+    """The scenes that `adapt` replays have an eighth of their pixels."""
+    for name, sides in {"SIZE": (64, 128), "HEIGHTS": (128,), "WIDTHS": (192, 256)}.items():
+        monkeypatch.setattr(f"mdflow.adaptation.rehearsal.{name}", sides)
+
+
+@pytest.fixture
 def two_threads():
     """PyTorch has two threads, whatever the machine."""
     before = torch.get_num_threads()

@@ -14,6 +14,8 @@ from mdflow.kernels.native import without_kernels
 from mdflow.training.muon import Orthogonal, evened
 from teachers import load
 
+pytestmark = pytest.mark.usefixtures("small_rehearsals")
+
 
 @pytest.mark.parametrize("shape", [(2, 8, 30), (1, 30, 8)])
 def test_a_step_is_muons_in_whitened_coordinates(shape):

@@ -18,7 +18,9 @@ from mdflow.training import async_steps as overlap
 from mdflow.training.runs.folder import read_checkpoint
 from mdflow.training.runs.history import read_metrics
 
-FEW = ["--steps", "2", "--size", "64x64", "--set", "score_pairs=1", "--set", "data.workers=0", "--set", "scenes=0"]
+FEW = ["--steps", "2", "--size", "64x64", "--set", "score_pairs=1", "--set", "data.workers=0"]
+FEW += ["--set", "network.options.fine_iterations=0", "--set", "scenes=0"]
+NO_PRESETS = ["--set", "speeds=0"]
 
 
 @pytest.fixture
@@ -50,7 +52,7 @@ def test_the_network_learns_labels_that_stay_in_the_run(tmp_path, frames, capsys
 
 def test_the_curve_of_the_report_is_of_the_pairs_that_its_start_is(tmp_path, capsys):
     frames = write_moving(tmp_path / "frames", count=7, step=3)
-    settings = ["--set", "score_pairs=6", "--set", "optimiser.learning_rate=1e-12", "--set", "speeds=0"]
+    settings = ["--set", "score_pairs=6", "--set", "optimiser.learning_rate=1e-12", *NO_PRESETS]
     assert main(["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW, *settings]) == 0
     start = float(capsys.readouterr().out.split("label-free score ")[1].split()[0])
     assert read_metrics(tmp_path / "run/footage")["footage/held-out"][2]["score"] == pytest.approx(start, abs=0.006)
@@ -115,7 +117,7 @@ def test_the_clock_ends_a_training_that_was_planned_too_long(tmp_path, frames, m
 
 @pytest.mark.parametrize(("setting", "coarse"), [("near=100", False), ("near=0", True), ("wide=1", True)])
 def test_near_its_labels_a_network_learns_only_detail_unless_it_is_told_otherwise(tmp_path, frames, setting, coarse):
-    assert main(["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW, "--set", setting]) == 0
+    assert main(["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW, *NO_PRESETS, "--set", setting]) == 0
     learned = learned_in(tmp_path / "run")
     assert "decoder2" in learned and ("decoder5" in learned) == coarse
     assert bool(yaml.safe_load((tmp_path / "run/footage/config.yaml").read_text())["overview"]) != coarse
@@ -140,6 +142,7 @@ def test_steps_spare_where_that_was_measured_unless_told_otherwise(tmp_path, giv
     assert (config.fading > 0) == (config.slow_pace < 1) == bool(sparing)
 
 
+@pytest.mark.usefixtures("small_rehearsals")
 def test_sparing_steps_teach_the_finest_level_alone_near_the_labels(tmp_path, frames):
     command = ["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW[:-2], "--set", "near=100"]
     assert main(command) == 0 and main([*command, "--resume"]) == 0
@@ -167,7 +170,7 @@ def test_steps_overlap_only_where_a_run_cannot_be_repeated_anyway(
 
 
 def test_without_a_share_of_the_steps_the_encoder_stays_as_it_is(tmp_path, frames):
-    settings = ["--set", "features=0", "--set", "coarse=false", "--set", "speeds=0"]
+    settings = ["--set", "features=0", "--set", "coarse=false", *NO_PRESETS]
     assert main(["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW, *settings]) == 0
     assert learned_in(tmp_path / "run") == {"decoder2", "rconv2"}
 

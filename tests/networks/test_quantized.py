@@ -240,6 +240,7 @@ def test_back_in_floats_the_weights_are_those_of_the_network(quantized):
 
 
 def test_the_stages_follow_one_another(tmp_path, capsys):
+    scene = "synthetic?length=1&size=[64,64]&texture_count=4"
     save_network(tmp_path / "float.safetensors", create("lightflow", width=0.1))
     command = ["quantize", "--network", "lightflow", "--checkpoint", str(tmp_path / "float.safetensors")]
     small = ["--set", "data.synthetic.size=[64,64]", "--set", "data.synthetic.length=3", "--set", "data.frame=[64,64]"]
@@ -255,7 +256,7 @@ def test_the_stages_follow_one_another(tmp_path, capsys):
         "calibration.safetensors",
         "qat.safetensors",
     }
-    evaluate = ["evaluate", "--network", "lightflow", "--checkpoint", str(tmp_path / "stages"), "--synthetic", "1"]
+    evaluate = ["evaluate", "--network", "lightflow", "--checkpoint", str(tmp_path / "stages"), "--data", scene]
     capsys.readouterr()
     assert main([*evaluate, *(word for stage in ("float", "calibration", "qat") for word in ("--stage", stage))]) == 0
     table = capsys.readouterr().out
