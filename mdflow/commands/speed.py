@@ -59,7 +59,7 @@ def say_speed(speed: str, predictor: "Predictor | None" = None) -> str:
         chosen = preset(speed, name)
         options = {key: value for key, value in predictor.network.options.items() if key in chosen.options}
         words = chosen._replace(network=name, options=options, refine=predictor.refine).describe(bool(predictor.review))
-    return f"Speed {speed}: {words}; --speed {others} for another."
+    return f"Preset {speed}: {words}; --speed {others} for another."
 
 
 def how_long(seconds: float, pairs: int | None) -> str:

@@ -36,7 +36,7 @@ class Preset(NamedTuple):
         options = " and ".join(f"{name}={value}" for name, value in self.options.items())
         parts = [f"{self.network} with {options}" if options else self.network]
         parts += ["on smaller frames"] if self.fit in ("half", "small", "quarter", "eighth") else []
-        parts += ["its flow reviewed"] if review else ["its flow refined"] if self.refine else []
+        parts += ["then the refiner"] if review else ["its flow refined"] if self.refine else []
         return ", ".join(parts)
 
 

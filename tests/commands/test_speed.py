@@ -48,7 +48,7 @@ def test_options_that_are_given_win(presets):
 def test_predict_says_its_speed_and_how_long_it_takes(presets, frames, tmp_path, capsys):
     assert main(["predict", frames, "--speed", "best", "-o", str(tmp_path / "refined")]) == 0
     said = capsys.readouterr().out
-    assert said.startswith("Speed best: zero, its flow refined; --speed fast for another.")
+    assert said.startswith("Preset best: zero, its flow refined; --speed fast for another.")
     assert "s a pair" not in said  # two pairs are done before it could be said
     assert main(["predict", frames, "--speed", "best", "--no-refine", "-o", str(tmp_path / "plain")]) == 0
     flows = [read_flow(tmp_path / folder / "flow" / "0.flo")[0] for folder in ("refined", "plain")]
@@ -57,7 +57,7 @@ def test_predict_says_its_speed_and_how_long_it_takes(presets, frames, tmp_path,
 
 def test_a_network_that_is_given_is_taken_as_it_is(frames, tmp_path, capsys):
     assert main(["predict", frames, "--network", "zero", "-o", str(tmp_path / "out")]) == 0
-    assert "Speed" not in capsys.readouterr().out
+    assert "Preset" not in capsys.readouterr().out
     assert not read_flow(tmp_path / "out" / "flow" / "0.flo")[0].any()
 
 
@@ -87,7 +87,7 @@ def test_how_long_in_words(seconds, pairs, said):
 @pytest.mark.parametrize(("flags", "review"), [([], True), (["--refine"], True), (["--no-review"], False)])
 def test_the_review_can_be_left_out(frames, tmp_path, capsys, flags, review):
     assert main(["predict", frames, "--speed", "fast", *flags, "-o", str(tmp_path / "out")]) == 0
-    assert ("reviewed" in capsys.readouterr().out) == review
+    assert ("the refiner" in capsys.readouterr().out) == review
     expected = Predictor(speed="fast", review=review)(*(read_image(f"{frames}/{number}.png") for number in (0, 1)))
     assert np.array_equal(read_flow(tmp_path / "out" / "flow" / "0.flo")[0], expected)
 
