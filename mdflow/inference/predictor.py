@@ -17,6 +17,7 @@ from mdflow.inference._core_preset import CorePreset, recipe
 from mdflow.inference._host import float32_by_default, in_float32, processor_by_default
 from mdflow.inference.compiled import compiled
 from mdflow.inference.presets import SKETCHERS, _as_the_speed_does, _network_at, own_network, preset, shipped_network
+from mdflow.inference.refiner._lighting import evenly_lit
 from mdflow.inference.refiner._packing import Recipe
 from mdflow.inference.refiner.pipeline import Grid, grid_of, reviewed
 from mdflow.inference.refiner.refinement import gray_levels, refine_planes
@@ -192,9 +193,21 @@ class Predictor:
             return self._sketches(*self._prepare(image1, image2))[0]
 
     def _sketches(self, pair: list[Image], fit: Fit) -> list[Grid]:
+        pair = self._evenly_lit(pair)
         with self._mixed(self._device().type):
             flows = (self._sketch or self._running.sketch)(*(self._fitted(image, fit) for image in pair))
         return [grid_of(flow, fit) for flow in flows.float().cpu().numpy()]
+
+    def _evenly_lit(self, pair: list[Image]) -> list[Image]:
+        """Images of `_prepare` as the review sees them; tensors keep their bits where it changes nothing."""
+        if not isinstance(pair[0], Tensor):
+            return list(evenly_lit(*pair))
+        pair = [image.clone() for image in pair]
+        for index, given in enumerate(zip(*map(rgb_batch, pair), strict=True)):
+            for batch, before, lit in zip(pair, given, evenly_lit(*given), strict=True):
+                if lit is not before:
+                    batch[index] = image_tensor(lit)[0]
+        return pair
 
     def _reviewed(self, pair: list[Image], fit: Fit, before: Image | None = None) -> Tensor:
         """The flows (B,2,H,W) of the network after their review, which is on the processor."""

@@ -54,17 +54,24 @@ template <int radius> Grid box_means(const Grid &grid)
         });
 }
 
-// How far the gradients of image 2 along a flow are from those of image 1, around each cell. NaN is no motion.
-inline Grid gradient_misfit(const float *gray1, const float *gray2, const Grid &flow)
+// Image 2 along a flow, less image 1. NaN is no motion.
+inline Grid change_along(const float *gray1, const float *gray2, const Grid &flow)
 {
-    constexpr float MOST_LEVELS = 8;  // what is hidden or has an edge beside it counts no more than that
     const int rows = flow.rows, columns = flow.columns;
-    const Grid change = Grid(1, rows, columns, flow.cell).filled(30, [&](int, int y, float *__restrict to) {
+    return Grid(1, rows, columns, flow.cell).filled(30, [&](int, int y, float *__restrict to) {
         const float *u = flow.row(0, y), *v = flow.row(1, y), *own = gray1 + Index(y) * columns;
         const auto at = [=](Index row, int column) { return gray2[row * columns + column]; };
         for (int x = 0; x < columns; x++)
             to[x] = (std::isfinite(u[x]) ? bilinear(at, rows, columns, y + v[x], x + u[x]) : at(y, x)) - own[x];
     });
+}
+
+// How far the gradients of image 2 along a flow are from those of image 1, around each cell.
+inline Grid gradient_misfit(const float *gray1, const float *gray2, const Grid &flow)
+{
+    constexpr float MOST_LEVELS = 8;  // what is hidden or has an edge beside it counts no more than that
+    const int rows = flow.rows, columns = flow.columns;
+    const Grid change = change_along(gray1, gray2, flow);
     return box_means<4>(Grid(1, rows, columns, flow.cell).filled(3, [&](int, int y, float *__restrict to) {
         const float *above = change.row(0, mirrored(y - 1, rows)), *own = change.row(0, y);
         const float *under = change.row(0, mirrored(y + 1, rows));
@@ -88,6 +95,22 @@ inline Grid better_of(const float *gray1, const float *gray2, const Grid &flow, 
         const float *kept = flow.row(part, y), *taken = guess.row(part, y);
         for (int x = 0; x < flow.columns; x++)
             to[x] = std::isfinite(known[x]) && anew[x] + NOISE < BETTER * old[x] ? taken[x] : kept[x];
+    });
+}
+
+// A vote's flow, but the one before it where that fits better all around: votes smooth eddies away.
+inline Grid unless_worse(const float *gray1, const float *gray2, const Grid &before, const Grid &voted)
+{
+    const auto misfit = [&](const Grid &flow) {
+        const Grid change = change_along(gray1, gray2, flow);
+        std::transform(change[0], change[1], change[0], [](float level) { return std::abs(level); });
+        return box_means<4>(change);
+    };
+    const Grid old = misfit(before), worse = misfit(voted);
+    std::transform(old[0], old[1], worse[0], worse[0], [](float a, float b) { return float(a + 0.3f < 0.9f * b); });
+    const Grid share = box_means<20>(worse);
+    return voted.filled(2, [&](int part, int y, float *to) {
+        for (int x = 0; x < voted.columns; x++) to[x] = share.row(0, y)[x] > 0.35f ? before.row(part, y)[x] : to[x];
     });
 }
 

@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "ambiguities.h"
+#include "lighting.h"
 #include "refiner.h"
 #include "reliability.h"
 
@@ -15,7 +17,12 @@ inline void compute(const Request &request)
     Buffer<float> own[2];  // flows that the caller needs but does not want
     const auto flow_of = [&](Frame &first, Frame &second, const float *before, float *result, Buffer<float> &otherwise) {
         if (!result) result = (otherwise = Buffer<float>(Index(2) * one.height * one.width)).get();
-        follow(request.model.steps, first, second, before, result);
+        auto lit = evenly_lit(first, second);
+        Frame &from = lit[0] ? *lit[0] : first, &to = lit[1] ? *lit[1] : second;
+        follow(request.model.steps, from, to, before, result);
+        undo_slips(from.whole(), to.whole(), result);
+        follow_outlines(from.whole(), to.whole(), from.pixels(8), result);
+        hold_overlays(first.whole(), second.whole(), result);
         (request.still_background ? still_background : moving_background)(first.whole(), second.whole(), result);
         return result;
     };

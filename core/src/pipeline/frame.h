@@ -43,10 +43,8 @@ class Frame {
   public:
     const int height, width;
 
-    explicit Frame(const mdflow_image &image) : height(image.height), width(image.width)
-    {
-        level(2).pixels = picture_of(image);
-    }
+    explicit Frame(Picture picture) : height(picture.height), width(picture.width) { level(2).pixels = std::move(picture); }
+    explicit Frame(const mdflow_image &image) : Frame(picture_of(image)) {}
 
     const Picture &whole() const { return levels[1].pixels; }
 

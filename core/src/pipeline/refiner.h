@@ -59,8 +59,9 @@ class Refiner {
                                 step.calm / step.cell};
         const Grid result = start.alike();
         vote_flow({one.looks(step.cell), two.looks(step.cell)}, election, step.weights.data(), step.hidden, result[0]);
-        if (step.cell == 1) keep_where_exact(one.whole(), two.whole(), start, result);
-        return result;
+        if (step.cell > 1) return result;
+        keep_where_exact(one.whole(), two.whole(), start, result);
+        return unless_worse(one.gray(1), two.gray(1), start, result);
     }
 
     Grid settled(const Step &step, const Grid &start)

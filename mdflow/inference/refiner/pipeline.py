@@ -17,8 +17,11 @@ import cv2
 import numpy as np
 import torch
 
+from mdflow.inference.refiner._ambiguities import follow_outlines, hold_overlays, undo_slips
+from mdflow.inference.refiner._grids import SAMPLES, affine_flow, camera_model, halved, shrunk  # noqa: F401
+from mdflow.inference.refiner._lighting import evenly_lit
 from mdflow.inference.refiner.backward import inverse, sketch_back
-from mdflow.inference.refiner.carrying import better_of, carried
+from mdflow.inference.refiner.carrying import _unless_worse, better_of, carried
 from mdflow.inference.refiner.plans import PLANS, Meet, Reverse, Search, Settle, Solve, Step, Vote, weights_of
 from mdflow.inference.refiner.refinement import SMALLEST, gray_levels
 from mdflow.inference.refiner.special_cases import _with_moving_ground, kept_where_exact, with_still_ground
@@ -30,7 +33,6 @@ from mdflow.ops.padding import Fit
 BLUR = 0.7  # pixels, of the frames for a solve: sharper ones draw the flow to whole pixels
 FLAT, BEYOND = 0.5, 1.9  # of a solve: bolder than behind a network alone, since it starts from coarser cells
 MOST_VOTERS = 9_000_000  # in larger frames than 4K single pixels have no vote: it would take gigabytes
-SAMPLES = 400  # cells that say how the camera moves
 
 
 class Grid(NamedTuple):
@@ -101,7 +103,8 @@ class Review:
             assert weights is not None
             found = self.pair(step.cell).vote(*self.fields(step), step.candidates, step.calm / step.cell, weights)
             if step.cell == 1:
-                found = kept_where_exact(self.images, self.on(1, self.flow), found)
+                before, (gray1, gray2) = self.on(1, self.flow), self.grays(1)
+                found = _unless_worse(gray1, gray2, before, kept_where_exact(self.images, before, found))
         elif isinstance(step, Settle):
             assert weights is not None
             found = self.on(step.cell, self.flow)
@@ -111,9 +114,16 @@ class Review:
             found = self.solved(step)
         self.earlier, self.flow = self.flow, Grid(found, step.cell)
 
-    def result(self, background: str = "still") -> np.ndarray:
-        """The flow (2,H,W) in pixels, when all steps are taken; a blank background is "still" or "moving"."""
-        return (with_still_ground if background == "still" else _with_moving_ground)(self.images, self.on(1, self.flow))
+    def result(self, background: str = "still", given: Sequence[np.ndarray] | None = None) -> np.ndarray:
+        """The flow (2,H,W) in pixels, when all steps are taken; a blank background is "still" or "moving".
+
+        `given`: the images as they were before their light was evened.
+        """
+        flow, given = self.on(1, self.flow), given or self.images
+        undo_slips(self.images, flow)
+        follow_outlines(self.images, self.pixels(8)[0], flow)
+        hold_overlays(given, flow)
+        return (with_still_ground if background == "still" else _with_moving_ground)(given, flow)
 
     def meet(self, other: "Review", cell: int) -> None:
         """Take the flow of the other way as the matches of image 2, and its inverse as those of image 1."""
@@ -199,11 +209,11 @@ def reviewed(
     background: str = "still",
 ) -> np.ndarray:
     """The flow (2,H,W) in pixels after the plan of a speed; `before`: that of the pair before in a film."""
-    review = Review(image1, image2, sketch)
+    review = Review(*evenly_lit(image1, image2), sketch)
     if before is not None:
         review.recall(before)
     review.follow(*_plan_of(speed))
-    return review.result(background)
+    return review.result(background, (image1, image2))
 
 
 def _plan_of(speed: str) -> tuple[tuple[Step, ...], Mapping[str, np.ndarray]]:
@@ -215,11 +225,12 @@ def _plan_of(speed: str) -> tuple[tuple[Step, ...], Mapping[str, np.ndarray]]:
 
 def reviewed_both_ways(image1: np.ndarray, image2: np.ndarray, forth: Grid, back: Grid) -> list[np.ndarray]:
     """The flows there and back after the plan of "best", from a sketch of each: in two thirds of the time of two."""
-    review, other = Review(image1, image2, forth), Review(image2, image1, back)
+    one, two = evenly_lit(image1, image2)
+    review, other = Review(one, two, forth), Review(two, one, back)
     review.back = other
     plan = [Meet(step.cell) if isinstance(step, Meet) else step for step in PLANS["best"]]
     review.follow(plan, weights_of("best"), first=1)  # behind its Reverse
-    return [review.result(), other.result()]
+    return [review.result(given=(image1, image2)), other.result(given=(image2, image1))]
 
 
 def grid_of(flow: np.ndarray, fit: Fit) -> Grid:
@@ -235,45 +246,6 @@ def grid_of(flow: np.ndarray, fit: Fit) -> Grid:
     return Grid(np.stack(planes) / step.astype(np.float32)[:, None, None], cell)
 
 
-def halved(image: np.ndarray) -> np.ndarray:
-    """An image at half its size. Unblurred, fine patterns would turn into coarse ones that move otherwise."""
-    return shrunk(cv2.GaussianBlur(image, (3, 3), 0, borderType=cv2.BORDER_REPLICATE), 2)
-
-
-def shrunk(image: np.ndarray, times: int) -> np.ndarray:
-    """The means of squares with sides of a power of two; the last row and column are repeated to fill theirs."""
-    for _ in range(times.bit_length() - 1):
-        below, right = image.shape[0] % 2, image.shape[1] % 2
-        if below or right:
-            image = cv2.copyMakeBorder(image, 0, below, 0, right, cv2.BORDER_REPLICATE)
-        image = cv2.resize(image, None, fx=0.5, fy=0.5, interpolation=cv2.INTER_AREA)
-    return image
-
-
 def camera_motion(flow: np.ndarray) -> np.ndarray:
     """The affine flow (2,h,w) that most of a flow follows."""
     return affine_flow(camera_model(flow), flow.shape[1:])
-
-
-def affine_flow(model: np.ndarray, size: tuple[int, ...]) -> np.ndarray:
-    """The flow (2,h,w) of a `camera_model`."""
-    corner, across, downwards = model[..., None, None]
-    down, right = (np.arange(side, dtype=np.float32) for side in size)
-    return corner + across * right + downwards * down[:, None]
-
-
-def camera_model(flow: np.ndarray) -> np.ndarray:
-    """The factors (3,2) of 1, column and row in `camera_motion`, by reweighted least squares."""
-    step = max(int((flow[0].size / SAMPLES) ** 0.5), 1)
-    down, right = (np.linspace(-1, 1, side, dtype=np.float32) for side in flow.shape[1:])
-    places = np.stack(np.broadcast_arrays(1.0, right[::step], down[::step, None])).reshape(3, -1)
-    motions = flow[:, ::step, ::step].reshape(2, -1)
-    off = motions - np.median(motions, axis=1, keepdims=True)
-    for power in (1, 1, 1, 2, 2, 2):
-        weighted = places / (1 + 20 * np.hypot(*off)) ** power
-        weighted /= weighted[0].sum()
-        model = np.linalg.solve(weighted @ places.T + 1e-6 * np.eye(3), weighted @ motions.T)
-        off = motions - model.T @ places
-    middle, across, downwards = model
-    rows, columns = (max(side - 1, 1) / 2 for side in flow.shape[1:])
-    return np.array([middle - across - downwards, across / columns, downwards / rows], np.float32)

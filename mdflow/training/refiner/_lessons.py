@@ -8,6 +8,7 @@ from mdflow.data.augment.distractors import waves
 from mdflow.data.augment.occluders import Labelled, with_bands, with_fence, with_subtitles
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import shipped_network
+from mdflow.inference.refiner._lighting import evenly_lit
 from mdflow.inference.refiner.pipeline import Grid, Review, shrunk
 from mdflow.training.refiner.missed_objects import with_intruder
 from mdflow.training.refiner.train import Lesson
@@ -27,12 +28,12 @@ def lessons_of(pairs: Sequence[Labelled], speed: str, seed: int) -> Iterator[Les
         rng = np.random.default_rng([seed, index, 1])
         for add, share in ADDED:
             pair = add(pair, rng) if rng.random() < share else pair
-        one, two, truth, known = pair
+        truth, known = pair[2:]
         kind = rng.choice(list(STARTS), p=list(STARTS.values()))
-        start = (other if kind == "fastflownet" else own)(one, two)
+        start = (other if kind == "fastflownet" else own)(*pair[:2])
         if kind in ("mended", "truth"):
             start = mended(start, truth, known, rng if kind == "mended" else None)
-        lesson = Lesson(Review(one, two, start), truth, known)
+        lesson = Lesson(Review(*evenly_lit(*pair[:2]), start), truth, known)
         for _ in range(rng.integers(1, 4) if rng.random() < INTRUDED else 0):
             lesson = with_intruder(lesson, pairs[int(rng.integers(len(pairs)))][0], rng)
         yield lesson
