@@ -5,7 +5,7 @@ from torch import Tensor
 
 from mdflow.ops.directions import BothDirections
 from mdflow.ops.geometry import inside_frame, warp
-from mdflow.ops.losses import census, inside_border, masked_mean
+from mdflow.ops.losses import census, inside_border
 from mdflow.ops.occlusion import forward_backward
 
 CENSUS_RADIUS = 3
@@ -35,10 +35,10 @@ def label_free_scores(image1: Tensor, image2: Tensor, flow12: Tensor, flow21: Te
     consistency = (flow + warp(back, flow, padding="border")).norm(dim=1, keepdim=True)
     cost = visible * distance + (1 - visible) * CENSUS_OF_UNRELATED
     scores = {
-        "census": masked_mean(distance, visible * complete),
-        "consistency": masked_mean(consistency, inside),
+        "census": _mean_over(distance, visible * complete),
+        "consistency": _mean_over(consistency, inside),
         "visible": 100 * visible.mean(),
-        "score": masked_mean(cost, complete),
+        "score": _mean_over(cost, complete),
     }
     return {name: float(value) for name, value in scores.items()}
 
@@ -65,4 +65,9 @@ def guess_error(whole: BothDirections, cut: BothDirections) -> float | None:
     flow, visible = torch.cat([whole.flow12, whole.flow21]), torch.cat([whole.visible1, whole.visible2])
     seen, guess = middle(flow), torch.cat([cut.flow12, cut.flow21])
     hidden = middle(visible * inside_frame(flow)) * (1 - inside_frame(seen))
-    return float(masked_mean((guess - seen).norm(dim=1, keepdim=True), hidden)) if hidden.any() else None
+    return float(_mean_over((guess - seen).norm(dim=1, keepdim=True), hidden)) if hidden.any() else None
+
+
+def _mean_over(values: Tensor, weight: Tensor) -> Tensor:
+    """The weighted mean of maps (B,1,H,W); 0 without weight. Unlike a loss's, it waits for no other rank."""
+    return (values * weight).sum() / weight.sum().clamp_min(1e-6)
