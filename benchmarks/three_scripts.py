@@ -7,38 +7,69 @@ Each row is a command line; one whose weights are in OUT already is only measure
 
 import argparse
 import shlex
+from contextlib import nullcontext
 from pathlib import Path
+from unittest.mock import patch
 
 import numpy as np
 
 from mdflow.commands import main as mdflow
 from mdflow.data import open_dataset
-from mdflow.data.sample import Sample
+from mdflow.data.batches import Batch, cut, either_way, label_planes, planes
+from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation.examine import errors_of
 from mdflow.networks import create
 from mdflow.networks.checkpoint import load_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import text_table
+from mdflow.system import _local_ranks
 
 LADDER = "distill --teacher ladderflow --init {out}/first/network.safetensors --student-init teacher"
 FAST = "distill --teacher fastflownet --init {out}/fast_first/network.safetensors"
+PAPER = f"{LADDER} --set offline=false --batch-size 1 --set optimiser.soap=true --set optimiser.learning_rate=1e-3"
 ROWS = {
-    "first": "pretrain --network ladderflow --minutes 5",
-    "photometric": "pretrain --network ladderflow --minutes 20",
-    "mutual": f"{LADDER} --minutes 15",
-    "forward_only": f"{LADDER} --minutes 15 --set teacher_steps=0",
-    "no_mask": f"{LADDER} --minutes 15 --set confidence.occlusion=false --set confidence.quantile=null",
-    "online": f"{LADDER} --minutes 15 --set offline=false --batch-size 1 --set optimiser.orthogonal=true",
-    "fast_first": "pretrain --network fastflownet --minutes 5",
-    "fast_photometric": "pretrain --network fastflownet --minutes 11",
-    "fast_mutual": f"{FAST} --student raft_small --minutes 6",
+    "first": "pretrain --network ladderflow",
+    "photometric": "pretrain --network ladderflow",
+    "mutual": LADDER,
+    "forward_only": f"{LADDER} --set teacher_steps=0",
+    "no_mask": f"{LADDER} --set confidence.occlusion=false --set confidence.quantile=null",
+    "no_augmentation": f"{LADDER} --set never_worse=false",  # validation would take its turns back
+    "paper": f"{PAPER} --set never_worse=false",
+    "paper_no_unsupervised": f"{PAPER} --set never_worse=false --set unsupervised=0",
+    "fast_first": "pretrain --network fastflownet",
+    "fast_photometric": "pretrain --network fastflownet",
+    "fast_mutual": f"{FAST} --student raft_small",
+    "fast_published": f"{FAST} --student raft_small --student-init {{raft}}",
+    **{f"fast_{student}": f"{FAST} --student {student}" for student in ("raft", "pwcnet", "lightflow")},
 }
 
 
-def command_of(row: str, out: Path, clips: str, seed: int) -> list[str]:
-    """The arguments of `mdflow` for a row, in the folder of its seed."""
-    words = shlex.split(ROWS[row].format(out=shlex.quote(str(out))))
-    return [*words, "--data", clips, "--seed", str(seed), "-o", str(out / row), "--resume"]
+class Crops:
+    """In the place of HardViews: parts of the labelled pairs as they are."""
+
+    def __init__(self, labels: Dataset, size: tuple[int, int], seed: int) -> None:
+        self.labels, self.size, self.seed = labels, size, seed
+
+    def __getitem__(self, number: int) -> Batch:
+        rng = np.random.default_rng([self.seed, number])
+        pair = cut(either_way(self.labels[int(rng.integers(len(self.labels)))], rng), self.size, False, rng)
+        return {"image1": planes(pair.image1), "image2": planes(pair.image2)} | label_planes(pair)
+
+
+def train(row: str, out: Path, seed: int, arguments: argparse.Namespace) -> None:
+    """Run the command of a row in the folder of its seed."""
+    first, more = arguments.minutes
+    minutes = first if row.endswith("first") else first + more if row.endswith("photometric") else more
+    words = shlex.split(ROWS[row].format(out=shlex.quote(str(out)), raft=shlex.quote(arguments.raft)))
+    words += ["--minutes", str(minutes), "--data", arguments.clips, "--seed", str(seed), "-o", str(out / row)]
+    plain = row == "no_augmentation"
+    if plain and _local_ranks.usable() > 1:
+        raise SystemExit(
+            f"The row {row} is for one process; set OMP_NUM_THREADS=1 for the rows to compare it with too."
+        )
+    with patch("mdflow.training.pseudo_labels._offline.HardViews", Crops) if plain else nullcontext():
+        if mdflow([*words, "--resume"]):
+            raise SystemExit(f"The row {row} did not run.")
 
 
 def labelled_pairs(source: str) -> list[Sample]:
@@ -60,14 +91,16 @@ def main() -> None:
     parser.add_argument("--on", nargs="+", required=True, metavar="SET", help="labelled sets of other scenes")
     parser.add_argument("--rows", nargs="+", choices=ROWS, default=list(ROWS))
     parser.add_argument("--seeds", nargs="+", type=int, default=[1, 2, 3])
+    parser.add_argument("--minutes", nargs=2, type=float, default=[5, 15], help="of pretraining, and after it")
+    parser.add_argument("--raft", default="raft-small.pth", help="the published weights, for the row fast_published")
     arguments = parser.parse_args()
     sets = [labelled_pairs(source) for source in arguments.on]
     dis, lines = errors(create("dis"), sets), []
-    for row in (one for one in ROWS if one in arguments.rows):
+    for row in arguments.rows:
         for seed in arguments.seeds:
             out = arguments.out / f"seed{seed}"
-            if not any((out / row).glob("*.safetensors")) and mdflow(command_of(row, out, arguments.clips, seed)):
-                raise SystemExit(f"The row {row} did not run.")
+            if not any((out / row).glob("*.safetensors")):
+                train(row, out, seed, arguments)
             for path in sorted((out / row).glob("*.safetensors")):
                 shares = errors(load_network(path), sets) / dis
                 lines.append([row, path.stem, str(seed), *(f"{share:.2f}" for share in (*shares, shares.mean()))])

@@ -1,7 +1,8 @@
 """What `pretrain` and `distill` share: --minutes, --judge, the expected time, and the table at the end."""
 
 import argparse
-from collections.abc import Mapping, Sequence
+import math
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from mdflow.config import DistillConfig, PretrainConfig, RunConfig
@@ -10,15 +11,17 @@ from mdflow.data.datasets.labelled import labelled_places
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.evaluation._validation import Validation
+from mdflow.networks import create
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports._training import report
-from mdflow.system import ranks
+from mdflow.system import _local_ranks, ranks
 from mdflow.system.settings import overlay, split_setting
-from mdflow.training._clock import seconds_of_step
+from mdflow.training._clock import Clock, seconds_of_step
 from mdflow.training.devices import pick_device
 from mdflow.training.runs.folder import RunFolder
 
 FEW = 20  # steps, which are over before an estimate of their time would help
+CONCLUDING = 3  # validations: as long takes what follows the last step, the report included
 
 
 def add_unlabelled_arguments(parser: argparse.ArgumentParser) -> None:
@@ -37,10 +40,16 @@ def minutes_of(arguments: argparse.Namespace) -> float | None:
     return minutes
 
 
-def for_device(defaults: dict[str, Any], config: RunConfig) -> dict[str, Any]:
-    """A command's defaults, with full batches and a loader process where more than one processor computes."""
+def on_cores(config: PretrainConfig | DistillConfig, work: Callable[[], None]) -> None:
+    """Do the work; by the clock on a processor in a process for each part of the batch."""
+    on_processor = config.minutes and pick_device(config.device).type == "cpu"
+    _local_ranks.run_on(math.gcd(config.batch_size, _local_ranks.usable()) if on_processor else 1, work)
+
+
+def for_device(defaults: dict[str, Any], config: PretrainConfig | DistillConfig) -> dict[str, Any]:
+    """A command's defaults: a pair for each process `on_cores`; with a GPU or torchrun full batches and a loader."""
     if ranks.count() == 1 and pick_device(config.device).type == "cpu":
-        return defaults
+        return defaults | ({"batch_size": _local_ranks.usable()} if config.minutes else {})
     usual = RunConfig()
     return overlay(defaults, {"batch_size": usual.batch_size, "data": {"workers": usual.data.workers}})
 
@@ -67,6 +76,20 @@ def say_time(
     minutes = passes * sum(steps * seconds_of_step(network, config) for network, steps in work if steps) / 60
     about = f"{minutes / 60:.1f} hours" if minutes > 90 else f"{minutes:.0f} minutes" if minutes > 1.5 else "a minute"
     print(f"These steps take about {about} here; --minutes sets the time in their place.", flush=True)
+
+
+def clock_of(
+    config: PretrainConfig | DistillConfig,
+    folder: RunFolder,
+    began: float,
+    validation: Validation,
+    networks: Sequence[FlowNetwork],
+) -> Clock | None:
+    """The clock of a run by minutes; it leaves time to `conclude`, by how long these networks take to validate."""
+    if not config.minutes:
+        return None
+    each = validation.seconds_of([*networks, create("dis")]) / (len(networks) + 1)
+    return Clock(config.minutes - CONCLUDING * each / 60, folder, began)
 
 
 def conclude(

@@ -4,6 +4,7 @@ import argparse
 import copy
 import math
 import time
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -27,7 +28,6 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.settings import build, split_setting
 from mdflow.training import distill
-from mdflow.training._clock import Clock
 from mdflow.training.runs.folder import open_run
 from teachers import known_name
 
@@ -62,7 +62,11 @@ def run(arguments: argparse.Namespace) -> None:
     began = time.monotonic()
     ranks.join()
     config = _config_of(arguments)
-    distill._check(config)
+    _unlabelled.on_cores(config, partial(_train, config, arguments, began))
+
+
+def _train(config: DistillConfig, arguments: argparse.Namespace, began: float) -> None:
+    """What each rank does."""
     teacher = make_network(config.teacher, config)
     student = _student_of(config, teacher)
     dataset, held_out, judges = open_training_data(config), open_held_out(config), _unlabelled.judges_of(arguments)
@@ -74,7 +78,7 @@ def run(arguments: argparse.Namespace) -> None:
     _unlabelled.say_time(folder, config, work, _PASSES[config.offline])
     shown = {"teacher at the start": copy.deepcopy(teacher), "student": student, "teacher": teacher}
     validation = Validation(held_out, config.score_pairs, config.data.frame)
-    clock = Clock(config.minutes, folder, began, validation, [teacher, student]) if config.minutes else None
+    clock = _unlabelled.clock_of(config, folder, began, validation, [teacher, student])
     try:
         remarks = distill.run(config, teacher, student, dataset, held_out, folder, clock, validation)
     finally:
@@ -105,7 +109,9 @@ def _config_of(arguments: argparse.Namespace) -> DistillConfig:
             base["student"] = {"options": _PLAIN.get(known_name(typed.student.name), {})}
     if start_of(typed.student) == _FROM_TEACHER:
         base["student"] = {"name": typed.teacher.name}
-    return build_config(DistillConfig, arguments, base, **flags)
+    config = build_config(DistillConfig, arguments, base, **flags)
+    distill._check(config)  # before a folder is made
+    return config
 
 
 def _student_of(config: DistillConfig, teacher: FlowNetwork) -> FlowNetwork:

@@ -3,6 +3,7 @@
 import argparse
 import copy
 import time
+from functools import partial
 
 from mdflow.commands import _unlabelled
 from mdflow.commands.training import (
@@ -17,16 +18,19 @@ from mdflow.commands.training import (
     write_result,
 )
 from mdflow.config import _FROM_NOTHING, _NEW_OPTIONS, UNTRAINED, PretrainConfig
-from mdflow.evaluation._validation import Validation
+from mdflow.evaluation._validation import Validation, is_ahead
 from mdflow.system import ranks
 from mdflow.system.settings import build
 from mdflow.training import pretrain
-from mdflow.training._clock import Clock
 from mdflow.training.pretrain import trained_start
 from mdflow.training.runs.folder import open_run
 from teachers import known_name
 
 _PASSES = 2.2  # both directions, and the photometric loss
+_NO_GAIN = (
+    "The trained weights are not ahead of those that the run began with, checkpoints/start_network.safetensors. "
+    "Train for longer (--minutes), or on video with more motion."
+)
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -41,6 +45,11 @@ def run(arguments: argparse.Namespace) -> None:
     began = time.monotonic()
     ranks.join()
     config = _config_of(arguments)
+    _unlabelled.on_cores(config, partial(_train, config, arguments, began))
+
+
+def _train(config: PretrainConfig, arguments: argparse.Namespace, began: float) -> None:
+    """What each rank does."""
     network = make_network(config.network, config)
     dataset, held_out, judges = open_training_data(config), open_held_out(config), _unlabelled.judges_of(arguments)
     folder = open_run(config, arguments.resume, arguments.overwrite)
@@ -49,13 +58,14 @@ def run(arguments: argparse.Namespace) -> None:
     _unlabelled.say_time(folder, config, [(network, config.steps)], _PASSES)
     start = copy.deepcopy(network)
     validation = Validation(held_out, config.score_pairs, config.data.frame)
-    clock = Clock(config.minutes, folder, began, validation, [start]) if config.minutes else None
+    clock = _unlabelled.clock_of(config, folder, began, validation, [start])
     try:
         pretrain.run(config, network, dataset, held_out, folder, clock)
     finally:
         list_left_out(folder, dataset)
     write_result(folder, "network", network)
-    _unlabelled.conclude(folder, lead, [], {"start": start, "trained": network}, validation, judges)
+    remarks = [] if is_ahead(validation(network), validation(start)) else [_NO_GAIN]
+    _unlabelled.conclude(folder, lead, remarks, {"start": start, "trained": network}, validation, judges)
 
 
 def _config_of(arguments: argparse.Namespace) -> PretrainConfig:

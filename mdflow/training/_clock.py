@@ -4,14 +4,12 @@ import copy
 import json
 import time
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 
 import torch
 
 from mdflow.config import RunConfig
 from mdflow.errors import InputError
-from mdflow.evaluation._validation import Validation
-from mdflow.networks import create
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.storage import write_whole
@@ -21,24 +19,15 @@ from mdflow.training.runs.folder import RunFolder
 UNKNOWN = 10**6  # the steps of a stage before one has been timed
 TIMED = 100  # the last steps, which say how long the next ones take
 NOTED_EVERY = 10.0  # seconds
-CONCLUDING = 3  # validations: as long takes what follows the last step, the report included
 
 
 class Clock:
     """The time that a run has left; checkpoints/clock.json keeps it, when each stage ends, and the steps of those done.
 
-    `began`: by time.monotonic(), if what came before the first stage is to count. A `validation` of the `networks` is
-    timed, to leave room for what follows the last step.
+    `began`: by time.monotonic(), if what came before the first stage is to count.
     """
 
-    def __init__(
-        self,
-        minutes: float,
-        folder: RunFolder,
-        began: float | None = None,
-        validation: Validation | None = None,
-        networks: Sequence[FlowNetwork] = (),
-    ) -> None:
+    def __init__(self, minutes: float, folder: RunFolder, began: float | None = None) -> None:
         self.folder, self.path = folder, folder.path / "checkpoints" / "clock.json"
         try:
             kept = json.loads(self.path.read_bytes()) if folder.writes and self.path.exists() else {}
@@ -49,8 +38,6 @@ class Clock:
         self.done: dict[str, int] = kept.get("done", {})
         self.zero = (time.monotonic() if began is None else began) - kept.get("seconds", 0.0)
         self.seconds, self.noted = 60 * minutes, 0.0
-        if validation:
-            self.seconds -= CONCLUDING * validation.seconds_of([*networks, create("dis")]) / (len(networks) + 1)
 
     def now(self) -> float:
         """The seconds that the run has taken so far."""

@@ -110,4 +110,4 @@ class Rounds:
         if not (self.validation and self.config.offline):
             return 1.0
         well_trained = self.validation(network)[RENDERED] < WELL_TRAINED * self.validation(create("dis"))[RENDERED]
-        return FINE_TUNING if well_trained else 1.0
+        return FINE_TUNING if ranks.from_first(well_trained) else 1.0

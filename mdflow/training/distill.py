@@ -10,13 +10,12 @@ from torch import Tensor
 from mdflow.config import _ONLINE_ONLY, DistillConfig
 from mdflow.data.batches import Batch, _Covering, batches
 from mdflow.data.previous import require_previous
-from mdflow.data.sample import Dataset, evenly
+from mdflow.data.sample import Dataset, _Pairs, evenly
 from mdflow.errors import InputError
 from mdflow.evaluation._validation import Validation
 from mdflow.evaluation.examine import Examiner
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.occlusion import visible_inside
-from mdflow.system import ranks
 from mdflow.training._clock import Clock
 from mdflow.training._rounds import Rounds, Turn
 from mdflow.training.loop import train
@@ -107,7 +106,12 @@ def run(
 
     def teach(turn: Turn) -> None:
         seconds = clock.allot(turn.stage, turn.share) if clock else math.inf
-        way = _offline(config, turn, labeller, seconds) if config.offline else _online(config, turn, dataset, student)
+        saved = folder.restore(f"last_{turn.stage}") if config.offline else None
+        finished = saved is not None and saved.get("step") == (clock.done.get(turn.stage) if clock else turn.steps)
+        if config.offline:
+            way = _offline(config, turn, _Pairs([]) if finished else _labels(config, turn, labeller, seconds))
+        else:
+            way = _online(config, turn, dataset, student)
         steps, replan = clock.plan(turn.stage) if clock else (turn.steps, None)
         rate = config.optimiser.model_copy(update={"learning_rate": turn.rate * config.optimiser.learning_rate})
         settings = config.model_copy(update={"optimiser": rate})
@@ -135,11 +139,15 @@ def _online(config: DistillConfig, turn: Turn, dataset: Dataset, student: FlowNe
     }
 
 
-def _offline(config: DistillConfig, turn: Turn, labeller: Labeller, seconds: float) -> dict[str, Any]:
-    """Those of a turn whose pseudo-labels are made first. The teacher's own flow counts where it fits better."""
+def _labels(config: DistillConfig, turn: Turn, labeller: Labeller, seconds: float) -> Dataset:
+    """The pseudo-labels of a turn of so many seconds. The teacher's own flow counts where it fits better."""
     networks = [turn.other, turn.learner] if turn.stage.endswith("teacher") else [turn.other]
     most = config.pairs if config.minutes else turn.steps * config.batch_size // _SAMPLES_OF_A_PAIR
-    labels = labeller(networks, most, _LABELLING * seconds)
+    return labeller(networks, most, _LABELLING * seconds)
+
+
+def _offline(config: DistillConfig, turn: Turn, labels: Dataset) -> dict[str, Any]:
+    """The steps and batches of a turn whose pseudo-labels were made first."""
     return {
         "step": lambda batch, progress: label_terms(config, turn.learner, batch),
         "stream": partial(hard_batches, labels, config, turn.shift),
@@ -150,8 +158,6 @@ def _check(config: DistillConfig) -> None:
     """InputError for settings that do not go together."""
     if not config.offline:
         return
-    if ranks.count() > 1:
-        raise InputError(f"offline=true is for one process, and there are {ranks.count()}; leave it out.")
     usual, own = (flat(one.model_dump()) for one in (DistillConfig(), config))
     changed = [key for key in usual if _only_online(key) and own[key] != usual[key]]
     if changed:

@@ -14,12 +14,16 @@ from mdflow.training.muon import Orthogonal
 
 
 def make_optimiser(learner: FlowNetwork, config: OptimiserConfig) -> torch.optim.Optimizer:
-    """AdamW, Adam or Muon, as the config says, for what of the network learns."""
+    """AdamW, Adam, Muon or SOAP, as the config says, for what of the network learns."""
     learning = {name: parameter for name, parameter in learner.named_parameters() if parameter.requires_grad}
     free = [name for name in learning if name.endswith("bias") and not config.decay_biases]
     groups: list[dict[str, Any]] = [{"params": [parameter for name, parameter in learning.items() if name not in free]}]
     if free:
         groups.append({"params": [learning[name] for name in free], "weight_decay": 0.0})
+    if config.soap and not config.orthogonal:
+        from mdflow.training._soap import Soap  # half a second, which no other command should pay
+
+        return Soap(groups, config.learning_rate, config.weight_decay)
     kind = Orthogonal if config.orthogonal else torch.optim.AdamW if config.decoupled else torch.optim.Adam
     # Fused: one pass over each weight in place of eight.
     return kind(groups, lr=config.learning_rate, weight_decay=config.weight_decay, fused=True)

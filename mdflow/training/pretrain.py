@@ -17,6 +17,7 @@ from mdflow.ops.geometry import inside_frame, resize_flow
 from mdflow.ops.losses import endpoint_error, masked_mean
 from mdflow.ops.occlusion import visible_inside
 from mdflow.training._clock import UNKNOWN, Clock
+from mdflow.training._spread import Spread
 from mdflow.training.augment import Window, draw_window
 from mdflow.training.loop import train
 from mdflow.training.pseudo_labels.imitation import Pair, imitation_loss, pseudo_labels
@@ -25,6 +26,8 @@ from mdflow.training.unsupervised import Crops, unsupervised_loss
 
 HIDDEN = 0.2  # how much the anchor holds what is not visible, against what leaves the frame
 SELF_RAMP = 0.1  # the share of the run over which the self-supervised term grows (UFlow, SMURF)
+# Read in the order that suits a decoder, a run of minutes would see few scenes. Longer runs would fill the memory.
+_PAIRS_A_MINUTE, _SHORT = 64, 30
 
 
 def trained_start() -> dict[str, Any]:
@@ -140,6 +143,8 @@ def run(
         clock = clock or Clock(config.minutes, folder)
         clock.allot("pretrain", 1)
         steps, replan = clock.plan("pretrain")
+        if config.minutes <= _SHORT and config.data.resize:
+            dataset = Spread(dataset, math.ceil(_PAIRS_A_MINUTE * config.minutes), config.data.frame)
     train(
         learner=network,
         step=lambda batch, progress: pretrain_step(network, config, batch, progress, start),

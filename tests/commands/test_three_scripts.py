@@ -51,7 +51,7 @@ def test_a_student_that_knows_nothing_leaves_the_shipped_teacher_as_it_is(call, 
     assert "the student did not get ahead of the teacher" in capsys.readouterr().out
 
 
-def test_from_nothing_by_the_clock_with_a_table_and_a_report(call, tmp_path, capsys):
+def test_from_nothing_by_the_clock_with_a_table_and_a_report(call, tmp_path, capsys, monkeypatch):
     judge = "synthetic?length=1&size=[64,64]&texture_count=2"
     assert call("pretrain", "--network", "ladderflow", "--minutes", 0.03, "--judge", judge) == 0
     told = capsys.readouterr().out
@@ -67,8 +67,25 @@ def test_from_nothing_by_the_clock_with_a_table_and_a_report(call, tmp_path, cap
     assert not same(teacher.state_dict(), load_file(first))
     page = (run / "report.html").read_text(encoding="utf-8")
     assert page.count("<svg") == 2 and "data:image/jpeg" in page and "teacher at the start" in page
+    monkeypatch.setattr("mdflow.training.pseudo_labels._offline.labelled", None)  # finished turns need no labels
     assert call("distill", *command, "--resume") == 0
     assert same(teacher.state_dict(), load_file(run / "teacher.safetensors"))
+
+
+@pytest.mark.slow
+def test_by_the_clock_each_core_takes_a_pair_and_one_of_them_speaks(call, tmp_path, monkeypatch, capfd):
+    monkeypatch.setattr("mdflow.system._local_ranks.usable", lambda: 2)
+    assert call("distill", *LADDER, "--minutes", 0.01, "--set", "never_worse=false") == 0
+    run = tmp_path / "distill"
+    assert build(DistillConfig, run / "config.yaml").batch_size == 2
+    assert {"round1_student", "round1_teacher"} <= set(read_metrics(run))
+    assert capfd.readouterr().out.count("Training ladderflow") == 1
+
+
+def test_a_pretraining_that_did_harm_says_so(call, capsys):
+    harmful = ["--init", "shipped", "--steps", 2, "--set", "optimiser.learning_rate=0.5"]
+    assert call("pretrain", "--network", "ladderflow", *harmful) == 0
+    assert "The trained weights are not ahead of those that the run began with" in capsys.readouterr().out
 
 
 def test_many_steps_say_their_time_first(settings, capsys):
@@ -84,7 +101,7 @@ def test_a_file_of_settings_or_one_of_the_papers_way_keeps_its_meaning(settings,
         assert (config.offline, config.never_worse, config.batch_size) == (False, True, 4)
         assert config.optimiser == DistillConfig().optimiser
     config = settings(*LADDER, "--steps", 3)
-    assert (config.offline, config.never_worse, config.optimiser.orthogonal) == (True, True, True)
+    assert (config.offline, config.never_worse, config.optimiser.soap) == (True, True, True)
 
 
 def test_a_run_that_is_older_than_these_settings_goes_on_as_it_began(settings, tmp_path):

@@ -10,8 +10,8 @@ from mdflow.data.batches import either_way
 from mdflow.data.sample import Sample
 
 EXACT = 0.3  # share of the samples that show one frame twice: their flow is exact, on blank surfaces too
-ZOOM = 0.45  # the smallest view, as a share of the largest that fits into a frame
-PACES = 0.003, 0.06  # the slowest and the fastest added motion, as shares of the view's width
+ZOOM = 0.65  # the smallest view, as a share of the largest that fits into a frame
+PACES = 0.003, 0.1  # the slowest and the fastest added motion, as shares of the view's width
 TURN, BEND = 0.8, 0.35  # turns and zooms, and bending, for each share of the pace
 
 

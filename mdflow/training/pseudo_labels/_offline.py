@@ -7,18 +7,20 @@ from itertools import count
 import numpy as np
 from torch import Tensor
 from torch.utils.data import default_collate
-from tqdm import tqdm
+from tqdm import trange
 
 from mdflow.config import ConfidenceConfig, DistillConfig
 from mdflow.data.augment._hard_views import HardViews
-from mdflow.data.batches import Batch, _covering
-from mdflow.data.sample import Dataset, Sample, _Pairs, _spread_order, evenly
+from mdflow.data.batches import Batch
+from mdflow.data.sample import Dataset, Sample, _Pairs
 from mdflow.evaluation.examine import image_planes
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.inference.refiner.refinement import refine
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.selection import select
+from mdflow.system import ranks
 from mdflow.system.lanes import side_by_side
+from mdflow.training._spread import Spread
 from mdflow.training.pseudo_labels.confidence import reliable_mask
 from mdflow.training.pseudo_labels.uncertainty import judged_loss
 
@@ -26,32 +28,24 @@ FEWEST = 4  # pairs that are labelled, however long it takes
 
 
 class Labeller:
-    """Labels up to `config.pairs` pairs that are spread over a video; each is read once, for all turns.
+    """Labels up to `config.pairs` pairs that are `Spread` over a video, but not those at the places `held_out`.
 
-    `held_out`: places of pairs to validate on. They and their neighbours get no labels, unless little else is left.
+    Of several ranks each labels its share of the pairs, and learns from that.
     """
 
     def __init__(self, video: Dataset, config: DistillConfig, held_out: Sequence[int] = ()) -> None:
-        near = {place + step for place in held_out for step in (-1, 0, 1)}
-        places = evenly(len(video), config.pairs + len(near))
-        apart = [place for place in places if place not in near]
-        places = apart if 2 * len(apart) >= len(places) else places
-        self.places = [places[index] for index in _spread_order(len(places), config.pairs)]
-        self.video, self.config = video, config
-        self.pairs: dict[int, Sample] = {}
+        self.pairs, self.config = Spread(video, config.pairs, config.data.frame, held_out), config
 
     def __call__(self, networks: Sequence[FlowNetwork], most: int, seconds: float = np.inf) -> Dataset:
         """Pairs with masked flows both ways: up to `most`, and as many as can be made in `seconds`."""
+        most = max(most // ranks.count(), FEWEST)
         predictors, end = [Predictor(network) for network in networks], time.monotonic() + seconds
 
         def unlabelled() -> Iterator[Sample]:
-            for done, place in enumerate(tqdm(self.places[: max(most, FEWEST)], desc="pseudo-labels", disable=None)):
-                if done >= FEWEST and time.monotonic() > end:
+            for index in trange(min(most, len(self.pairs)), desc="pseudo-labels", disable=ranks.number() > 0 or None):
+                if index >= FEWEST and time.monotonic() > end:
                     return
-                if place not in self.pairs:
-                    pair = self.video[place]  # without its ground truth, if it has any
-                    self.pairs[place] = _covering(Sample(pair.name, pair.image1, pair.image2), self.config.data.frame)
-                yield self.pairs[place]
+                yield self.pairs[index]
 
         return _Pairs(side_by_side(lambda pair: labelled(pair, predictors, self.config.confidence), unlabelled()))
 
@@ -82,7 +76,7 @@ def hard_batches(labels: Dataset, config: DistillConfig, shift: int, start: int)
     views = HardViews(labels, config.augment.crop, config.seed)
     for step in count(start):
         first = (shift << 32) + step * config.batch_size
-        yield default_collate([views[first + item] for item in range(config.batch_size)])
+        yield default_collate([views[first + item] for item in ranks.share(config.batch_size)])
 
 
 def label_terms(config: DistillConfig, network: FlowNetwork, batch: Batch) -> dict[str, Tensor]:

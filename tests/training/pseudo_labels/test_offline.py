@@ -21,8 +21,8 @@ def test_the_ground_truth_of_a_set_is_not_used():
 
 
 def test_pairs_to_validate_on_and_their_neighbours_get_no_labels_unless_the_video_is_too_short():
-    assert sorted(Labeller(Pairs(12), CONFIG, [0, 6]).places) == [2, 3, 4, 8, 9, 10, 11]
-    assert sorted(Labeller(Pairs(3), CONFIG, [0, 2]).places) == [0, 1, 2]
+    assert sorted(Labeller(Pairs(12), CONFIG, [0, 6]).pairs.places) == [2, 3, 4, 8, 9, 10, 11]
+    assert sorted(Labeller(Pairs(3), CONFIG, [0, 2]).pairs.places) == [0, 1, 2]
 
 
 def test_without_time_a_few_pairs_from_all_over_the_video_are_labelled_and_read_once():
