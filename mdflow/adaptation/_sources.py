@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from mdflow.data import DATASETS, known_layout, recognise
-from mdflow.data.curation.curate import Curation, Rules, curate
+from mdflow.data.curation.curate import Rules, curate_all
 from mdflow.data.curation.curated import PAIRS_FILE, extract, require_apart
 from mdflow.data.decoding.pixels import write_bytes
 from mdflow.data.reading.clips import clips_of
@@ -58,22 +58,6 @@ def curated_once(clips: list[Path], folder: Path, arguments: _Start) -> list[lis
     reports = [json.loads(path.read_text(encoding="utf-8")) for path in folder.glob("*.json")]
     found = {report["source"]: report for report in reports if "source" in report}
     return [curation_row(name, found.get(name)) for name in names]
-
-
-def curate_all(clips: list[Path], rules: Rules) -> list[Curation]:
-    """Curate each clip and print its figures; say which of several cannot be used."""
-    curations, refused = [], []
-    for clip in clips:
-        try:
-            curations.append(curate(clip, rules))
-            print(curations[-1].summary(), flush=True)
-        except InputError as error:
-            refused.append(str(error))
-            if len(clips) > 1:
-                print(f"left out: {error}", flush=True)
-    if not curations:
-        raise InputError(refused[0] if len(refused) == 1 else f"None of {len(refused)} clips can be used.")
-    return curations
 
 
 def refuse_clips_in(folder: Path, clips: list[Path]) -> None:

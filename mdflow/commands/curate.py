@@ -5,8 +5,7 @@ import math
 from dataclasses import replace
 from pathlib import Path
 
-from mdflow.adaptation._sources import curate_all
-from mdflow.data.curation.curate import Rules
+from mdflow.data.curation.curate import Rules, curate_all
 from mdflow.data.curation.curated import extract, require_new
 from mdflow.data.reading.clips import clips_of
 from mdflow.errors import InputError

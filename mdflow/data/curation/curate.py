@@ -144,7 +144,7 @@ def curate(source: Path | str | Video | FrameFolder, rules: Rules = Rules()) -> 
     if not shots:
         fates = ", ".join(f"{count} {FATES[reason]}" for reason, count in curation.counts().items())
         raise InputError(
-            f"No usable pairs are left in {frames.path}: of its {len(frames)} frame(s) {fates}; give footage in which "
+            f"No usable pairs are left in {frames.path}: of its {len(frames)} frame(s) {fates}; give video in which "
             "the camera or things move."
         )
     return curation
@@ -221,3 +221,19 @@ def picture(brightest: np.ndarray, border: float) -> tuple[int, int]:
     if not lit.size or lit[-1] + 1 - lit[0] < len(brightest) / 2:
         return 0, len(brightest)
     return int(lit[0]), int(lit[-1]) + 1
+
+
+def curate_all(clips: list[Path], rules: Rules) -> list[Curation]:
+    """Curate each clip and print its figures; say which of several cannot be used."""
+    curations, refused = [], []
+    for clip in clips:
+        try:
+            curations.append(curate(clip, rules))
+            print(curations[-1].summary(), flush=True)
+        except InputError as error:
+            refused.append(str(error))
+            if len(clips) > 1:
+                print(f"left out: {error}", flush=True)
+    if not curations:
+        raise InputError(refused[0] if len(refused) == 1 else f"None of {len(refused)} clips can be used.")
+    return curations
