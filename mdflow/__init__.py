@@ -1,4 +1,4 @@
-"""Real-time optical flow for your own footage, learned from unlabelled video."""
+"""Real-time optical flow for your own video, learned from unlabelled video."""
 
 import sys
 from importlib import import_module

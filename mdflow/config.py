@@ -270,7 +270,7 @@ class SuperviseConfig(RunConfig):
     freeze_batch_norm: bool = False
     """Whether batch normalisation keeps its statistics, for fine-tuning with small batches."""
     collages: bool = False
-    """In place of `augment`: pairs are shaken, get things pasted in and are halved, to the size `augment.crop`."""
+    """In place of `augment`: copy-paste augmentation and synthetic camera motion, halved to the size `augment.crop`."""
 
 
 class AdaptConfig(RunConfig):

@@ -98,7 +98,7 @@ class DenseFlow:
 
     def _set(self, name: str, val: object) -> None:  # OpenCV's name of the argument
         if name not in self._settings:
-            log.warning("%s is a setting of DIS flow and changes nothing here; choose a speed instead", name)
+            log.warning("%s is a setting of DIS flow and changes nothing here; choose a preset instead", name)
         self._settings[name] = val
 
 

@@ -36,7 +36,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         action="append",
         metavar="NAME[=FILE]",
         help="a network to choose from, with its checkpoint, a folder of stages that mdflow quantize wrote, an .onnx "
-        "file, or 'untrained'; repeat it (default: dis, beside all speeds)",
+        "file, or 'untrained'; repeat it (default: dis, beside all presets)",
     )
     parser.add_argument(
         "--static",
@@ -60,7 +60,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--overwrite", action="store_true", help="with --static: write into a folder that is not empty")
     add_speed_argument(parser, "offer this preset; may be repeated", action="append", default=[])
     parser.add_argument(
-        "--checkpoint", metavar="FILE", help="weights of the speeds: a folder of mdflow adapt, or a .safetensors file"
+        "--checkpoint", metavar="FILE", help="weights of the presets: a folder of mdflow adapt, or a .safetensors file"
     )
     parser.add_argument("--host", default=HOST, help="address to listen on (default: this machine only)")
     parser.add_argument("--port", type=int, help="default: the first free port from 7860")
@@ -116,7 +116,7 @@ def _recipe_at(speed: str, checkpoint: str | None) -> Recipe:
     found = recipe(speed, network, usual.fit)
     if found is None:
         raise InputError(
-            f"For the speed {speed}, '{checkpoint}' has a {network.name} that the C library cannot compute; choose "
+            f"For the preset {speed}, '{checkpoint}' has a {network.name} that the C library cannot compute; choose "
             f"another --speed, make weights by `mdflow adapt --speed {speed}`, or give --network {network.name}=FILE."
         )
     return found
@@ -126,7 +126,7 @@ def _check_checkpoint(arguments: argparse.Namespace) -> None:
     """Raise InputError for a --checkpoint that no speed would take."""
     given = arguments.checkpoint
     if arguments.network and not arguments.speed:
-        raise InputError("--checkpoint is for the speeds; add --speed, or give a network's as --network NAME=FILE.")
+        raise InputError("--checkpoint is for the presets; add --speed, or give a network's as --network NAME=FILE.")
     if not is_run(given) and not (Path(given).is_file() and Path(given).suffix == ".safetensors"):
         raise InputError(f"'{given}' is neither the folder of a finished `mdflow adapt` nor a .safetensors file.")
 

@@ -79,7 +79,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         help="a network, with its checkpoint or 'untrained'; repeat to compare several",
     )
     add_speed_argument(
-        parser, "evaluate what predict uses at this speed; repeat to compare", action="append", default=[]
+        parser, "evaluate what predict uses with this preset; repeat to compare", action="append", default=[]
     )
     add_predictor_arguments(parser)
     parser.add_argument(

@@ -1,4 +1,4 @@
-"""Export a network to one ONNX file from two images to their flow, or a --speed to a file for the C library."""
+"""Export a network to one ONNX file from two images to their flow, or a preset to a file for the C library."""
 
 import argparse
 from pathlib import Path

@@ -38,7 +38,7 @@ from mdflow.errors import InputError
 from mdflow.inference.adapted import is_run
 from mdflow.inference.outputs.gray_flow import GrayFlow
 from mdflow.inference.outputs.results import Results
-from mdflow.inference.presets import DEFAULT
+from mdflow.inference.presets import DEFAULT, _network_in
 from mdflow.inference.refiner.carrying import Following
 
 if TYPE_CHECKING:
@@ -60,7 +60,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--network",
         metavar="NAME[=FILE]",
-        help=f"the network, with its checkpoint or 'untrained' (default: the preset's, or with --option {NETWORK})",
+        help="the network, with its checkpoint or 'untrained' (default: that of --checkpoint or of the preset)",
     )
     parser.add_argument(
         "--onnx",
@@ -113,7 +113,7 @@ def run(arguments: argparse.Namespace) -> None:
 def open_pipe(arguments: argparse.Namespace) -> PipedFootage:
     """The film that comes through a pipe; InputError for results that need to know how many frames there will be."""
     if arguments.format in (MOTION, STACK):
-        raise InputError(f"--format {arguments.format} needs the whole film; write it to a file instead of a pipe.")
+        raise InputError(f"--format {arguments.format} needs the whole video; write it to a file instead of a pipe.")
     return PipedFootage()
 
 
@@ -184,7 +184,8 @@ def choose_predictor(arguments: argparse.Namespace) -> "Predictor | OnnxPredicto
     if speed and not arguments.network:
         name, checkpoint = chosen_at(speed, arguments)
     else:
-        name, checkpoint = name_and_checkpoint(arguments.network or NETWORK, arguments.checkpoint)
+        name = arguments.network or _network_in(stage_file(arguments.checkpoint, arguments.stage), NETWORK)
+        name, checkpoint = name_and_checkpoint(name, arguments.checkpoint)
     if checkpoint is None:
         name = with_weights(name)
     options = options_at(speed, name, arguments.option)

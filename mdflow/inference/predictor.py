@@ -78,10 +78,10 @@ class Predictor:
             raise InputError(f"Unknown background '{background}'; choose from {', '.join(binding.BACKGROUNDS)}.")
         if network is not None and checkpoint is not None:
             raise InputError(
-                f"A network has its weights already; give a speed in its place, or leave out '{checkpoint}'."
+                f"A network has its weights already; give a preset in its place, or leave out '{checkpoint}'."
             )
         if network is None and speed is None:
-            raise InputError("A predictor needs a network or a speed; give for example speed='balanced'.")
+            raise InputError("A predictor needs a network or a preset; give for example speed='balanced'.")
         if speed is not None:
             refine = None if _as_the_speed_does(refine) else refine
             if network is None:
@@ -93,7 +93,7 @@ class Predictor:
                 review = refine is None and getattr(network, "name", None) == chosen.network and has_review()
             refine = chosen.refine if refine is None else refine
         if review and not has_review():
-            raise InputError("The review needs mdflow's kernels (a wheel, or g++ or Clang); leave it out here.")
+            raise InputError("The refiner needs mdflow's kernels (a wheel, or g++ or Clang); leave it out here.")
         fit = fit or "pad"
         if fit not in FITS:
             raise InputError(f"Unknown fit '{fit}'; choose from {', '.join(FITS)}.")

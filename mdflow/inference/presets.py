@@ -58,7 +58,7 @@ DEFAULT = "balanced"
 def preset(speed: str, network: str | None = None) -> Preset:
     """The preset of that name, or its form for that network if it has one; InputError for another."""
     if speed not in PRESETS:
-        raise InputError(f"Unknown speed '{speed}'; choose from {', '.join(PRESETS)}.")
+        raise InputError(f"Unknown preset '{speed}'; choose from {', '.join(PRESETS)}.")
     return SKETCHERS[speed] if speed in SKETCHERS and SKETCHERS[speed].network == network else PRESETS[speed]
 
 
@@ -70,7 +70,7 @@ def usual_network(speed: str) -> str:
     chosen = preset(speed)
     if chosen.review and library() is None:
         warnings.warn(
-            f"mdflow's core is not compiled, so the speed '{speed}' takes another method with about a third more "
+            f"mdflow's core is not compiled, so the preset '{speed}' takes another method with about a third more "
             "error; install g++, or name a compiler in $CXX.",
             stacklevel=2,
         )
@@ -107,11 +107,16 @@ def weights_at(speed: str, checkpoint: Path | str, usual: str) -> tuple[str, Pat
     A checkpoint is a folder of `mdflow adapt` or a file. One that does not name its network is of the preset's.
     """
     path = file_at(Path(checkpoint), speed, usual)
-    if path.suffix != ".safetensors" or not path.is_file():
-        return preset(speed).network, path
+    return _network_in(path, preset(speed).network), path
+
+
+def _network_in(file: Path | str | None, otherwise: str) -> str:
+    """The network that a file of weights names, as those that mdflow wrote do."""
+    if file is None or Path(file).suffix != ".safetensors" or not Path(file).is_file():
+        return otherwise
     from mdflow.networks.checkpoint import read_network  # which needs PyTorch
 
-    return read_network(path)[0], path
+    return read_network(Path(file))[0]
 
 
 def own_network(speed: str, checkpoint: Path | str, usual: str) -> "FlowNetwork":

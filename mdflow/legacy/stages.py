@@ -49,7 +49,7 @@ def adapt(
     examine = Examiner(data.held_out, pretraining.config.score_pairs)
     found = [judged("start", network, examine)]
     pretrain.run(pretraining.config, network, data.training, data.held_out, pretraining.folder)
-    found += kept(pretraining.folder, "pretrain", "pretrained on the footage", examine)
+    found += kept(pretraining.folder, "pretrain", "pretrained on the video", examine)
     if rounds is None or student is None:
         return found
     network.load_state_dict(best(found).network.state_dict())

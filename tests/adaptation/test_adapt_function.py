@@ -94,7 +94,7 @@ def test_minutes_as_a_setting_do_not_lead_to_another_way_of_training(tmp_path, f
         ({"settings": {"anchor": 1}}, "Unknown setting 'anchor'"),
         ({"settings": ["out=x"]}, "leave out --set out"),
         ({"init": "untrained"}, "mdflow pretrain"),
-        ({"speed": "quick"}, "Unknown speed"),
+        ({"speed": "quick"}, "Unknown preset"),
         ({"sources": []}, "No sources"),
     ],
 )

@@ -46,7 +46,7 @@ def test_frames_become_weights_and_a_page_that_holds_everything(tmp_path, frames
     assert main(["adapt", str(frames), "-o", str(run), "--judge", str(labelled), *SMALL]) == 0
     printed = capsys.readouterr().out
     assert "fastflownet starts from scratch" in printed
-    assert all(name in printed for name in ("zero flow", "start ", "pretrained on the footage", "consistency px"))
+    assert all(name in printed for name in ("zero flow", "start ", "pretrained on the video", "consistency px"))
     assert (run / "before_after.png").stat().st_size > 10**4
     assert load("fastflownet", run / "network.safetensors") is not None
     page = (run / "report.html").read_text()

@@ -140,6 +140,12 @@ def test_a_file_says_itself_which_network_it_is_of(tmp_path, frames, pair, run):
     assert np.array_equal(flow, Predictor(speed="fast", checkpoint=run)(*pair))
 
 
+def test_a_file_needs_neither_a_preset_nor_the_name_of_its_network(tmp_path, frames, pair, run):
+    file = run / "speeds/fast.safetensors"
+    flow = predicted(frames, tmp_path / "out", "--checkpoint", file)
+    assert np.array_equal(flow, Predictor(load("ladderflow", file))(*pair))
+
+
 @pytest.mark.parametrize("flags", [[], ["--no-review"]])
 def test_a_run_of_an_earlier_release_or_without_the_review_gives_its_one_network(tmp_path, frames, run, flags):
     if not flags:

@@ -145,7 +145,7 @@ def test_a_film_comes_through_a_pipe(tmp_path):
     assert "flow of 3 pair(s)" in subprocess.run(command, input=film, capture_output=True).stdout.decode()
     assert {path.name for path in (tmp_path / "out" / "flow").iterdir()} == {f"00000{n}.flo" for n in range(3)}
     refused = subprocess.run([*command, "--format", "tif"], input=film, capture_output=True)
-    assert refused.returncode == 2 and b"needs the whole film" in refused.stderr
+    assert refused.returncode == 2 and b"needs the whole video" in refused.stderr
 
 
 def test_results_of_other_footage_may_lie_beside(tmp_path, capsys):

@@ -176,7 +176,7 @@ def test_the_browser_gives_the_flow_of_the_network(browser, tmp_path, ladderflow
         page.wait_for_selector("body[data-ready]")
         page.set_input_files("#files", [tmp_path / "a.png"])
         page.wait_for_selector("#status.wrong")
-        assert "Expected two images or one film, got 1 file." in page.inner_text("#status")
+        assert "Expected two images or one video, got 1 file." in page.inner_text("#status")
         page.set_input_files("#files", [tmp_path / "b.png", tmp_path / "a.png"])
         page.wait_for_selector("body[data-done]")
         assert "light: " in page.inner_text("#status")

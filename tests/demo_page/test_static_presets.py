@@ -157,7 +157,7 @@ def test_weights_that_no_speed_takes_are_refused(tmp_path, run, capsys):
     for flags, words in (
         ([run], "has a fastflownet that the C library cannot compute"),
         ([tmp_path], "is neither the folder of a finished"),
-        ([run, "--network", "ladderflow"], "--checkpoint is for the speeds"),
+        ([run, "--network", "ladderflow"], "--checkpoint is for the presets"),
     ):
         assert main(["demo", "--static", str(tmp_path / "page"), "--checkpoint", *map(str, flags)]) == 2
         assert words in capsys.readouterr().err

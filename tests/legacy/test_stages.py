@@ -45,7 +45,7 @@ def test_every_stage_gives_a_candidate_and_the_start_stays_as_it_was(tmp_path):
     found = adapt(*stages(tmp_path), network, Translation(0, 1), TrainingSplit(Pairs(), Pairs(2)))
     assert [one.name for one in found] == [
         "start",
-        "pretrained on the footage",
+        "pretrained on the video",
         "distilled from the student, round 1",
         "distilled from the student, round 2",
     ]
@@ -82,7 +82,7 @@ def test_a_finished_run_gives_the_same_candidates_again(tmp_path):
 
 def test_without_a_student_there_is_one_stage(tmp_path):
     found = adapt(stages(tmp_path)[0], None, Translation(1, 0), None, TrainingSplit(Pairs(), Pairs(2)))
-    assert [one.name for one in found] == ["start", "pretrained on the footage"]
+    assert [one.name for one in found] == ["start", "pretrained on the video"]
 
 
 def test_shrinking_keeps_flow_and_picture_together():

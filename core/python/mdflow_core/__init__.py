@@ -115,7 +115,7 @@ class DenseFlow:
             raise AttributeError(f"'DenseFlow' has no '{name}'")
 
         def change(val: object) -> None:  # OpenCV's name of the argument
-            warnings.warn(f"{name} is a setting of DIS flow and changes nothing here; choose a speed.", stacklevel=2)
+            warnings.warn(f"{name} is a setting of DIS flow and changes nothing here; choose a preset.", stacklevel=2)
             self._settings[name[3:]] = val
 
         return change if name[:3] == "set" else lambda: self._settings[name[3:]]

@@ -41,4 +41,4 @@ def say_left_out(root: Path, taken: Iterable[Path]) -> None:
         "its own frames" if path == root else path.relative_to(root).as_posix() for path in found if path not in clips
     ]
     if names:
-        say_once(f"{root}: left out {listed(sorted(names))}, beside other footage; give such clips by themselves.")
+        say_once(f"{root}: left out {listed(sorted(names))}, beside other video; give such clips by themselves.")

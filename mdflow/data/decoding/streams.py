@@ -30,7 +30,7 @@ def open_video(path: Path) -> av.container.InputContainer:
         if lacks_index(path):
             raise InputError(
                 f"{path} has no index: it was cut off while it was recorded or copied. Copy it again, or rebuild the "
-                "index with a repair tool such as untrunc and another film of the same camera."
+                "index with a repair tool such as untrunc and another video of the same camera."
             ) from error
         raise InputError(f"{path} cannot be opened as a video: {error.strerror or error}.") from error
     if not container.streams.video or film(container).codec_context is None:

@@ -18,7 +18,7 @@ from mdflow.errors import InputError
 PIPE = "-"
 SOURCE = "The pipe"
 PICTURES = "png_pipe,ppm_pipe,pgm_pipe,bmp_pipe,tiff_pipe,jpeg_pipe,gif_pipe,apng"
-HOW = "ffmpeg -i film.mp4 -f yuv4mpegpipe - | mdflow predict - -o out"
+HOW = "ffmpeg -i clip.mp4 -f yuv4mpegpipe - | mdflow predict - -o out"
 
 
 class PipedFootage(Footage):
@@ -123,14 +123,14 @@ class StandardInput:
 def open_pipe(source: StandardInput) -> av.container.InputContainer:
     """Standard input, opened for decoding its film; InputError when that is not possible."""
     if sys.stdin is not None and sys.stdin.isatty():
-        raise InputError(f"'{PIPE}' reads a film that another program writes into a pipe. For example: {HOW}")
+        raise InputError(f"'{PIPE}' reads a video that another program writes into a pipe. For example: {HOW}")
     # Without this FFmpeg waits for twenty frames before it gives the first, to measure how fast they come.
     options = {"fpsprobesize": "0", "format_whitelist": f"{CONTAINERS},{PICTURES}", "protocol_whitelist": ""}
     try:
         container = av.open(source, options=options)
     except (av.error.FFmpegError, OSError) as error:
         source.pass_on()
-        raise InputError(f"{SOURCE} is empty, or holds no film that says its own size. For example: {HOW}") from error
+        raise InputError(f"{SOURCE} is empty, or holds no video that says its own size. For example: {HOW}") from error
     if not container.streams.video or film(container).codec_context is None:
-        raise InputError(f"{SOURCE} holds no film that can be decoded. For example: {HOW}")
+        raise InputError(f"{SOURCE} holds no video that can be decoded. For example: {HOW}")
     return container

@@ -61,7 +61,7 @@ class Films:
         if len(self.films) > 1:
             ends = [f"{film.images[0].stem} to {film.images[-1].stem}" for film in self.films]
             notes.append(
-                f"Judging by their names, the frames belong to {len(self.films)} films, kept apart: {listed(ends)}."
+                f"Judging by their names, the frames belong to {len(self.films)} videos, kept apart: {listed(ends)}."
             )
         gaps = [
             f"{before.stem} to {after.stem}"
@@ -76,7 +76,7 @@ class Films:
     @property
     def said_of_left_out(self) -> str:
         """Which images are left out."""
-        return f"Left out {listed(self.left_out)}: does not look like a frame of the film."
+        return f"Left out {listed(self.left_out)}: does not look like a frame of the video."
 
 
 def arrange(images: Iterable[Path]) -> Films:

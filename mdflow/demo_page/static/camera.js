@@ -4,7 +4,7 @@ import { drawn } from "./frames.js";
 
 const REASONS = {
   NotAllowedError: "This page may not use the camera; allow it in the browser's settings for this site.",
-  NotFoundError: "No camera was found; connect one, or drop two images or a film.",
+  NotFoundError: "No camera was found; connect one, or drop two images or a video.",
   NotReadableError: "The camera does not start; close other programs that use it.",
 };
 

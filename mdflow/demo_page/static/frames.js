@@ -26,7 +26,7 @@ export async function open(files) {
   const films = files.filter((file) => file.type.startsWith("video/"));
   if (films.length === 1 && files.length === 1) return film(films[0]);
   if (films.length || files.length !== 2) {
-    throw new Error(`Expected two images or one film, got ${files.length} ${files.length === 1 ? "file" : "files"}.`);
+    throw new Error(`Expected two images or one video, got ${files.length} ${files.length === 1 ? "file" : "files"}.`);
   }
   const byName = [...files].sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
   const pair = await Promise.all(byName.map(image));

@@ -122,7 +122,7 @@ function showLinks() {
       const text = view.networks.length > 1 ? `.flo, ${name}` : "Flow (.flo)";
       return link(text, address(`flow${k}`, "flo"), `${stem(name)}_${pair().name}.flo`);
     }),
-    ...(view.film ? [link("Film (.mp4)", `${view.files}/film.mp4`, `${stem(view.networks.join("_"))}.mp4`)] : []),
+    ...(view.film ? [link("Video (.mp4)", `${view.files}/film.mp4`, `${stem(view.networks.join("_"))}.mp4`)] : []),
   );
 }
 

@@ -81,7 +81,7 @@ class FlowStack:
                 self.file, self.shape = self.package.TiffWriter(self.path, imagej=True), flow12.shape
             if flow12.shape != self.shape:
                 raise InputError(
-                    f"'{name}' has another size than the frames before, and a stack has one; give each film by itself."
+                    f"'{name}' has another size than the frames before, and a stack has one; give each video alone."
                 )
             density = 1 / self.scale.length.value
             self.file.write(

@@ -41,4 +41,4 @@ def test_what_lies_deeper_is_named_but_not_our_own_results(mixed, caplog, opened
     for name in ("run", "colour"):
         write_moving(mixed / "more" / name, count=2, step=2)
     opened(mixed)
-    assert "left out more/run, beside other footage" in caplog.text
+    assert "left out more/run, beside other video" in caplog.text

@@ -105,7 +105,7 @@ def test_two_cameras_in_one_folder_are_two_films(tmp_path):
         write_image(tmp_path / f"{name}.png", np.zeros((4, 5, 3), np.uint8))
     footage = open_footage([tmp_path])
     assert [name for name, _, _ in footage.pairs()] == ["left_1", "left_2", "right_1", "right_2"]
-    assert footage.pair_count == 4 and "2 films" in footage.notes[0]
+    assert footage.pair_count == 4 and "2 videos" in footage.notes[0]
 
 
 def test_frames_of_several_folders_are_films_of_their_own(tmp_path):

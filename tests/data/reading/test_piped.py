@@ -69,8 +69,8 @@ def test_a_film_that_is_coded_comes_through_a_pipe_too(pipe, tmp_path):
 @pytest.mark.parametrize(
     ("content", "sentence"),
     [
-        (b"", "The pipe is empty, or holds no film that says its own size. For example: ffmpeg"),
-        (np.random.default_rng(0).bytes(10000), "holds no film that says its own size"),
+        (b"", "The pipe is empty, or holds no video that says its own size. For example: ffmpeg"),
+        (np.random.default_rng(0).bytes(10000), "holds no video that says its own size"),
         (y4m([]), "gave 0 frame"),
         (y4m([1]), r"gave 1 frame\(s\); flow needs two or more"),
     ],
@@ -94,7 +94,7 @@ def test_a_pipe_that_ends_before_what_is_asked_for(pipe):
 
 def test_a_terminal_is_no_pipe(monkeypatch):
     monkeypatch.setattr("sys.stdin", SimpleNamespace(isatty=lambda: True))
-    with pytest.raises(InputError, match=r"another program writes into a pipe.*ffmpeg -i film\.mp4"):
+    with pytest.raises(InputError, match=r"another program writes into a pipe.*ffmpeg -i clip\.mp4"):
         PipedFootage()
 
 

@@ -125,4 +125,4 @@ def test_curation_sees_a_pause_between_two_films_of_a_folder(tmp_path, put):
         put(f"{name}.png")
     folder = FrameFolder(tmp_path)
     assert np.diff(folder.seconds)[[0, 2]].tolist() == [1, 1] and np.diff(folder.seconds)[1] > 100
-    assert "2 films" in folder.notes()[0]
+    assert "2 videos" in folder.notes()[0]
