@@ -74,7 +74,7 @@ class Things:
             box, into = np.s_[low[1] : high[1], low[0] : high[0]], placed(pose, np.full(2, SIDE / 2), centre - low)
             thing, alpha = (cv2.warpAffine(part, into, (high - low).tolist()) for part in (colours, outline))
             share, lit = alpha * np.float32(1 / 255), cv2.convertScaleAbs(thing, alpha=1 + rng.normal(0, wobble))
-            image[box] = cv2.blendLinear(lit, image[box], share, 1 - share)
+            image[box] = _pasted(image[box], lit, share)
             if image is images[0]:
                 motion = cv2.transform(self.places[box], placed(change, middle, end)) - self.places[box]
                 cv2.copyTo(motion, (alpha > 127).view(np.uint8), flow[box])
@@ -152,6 +152,12 @@ class WithThings:
         for _ in range(rng.integers(THINGS + 1)):
             self.collages.paste(images, flow, known, texture, pace, rng)
         return Sample(pair.name, images[0], images[1], flow12=flow, valid1=known > 0, visible1=pair.visible1)
+
+
+def _pasted(image: np.ndarray, colours: np.ndarray, alpha: np.ndarray) -> np.ndarray:
+    """The image behind colours of its size and type, which cover the share `alpha` (H,W) of each pixel."""
+    share = alpha.astype(np.float32, copy=False).clip(0, 1)
+    return cv2.blendLinear(colours, image, share, 1 - share)
 
 
 def turned(angle: float) -> np.ndarray:

@@ -10,6 +10,7 @@ import av
 import cv2
 import numpy as np
 
+from mdflow.data.augment.copy_paste import _pasted
 from mdflow.data.augment.distractors import add_wall, banded, shadowed, vignetted, waves
 from mdflow.data.scenes.scenery import random_direction
 
@@ -30,10 +31,7 @@ def cluttered(
         layer = np.dstack([surface(texture, rng), (foliage, lattice, blocks)[rng.integers(3)](size, rng)])
         way = (drift + random_direction(rng) * pace * rng.gamma(3, 0.33)).astype(np.float32)
         motion = way[:, None, None] + relief(size, pace, rng)
-        first = seen_along(layer, motion)
-        for image, shown in zip(images, (first, layer), strict=True):
-            image += shown[..., 3:].clip(0, 1) * (shown[..., :3] - image)
-        flow, known = np.where(first[..., 3] > 0.5, motion, flow), known | (first[..., 3] > 0.5)
+        *images, flow, known = _behind((*images, flow, known), (seen_along(layer, motion), layer), motion)
     gain, noise, flicker = rng.uniform(0.4, 1.1), 2.5 * rng.random() ** 2, 0.03 * rng.random() ** 2
     lit = [gain * image * (1 + flicker * waves(size, 60, rng)[..., None]) for image in images]
     return *(cv2.convertScaleAbs(one + noise * rng.standard_normal(one.shape, np.float32)) for one in lit), flow, known
@@ -89,11 +87,19 @@ def with_fence(pair: Labelled, rng: np.random.Generator) -> Labelled:
     drift = np.median(pair[2][:, ::8, ::8], axis=(1, 2))
     way = drift * (1 + 0.5 * rng.random() ** 3) + rng.normal(0, 2 * rng.random() ** 2, 2)
     motion = (way[:, None, None] + relief(size, rng.random(), rng)).astype(np.float32)
-    first, noise, images = seen_along(layer, motion), rng.uniform(0, 3), []
-    for image, shown in zip(pair[:2], (first, layer), strict=True):
-        grainy = shown[..., :3] + noise * rng.standard_normal(image.shape, np.float32)
-        images.append(cv2.convertScaleAbs((image + shown[..., 3:].clip(0, 1) * (grainy - image)).clip(0)))
-    return *images, np.where(first[..., 3] > 0.5, motion, pair[2]), pair[3] | (first[..., 3] > 0.5)
+    layers, noise = (seen_along(layer, motion), layer), rng.uniform(0, 3)
+    for shown in layers:
+        shown[..., :3] += noise * rng.standard_normal((*size, 3), np.float32)
+    *images, flow, known = _behind(pair, layers, motion)
+    return *(cv2.convertScaleAbs(image.clip(0)) for image in images), flow, known
+
+
+def _behind(pair: Labelled, layers: Sequence[np.ndarray], motion: np.ndarray) -> Labelled:
+    """A pair behind a layer (H,W,4) in each frame, which has that motion (2,H,W); images and layers in float32."""
+    frames = zip(pair[:2], layers, strict=True)
+    images = [_pasted(image.astype(np.float32), layer[..., :3], layer[..., 3]) for image, layer in frames]
+    covered = layers[0][..., 3] > 0.5
+    return *images, np.where(covered, motion, pair[2]), pair[3] | covered
 
 
 def encoded(pair: Labelled, coarseness: int) -> Labelled:

@@ -7,6 +7,7 @@ unevenly, as cars are. Some are put into the network's flow too: what fits badly
 import cv2
 import numpy as np
 
+from mdflow.data.augment.copy_paste import _pasted
 from mdflow.data.scenes.scenery import random_direction, shape
 from mdflow.inference.refiner.pipeline import Grid, Review, shrunk
 from mdflow.training.refiner.train import Lesson
@@ -48,10 +49,10 @@ def pasted(
     patches = rng.standard_normal((len(image) // 24 + 1, image.shape[1] // 24 + 1, 2), np.float32)
     there = thing[..., 3] > 0
     light, gloss = np.split(cv2.resize(patches, image.shape[1::-1])[there], 2, axis=1)
-    colour, alpha = thing[there, :3].astype(np.float32), thing[there, 3:] / 255
+    colour = thing[there, :3].astype(np.float32)
     reflection = np.roll(reflected, rng.integers(len(image), size=2), (0, 1))[there]
     colour += np.clip(shine * (0.5 + gloss), 0, 1) * (reflection - colour)
     colour = colour * np.exp(0.4 * shine * light) + rng.normal(0, 1.5, colour.shape)
-    image = image.copy()
-    image[there] = np.clip(alpha * colour + (1 - alpha) * image[there], 0, 255).round()
-    return image, thing[..., 3] > 127
+    colours = np.zeros_like(image)
+    colours[there] = colour.clip(0, 255).round()
+    return _pasted(image, colours, thing[..., 3] / 255), thing[..., 3] > 127
