@@ -2,7 +2,6 @@
 
 import copy
 import math
-import time
 from collections.abc import Iterator
 from functools import partial
 from itertools import count
@@ -31,9 +30,10 @@ from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.known_motion import MovedFrames
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import lanes
+from mdflow.training._clock import seconds_of_step
 from mdflow.training.augment import draw_window
 from mdflow.training.deadline import Deadline
-from mdflow.training.loop import pick_device, to_device, total, train
+from mdflow.training.loop import train
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.supervise import labelled_loss
 
@@ -42,8 +42,8 @@ PIXELS = 64 * 1024  # of a crop, at most
 # Sides of the frames that crops are cut from, by the crop's: what always sees its footage whole forgets other scenes.
 ROOM = 4 / 3
 LEAVING = 0.2  # how much a label counts that leads out of a crop: the committee saw there what the network does not see
-TIMED = 1  # steps that give a first guess of how long one takes
-SLOWER = 1.5  # times the fastest of those takes a step of the training, with its loader, optimiser and checkpoints
+TIMED = 1  # steps that give a first guess of how long one takes, as `seconds_of_step` times them
+SLOWER = 1.5  # times as long as that one takes a step of the training, with its loader, optimiser and checkpoints
 REHEARSING = 0.125  # the share of sparing steps that have a scene to rehearse
 FEWEST, MOST = 50, 4000  # steps
 
@@ -81,25 +81,13 @@ def lessons(labels: Dataset, config: AdaptConfig) -> Dataset:
 
 
 def steps_in(seconds: float, network: FlowNetwork, config: AdaptConfig, labels: Dataset | None = None) -> int:
-    """How many steps a training of so many seconds has on this machine, by a few steps of a copy.
+    """A first guess of how many steps a training of so many seconds has on this machine.
 
-    Without `labels` their views are not counted.
+    With `labels` views of them take the place of the crops in most steps of FastFlowNet, and cost less.
     """
-    learner = copy.deepcopy(network).train()
-    shape, device = (config.batch_size, 3, *config.augment.crop), pick_device(config.device)
-    images = torch.rand(shape, device=device)
-    batch = {"coloured1": images, "coloured2": images, "flow12": images[:, :2], "valid1": images[:, :1] > 0}
-    batch["rendered"] = images[:, 0, 0, 0] > 0
-    if labels is not None:
-        batch |= to_device(next(views(labels, config, network.stride, 0)), device)
-    times = []
-    for _ in range(1 + TIMED):
-        began = time.monotonic()
-        (loss_of(learner, config, batch) if labels is None else total(terms_of(learner, config, batch))).backward()
-        times.append(time.monotonic() - began)
-    slower = SLOWER if labels is None or share_of_crops(network, config) == 1 else 1  # then most steps do less
+    slower = SLOWER if labels is None or share_of_crops(network, config) == 1 else 1
     at_once = lanes.LANES if lanes.opened.get() else 1
-    return min(max(int(at_once * seconds / (slower * min(times[1:]))), FEWEST), MOST)
+    return min(max(int(at_once * seconds / (slower * seconds_of_step(network, config))), FEWEST), MOST)
 
 
 def share_of_crops(network: FlowNetwork, config: AdaptConfig) -> float:

@@ -13,6 +13,7 @@ from mdflow.errors import InputError
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.storage import write_whole
+from mdflow.training.deadline import _steps_until
 from mdflow.training.devices import pick_device, precision
 from mdflow.training.runs.folder import RunFolder
 
@@ -56,8 +57,7 @@ class Clock:
 
         def replan(finished: int) -> int:
             times.append(now := self.now())
-            more = max(self.ends[stage] - now, 0) * (len(times) - 1) / max(now - times[0], 1e-9)
-            steps = ranks.from_first(finished + int(more))
+            steps = ranks.from_first(finished + _steps_until(self.ends[stage], times))
             if steps == finished:
                 self.done[stage] = steps
             if steps == finished or now > self.noted + NOTED_EVERY:

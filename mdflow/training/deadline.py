@@ -19,6 +19,10 @@ class Deadline:
         now = time.monotonic()
         self.times.append(now)
         if len(self.times) > TRUSTED and now > self.times[0]:
-            left = max(self.end - now, 0) * (len(self.times) - 1) / (now - self.times[0])
-            self.steps = min(max(finished + int(left), self.fewest), self.most)
+            self.steps = min(max(finished + _steps_until(self.end, self.times), self.fewest), self.most)
         return self.steps
+
+
+def _steps_until(end: float, times: deque[float]) -> int:
+    """How many more steps there is time for, at the pace of those that ended at these times."""
+    return int(max(end - times[-1], 0) * (len(times) - 1) / max(times[-1] - times[0], 1e-9))
