@@ -305,7 +305,7 @@ class AdaptConfig(RunConfig):
     scenes: Annotated[float, Field(ge=0, lt=1)] = 0.5
     """Share of synthetic scenes among the crops, half of it among windows and the presets' steps; 0: none at all."""
     rehearsal: Weight = 2.0
-    """Weight of replay: staying at the start's flow on synthetic scenes; with `sparing` in every eighth step."""
+    """Weight of replay: staying at the start's flow on synthetic scenes, with `sparing` in a few steps."""
     sparing: Weight = 0.0
     """Above 0: Muon preconditioned against forgetting synthetic scenes, at so many times the learning rate."""
     fading: Share = 0.0
@@ -318,6 +318,8 @@ class AdaptConfig(RunConfig):
     """Share of the minutes in which LadderFlow, the presets' network, learns the pseudo-labels; 0: it does not."""
     trust: Share = 0.85
     """Weight interpolation: the result lies this share of the way from the start to the trained weights."""
+    never_worse: bool = False
+    """Whether the presets have replay and may lose at most 3 % on synthetic scenes; false: for this video alone."""
     # The video as it is: what augmentation adds, these frames do not have.
     augment: AugmentConfig = AugmentConfig(
         flip_vertical=0, zoom=(0, 0), stretch=0, rotation=0, colour=0, asymmetric=0, eraser=0
@@ -417,7 +419,14 @@ _OFFLINE: dict[str, Any] = _ONE_PAIR_A_STEP | {
     "optimiser": {"learning_rate": 3e-3, "soap": True, "constant": 0.3, "weight_decay": 0.01, "ema": 0.99},
 }
 # `adapt`: the clock replaces the steps, and the video's shape the crop, unless they are given.
-_ADAPTING: dict[str, Any] = {"steps": 400, "batch_size": 2, "checkpoint_every": 50, "augment": {"crop": [192, 256]}}
+_ADAPTING: dict[str, Any] = {
+    "steps": 400,
+    "batch_size": 2,
+    "checkpoint_every": 50,
+    "augment": {"crop": [192, 256]},
+    "never_worse": True,
+    "speeds": 0.35,
+}
 # Over those, for FastFlowNet. Replay alone forgets as little but gains a third as much; without the decay the loss on
 # other scenes grows with the steps; and the finest level would learn the pseudo-labels' own small errors.
 _PRECONDITIONED: dict[str, Any] = {"sparing": 6.0, "fading": 0.005, "slow_pace": 0.3, "detail": 0.0, "trust": 1.0}

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from mdflow.adaptation import footage
-from mdflow.adaptation._selection import Candidate, Stage, TrainingSplit, best, between, judged
+from mdflow.adaptation._selection import Candidate, Stage, TrainingSplit, _forgets, best, between, judged
 from mdflow.adaptation.ensemble import Committee, Confirmed, label
 from mdflow.adaptation.hard_examples import Disputed
 from mdflow.adaptation.projected_muon import spares
@@ -131,10 +131,15 @@ def on_time(config: AdaptConfig, deadline: Deadline | None) -> Iterator[None]:
 def candidates_of(
     start: Candidate, trained: FlowNetwork, trust: float, examine: Examine, by: str = "score"
 ) -> list[Candidate]:
-    """The start, the adapted network, and where that is no better `by` a figure one that goes half as far."""
+    """The start, the adapted network, and where that is no better `by` a figure one that goes half as far.
+
+    Where other scenes count, also a quarter as far: the loss on those grows with the way, the gain levels off.
+    """
     found = [start, judged("adapted", between(start.network, trained, trust), examine)]
     if best(found, by) is start:
         found.append(judged("adapted half as far", between(start.network, trained, trust / 2), examine))
+    if best(found, by) is start and _forgets(found[-1], start):
+        found.append(judged("adapted a quarter as far", between(start.network, trained, trust / 4), examine))
     return found
 
 

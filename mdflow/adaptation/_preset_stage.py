@@ -1,5 +1,6 @@
 """The second stage of `adapt`: the presets' network learns the pseudo-labels, and is validated behind the refiner."""
 
+import copy
 import shutil
 import time
 from collections.abc import Callable, Mapping, Sequence
@@ -15,6 +16,7 @@ from mdflow.adaptation.projected_muon import optimiser_for
 from mdflow.config import SHIPPED, AdaptConfig, NetworkConfig, SupervisedConfig
 from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset
+from mdflow.evaluation._other_scenes import OtherScenes, validation_scenes
 from mdflow.evaluation.at_speed import FROM_LABELS, AtSpeed, FromLabels
 from mdflow.evaluation.composed import Composed
 from mdflow.evaluation.examine import Examination, Examiner
@@ -26,7 +28,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import build
 from mdflow.training._start import make_network
 from mdflow.training.deadline import Deadline
-from mdflow.training.loop import train
+from mdflow.training.loop import Examine, train
 from mdflow.training.runs.folder import begun, open_run
 from teachers import known_name
 
@@ -62,17 +64,18 @@ def learn_speeds(
     (network,) = folder.keep_start(network=make_network(config.network, config))
     judging = time.monotonic()
     starts = {speed: at_speed(network, speed) for speed in speeds}
-    examines = {speed: examiner(start, unseen, data.held_out, config.score_pairs) for speed, start in starts.items()}
+    examines = _examiners(config, starts, unseen, data.held_out)
     before = {speed: judged("start", starts[speed], examines[speed]) for speed in speeds}
     deadline = None
     if plan.minutes is not None and not goes_on:
         left = plan.left() - REPORTING * (time.monotonic() - judging)
         deadline = Deadline(left, config.steps, footage.FEWEST, footage.MOST)
     shrinks = sketching.shrinks_for(speeds, len(data.training[0].image1) / len(learned[0].image1))
+    first = copy.deepcopy(network).train().requires_grad_(False)
     with on_time(config, deadline):
         train(
             learner=network,
-            step=lambda batch, progress: sketching.terms_of(network, config, batch),
+            step=lambda batch, progress: sketching.terms_of(network, config, batch, first),
             stream=partial(sketching.lessons, learned, config, shrinks),
             examine=lambda one: Examiner(data.held_out, 1)(at_speed(one, speeds[0])),
             config=config,
@@ -80,13 +83,24 @@ def learn_speeds(
             folder=folder,
             stage=sketching.STAGE,
             replan=deadline,
-            twin_step=lambda twin, batch: sketching.terms_of(twin, config, batch),
+            twin_step=lambda twin, batch: sketching.terms_of(twin, config, batch, first),
             optimiser=optimiser_for(network, config),
         )
     return {
         speed: candidates_of(before[speed], at_speed(network, speed), config.trust, examines[speed], FROM_LABELS)
         for speed in speeds
     }
+
+
+def _examiners(
+    config: AdaptConfig, starts: Mapping[str, AtSpeed], labels: Dataset, video: Dataset
+) -> dict[str, Examine]:
+    """What each preset is validated by: the video, and with `never_worse` other scenes."""
+    own = {speed: examiner(start, labels, video, config.score_pairs) for speed, start in starts.items()}
+    if not (config.never_worse and config.scenes):
+        return own
+    scenes = validation_scenes(2 * config.score_pairs)
+    return {speed: OtherScenes(examine, scenes) for speed, examine in own.items()}
 
 
 def save_speeds(run: Path, speeds: Mapping[str, Sequence[Candidate]]) -> None:

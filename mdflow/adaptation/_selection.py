@@ -12,6 +12,7 @@ from mdflow.config import AdaptConfig, DistillConfig, PretrainConfig
 from mdflow.data.batches import scaled
 from mdflow.data.previous import before
 from mdflow.data.sample import Dataset, Sample
+from mdflow.evaluation._other_scenes import OTHER_SCENES
 from mdflow.evaluation.at_speed import FROM_LABELS
 from mdflow.evaluation.composed import COMPOSED
 from mdflow.evaluation.known_motion import CAMERA, KNOWN
@@ -22,6 +23,7 @@ from mdflow.training.runs.folder import RunFolder
 WORSE, TINY = 1.05, 0.1  # times the start's error, and pixels: less is noise, or mended by the refinement behind it
 TOGETHER = 1.01  # times the start's score, and its error where known and composed motion are both measured
 TRADED = 0.01  # of the pixels that composed flows gain a known motion may lose: 0.002 px must not refuse a whole one
+_FORGETTING = 1.03  # times the start's error on other scenes
 
 StageConfig = TypeVar("StageConfig", PretrainConfig, DistillConfig, AdaptConfig)
 
@@ -86,8 +88,13 @@ def best(candidates: Sequence[Candidate], by: str = "score") -> Candidate:
 
 
 def harmed(candidate: Candidate, start: Candidate) -> bool:
-    """Whether it is clearly worse at a known motion or a camera's, or in a film at all worse at those or composed."""
+    """Whether it forgets other scenes, or is clearly worse at a known motion or a camera's.
+
+    In a video also whether it is at all worse at those two, or at composed flows.
+    """
     now, then = candidate.figures, start.figures
+    if _forgets(candidate, start):
+        return True
     if not all(now.get(name, 0) <= WORSE * then.get(name, math.inf) + TINY for name in (KNOWN, CAMERA)):
         return True
     if COMPOSED not in now or COMPOSED not in then:
@@ -95,6 +102,11 @@ def harmed(candidate: Candidate, start: Candidate) -> bool:
     gained = then[COMPOSED] - now[COMPOSED]
     measured = [name for name in (KNOWN, CAMERA, COMPOSED) if name in now and name in then]
     return not all(now[name] <= max(TOGETHER * then[name], then[name] + TRADED * gained) for name in measured)
+
+
+def _forgets(candidate: Candidate, start: Candidate) -> bool:
+    """Whether it loses more than it may on other scenes, where those were measured."""
+    return not candidate.figures.get(OTHER_SCENES, 0) <= _FORGETTING * start.figures.get(OTHER_SCENES, math.inf)
 
 
 @torch.no_grad()

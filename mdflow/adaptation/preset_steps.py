@@ -1,7 +1,7 @@
 """LadderFlow learns the labels of footage as the speeds show it their frames: shrunk, and nearly whole.
 
 The review behind it finds the detail, but seldom a motion that the sketch has lost. So nothing finer is learned.
-There is no replay: it costs a third of the gain, and keeps large motion at `fast` alone.
+What it forgets is large motion; replay holds it to its first flow on scenes that have much.
 """
 
 import math
@@ -13,7 +13,8 @@ import numpy as np
 from torch import Tensor
 from torch.utils.data import default_collate
 
-from mdflow.adaptation.footage import has_turn, roots
+from mdflow.adaptation.footage import has_turn, rehearses, roots, turns
+from mdflow.adaptation.rehearsal import drift, varied
 from mdflow.adaptation.views import PARTS
 from mdflow.config import AdaptConfig
 from mdflow.data.augment.camera_motion import is_steady, shaken
@@ -22,6 +23,7 @@ from mdflow.data.augment.self_warp import restaged
 from mdflow.data.batches import Batch, Cached, cut, planes, reverse
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset, Sample
+from mdflow.evaluation._other_scenes import SIZE, halved_scenes
 from mdflow.inference.predictor import shrunk_to
 from mdflow.networks.network import FlowNetwork
 from mdflow.training.pseudo_labels.uncertainty import judged_loss
@@ -32,6 +34,7 @@ LARGEST = (192, 512)  # of a view after shrinking, or turned upright for such fo
 SCENES, SCENE = 2, (96, 128)  # so many collages in a step, of the kind that the shipped weights learned from
 BACKWARDS = 0.3  # the share of pairs that are played in reverse
 STRIDE = 8
+_REPLAYED = 32  # scenes
 
 
 def shrinks_for(speeds: Sequence[str], larger: float) -> list[int]:
@@ -64,6 +67,7 @@ def lessons(labels: Dataset, config: AdaptConfig, shrinks: Sequence[int], start:
     """For each step from `start` on a view of the footage at each size, and scenes: beside `sparing` in a few."""
     scenes = Synthetic(128, (224, 304), (1, 44), config.seed + 2, camera=0.55, hard=0.45, still=0.04, texture_count=48)
     collages, shaking = Collages(Cached(scenes), SCENE, config.seed), is_steady(labels) * config.shaken
+    replayed, share = Cached(halved_scenes(_REPLAYED, config.seed)), config.scenes / 2 if config.sparing else 1
     for number in count(start):
         rng, groups = np.random.default_rng([config.seed, number, 19]), {}
         for shrink in shrinks:
@@ -71,15 +75,27 @@ def lessons(labels: Dataset, config: AdaptConfig, shrinks: Sequence[int], start:
             pair = reverse(pair) if rng.random() < BACKWARDS else pair
             pair = shaken(pair, rng) if shaking and rng.random() < shaking else pair
             groups[f"shrunk{shrink}"] = [view(pair, shrink, rng.random() < config.exact, rng)]
-        if config.scenes and has_turn(config.scenes / 2 if config.sparing else 1, number):
+        if config.never_worse and rehearses(config) and has_turn(share, number):
+            groups["old"] = [_replay(replayed[int(rng.integers(_REPLAYED))], 1 + turns(share, number) % 2, rng)]
+        elif config.scenes and has_turn(share, number):
             groups["scenes"] = [collages[SCENES * number + item] for item in range(SCENES)]
         yield {f"{name}_{part}": one for name, group in groups.items() for part, one in default_collate(group).items()}
 
 
-def terms_of(network: FlowNetwork, config: AdaptConfig, batch: Batch) -> dict[str, Tensor]:
-    """The loss of a step: the `roots` of that of each group in its batch."""
+def _replay(scene: Sample, shrink: int, rng: np.random.Generator) -> Batch:
+    """The frames of a scene as `drift` takes them; as `balanced` sees them, or with a `shrink` of 2 `fast`."""
+    image1, image2 = varied([scene.image1, scene.image2], (SIZE[0] // shrink, SIZE[1] // shrink), rng)
+    return {"image1": planes(image1), "image2": planes(image2)}
+
+
+def terms_of(
+    network: FlowNetwork, config: AdaptConfig, batch: Batch, start: FlowNetwork | None = None
+) -> dict[str, Tensor]:
+    """The loss of a step: the `roots` of that of each group in its batch, and of the drift from a `start`."""
     terms = {}
-    for name in dict.fromkeys(key.partition("_")[0] for key in batch):
+    if start is not None and "old_image1" in batch:
+        terms["drift"] = config.rehearsal * drift(network, start, batch, False, config.supervised.gamma)
+    for name in dict.fromkeys(key.partition("_")[0] for key in batch if not key.startswith("old_")):
         image1, image2, flow, known = (batch[f"{name}_{part}"].float() for part in PARTS)
         terms[name] = judged_loss(network, image1, image2, flow, known, config.supervised)
     return roots(terms)

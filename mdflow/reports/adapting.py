@@ -9,9 +9,10 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.adaptation._result import Adaptation, epe_key
-from mdflow.adaptation._selection import Candidate, best
+from mdflow.adaptation._selection import Candidate, _forgets, best
 from mdflow.data.io import write_image
 from mdflow.data.sample import Dataset, Sample
+from mdflow.evaluation._other_scenes import OTHER_SCENES
 from mdflow.evaluation.at_speed import FROM_LABELS
 from mdflow.evaluation.composed import COMPOSED
 from mdflow.evaluation.examine import image_planes, shrunk
@@ -34,7 +35,8 @@ UNEXPLAINED = (
 )
 _MEANING = (
     "Warped frames, camera motion: the video's own frames, moved by a known flow or by a synthetic pan, turn and zoom. "
-    "3-frame error: two flows in a row against the one that skips a frame."
+    "3-frame error: two flows in a row against the one that skips a frame. Other scenes: synthetic ones with "
+    "large motion, which stand for all other video."
 )
 LABEL_FREE = (
     Column("score", "score", ".2f"),
@@ -45,7 +47,11 @@ LABEL_FREE = (
     Column(CAMERA, "EPE, camera motion", ".3f"),
     Column(COMPOSED, "3-frame error px", ".3f"),
 )
-AT_SPEED = (Column(FROM_LABELS, "EPE to pseudo-labels", ".3f"), *LABEL_FREE[-3:])
+AT_SPEED = (
+    Column(FROM_LABELS, "EPE to pseudo-labels", ".3f"),
+    *LABEL_FREE[-3:],
+    Column(OTHER_SCENES, "EPE, other scenes", ".2f"),
+)
 LABELLED = (Column("epe", "EPE px", ".2f"), Column("fl", "Fl-all %", ".1f"), Column("score", "score", ".2f"))
 Figures = Mapping[str, float]
 
@@ -154,9 +160,19 @@ def speed_rows(account: Account) -> list[Row]:
 
 
 def speed_leads(account: Account) -> list[str]:
-    """The outcome at each speed in one sentence."""
-    speeds = account.speeds.items()
-    return [labels_lead(f"Preset {speed}", found[0], best(found, FROM_LABELS), "shipped") for speed, found in speeds]
+    """The outcome for each preset."""
+    return [
+        labels_lead(f"Preset {speed}", found[0], best(found, FROM_LABELS), "shipped") + _forgotten(found)
+        for speed, found in account.speeds.items()
+    ]
+
+
+def _forgotten(found: Sequence[Candidate]) -> str:
+    """A further sentence where the trained weights were refused for their loss on other scenes."""
+    if len(found) < 2 or not _forgets(found[1], found[0]):
+        return ""
+    loss = 100 * (found[1].figures[OTHER_SCENES] / found[0].figures[OTHER_SCENES] - 1)
+    return f" The trained weights lose {loss:.1f} % on other scenes; for this video alone, --set never_worse=false."
 
 
 def labels_lead(who: str, start: Candidate, result: Candidate, first: str = "original") -> str:

@@ -17,7 +17,7 @@ from mdflow.config import (
     RunConfig,
     SuperviseConfig,
 )
-from mdflow.system.settings import Settings
+from mdflow.system.settings import Settings, build
 from mdflow.training.pretrain import trained_start
 
 VERBS: dict[str, type[RunConfig]] = {
@@ -53,7 +53,7 @@ def section(title: str, kind: type[Settings], after: str = "", above: str = "") 
     """A heading, the class's docstring and a table of its own settings that are no groups, their keys below `above`."""
     inherited = RunConfig.model_fields if issubclass(kind, RunConfig) and kind is not RunConfig else {}
     meanings = meanings_of(kind)
-    schema, defaults = kind.model_json_schema()["properties"], kind().model_dump(mode="json")
+    schema, defaults = kind.model_json_schema()["properties"], _defaults_of(kind)
     rows = [
         f"| `{above}{name}` | {shown(defaults[name])} | {in_words(schema[name])} | {cell(meaning)} |"
         for name, meaning in meanings.items()
@@ -61,6 +61,12 @@ def section(title: str, kind: type[Settings], after: str = "", above: str = "") 
     ]
     table = ["| setting | default | takes | |", "|---|---|---|---|", *rows, ""] if rows else []
     return "\n".join([f"## {title}", "", inspect.getdoc(kind) or "", "", *([after, ""] if after else []), *table])
+
+
+def _defaults_of(kind: type[Settings]) -> dict[str, Any]:
+    """The defaults of a class; of `adapt`, which takes no file of settings, those that it lays over them."""
+    base = config._ADAPTING | config._PRECONDITIONED if kind is AdaptConfig else {}
+    return build(kind, base=base).model_dump(mode="json")
 
 
 def groups() -> dict[type[Settings], dict[str, list[str]]]:
@@ -104,15 +110,13 @@ def own_defaults(kind: type[RunConfig]) -> str:
     usual = flat(RunConfig().model_dump(mode="json"))
     for key, group in groups_in(kind):
         usual |= flat(group().model_dump(mode="json"), f"{key}.")
-    changed = {
-        key: value for key, value in flat(kind().model_dump(mode="json")).items() if usual.get(key, value) != value
-    }
+    changed = {key: value for key, value in flat(_defaults_of(kind)).items() if usual.get(key, value) != value}
     sentences = [f"Other defaults here: {listed(changed)}."] if changed else []
     if kind is AdaptConfig:
+        plain = {key: getattr(kind(), key) for key in config._PRECONDITIONED}
         sentences.append(
-            f"The command and `mdflow.adapt` also have {listed(flat(config._ADAPTING))}; unless they are given, "
-            "the clock then decides the steps, and the video's shape the crop and `data.frame`. "
-            f"For FastFlowNet with Muon, `scenes` and `sparing` above 0: {listed(config._PRECONDITIONED)}."
+            "Unless they are given, the clock decides the steps, and the video's shape the crop and `data.frame`. "
+            f"With another network than FastFlowNet, without Muon, or with `scenes` or `sparing` 0: {listed(plain)}."
         )
     if kind is PretrainConfig:
         sentences.append(f"From new weights and without `--config`: {listed(flat(config._FROM_NOTHING))}.")

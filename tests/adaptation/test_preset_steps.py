@@ -92,3 +92,18 @@ def test_the_network_learns_a_motion_that_it_cannot_see():
 def test_beside_sparing_steps_few_have_scenes(sparing, with_scenes):
     batches = zip(range(5), lessons([shifted()], AdaptConfig(sparing=sparing), [2], 0), strict=False)
     assert [number for number, batch in batches if "scenes_flow12" in batch] == with_scenes
+
+
+def test_replay_takes_the_place_of_those_scenes_and_pulls_only_at_what_has_changed(monkeypatch):
+    monkeypatch.setattr("mdflow.adaptation.preset_steps._REPLAYED", 1)
+    config, start = AdaptConfig(sparing=6, never_worse=True), load("ladderflow").train()
+    batches = list(islice(lessons([shifted()], config, [4], 0), 5))
+    sizes = {number: batch["old_image1"].shape[2:] for number, batch in enumerate(batches) if "old_image1" in batch}
+    assert sizes == {0: (160, 512), 4: (80, 256)} and "scenes_flow12" not in batches[0]
+    pulls = []
+    for factor in (1, 0.5):
+        network = load("ladderflow").train()
+        network.head2.weight.data.mul_(factor)
+        terms_of(network, config, to_device(batches[4], "cpu"), start)["drift"].backward()
+        pulls.append(network.head2.weight.grad.norm())
+    assert pulls[0] < 0.01 * pulls[1]

@@ -10,17 +10,20 @@ from films import write_moving
 
 from mdflow.adaptation import _network_stage, _preset_stage
 from mdflow.adaptation._preset_stage import at_speed, held_apart, save_speeds, speeds_of
-from mdflow.adaptation._selection import Candidate
+from mdflow.adaptation._selection import Candidate, best, judged
 from mdflow.adaptation.ensemble import Labelled
 from mdflow.commands import main
 from mdflow.config import AdaptConfig
 from mdflow.data.io import read_flow, read_image
 from mdflow.errors import InputError
+from mdflow.evaluation._other_scenes import OTHER_SCENES, OtherScenes, validation_scenes
 from mdflow.evaluation.at_speed import FROM_LABELS
+from mdflow.evaluation.examine import Examination
 from mdflow.inference.predictor import Predictor
 from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import save_network
 from mdflow.opencv import DenseFlow
+from mdflow.reports.adapting import Account, speed_leads
 from mdflow.system.stopping import Stopped
 from mdflow.training.runs.folder import read_checkpoint
 from teachers import load
@@ -28,6 +31,7 @@ from teachers import load
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
 
 FEW = ["--size", "64x64", "--set", "score_pairs=1", "--set", "data.workers=0", "--set", "scenes=0", "--set", "close=0"]
+FEW += ["--set", "pairs=1"]
 
 
 @pytest.fixture
@@ -123,6 +127,35 @@ def test_weights_nearer_to_the_labels_are_kept_unless_they_do_harm(run, composed
     save_speeds(run, {"fast": [start, Candidate("", at_speed(changed("ladderflow", 0.5), "fast"), figures)]})
     saved = load("ladderflow", run / "speeds/fast.safetensors")
     assert torch.equal(next(saved.parameters()), next(changed("ladderflow", kept).parameters()))
+
+
+@pytest.mark.parametrize(("lost", "kept"), [(0.02, 1), (0.05, 0.5), (0.1, 0.25), (0.2, 0), (np.nan, 0)])
+def test_weights_go_no_further_from_the_start_than_other_scenes_allow(lost, kept):
+    """The loss on other scenes grows with the way here, as does the gain."""
+    shipped = next(load("ladderflow").parameters())
+
+    def way_of(network):
+        return (next(network.parameters()).norm() / shipped.norm()).item() - 1
+
+    def examine(network):
+        way = way_of(network)
+        return Examination({FROM_LABELS: 2 - way, OTHER_SCENES: 1 + lost * way if way else 1}, 0, None)
+
+    start = judged("start", load("ladderflow"), examine)
+    found = _network_stage.candidates_of(start, changed("ladderflow", 2), 1, examine, FROM_LABELS)
+    assert way_of(best(found, FROM_LABELS).network) == pytest.approx(kept, abs=1e-5)
+    (said,) = speed_leads(Account("", [], [], [], speeds={"fast": found}))
+    assert ("keeps the shipped weights" in said) == (not kept)
+    assert (f"lose {100 * lost:.1f} % on other scenes" in said) == (kept < 1)
+
+
+def test_a_preset_that_has_lost_large_motion_shows_on_the_other_scenes():
+    examine = OtherScenes(lambda _: Examination({}, 0, None), validation_scenes(3))
+    forgetful = load("ladderflow")
+    with torch.no_grad():
+        forgetful.head2.weight.mul_(0.2)
+    before, after = (examine(at_speed(one, "fast")).figures[OTHER_SCENES] for one in (load("ladderflow"), forgetful))
+    assert after > 1.03 * before
 
 
 @pytest.mark.parametrize(("speed", "by"), [("fast", 0.5), ("balanced", 2), ("best", 2)])

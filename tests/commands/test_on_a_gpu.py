@@ -24,7 +24,7 @@ COMMANDS = {
     "pretrain": f"--network fastflownet --data frames -o run --steps 2 --set self_from=0 {FEW} {SCENES} --batch-size 1",
     "distill": f"--teacher ladderflow --student ladderflow --data frames -o run {FEW} {SCENES} --batch-size 1 "
     "--set student_steps=1 --set teacher_steps=1",
-    "adapt": f"frames -o run --steps 2 {FEW} {SCENES}",
+    "adapt": f"frames -o run --steps 2 --speed fast --set pairs=1 {FEW} {SCENES}",
     "quantize": f"--network ladderflow --stage qat --data frames -o run --steps 1 {FEW} {SCENES} --batch-size 1",
     "demo": "--speed fast --network ladderflow",
 }

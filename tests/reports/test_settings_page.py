@@ -1,7 +1,8 @@
 from pathlib import Path
 
-from mdflow.config import PretrainConfig, RunConfig
-from mdflow.reports.settings_page import VERBS, flat, groups, meanings_of, settings_page
+from mdflow.adaptation._settings import config_for
+from mdflow.config import AdaptConfig, PretrainConfig, RunConfig
+from mdflow.reports.settings_page import VERBS, flat, groups, meanings_of, settings_page, shown
 
 PAGE = Path(__file__).parents[2] / "docs" / "settings.md"
 
@@ -9,6 +10,13 @@ PAGE = Path(__file__).parents[2] / "docs" / "settings.md"
 def test_the_page_is_that_of_the_settings():
     """`make settings` writes it."""
     assert PAGE.read_text(encoding="utf-8") == settings_page()
+
+
+def test_the_defaults_of_adapt_are_those_that_it_uses(tmp_path):
+    used, page = config_for(tmp_path, False, [], None, None).model_dump(mode="json"), settings_page()
+    own = [key for key in meanings_of(AdaptConfig) if not isinstance(used[key], dict)]
+    assert "sparing" in own
+    assert [key for key in own if f"| `{key}` | {shown(used[key])} |" not in page] == []
 
 
 def test_every_setting_has_a_meaning_and_a_row():
