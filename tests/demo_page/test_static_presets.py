@@ -1,5 +1,6 @@
 """The presets on the page for any web server: the committed WebAssembly against the native core, and a camera."""
 
+import hashlib
 import json
 import re
 from pathlib import Path
@@ -102,6 +103,15 @@ def flows(page, folder, speeds):
 
 def distance(one, other):
     return np.linalg.norm(one - other, axis=-1).mean()
+
+
+def test_the_module_is_built_from_the_present_sources():
+    core = RECORDED.parents[1]
+    files = [
+        file for folder in ("include", "src") for file in (core / folder).rglob("*") if file.suffix in (".h", ".cpp")
+    ]
+    digest = hashlib.sha256(b"".join(file.read_bytes() for file in sorted(files, key=Path.as_posix))).hexdigest()
+    assert (core.parent / "mdflow/demo_page/presets/mdflow.js").read_text().split()[-1] == digest, STALE
 
 
 def test_every_speed_gives_the_native_flow(page, tmp_path):
