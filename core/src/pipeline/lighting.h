@@ -156,7 +156,7 @@ inline std::array<std::optional<Frame>, 2> evenly_lit(Frame &one, Frame &two)
     const Ratios columns(changes.columns, changes.rows, [&](int x, int y) { return changes.row(0, y)[x]; });
     Picture mended = rows.banded(SUSPECT) ? without_bands(one, two, false) : Picture();
     if (!mended.pixels && columns.banded(SUSPECT)) mended = without_bands(one, two, true);
-    const bool exposed = !mended.pixels && std::abs(rows.middle) >= std::max(0.01f, 0.35f * rows.scatter);
+    const bool exposed = !mended.pixels && std::abs(rows.middle) >= std::max(0.01f, rows.scatter);
     const float exposure = exposed ? within(rows.middle, -MOST_CHANGE, MOST_CHANGE) : 0;
     const float gains[] = {std::exp(std::max(exposure, 0.f)), std::exp(std::max(-exposure, 0.f))};
     const float level = gains[1] * median_of(int(second.cells()), [&](int i) { return second[0][i]; });

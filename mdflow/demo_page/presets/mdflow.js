@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 994736f3ecc4f38a27f8ee6917bd0d7309d5556360d4fdefb7bcaf43f865cfeb
+// Sources: be5b234e26ce205013dc699e47c1bfaeb1610d8dc2b313ec63749ee82927871e

@@ -16,7 +16,6 @@ SAMPLES, RUN = 32, 16  # frames are compared at up to so many places a side, by 
 SMALLEST = 64  # pixels a side: smaller frames are left as they are
 DARK = 4  # gray levels, added to both sides of a ratio
 EXPOSURE, MOST = 0.01, 1.4  # logarithms of ratios: the least that is divided out, and the most
-CLEAR = 0.35  # times the scatter of those logarithms: a smaller change may come from motion
 BANDS = 0.012  # the least by which the logarithms of rows differ under bands of light
 SUSPECT, CERTAIN = 0.5, 2.0  # times their scatter within a row: without any motion, and along the camera's
 MIDDLE, DIM, BRIGHTEST = 110, 1.25, 6.0  # the median is raised to that level, by a factor between these two
@@ -57,7 +56,7 @@ def evenly_lit(image1: np.ndarray, image2: np.ndarray) -> tuple[np.ndarray, np.n
     exposure = float(np.clip(_median(ratios.rows), -MOST, MOST))
     if mended is not None:
         image1, exposure = mended, 0
-    elif abs(exposure) < max(EXPOSURE, CLEAR * ratios.within):
+    elif abs(exposure) < max(EXPOSURE, ratios.within):  # motion alone shifts the median by half the scatter
         exposure = 0
     gains = np.exp([max(exposure, 0), max(-exposure, 0)])
     raised = min(MIDDLE / max(gains[1] * float(_median(second.ravel())), 1), BRIGHTEST)

@@ -110,6 +110,12 @@ def test_frames_in_good_light_are_left_alone_though_stripes_move():
     assert all(lit is image for lit, image in zip(evenly_lit(*pair), pair, strict=True))
 
 
+def test_a_pan_towards_the_light_is_no_change_of_exposure():
+    scene = texture(contrast=8) + 0.15 * COLUMNS[..., None]
+    pair = frames(scene[:, :-24], scene[:, 24:])
+    assert all(lit is image for lit, image in zip(evenly_lit(*pair), pair, strict=True))
+
+
 def test_dim_frames_are_raised_alike_and_keep_their_lights():
     image = frames(texture(contrast=3, level=30))[0]
     image[0, :3] = np.array([0, 200, 255])[:, None]
