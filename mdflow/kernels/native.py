@@ -85,7 +85,7 @@ def _kept(name: str, command: list[str], sources: list[str]) -> ctypes.CDLL:
         try:
             if not file.exists():
                 file.parent.mkdir(parents=True, exist_ok=True)
-                print("mdflow: compiling its kernels for this processor, once; about 20 seconds.", file=sys.stderr)
+                print("mdflow: compiling its kernels for this processor, once; up to a minute.", file=sys.stderr)
                 compile_library(command, sources, file)
             return ctypes.CDLL(str(file))
         except OSError as error:
