@@ -1,6 +1,7 @@
 """LadderFlow: this project's own light network, one small decoder that climbs every level of the pyramid."""
 
 import math
+from itertools import product
 from typing import ClassVar
 
 import torch
@@ -35,6 +36,11 @@ QUARTER = 4  # the finest level lies at 1/4 of the frame
 LEVELS = 5  # at least so many levels, the coarsest at 1/64
 WIDEST = 16  # cells along the longer side of the coarsest level: larger frames get more levels
 FLOW_UNIT = 8.0  # the decoder sees flows in units of so many cells
+_PULL, _PULL_REACH, _PULL_STEP = (
+    0.3,
+    1.5,
+    0.6,
+)  # of a new decoder: its filter's norm and σ in cells, and its head's gain
 
 
 class LadderFlow(FlowNetwork):
@@ -79,6 +85,28 @@ class LadderFlow(FlowNetwork):
         self.apply(initialize)
         start_near_zero(self.head2)
         self.upsampling = ConvexUpsampling(hidden, 2, width=0, border="replicate")
+        if hidden > 1:
+            self._start_as_matcher()
+
+    @torch.no_grad()
+    def _start_as_matcher(self) -> None:
+        """Let four channels of a new decoder, for ±x and ±y, move the flow towards the better matches in its window.
+
+        With random weights alone a photometric loss has to find that path by chance. Until then the flow depends on one
+        frame only, and can drift so far that no loss brings it back.
+        """
+        offsets = torch.tensor(DISPLACEMENTS, dtype=torch.float32).flip(1).T  # (x, y)
+        slopes = offsets * torch.exp(-offsets.square().sum(0) / (2 * _PULL_REACH**2))
+        first, second, third, head = (one[0].weight for one in (self.motion1, self.motion2, self.motion3, self.head1))
+        for weights in (first[:4], second[:4], third[:4], self.update.weight[:2], head[:4], self.head2.weight[:, :4]):
+            weights.zero_()
+        for channel, (axis, sign) in enumerate(product((0, 1), (1, -1))):
+            shuffled = 3 * channel
+            first[channel, : len(DISPLACEMENTS), 0, 0] = sign * _PULL * F.normalize(slopes)[axis]
+            second[channel, channel] = 1 / 9
+            third[channel, shuffled, 1, 1] = 1
+            self.update.weight[axis, shuffled, 1, 1] = head[channel, axis, 1, 1] = sign
+            self.head2.weight[axis, channel, 1, 1] = sign * _PULL_STEP
 
     def encode(self, image1: Tensor, image2: Tensor) -> tuple[Features, Features]:
         """Feature maps, each half as large as the one before: from 1/4 on, with `fine_steps` from 1/2."""

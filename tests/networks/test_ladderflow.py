@@ -64,3 +64,17 @@ def test_training_looks_at_the_frames_as_they_are():
 def test_impossible_options_are_refused(options):
     with pytest.raises(InputError, match="LadderFlow needs"):
         create("ladderflow", **options)
+
+
+@pytest.mark.parametrize("shift", [(1, 0), (-1, 0), (0, 1), (0, -1)])
+def test_a_new_decoder_moves_towards_the_match(shift):
+    torch.manual_seed(0)
+    network, features = create("ladderflow"), torch.randn(1, 32, 24, 24)
+    context, (flow, state) = torch.zeros_like(features), network.start(features)
+
+    def step(right, down):
+        other = features.roll((down, right), (2, 3))
+        return network.step(features, other, context, flow, state)[0][0, :, 6:-6, 6:-6].mean((1, 2))
+
+    difference = step(*shift) - step(-shift[0], -shift[1])
+    assert difference @ torch.tensor(shift, dtype=torch.float32) > 0.06
