@@ -7,6 +7,7 @@ Each row is a command line; one whose weights are in OUT already is only measure
 
 import argparse
 import shlex
+from collections.abc import Sequence
 from contextlib import nullcontext
 from pathlib import Path
 from unittest.mock import patch
@@ -24,6 +25,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import text_table
 from mdflow.system import _local_ranks
 
+MINUTES, RAFT = (5, 15), "raft-small.pth"
 LADDER = "distill --teacher ladderflow --init {out}/first/network.safetensors --student-init teacher"
 FAST = "distill --teacher fastflownet --init {out}/fast_first/network.safetensors"
 PAPER = f"{LADDER} --set offline=false --batch-size 1 --set optimiser.soap=true --set optimiser.learning_rate=1e-3"
@@ -56,12 +58,18 @@ class Crops:
         return {"image1": planes(pair.image1), "image2": planes(pair.image2)} | label_planes(pair)
 
 
-def train(row: str, out: Path, seed: int, arguments: argparse.Namespace) -> None:
-    """Run the command of a row in the folder of its seed."""
-    first, more = arguments.minutes
-    minutes = first if row.endswith("first") else first + more if row.endswith("photometric") else more
-    words = shlex.split(ROWS[row].format(out=shlex.quote(str(out)), raft=shlex.quote(arguments.raft)))
-    words += ["--minutes", str(minutes), "--data", arguments.clips, "--seed", str(seed), "-o", str(out / row)]
+def command_of(
+    row: str, out: Path, clips: str, seed: int, minutes: Sequence[float] = MINUTES, raft: str = RAFT
+) -> list[str]:
+    """The words of a row's command, in the folder of its seed."""
+    first, more = minutes
+    own = first if row.endswith("first") else first + more if row.endswith("photometric") else more
+    words = shlex.split(ROWS[row].format(out=shlex.quote(str(out)), raft=shlex.quote(raft)))
+    return [*words, "--minutes", str(own), "--data", clips, "--seed", str(seed), "-o", str(out / row)]
+
+
+def train(row: str, words: list[str]) -> None:
+    """Run the command of a row."""
     plain = row == "no_augmentation"
     if plain and _local_ranks.usable() > 1:
         raise SystemExit(
@@ -91,8 +99,8 @@ def main() -> None:
     parser.add_argument("--on", nargs="+", required=True, metavar="SET", help="labelled sets of other scenes")
     parser.add_argument("--rows", nargs="+", choices=ROWS, default=list(ROWS))
     parser.add_argument("--seeds", nargs="+", type=int, default=[1, 2, 3])
-    parser.add_argument("--minutes", nargs=2, type=float, default=[5, 15], help="of pretraining, and after it")
-    parser.add_argument("--raft", default="raft-small.pth", help="the published weights, for the row fast_published")
+    parser.add_argument("--minutes", nargs=2, type=float, default=MINUTES, help="of pretraining, and after it")
+    parser.add_argument("--raft", default=RAFT, help="the published weights, for the row fast_published")
     arguments = parser.parse_args()
     sets = [labelled_pairs(source) for source in arguments.on]
     dis, lines = errors(create("dis"), sets), []
@@ -100,7 +108,7 @@ def main() -> None:
         for seed in arguments.seeds:
             out = arguments.out / f"seed{seed}"
             if not any((out / row).glob("*.safetensors")):
-                train(row, out, seed, arguments)
+                train(row, command_of(row, out, arguments.clips, seed, arguments.minutes, arguments.raft))
             for path in sorted((out / row).glob("*.safetensors")):
                 shares = errors(load_network(path), sets) / dis
                 lines.append([row, path.stem, str(seed), *(f"{share:.2f}" for share in (*shares, shares.mean()))])

@@ -123,7 +123,7 @@ def test_frames_are_dropped_flow_is_seen_and_downloaded(page, images, tmp_path):
     flow, _ = read_flow(save(page, "Flow (.flo)", tmp_path))
     assert flow.shape == (96, 144, 2)
     assert np.abs(np.median(flow[16:-16, 16:-16], axis=(0, 1)) - SHIFT).max() < 0.2
-    film = save(page, "Film (.mp4)", tmp_path)
+    film = save(page, "Video (.mp4)", tmp_path)
     assert film.name == "frame0_dis.mp4"
     assert len(Video(film)) == 3
 
