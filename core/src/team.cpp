@@ -7,6 +7,10 @@
 #include <new>
 #include <thread>
 
+#ifdef _WIN32
+#include <windows.h>
+#endif
+
 namespace mdflow {
 namespace {
 
@@ -31,8 +35,23 @@ void set_float_mode(uint64_t) {}
 #endif
 
 // What a thread works with during a call; no state outlives the call here.
+#ifdef _WIN32
+// MinGW's thread_local allocates when a thread first uses it, in whichever frame that is, and aborts without memory.
+template <class T> class OfThread {
+    const DWORD slot = TlsAlloc();
+
+  public:
+    ~OfThread() { TlsFree(slot); }
+    void operator=(T *value) { TlsSetValue(slot, value); }
+    operator T *() const { return static_cast<T *>(TlsGetValue(slot)); }
+    T *operator->() const { return *this; }
+};
+__attribute__((init_priority(101))) OfThread<Heap> heap;  // before a caller's own static objects
+__attribute__((init_priority(101))) OfThread<Team::State> led;
+#else
 thread_local Heap *heap = nullptr;
 thread_local Team::State *led = nullptr;
+#endif
 
 }  // namespace
 

@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: be5b234e26ce205013dc699e47c1bfaeb1610d8dc2b313ec63749ee82927871e
+// Sources: 599911bc42454d5f0023a1127919103beee5b4a89091d01ff4a13b1cbf4ecd86
