@@ -410,14 +410,16 @@ _ONE_PAIR_A_STEP: dict[str, Any] = {"batch_size": 1, "score_every": 1000, "panel
 _FROM_NOTHING: dict[str, Any] = _ONE_PAIR_A_STEP | {
     "self_weight": 0.0,
     "loss": {"census_radius": 2, "smooth1": 2.0, "edge": 20.0, "gamma": 0.4},
-    "optimiser": {"learning_rate": 3e-3, "soap": True},
+    "optimiser": {"learning_rate": 1e-3, "orthogonal": True},
 }
 _NEW_OPTIONS: dict[str, dict[str, Any]] = {"ladderflow": {"coarse_steps": 2}}  # of a network that `pretrain` makes
 _OFFLINE: dict[str, Any] = _ONE_PAIR_A_STEP | {
     "offline": True,
     "supervised": {"exponent": 0.4, "gamma": 0.55},
-    "optimiser": {"learning_rate": 3e-3, "soap": True, "constant": 0.3, "weight_decay": 0.01, "ema": 0.99},
+    "optimiser": {"learning_rate": 1e-3, "orthogonal": True, "constant": 0.3, "weight_decay": 0.01, "ema": 0.99},
 }
+# Over both, where only LadderFlow learns. FastFlowNet's distillation gains nothing at this rate.
+_LADDERFLOW: dict[str, Any] = {"optimiser": {"learning_rate": 3e-3, "orthogonal": False, "soap": True}}
 # `adapt`: the clock replaces the steps, and the video's shape the crop, unless they are given.
 _ADAPTING: dict[str, Any] = {
     "steps": 400,

@@ -5,7 +5,7 @@ import math
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from mdflow.config import DistillConfig, PretrainConfig, RunConfig
+from mdflow.config import _LADDERFLOW, DistillConfig, PretrainConfig, RunConfig
 from mdflow.data import open_dataset
 from mdflow.data.datasets.labelled import labelled_places
 from mdflow.data.sample import Dataset
@@ -19,6 +19,7 @@ from mdflow.system.settings import overlay, split_setting
 from mdflow.training._clock import Clock, seconds_of_step
 from mdflow.training.devices import pick_device
 from mdflow.training.runs.folder import RunFolder
+from teachers import known_name
 
 FEW = 20  # steps, which are over before an estimate of their time would help
 CONCLUDING = 3  # validations: as long takes what follows the last step, the report included
@@ -44,6 +45,11 @@ def on_cores(config: PretrainConfig | DistillConfig, work: Callable[[], None]) -
     """Do the work; by the clock on a processor in a process for each part of the batch."""
     on_processor = config.minutes and pick_device(config.device).type == "cpu"
     _local_ranks.run_on(math.gcd(config.batch_size, _local_ranks.usable()) if on_processor else 1, work)
+
+
+def for_networks(defaults: dict[str, Any], *names: str) -> dict[str, Any]:
+    """A command's defaults, with the optimiser that suits the networks that learn."""
+    return overlay(defaults, _LADDERFLOW) if set(map(known_name, names)) == {"ladderflow"} else defaults
 
 
 def for_device(defaults: dict[str, Any], config: PretrainConfig | DistillConfig) -> dict[str, Any]:

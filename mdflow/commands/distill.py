@@ -104,7 +104,8 @@ def _config_of(arguments: argparse.Namespace) -> DistillConfig:
     online = arguments.config or ranks.count() > 1 or any(map(distill._only_online, keys))
     base: dict[str, Any] = {"never_worse": True, "rounds": math.ceil((typed.minutes or 1) / _ROUND)}
     if typed.offline or not (online or "offline" in keys):
-        base |= _unlabelled.for_device(_OFFLINE, typed)
+        student = typed.teacher if start_of(typed.student) == _FROM_TEACHER else typed.student
+        base |= _unlabelled.for_device(_unlabelled.for_networks(_OFFLINE, typed.teacher.name, student.name), typed)
         if start_of(typed.student) == SHIPPED:
             base["student"] = {"options": _PLAIN.get(known_name(typed.student.name), {})}
     if start_of(typed.student) == _FROM_TEACHER:

@@ -78,4 +78,5 @@ def _config_of(arguments: argparse.Namespace) -> PretrainConfig:
     if arguments.config:
         return config
     options = {"network": {"options": _NEW_OPTIONS.get(known_name(config.network.name), {})}}
-    return build_config(PretrainConfig, arguments, _unlabelled.for_device(_FROM_NOTHING, config) | options, **flags)
+    base = _unlabelled.for_device(_unlabelled.for_networks(_FROM_NOTHING, config.network.name), config)
+    return build_config(PretrainConfig, arguments, base | options, **flags)

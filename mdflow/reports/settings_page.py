@@ -120,12 +120,14 @@ def own_defaults(kind: type[RunConfig]) -> str:
         )
     if kind is PretrainConfig:
         sentences.append(f"From new weights and without `--config`: {listed(flat(config._FROM_NOTHING))}.")
+        sentences.append(f"For LadderFlow then: {listed(flat(config._LADDERFLOW))}.")
         sentences.append(f"Where it starts from trained weights: {listed(flat(trained_start()))}.")
     if kind is DistillConfig:
         online = ", ".join(f"`{key}`" for key in config._ONLINE_ONLY)
         sentences.append(
             "The command sets `never_worse`. Without `--config`, torchrun or a setting of the paper's way "
-            f"({online}; not `augment.crop`) it also has {listed(flat(config._OFFLINE))}."
+            f"({online}; not `augment.crop`) it also has {listed(flat(config._OFFLINE))}. "
+            f"Between two LadderFlows then: {listed(flat(config._LADDERFLOW))}."
         )
     if kind in (PretrainConfig, DistillConfig):
         sentences.append("A GPU and torchrun keep the usual `batch_size` and `data.workers`.")

@@ -15,6 +15,7 @@ def test_each_row_is_a_command_that_goes_by_the_clock(row):
     command.add_arguments(parser)
     config = command._config_of(parser.parse_args(words))
     assert config.minutes and (config.seed, config.out) == (2, Path("my runs", row))
+    assert (config.optimiser.soap, config.optimiser.orthogonal) == (not row.startswith("fast"), row.startswith("fast"))
 
 
 def test_errors_are_those_of_each_set():
