@@ -3,6 +3,7 @@
 const LARGEST = 1280; // the longer side of what is shown and written: larger frames are shrunk to it
 const SHORTEST = 0.004, LONGEST = 2.1; // seconds that a frame of a film may last
 const NEAR = 0.0165; // seconds: in less than this no frame is expected behind a longer one
+const PATIENCE = 250; // milliseconds that a film's picture may lag behind its events
 
 export function drawn(source, width, height, largestScale = LARGEST / Math.max(width, height)) {
   const scale = Math.min(largestScale, 1);
@@ -39,6 +40,7 @@ export async function open(files) {
 async function film(file) {
   const video = document.createElement("video");
   video.muted = true;
+  video.preload = "auto"; // or "loadeddata" comes before any frame is decoded
   video.src = URL.createObjectURL(file);
   const ready = (event) => new Promise((resolve, reject) => {
     video.addEventListener(event, resolve, { once: true });
@@ -50,6 +52,7 @@ async function film(file) {
     const sought = ready("seeked");
     video.currentTime = Math.max(Math.min(seconds, video.duration), 0);
     await sought;
+    await until(() => !lags(video));
     return drawn(video, video.videoWidth, video.videoHeight);
   };
   if (video.duration === Infinity) await at(Number.MAX_SAFE_INTEGER); // a browser's own recording does not say it
@@ -60,6 +63,23 @@ async function film(file) {
   };
   let last = Promise.resolve(); // the film is at one moment at a time
   return { duration: video.duration, pair: (seconds) => (last = last.catch(() => {}).then(() => pair(seconds))) };
+}
+
+// On a busy machine a video's events come before its picture.
+async function until(done) {
+  for (let waited = 0; waited < PATIENCE && !done(); waited += 5) await new Promise((resolve) => setTimeout(resolve, 5));
+}
+
+// Whether the picture is of another time than the video's.
+function lags(video) {
+  if (!globalThis.VideoFrame) return false;
+  try {
+    const frame = new VideoFrame(video), since = video.currentTime * 1e6 - frame.timestamp, lasts = frame.duration;
+    frame.close();
+    return since < -2 || since > (lasts || Infinity) + 2; // microseconds, which are rounded
+  } catch {
+    return true; // there is no picture yet
+  }
 }
 
 // The nearest frame that is another picture, or null; away(seconds) gives the frame so far from this one.
