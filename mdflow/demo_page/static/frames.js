@@ -52,7 +52,7 @@ async function film(file) {
     const sought = ready("seeked");
     video.currentTime = Math.max(Math.min(seconds, video.duration), 0);
     await sought;
-    await until(() => !lags(video));
+    for (let waited = 0; waited < PATIENCE && lags(video); waited += 5) await new Promise((go) => setTimeout(go, 5));
     return drawn(video, video.videoWidth, video.videoHeight);
   };
   if (video.duration === Infinity) await at(Number.MAX_SAFE_INTEGER); // a browser's own recording does not say it
@@ -65,12 +65,7 @@ async function film(file) {
   return { duration: video.duration, pair: (seconds) => (last = last.catch(() => {}).then(() => pair(seconds))) };
 }
 
-// On a busy machine a video's events come before its picture.
-async function until(done) {
-  for (let waited = 0; waited < PATIENCE && !done(); waited += 5) await new Promise((resolve) => setTimeout(resolve, 5));
-}
-
-// Whether the picture is of another time than the video's.
+// Whether the picture is of another time than the video's: on a busy machine "seeked" comes before the new one.
 function lags(video) {
   if (!globalThis.VideoFrame) return false;
   try {
