@@ -1,7 +1,8 @@
 """What tests share, and which of them `make test-fast` leaves out."""
 
-import copy
 import functools
+import gc
+import os
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -66,24 +67,45 @@ def shared_textures():
         yield
 
 
+@pytest.fixture(scope="session", autouse=True)
+def no_waiting_for_the_disk():
+    """Checkpoints need not outlive a loss of power here. The descriptor is still checked."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(os, "fsync", os.fstat)
+        yield
+
+
 @pytest.fixture(scope="session")
-def kept_traces():
-    """An untrained LadderFlow, and the exporter's tracing with a memory."""
+def kept_traces(tmp_path_factory):
+    """An untrained LadderFlow, and the exporter's tracing with a memory that all processes of this run share."""
+    onnx, trace, folder = pytest.importorskip("onnx"), export.traced, tmp_path_factory.getbasetemp()
+    folder = folder.parent if "PYTEST_XDIST_WORKER" in os.environ else folder
+
+    def traced(network, size, dynamic):
+        path = folder / f"trace_{size[0]}x{size[1]}_{dynamic}.onnx"
+        if not path.exists():
+            own = path.with_suffix(f".{os.getpid()}")
+            onnx.save_model(trace(network, size, dynamic), own, "protobuf")
+            own.replace(path)
+        return onnx.load_model(path)
+
     torch.manual_seed(0)
-    return create("ladderflow").eval(), functools.cache(export.traced)
+    return create("ladderflow").eval(), traced
 
 
 @pytest.fixture
 def ladderflow_to_export(kept_traces, monkeypatch):
     """A LadderFlow whose exports at one size share one trace, which takes most of a minute."""
     network, traced = kept_traces
-    monkeypatch.setattr(export, "traced", lambda *arguments: copy.deepcopy(traced(*arguments)))
+    monkeypatch.setattr(export, "traced", traced)
     return network
 
 
 @pytest.fixture
 def small_rehearsals(monkeypatch):
-    """The scenes that `adapt` replays have an eighth of their pixels."""
+    """The scenes that `adapt` replays and validates on have an eighth of their pixels."""
+    monkeypatch.setattr("mdflow.evaluation._other_scenes.SIZE", (64, 160))
+    monkeypatch.setattr("mdflow.adaptation.preset_steps.SIZE", (64, 160))
     for name, sides in {"SIZE": (64, 128), "HEIGHTS": (128,), "WIDTHS": (192, 256)}.items():
         monkeypatch.setattr(f"mdflow.adaptation.rehearsal.{name}", sides)
 
@@ -109,6 +131,12 @@ def pytest_xdist_setupnodes() -> None:
     """On a fresh machine compile both libraries once, or each process would compile them for itself."""
     with ThreadPoolExecutor() as pool:
         list(pool.map(lambda compiled: compiled(), (_core.library, native.native_library)))
+
+
+def pytest_collection_finish() -> None:
+    """The garbage collector need not look through PyTorch and thousands of tests again and again."""
+    gc.freeze()
+    gc.set_threshold(20_000)
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

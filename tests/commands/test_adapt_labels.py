@@ -18,6 +18,8 @@ from mdflow.training import async_steps as overlap
 from mdflow.training.runs.folder import read_checkpoint
 from mdflow.training.runs.history import read_metrics
 
+pytestmark = pytest.mark.usefixtures("small_rehearsals")
+
 FEW = ["--steps", "2", "--size", "64x64", "--set", "score_pairs=1", "--set", "data.workers=0"]
 FEW += ["--set", "network.options.fine_iterations=0", "--set", "scenes=0"]
 NO_PRESETS = ["--set", "speeds=0"]
@@ -142,7 +144,6 @@ def test_steps_spare_where_that_was_measured_unless_told_otherwise(tmp_path, giv
     assert (config.fading > 0) == (config.slow_pace < 1) == bool(sparing)
 
 
-@pytest.mark.usefixtures("small_rehearsals")
 def test_sparing_steps_teach_the_finest_level_alone_near_the_labels(tmp_path, frames):
     command = ["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW[:-2], "--set", "near=100"]
     assert main(command) == 0 and main([*command, "--resume"]) == 0

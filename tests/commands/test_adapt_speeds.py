@@ -28,7 +28,10 @@ from mdflow.system.stopping import Stopped
 from mdflow.training.runs.folder import read_checkpoint
 from teachers import load
 
-pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
+pytestmark = [
+    pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2"),
+    pytest.mark.usefixtures("small_rehearsals"),
+]
 
 FEW = ["--size", "64x64", "--set", "score_pairs=1", "--set", "data.workers=0", "--set", "scenes=0", "--set", "close=0"]
 FEW += ["--set", "pairs=1"]

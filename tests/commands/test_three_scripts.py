@@ -12,7 +12,7 @@ from mdflow.system.settings import build
 from mdflow.training.runs.history import read_metrics
 from teachers import load
 
-SMALL = ["--size", "64x64", "--set", "data.frame=64x64", "--set", "score_pairs=2"]
+SMALL = ["--size", "64x64", "--set", "data.frame=64x64", "--set", "score_pairs=2", "--set", "data.workers=0"]
 LADDER = ["--teacher", "ladderflow", "--student-init", "teacher"]
 
 

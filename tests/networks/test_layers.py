@@ -117,7 +117,7 @@ def test_every_convolution_gets_its_channels_last_in_memory(name):
 @pytest.mark.parametrize(("name", "options"), [("fastflownet", {}), ("raft_small", {"iterations": 2})])
 def test_the_compiler_takes_a_network_in_one_piece(name, options, half):
     """It unrolls iterations, and takes minutes for twelve that are alike."""
-    network = torch.compile(create(name, **options).eval(), backend="eager", fullgraph=True)
+    network = torch.compile(create(name, **options).eval(), backend="eager", fullgraph=True, dynamic=False)
     with torch.no_grad(), torch.autocast("cpu", torch.bfloat16, enabled=half):
         assert network(*torch.rand(2, 1, 3, 64, 128), last_only=True)[-1].shape == (1, 2, 64, 128)
 
