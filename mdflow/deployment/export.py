@@ -96,7 +96,7 @@ def traced(network: FlowNetwork, size: Size, dynamic: bool):  # onnx is optional
             # The optimiser's time grows with the square of the nodes, so the many that are constants go first.
             fold_constants(program.model, onnx_shape_inference=True, output_size_limit=FOLDED)
             optimize_ir(program.model, num_iterations=0)
-            optimize_ir(program.model, output_size_limit=FOLDED)
+            optimize_ir(program.model, num_iterations=1, output_size_limit=FOLDED)
     except Exception as error:  # the exporter wraps whatever its many parts raise
         raise InputError(f"'{network.name}' cannot be exported: {obstacle(error, network)}.") from error
     return program.model_proto
