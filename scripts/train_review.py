@@ -40,6 +40,7 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("--speed", action="append", choices=PLANS, help="may be repeated (default: all)")
     parser.add_argument("--textures", type=Path, help="images for half of the surfaces, see video_textures.py")
     parser.add_argument("--start", type=Path, help="weights to go on from, place by place, and to average with")
+    parser.add_argument("--keep", type=int, default=0, help="so many first steps keep the weights of --start")
     parser.add_argument("--scenes", type=Path, help="a folder that keeps the pairs for later runs, 2 MB each")
     parser.add_argument("--pairs", type=int, default=1620, help="each takes 4 MB of memory, for best 12")
     parser.add_argument("--steps", type=int, default=6000, help="of each vote; a settling takes a quarter")
@@ -52,7 +53,8 @@ def main(words: Sequence[str] | None = None) -> None:
     for speed in speeds:
         path = weights_file(speed, arguments.folder)
         begun = path.with_suffix(".begun")
-        kept = load_file(begun) if begun.exists() else {}
+        kept = {place: values for place, values in starts[speed].items() if int(place) < arguments.keep}
+        kept |= load_file(begun) if begun.exists() else {}
         lessons = list(lessons_of(pairs, speed, arguments.seed))
         for weights in trained_steps(PLANS[speed], lessons, arguments.steps, arguments.seed, kept, starts[speed]):
             write_whole(begun, save(weights))

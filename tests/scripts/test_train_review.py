@@ -12,7 +12,7 @@ from mdflow.kernels.review import FEATURES, has_review
 from mdflow.kernels.settling import CLUES
 from mdflow.ops.directions import warp
 from mdflow.training.refiner import missed_objects as intruders
-from mdflow.training.refiner._lessons import mended
+from mdflow.training.refiner._lessons import mended, with_bends
 from mdflow.training.refiner.train import Lesson, Scorer
 from mdflow.training.refiner.variational import Settler
 from scripts import train_review
@@ -32,6 +32,20 @@ def test_an_intruder_moves_as_its_label_says(monkeypatch, seed):
     stays = lesson.known & (x >= 0) & (x < 447) & (y >= 0) & (y < 319)
     assert np.median(np.abs(warp(two, lesson.truth.transpose(1, 2, 0)) - one)[stays]) < 4
     assert not lesson.truth[:, ~lesson.known].any()
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_a_bent_pair_moves_as_its_label_says(seed):
+    rng = np.random.default_rng(seed)
+    two = cv2.resize(rng.integers(0, 256, (30, 40, 3), np.uint8), (320, 240), interpolation=cv2.INTER_CUBIC)
+    flow = np.float32([5, -3])[:, None, None] * np.ones((240, 320), np.float32)
+    known = np.pad(np.ones((220, 300), bool), 10)
+    one, same, bent, kept = with_bends((np.roll(two, (3, -5), (0, 1)), two, flow, known), rng)
+    misfit, unbent = (
+        np.abs(warp(two, each.transpose(1, 2, 0)) - np.float32(one))[kept].mean() for each in (bent, flow)
+    )
+    assert same is two and kept.mean() == pytest.approx(known.mean(), abs=0.05)
+    assert misfit < 1 and misfit < 0.5 * unbent
 
 
 @pytest.mark.parametrize("place", ["2", "3"])
@@ -62,8 +76,11 @@ def test_a_better_start_keeps_some_faults_of_the_network_and_all_where_the_truth
 @pytest.mark.slow
 def test_a_stopped_training_goes_on_and_brings_its_scenes_nearer_to_the_truth(tmp_path):
     first = {place: weights_of("fast")[place] for place in "23"}
-    save_file(first, tmp_path / "fast.begun")
-    train_review.main([str(tmp_path), "--speed", "fast", "--pairs", "3", "--steps", "160", "--scenes", str(tmp_path)])
+    save_file({"3": first["3"]}, tmp_path / "fast.begun")
+    (tmp_path / "start").mkdir()
+    save_file({"2": first["2"]}, tmp_path / "start" / "fast.safetensors")
+    flags = ["--pairs", "3", "--steps", "160", "--scenes", str(tmp_path), "--start", str(tmp_path / "start")]
+    train_review.main([str(tmp_path), "--speed", "fast", "--keep", "3", *flags])
     weights = load_file(tmp_path / "fast.safetensors")
     assert all(np.array_equal(weights[place], values) for place, values in first.items())
     assert {key: one.shape for key, one in weights.items()} == {
