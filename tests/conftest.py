@@ -1,5 +1,6 @@
 """What tests share, and which of them `make test-fast` leaves out."""
 
+import copy
 import functools
 import gc
 import os
@@ -76,34 +77,27 @@ def no_waiting_for_the_disk():
 
 
 @pytest.fixture(scope="session")
-def kept_traces(tmp_path_factory):
-    """An untrained LadderFlow, and the exporter's tracing with a memory that all processes of this run share."""
-    onnx, trace, folder = pytest.importorskip("onnx"), export.traced, tmp_path_factory.getbasetemp()
-    folder = folder.parent if "PYTEST_XDIST_WORKER" in os.environ else folder
-
-    def traced(network, size, dynamic):
-        path = folder / f"trace_{size[0]}x{size[1]}_{dynamic}.onnx"
-        if not path.exists():
-            own = path.with_suffix(f".{os.getpid()}")
-            onnx.save_model(trace(network, size, dynamic), own, "protobuf")
-            own.replace(path)
-        return onnx.load_model(path)
-
+def kept_traces():
+    """An untrained LadderFlow, and the exporter's tracing with a memory."""
     torch.manual_seed(0)
-    return create("ladderflow").eval(), traced
+    return create("ladderflow").eval(), functools.cache(export.traced)
 
 
 @pytest.fixture
 def ladderflow_to_export(kept_traces, monkeypatch):
     """A LadderFlow whose exports at one size share one trace, which takes most of a minute."""
     network, traced = kept_traces
-    monkeypatch.setattr(export, "traced", traced)
+    monkeypatch.setattr(export, "traced", lambda *arguments: copy.deepcopy(traced(*arguments)))
     return network
 
 
 @pytest.fixture
 def small_rehearsals(monkeypatch):
-    """The scenes that `adapt` replays and validates on have an eighth of their pixels."""
+    """The scenes that `adapt` replays and validates on have an eighth of their pixels, and four textures."""
+    make_textures = synthetic.make_textures
+    monkeypatch.setattr(synthetic, "make_textures", lambda count, *rest: make_textures(min(count, 4), *rest))
+    monkeypatch.setattr("mdflow.adaptation.projected_muon.SCENES", 6)
+    monkeypatch.setattr("mdflow.adaptation._preset_stage.CAMERAS", 1)
     monkeypatch.setattr("mdflow.evaluation._other_scenes.SIZE", (64, 160))
     monkeypatch.setattr("mdflow.adaptation.preset_steps.SIZE", (64, 160))
     for name, sides in {"SIZE": (64, 128), "HEIGHTS": (128,), "WIDTHS": (192, 256)}.items():
@@ -141,6 +135,7 @@ def pytest_collection_finish() -> None:
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Mark slow tests, and those that wait for a second library of kernels."""
+    items.sort(key=lambda item: "kept_traces" not in item.fixturenames)  # in a row, so that one process gets them
     for item in items:
         path = item.path.relative_to(TESTS)
         places = {place.as_posix() for place in (path, *path.parents)}

@@ -22,17 +22,17 @@ TINY = {
     "batch_size": 1,
     "score_pairs": 1,
     "data.workers": 0,
-    "data.frame": [64, 128],
+    "data.frame": [64, 72],
     "data.held_out": [],
     "data.synthetic.length": 2,
-    "data.synthetic.size": [64, 128],
+    "data.synthetic.size": [64, 72],
     "data.synthetic.texture_count": 4,
     "augment.crop": [64, 64],
     "augment.eraser_size": [4, 8],
 }
 FEWER = {
     "pretrain": {"loss.outputs": 2},
-    "distill": {"loss.outputs": 2, "student.options.iterations": 2},
+    "distill": {"loss.outputs": 2, "student.options.iterations": 1},
     "supervise": {},
 }
 
@@ -49,7 +49,8 @@ def smaller(recipe: Path) -> dict[str, object]:
     network = yaml.safe_load(recipe.read_text()).get("network", {"name": ""})["name"]
     options = {"network.options.iterations": 2} if network in ("raft", "deqflow", "deqflow_huge") else {}
     if network == "lightflow":
-        options = {"augment.crop": [64, 128]}  # one value a channel cannot be normalised
+        # One value a channel cannot be normalised.
+        options = {key: [64, 128] for key in ("augment.crop", "data.frame", "data.synthetic.size")}
     if network.startswith("deqflow"):
         corrections = min(2, yaml.safe_load(recipe.read_text())["network"]["options"]["corrections"])
         options |= {"network.options.corrections": corrections, "network.options.size": "tiny"}

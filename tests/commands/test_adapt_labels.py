@@ -164,7 +164,8 @@ def test_steps_overlap_only_where_a_run_cannot_be_repeated_anyway(
     made, real = [], overlap.Overlap
     monkeypatch.setattr(overlap, "Overlap", lambda learner, *rest: made.append(learner.name) or real(learner, *rest))
     monkeypatch.setattr(_network_stage.footage, "FEWEST", 3)
-    assert main(["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW[2:], "--set", "speeds=0.25", *given]) == 0
+    settings = ["--set", "speeds=0.25", "--set", "pairs=1", "--speed", "fast"]
+    assert main(["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW[2:], *settings, *given]) == 0
     assert made == ["fastflownet", "ladderflow"] * overlaps
     assert ("too short for the least, 3 steps" in capsys.readouterr().out) == ("--minutes" in given)
     assert "decoder2" in learned_in(tmp_path / "run")

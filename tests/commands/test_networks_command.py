@@ -16,7 +16,7 @@ def test_costs_and_checkpoints_are_listed(capsys):
 
 def test_without_names_all_are_listed(capsys, monkeypatch):
     monkeypatch.setitem(COUNTED, "iterations", 1)
-    assert main(["networks", "--size", "64x128"]) == 0
+    assert main(["networks"]) == 0
     costs = capsys.readouterr().out.split("\n\n")[0]
     assert [line.split()[0] for line in costs.splitlines()[2:]] == list(KNOWN)
 

@@ -47,7 +47,7 @@ def test_any_flow_comes_back(tmp_path_factory, data):
     height, width = data.draw(st.integers(1, 6)), data.draw(st.integers(1, 6))
     values = data.draw(st.lists(FLOATS, min_size=2 * height * width, max_size=2 * height * width))
     flow = np.array(values, np.float32).reshape(height, width, 2)
-    path = tmp_path_factory.mktemp("flow") / f"a{data.draw(st.sampled_from(EXACT_FORMATS))}"
+    path = tmp_path_factory.getbasetemp() / f"any_flow{data.draw(st.sampled_from(EXACT_FORMATS))}"
     write_flow(path, flow)
     back, known = read_flow(path)
     assert known.all() and back.tobytes() == flow.tobytes()

@@ -95,13 +95,20 @@ def test_damage_is_found_when_it_is_read(tmp_path):
 
 
 def test_every_command_opens_the_file_and_it_travels_to_workers(tmp_path):
-    command = ["pack", "synthetic?length=3&size=[32,40]", "-o", str(tmp_path / "scenes.lmdb"), "--workers", "1"]
+    command = [
+        "pack",
+        "synthetic?length=3&size=[32,40]&texture_count=4",
+        "-o",
+        str(tmp_path / "scenes.lmdb"),
+        "--workers",
+        "1",
+    ]
     assert main(command) == 0
     packed = open_dataset(tmp_path / "scenes.lmdb")
     assert isinstance(packed, Packed) and packed.name == "synthetic"
     [(name, _, evaluated)] = sets_at("sintel", str(tmp_path / "scenes.lmdb"))
     assert isinstance(evaluated, Packed) and name == "synthetic"  # what it is, the file says
-    original = open_dataset("synthetic", length=3, size=(32, 40))
+    original = open_dataset("synthetic", length=3, size=(32, 40), texture_count=4)
     for index, sample in enumerate(original[number] for number in range(3)):
         assert_equal(pickle.loads(pickle.dumps(packed))[index], sample)
 
