@@ -6,7 +6,9 @@ READY = $(VENV)/.ready
 CPP = $(shell find mdflow/kernels core/include core/src core/tests examples/c examples/camera -name '*.[ch]' -o -name '*.cpp')
 # With worksteal each process takes a long row of tests, so that few fixtures are made twice, and none ends early.
 # Many tests start Python anew; where it may write no bytecode, each would compile the project again.
-RUN_TESTS = $(BIN)/python -m compileall -q mdflow teachers benchmarks && OMP_NUM_THREADS=1 $(BIN)/python -m pytest --dist worksteal
+# A test's second thread must not spin on the other process's core (mdflow/system/threads.py).
+RUN_TESTS = $(BIN)/python -m compileall -q mdflow teachers benchmarks && OMP_NUM_THREADS=1 GOMP_SPINCOUNT=1000 \
+  $(BIN)/python -m pytest --dist worksteal
 
 .PHONY: help demo test test-fast coverage lint types format settings sanitize package machines oldest browser hooks clean
 

@@ -109,6 +109,7 @@ def test_the_clock_ends_a_training_that_was_planned_too_long(tmp_path, frames, m
     monkeypatch.setattr(_network_stage.footage, "steps_in", lambda *_: 3000)
     monkeypatch.setattr(_network_stage.footage, "FEWEST", 10)
     command = ["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW[2:], "--set", "close=0", "--minutes", "0.001"]
+    command += ["--speed", "fast"]
     for words in (command, [*command, "--resume"]):
         assert main(words) == 0
         assert read_checkpoint(tmp_path / "run/footage/checkpoints/last_footage")["step"] == 10
@@ -145,7 +146,7 @@ def test_steps_spare_where_that_was_measured_unless_told_otherwise(tmp_path, giv
 
 
 def test_sparing_steps_teach_the_finest_level_alone_near_the_labels(tmp_path, frames):
-    command = ["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW[:-2], "--set", "near=100"]
+    command = ["adapt", str(frames), "-o", str(tmp_path / "run"), *FEW[:-2], "--set", "near=100", "--speed", "fast"]
     assert main(command) == 0 and main([*command, "--resume"]) == 0
     assert learned_in(tmp_path / "run") == {"decoder2", "rconv2"}
     for stage in ("footage/checkpoints/last_footage", "speeds/checkpoints/last_sketch"):

@@ -239,7 +239,8 @@ def test_back_in_floats_the_weights_are_those_of_the_network(quantized):
         assert torch.equal(with_float_convolutions(integers)(*images)[-1], network(*images)[-1])
 
 
-def test_the_stages_follow_one_another(tmp_path, capsys):
+def test_the_stages_follow_one_another(tmp_path, capsys, monkeypatch):
+    monkeypatch.setattr("mdflow.deployment.calibration.distance", lambda *_: 0.0)  # the search has tests of its own
     scene = "synthetic?length=1&size=[64,64]&texture_count=4"
     save_network(tmp_path / "float.safetensors", create("lightflow", width=0.1))
     command = ["quantize", "--network", "lightflow", "--checkpoint", str(tmp_path / "float.safetensors")]
