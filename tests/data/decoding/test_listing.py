@@ -6,7 +6,7 @@ import av
 import numpy as np
 import pytest
 from films import counted, encode, number_of
-from hypothesis import HealthCheck, given, settings
+from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
 from mdflow.data.decoding.video import Video
@@ -75,6 +75,7 @@ PARTS = st.fixed_dictionaries(
 
 @settings(max_examples=12, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(st.lists(st.tuples(PARTS, st.integers(13, 30)), min_size=1, max_size=3), st.floats(0, 0.5))
+@example([({"codec": "mpeg2video", "rate": 50, "g": "1", "bf": "0"}, 13)], 0.5)
 def test_whatever_is_joined_gives_the_frames_that_decode(tmp_path, parts, lost):
     """The beginning may be missing up to any frame; all parts have one codec, as a stream cannot change it."""
     content, first = b"", 0
@@ -83,7 +84,13 @@ def test_whatever_is_joined_gives_the_frames_that_decode(tmp_path, parts, lost):
         part = encode(tmp_path / "part.ts", FRAMES[first : first + count], **options).read_bytes()
         content, first = content + part[0 if first else int(lost * len(part)) // 188 * 188 :], first + count
     (tmp_path / "a.ts").write_bytes(content)
-    check(tmp_path / "a.ts", decoded(tmp_path / "a.ts"))
+    try:
+        expected = decoded(tmp_path / "a.ts")
+    except av.error.EOFError:  # too little is left for FFmpeg to open
+        with pytest.raises(InputError, match="cannot be opened as a video"):
+            Video(tmp_path / "a.ts")
+    else:
+        check(tmp_path / "a.ts", expected)
 
 
 def test_joined_streams_last_as_long_as_their_parts(tmp_path):
