@@ -14,12 +14,36 @@ from mdflow.inference.refiner.pipeline import Grid, Review, shrunk
 from mdflow.training.refiner.missed_objects import with_intruder
 from mdflow.training.refiner.train import Lesson
 
-ADDED = (with_fence, 0.05), (with_bands, 0.06), (with_subtitles, 0.06)  # each to this share of the pairs
-BENT = 0.25  # the share of pairs whose surfaces bend
 INTRUDED = 0.3  # the share of pairs with one to three intruders
 STARTS = {"own": 0.35, "fastflownet": 0.3, "mended": 0.25, "truth": 0.1}  # shares
 
 Sketch = Callable[[np.ndarray, np.ndarray], Grid]
+
+
+def with_bends(pair: Labelled, rng: np.random.Generator) -> Labelled:
+    """A pair whose first frame is bent, as cloth and fluids are: on rigid scenes the votes learn to flatten eddies."""
+    image1, image2, flow, known = pair
+    size, length = known.shape, np.exp(rng.uniform(*np.log([12, 120])))
+    shift = np.stack([waves(size, length, rng) + 0.3 * waves(size, length / 2, rng) for _ in range(2)])
+    shift *= min(length * rng.uniform(0.01, 0.08), 6) * (waves(size, 200, rng) + rng.uniform(0, 2)).clip(0, 1)
+    places = np.indices(size, np.float32)[::-1] + shift
+
+    def taken(plane: np.ndarray, interpolation: int) -> np.ndarray:
+        return cv2.remap(plane, places[0], places[1], interpolation, borderMode=cv2.BORDER_REPLICATE)
+
+    # The nearest vector, so that none is made up between two motions.
+    flow = shift + np.stack([taken(plane.astype(np.float32), cv2.INTER_NEAREST) for plane in flow])
+    inside = ((places >= 0) & (places <= np.array(size[::-1])[:, None, None] - 1)).all(0)
+    return (
+        taken(image1, cv2.INTER_LANCZOS4),
+        image2,
+        flow,
+        inside & (taken(known.astype(np.uint8), cv2.INTER_NEAREST) > 0),
+    )
+
+
+# Each to this share of the pairs.
+ADDED = (with_bends, 0.25), (with_fence, 0.05), (with_bands, 0.06), (with_subtitles, 0.06)
 
 
 def lessons_of(pairs: Sequence[Labelled], speed: str, seed: int) -> Iterator[Lesson]:
@@ -28,7 +52,7 @@ def lessons_of(pairs: Sequence[Labelled], speed: str, seed: int) -> Iterator[Les
     other = Predictor(shipped_network(speed), speed=speed, review=True).sketch
     for index, pair in enumerate(pairs):
         rng = np.random.default_rng([seed, index, 1])
-        for add, share in ((with_bends, BENT), *ADDED):
+        for add, share in ADDED:
             pair = add(pair, rng) if rng.random() < share else pair
         truth, known = pair[2:]
         kind = rng.choice(list(STARTS), p=list(STARTS.values()))
@@ -54,25 +78,3 @@ def mended(sketch: Grid, truth: np.ndarray, known: np.ndarray, rng: np.random.Ge
         faults = np.maximum(faults, (3 * (waves(size, 100 / cell, rng) - rng.uniform(0, 1.5))).clip(0, 1))
         true += np.stack([waves(size, 40 / cell, rng) for _ in range(2)]) * (rng.uniform(0, 0.7) / cell)
     return Grid(true + faults * (flows - true), cell)
-
-
-def with_bends(pair: Labelled, rng: np.random.Generator) -> Labelled:
-    """A pair whose first frame is bent, as cloth and fluids are: on rigid scenes the votes learn to flatten eddies."""
-    image1, image2, flow, known = pair
-    size, length = known.shape, np.exp(rng.uniform(*np.log([12, 120])))
-    shift = np.stack([waves(size, length, rng) + 0.3 * waves(size, length / 2, rng) for _ in range(2)])
-    shift *= min(length * rng.uniform(0.01, 0.08), 6) * (waves(size, 200, rng) + rng.uniform(0, 2)).clip(0, 1)
-    places = np.indices(size, np.float32)[::-1] + shift
-
-    def taken(plane: np.ndarray, interpolation: int) -> np.ndarray:
-        return cv2.remap(plane, places[0], places[1], interpolation, borderMode=cv2.BORDER_REPLICATE)
-
-    # The nearest vector, so that none is made up between two motions.
-    flow = shift + np.stack([taken(plane.astype(np.float32), cv2.INTER_NEAREST) for plane in flow])
-    inside = ((places >= 0) & (places <= np.array(size[::-1])[:, None, None] - 1)).all(0)
-    return (
-        taken(image1, cv2.INTER_LANCZOS4),
-        image2,
-        flow,
-        inside & (taken(known.astype(np.uint8), cv2.INTER_NEAREST) > 0),
-    )
