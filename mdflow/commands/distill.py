@@ -2,7 +2,6 @@
 
 import argparse
 import copy
-import math
 import time
 from functools import partial
 from pathlib import Path
@@ -31,7 +30,6 @@ from mdflow.training import distill
 from mdflow.training.runs.folder import open_run
 from teachers import known_name
 
-_ROUND = 20  # minutes, where --rounds is not given
 _PASSES = {True: 1.3, False: 3.0}  # offline: samples and labels; online: both directions, and the other network
 _DEEPER = {"coarse_steps": 1, "finest_steps": 1, "coarse_passes": 1, "iterations": 4}  # of a student than its teacher
 # The shipped RAFT (small) also looks at enlarged frames, in twenty times the time; the refinement does that job here.
@@ -50,9 +48,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         metavar="FILE",
         help="initial weights of the student, as --init; or teacher: the teacher's, with more iterations",
     )
-    parser.add_argument(
-        "--rounds", type=int, help=f"most rounds; both networks train in each (default 1, or one for {_ROUND} minutes)"
-    )
+    parser.add_argument("--rounds", type=int, help="most rounds; both networks train in each (default 1)")
     add_training_arguments(parser, DistillConfig, "shipped where there are such", build(DistillConfig, base=_OFFLINE))
     _unlabelled.add_unlabelled_arguments(parser)
 
@@ -102,7 +98,7 @@ def _config_of(arguments: argparse.Namespace) -> DistillConfig:
     typed = build_config(DistillConfig, arguments, **flags)
     keys = [split_setting(one)[0] for one in arguments.set]
     online = arguments.config or ranks.count() > 1 or any(map(distill._only_online, keys))
-    base: dict[str, Any] = {"never_worse": True, "rounds": math.ceil((typed.minutes or 1) / _ROUND)}
+    base: dict[str, Any] = {"never_worse": True}
     if typed.offline or not (online or "offline" in keys):
         student = typed.teacher if start_of(typed.student) == _FROM_TEACHER else typed.student
         base |= _unlabelled.for_device(_unlabelled.for_networks(_OFFLINE, typed.teacher.name, student.name), typed)

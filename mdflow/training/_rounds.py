@@ -73,12 +73,21 @@ class Rounds:
             behind = ratio(self.validation(self.student), self.validation(self.teacher))
             self.remarks.append(
                 f"{turn.stage}: left out, since the student did not get ahead of the teacher (its errors are "
-                f"{behind:.2f} times the teacher's), and the teacher keeps its weights. Start the student from trained "
-                "weights (--student-init FILE, --student-init teacher, or --student raft_small, whose weights are "
-                "shipped), or give it many more steps on a GPU."
+                f"{behind:.2f} times the teacher's), and the teacher keeps its weights. {self.advice(turn)}"
             )
             return False
         return self.learn(turn)
+
+    def advice(self, turn: Turn) -> str:
+        """What to do about a student that is not ahead when it should teach."""
+        if turn.stage != "round1_teacher":
+            return "The rounds end here; fewer --rounds with longer turns may gain more."
+        if self.shares_weights:
+            return "Train for longer, or on more varied video."
+        return (
+            "Start the student from trained weights (--student-init FILE, --student-init teacher, or --student "
+            "raft_small, whose weights are shipped), or give it many more steps on a GPU."
+        )
 
     def learn(self, turn: Turn) -> bool:
         """Take a turn, and take it back if the learner got worse; whether it is kept."""

@@ -93,6 +93,10 @@ def test_many_steps_say_their_time_first(settings, capsys):
     assert " hours here; --minutes sets" in capsys.readouterr().out.splitlines()[1]
 
 
+def test_a_long_run_is_one_round(settings):
+    assert settings(*LADDER, "--minutes", 120).rounds == 1
+
+
 def test_a_file_of_settings_or_one_of_the_papers_way_keeps_its_meaning(settings, tmp_path):
     recipe = tmp_path / "recipe.yaml"
     recipe.write_text("steps: 3\n", encoding="utf-8")

@@ -41,6 +41,20 @@ def test_a_student_that_stays_behind_does_not_teach_and_the_user_is_told_what_to
     assert all(words in remarks for words in ("did not get ahead", "--student-init", "raft_small", "GPU"))
 
 
+@pytest.mark.parametrize(
+    ("init", "ends", "advice"),
+    [
+        ("teacher", [4], "for longer"),
+        ("teacher", [3, 2, 2], "fewer --rounds"),
+        ("untrained", [3, 2, 2], "fewer --rounds"),
+    ],
+)
+def test_a_student_that_has_trained_weights_is_not_told_to_get_some(init, ends, advice):
+    _, turns, remarks = run(4, 4, ends, rounds=3, student={"init": init})
+    assert len(turns) == len(ends)
+    assert advice in remarks and "--student-init" not in remarks
+
+
 def test_a_student_that_is_ahead_is_not_taught_and_leaves_its_time_to_the_teacher():
     errors, [(turn, _)], remarks = run(4, 2, [3])
     assert (errors, turn.stage, turn.share) == ([3, 2], "round1_teacher", 1)
