@@ -1,7 +1,8 @@
 """From a dataset to an endless stream of batches that is a function of (seed, step) alone."""
 
 import multiprocessing
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from contextlib import nullcontext
 from dataclasses import fields, replace
 from itertools import count, islice
 from multiprocessing.util import Finalize
@@ -18,6 +19,7 @@ from mdflow.data.previous import WithPrevious, before
 from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
 from mdflow.system import ranks
+from mdflow.system._spawning import can_spawn, spawning
 from mdflow.system.stopping import ignore_stop_signal, kill_helpers, leave_at_once
 
 Batch = dict[str, Tensor]
@@ -258,15 +260,27 @@ def batches(
     before image1, and known0 (B,) bool, whether there is one (half of the pairs are played backwards and have none).
     coloured_from: the first step with coloured1 and coloured2, which take most of a worker's time.
     """
-    seed, workers = config.seed + shift, config.data.workers
+    seed = config.seed + shift
     source, first = WithPrevious(dataset) if previous else dataset, coloured_from * config.batch_size
     frames = Frames(source, config.data, config.augment, seed, labels, previous, first)
-    sampler = Positions(dataset, config.batch_size, seed, start)
+    return _loaded(frames, Positions(dataset, config.batch_size, seed, start), config.data.workers)
+
+
+def _numbered(samples: object, config: RunConfig, start: int, first: int = 0) -> Iterator[Batch]:
+    """The endless stream of batches from step `start` on, of what has a sample for every number from `first` on."""
+    own = ranks.share(config.batch_size)
+    numbers = ([first + step * config.batch_size + item for item in own] for step in count(start))
+    return _loaded(samples, numbers, config.data.workers)
+
+
+def _loaded(samples: object, sampler: Iterable[list], workers: int) -> Iterator[Batch]:
+    """The batches that a sampler names, by so many workers; the same ones by this process where none can start."""
+    workers = workers if workers and can_spawn(samples) else 0
     if workers:
         # A loader that is still referred to, as by the traceback of an error, does not end its workers itself.
         Finalize(None, kill_helpers, exitpriority=1)
     loader = DataLoader(
-        frames,
+        samples,
         batch_sampler=sampler,
         num_workers=workers,
         prefetch_factor=4 if workers else None,
@@ -281,7 +295,9 @@ def batches(
 def readable(loader: DataLoader) -> Iterator[Batch]:
     """The loader's batches; an InputError of a worker comes as its one sentence, without the worker's traceback."""
     try:
-        yield from loader
+        with spawning(loader.dataset) if loader.num_workers else nullcontext():
+            started = iter(loader)
+        yield from started
     except InputError as error:
         raise InputError(str(error).strip().rpartition("InputError: ")[2]) from None
 

@@ -1,0 +1,54 @@
+"""Worker processes for any caller. Python runs the caller's script again in each, which only a guarded one survives."""
+
+import inspect
+import io
+import multiprocessing
+import pickle
+import re
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from types import FunctionType, ModuleType
+
+import numpy as np
+from torch import Tensor
+
+
+class _Trial(pickle.Pickler):
+    """Pickles all but arrays, and refuses what the caller's script or notebook defines."""
+
+    def persistent_id(self, thing: object) -> str | None:
+        if isinstance(thing, type | FunctionType) and thing.__module__ in ("__main__", "__mp_main__"):
+            raise pickle.PicklingError(f"{thing} needs the script")
+        return "array" if isinstance(thing, np.ndarray | Tensor) else None
+
+
+def is_portable(work: object) -> bool:
+    """Whether a new process can take it without running the caller's script."""
+    try:
+        _Trial(io.BytesIO()).dump(work)
+    except (pickle.PicklingError, AttributeError, TypeError, RuntimeError):
+        return False
+    return True
+
+
+def can_spawn(work: object) -> bool:
+    """Whether workers can be started for it: not from a pool's worker, nor if they would run an unguarded script."""
+    if multiprocessing.current_process().daemon:
+        return False
+    try:
+        return is_portable(work) or bool(re.search(r"if .*__name__", inspect.getsource(sys.modules["__main__"])))
+    except (OSError, TypeError):  # a notebook has no file
+        return False
+
+
+@contextmanager
+def spawning(work: object) -> Iterator[None]:
+    """Processes that are started within run the caller's script only if their work needs it."""
+    script = sys.modules["__main__"]
+    if is_portable(work):
+        sys.modules["__main__"] = ModuleType("__main__")
+    try:
+        yield
+    finally:
+        sys.modules["__main__"] = script
