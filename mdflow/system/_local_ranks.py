@@ -29,7 +29,7 @@ LAST_WORDS = 5  # seconds that a failing process gets to end
 
 def usable() -> int:
     """How many processes this machine's cores suit: a power of two, and 1 under torchrun."""
-    if ranks.count() > 1 or not (dist.is_available() and dist.is_gloo_available()):
+    if not (dist.is_available() and dist.is_gloo_available()) or dist.is_initialized():
         return 1
     return min(1 << (torch.get_num_threads().bit_length() - 1), MOST)
 
@@ -90,9 +90,11 @@ def _joined(folder: Path, rank: int, count: int, threads: int) -> Iterator[None]
         os.environ.pop("GLOO_SOCKET_IFNAME", None)
     torch.set_num_threads(threads)
     cv2.setNumThreads(threads)
+    ranks._alike = True
     try:
         yield
     finally:
+        ranks._alike = False
         dist.destroy_process_group()
         torch.set_num_threads(before[0])
         cv2.setNumThreads(before[1])

@@ -23,6 +23,7 @@ PATIENCE = timedelta(minutes=10)  # until a rank that does not answer is taken f
 Value = TypeVar("Value")
 
 groups_before = 0  # how many groups this launch had before the one that this process joined
+_alike = False  # whether all ranks are known to round alike, as those of mdflow.system._local_ranks do
 
 
 def join() -> None:
@@ -119,6 +120,16 @@ def average_gradients(network: nn.Module) -> None:
     gradients = [parameter.grad for parameter in network.parameters() if parameter.grad is not None]
     buffers = [buffer for buffer in network.buffers() if buffer.is_floating_point()]
     scatter(mean(torch.cat([each.flatten().float() for each in gradients + buffers])), gradients + buffers)
+
+
+@torch.no_grad()
+def _take_first_weights(network: nn.Module) -> None:
+    """Give every rank the weights of the first."""
+    if count() > 1 and not _alike:
+        weights = [weight for weight in network.parameters() if weight.requires_grad]
+        flat = torch.cat([weight.flatten() for weight in weights])
+        dist.broadcast(flat, 0)
+        scatter(flat, weights)
 
 
 def scatter(flat: Tensor, parts: Iterable[Tensor]) -> None:

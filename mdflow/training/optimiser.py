@@ -66,6 +66,8 @@ def descend(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer
     if not torch.isfinite(norm + ranks.mean(loss.detach())):
         return False
     optimiser.step()
+    if type(optimiser) not in (torch.optim.Adam, torch.optim.AdamW):  # others amplify how each processor rounds
+        ranks._take_first_weights(learner)
     return True
 
 
