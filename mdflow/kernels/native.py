@@ -85,12 +85,17 @@ def _kept(name: str, command: list[str], sources: list[str]) -> ctypes.CDLL:
         try:
             if not file.exists():
                 file.parent.mkdir(parents=True, exist_ok=True)
-                print("mdflow: compiling its kernels for this processor, once; up to a minute.", file=sys.stderr)
+                _say_compiling()
                 compile_library(command, sources, file)
             return ctypes.CDLL(str(file))
         except OSError as error:
             failure = error
     raise failure
+
+
+@functools.cache
+def _say_compiling() -> None:
+    print("mdflow: compiling kernels for this processor, a minute or two; they are kept.", file=sys.stderr)
 
 
 @contextmanager

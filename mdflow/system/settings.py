@@ -62,6 +62,15 @@ def build(
     `base`: values in place of some of the defaults. A flag's double underscore is a dot. Raises InputError naming
     every wrong key (with the nearest right one) and every value out of range.
     """
+    values = _typed(file, overrides, flags)
+    try:
+        return kind.model_validate(overlay(overlay(kind().model_dump(), base or {}), values))
+    except ValidationError as error:
+        raise InputError("; ".join(explain(kind, problem) for problem in error.errors())) from error
+
+
+def _typed(file: Path | None, overrides: list[str] | None, flags: Mapping[str, Any]) -> dict[str, Any]:
+    """What was asked for, without any default."""
     values = with_plain_keys(read_yaml(file)) if file else {}
     for key, value in flags.items():
         if value is not None:
@@ -69,10 +78,7 @@ def build(
     for override in overrides or []:
         key, text = split_setting(override)
         put(values, key.split("."), parse_value(override, text))
-    try:
-        return kind.model_validate(overlay(overlay(kind().model_dump(), base or {}), values))
-    except ValidationError as error:
-        raise InputError("; ".join(explain(kind, problem) for problem in error.errors())) from error
+    return values
 
 
 def split_setting(override: str) -> tuple[str, str]:

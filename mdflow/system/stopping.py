@@ -1,17 +1,19 @@
-"""Being asked to stop: by SIGTERM, which clusters send before they take a machine away, or by Ctrl+C (SIGINT)."""
+"""Being asked to stop: by a cluster that takes its machine away (SIGTERM), by Ctrl+C, or by a closed terminal."""
 
 import multiprocessing
 import os
 import signal
+import stat
 import sys
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
 STATUS = 128 + signal.SIGTERM
 """The exit status of a run that was asked to stop and saved itself: 143, as shells say it."""
 
-SIGNALS = (signal.SIGTERM, signal.SIGINT)
+_HANG_UP = (signal.SIGHUP,) if hasattr(signal, "SIGHUP") else ()
+SIGNALS = (signal.SIGTERM, signal.SIGINT, *_HANG_UP)
 
 
 class Stopped(Exception):
@@ -33,6 +35,8 @@ def stop_signal() -> Iterator[Callable[[], bool]]:
 
     def note(number: int, _: object) -> None:
         asked.set()
+        if number in _HANG_UP:
+            _leave_terminal()
         if number == signal.SIGINT:
             signal.signal(number, before[number])
 
@@ -43,6 +47,16 @@ def stop_signal() -> Iterator[Callable[[], bool]]:
     finally:
         for number, handler in before.items():
             signal.signal(number, handler)
+
+
+def _leave_terminal() -> None:
+    """Print to nowhere unless to a file: a closed terminal, or a pipe that ended with it, fails before the save."""
+    with suppress(OSError):
+        nowhere = os.open(os.devnull, os.O_WRONLY)
+        for output in (1, 2):
+            if not stat.S_ISREG(os.fstat(output).st_mode):
+                os.dup2(nowhere, output)
+        os.close(nowhere)
 
 
 def ignore_stop_signal() -> None:

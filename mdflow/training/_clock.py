@@ -1,7 +1,6 @@
 """How long a run takes: minutes in place of steps, also over stops, or the time that its steps will need."""
 
 import copy
-import json
 import time
 from collections import deque
 from collections.abc import Callable
@@ -9,36 +8,38 @@ from collections.abc import Callable
 import torch
 
 from mdflow.config import RunConfig
-from mdflow.errors import InputError
+from mdflow.kernels import _core, native
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
-from mdflow.system.storage import write_whole
-from mdflow.training.deadline import _steps_until
 from mdflow.training.devices import pick_device, precision
+from mdflow.training.runs._resuming import CLOCK, read_note, write_note
 from mdflow.training.runs.folder import RunFolder
 
 UNKNOWN = 10**6  # the steps of a stage before one has been timed
 TIMED = 100  # the last steps, which say how long the next ones take
-NOTED_EVERY = 10.0  # seconds
+OVERHEAD = 0.2  # the largest share of the minutes that a slow start may take from training, and so may the end
 
 
 class Clock:
-    """The time that a run has left; checkpoints/clock.json keeps it, when each stage ends, and the steps of those done.
+    """The time that a run has left. It is saved with each checkpoint, so only minutes whose steps were kept count.
 
-    `began`: by time.monotonic(), if what came before the first stage is to count.
+    `began`: by time.monotonic(), if what came before is to count. `reserve`: seconds to leave after the last stage.
+    Compiling does not count, nor does what a resumed run repeats before it trains again.
     """
 
-    def __init__(self, minutes: float, folder: RunFolder, began: float | None = None) -> None:
-        self.folder, self.path = folder, folder.path / "checkpoints" / "clock.json"
-        try:
-            kept = json.loads(self.path.read_bytes()) if folder.writes and self.path.exists() else {}
-        except ValueError as error:
-            raise InputError(f"'{self.path}' is damaged; remove it to give the run its minutes anew.") from error
-        kept = ranks.from_first(kept)
+    def __init__(self, minutes: float, folder: RunFolder, began: float | None = None, reserve: float = 0) -> None:
+        spent = 0 if began is None else min(time.monotonic() - began, OVERHEAD * 60 * minutes)
+        compile_kernels()
+        self.path = folder.path / CLOCK
+        kept = ranks.from_first(read_note(self.path) if folder.writes else {})
+        self.starts: dict[str, float] = kept.get("starts", {})
         self.ends: dict[str, float] = kept.get("ends", {})
         self.done: dict[str, int] = kept.get("done", {})
-        self.zero = (time.monotonic() if began is None else began) - kept.get("seconds", 0.0)
-        self.seconds, self.noted = 60 * minutes, 0.0
+        self.added: float = kept.get("added", 0.0)  # seconds, by --resume with more minutes
+        self.stopped_at: float | None = kept.get("seconds")
+        self.zero = time.monotonic() - kept.get("seconds", spent)
+        self.seconds = 60 * minutes - min(reserve, OVERHEAD * 60 * minutes)
+        folder._after_save = self._note
 
     def now(self) -> float:
         """The seconds that the run has taken so far."""
@@ -46,30 +47,57 @@ class Clock:
 
     def allot(self, stage: str, share: float) -> float:
         """Give a stage a share of what is left, unless it has its time; the seconds to go."""
-        now = self.now()
-        return self.ends.setdefault(stage, now + share * (self.seconds - now)) - now
+        if stage not in self.ends:
+            self._go_on()
+            self.starts[stage] = now = self.now()
+            self.ends[stage] = now + share * (self.seconds - now)
+        elif self.added and stage == list(self.ends)[-1]:
+            self.ends[stage] = max(self.ends[stage], self.stopped_at or 0) + share * self.added
+            self.done.pop(stage, None)
+            self.added = 0
+        return self.ends[stage] - self.now()
+
+    def length(self, stage: str) -> float:
+        """All the seconds that a stage was allotted."""
+        return self.ends[stage] - self.starts.get(stage, self.now())
 
     def plan(self, stage: str) -> tuple[int, Callable[[int], int] | None]:
         """The `steps` and `replan` of mdflow.training.loop.train for a stage that was allotted its time."""
         if stage in self.done:
             return self.done[stage], None
-        times: deque[float] = deque([self.now()], maxlen=TIMED)
+        self._go_on()
+        times: deque[float] = deque(maxlen=TIMED)
 
         def replan(finished: int) -> int:
             times.append(now := self.now())
-            steps = ranks.from_first(finished + _steps_until(self.ends[stage], times))
+            left = max(self.ends[stage] - now, 0)
+            if len(times) == 1:  # the first step also starts the loader, and says nothing of the pace
+                more = UNKNOWN if left else 0
+            else:
+                more = int(left * (len(times) - 1) / max(now - times[0], 1e-9))
+            steps = ranks.from_first(finished + more)
             if steps == finished:
                 self.done[stage] = steps
-            if steps == finished or now > self.noted + NOTED_EVERY:
-                self._note()
             return steps
 
         return UNKNOWN, replan
 
+    def _go_on(self) -> None:
+        if self.stopped_at is not None:
+            self.zero, self.stopped_at = time.monotonic() - self.stopped_at, None
+
     def _note(self) -> None:
-        self.noted = self.now()
-        if self.folder.writes:
-            write_whole(self.path, json.dumps({"seconds": self.noted, "ends": self.ends, "done": self.done}).encode())
+        stages = {"starts": self.starts, "ends": self.ends, "done": self.done}
+        write_note(self.path, {"seconds": self.now(), "added": self.added, **stages})
+
+
+def compile_kernels() -> None:
+    """Compile what this machine lacks; the first rank goes ahead, so that the others find its libraries."""
+    for is_due in (ranks.number() == 0, True):
+        if is_due:
+            native.native_library()
+            _core.library()
+        ranks.any_of(False)  # they wait for each other
 
 
 def seconds_of_step(network: FlowNetwork, config: RunConfig) -> float:

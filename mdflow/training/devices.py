@@ -9,6 +9,7 @@ import torch
 from mdflow.config import RunConfig
 from mdflow.data.batches import Batch
 from mdflow.errors import InputError
+from mdflow.inference._host import float32_by_default, processor_by_default
 from mdflow.system import processor
 
 
@@ -52,3 +53,22 @@ def same_bits(wanted: bool) -> Iterator[None]:
         yield
     finally:
         torch.use_deterministic_algorithms(before[0], warn_only=before[1])
+
+
+@contextmanager
+def _training_modes() -> Iterator[None]:
+    """Within, PyTorch has gradients and its usual defaults, whatever the caller has switched.
+
+    InputError for an operation that Apple's GPUs lack.
+    """
+    with torch.inference_mode(False), torch.enable_grad(), torch.autocast("cpu", enabled=False):
+        try:
+            with float32_by_default(), processor_by_default():
+                yield
+        except NotImplementedError as error:
+            if "MPS" not in str(error):
+                raise
+            raise InputError(
+                f"{str(error).partition('. ')[0]}; set PYTORCH_ENABLE_MPS_FALLBACK=1 to compute it on the CPU, "
+                "or give --device cpu."
+            ) from error

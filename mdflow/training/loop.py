@@ -2,6 +2,7 @@
 
 import copy
 import math
+import time
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any
@@ -18,8 +19,9 @@ from mdflow.evaluation.examine import Examination
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.stopping import Stopped, stop_signal
+from mdflow.training._clock import UNKNOWN
 from mdflow.training.async_steps import TwinStep, learn_overlapped, overlapping
-from mdflow.training.devices import pick_device, precision, same_bits, to_device
+from mdflow.training.devices import _training_modes, pick_device, precision, same_bits, to_device
 from mdflow.training.optimiser import (
     descend,  # noqa: F401 (imported from here too)
     make_optimiser,
@@ -33,12 +35,15 @@ from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.watch import Watch
 
 LOG_EVERY = 20
+_SAVE_EVERY = 30.0  # seconds, unless saving would then take more than ...
+_SAVING = 0.05  # ... this share of the time
 
 # One training step: the batch (images float32 in [0,1]) and the share of the steps done -> the loss terms by name.
 Step = Callable[[Batch, float], dict[str, Tensor]]
 Examine = Callable[[FlowNetwork], Examination]
 
 
+@_training_modes()
 def train(
     learner: FlowNetwork,
     step: Step,
@@ -56,8 +61,8 @@ def train(
 
     stream(start) gives the batches from a step on. A checkpoint of the same stage in the folder is resumed:
     with the same config it ends with the same weights as a run that was never stopped.
-    A step whose loss or gradient is not finite changes nothing; many in a row raise InputError. SIGTERM or Ctrl+C
-    saves after the step at hand and raises mdflow.system.stopping.Stopped.
+    A step whose loss or gradient is not finite changes nothing; many in a row raise InputError. SIGTERM, SIGHUP or
+    Ctrl+C saves after the step at hand and raises mdflow.system.stopping.Stopped.
     replan(finished) gives the number of steps anew after each; the learning rate follows it.
     With `twin_step`, and where lanes are open, steps overlap (mdflow.training.async_steps); then no two runs are the
     same.
@@ -71,7 +76,7 @@ def train(
     start = state.resume()
     learner.train()
     batches = (to_device(batch, device) for batch in stream(start))
-    bar = tqdm(total=steps, initial=start, desc=stage, disable=not folder.writes)
+    bar = tqdm(total=None if replan else steps, initial=start, desc=stage, disable=not folder.writes)
     with (
         stop_signal() as asked_to_stop,
         same_bits(config.deterministic),
@@ -96,17 +101,19 @@ def train(
 
             finished = number + 1
             if replan:
-                steps = bar.total = replan(finished)
+                steps = watch.steps = replan(finished)
+                bar.total = None if steps == finished + UNKNOWN else steps
             if number % LOG_EVERY == 0 or finished == steps:
                 report(bar, folder, stage, number, terms)
             if is_due(config.score_every, finished, steps):
                 figures = state.judge(examine, finished, picture=is_due(config.panel_every, finished, steps))
                 watch.examined(finished, figures)
-            stopping = ranks.any_of(asked_to_stop())
-            if stopping or is_due(config.checkpoint_every, finished, steps):
+            urgent = ranks.any_of(asked_to_stop() or (folder.writes and time.monotonic() > state._due))
+            if urgent or is_due(config.checkpoint_every, finished, steps):
                 state.save(finished)
-            if stopping:
-                raise Stopped(f"Stopped after step {finished} of {steps} of {stage}, and saved in '{folder.path}'.")
+            if urgent and ranks.any_of(asked_to_stop()):
+                of = f" of {bar.total}" if bar.total else ""
+                raise Stopped(f"Stopped after step {finished}{of} of {stage}, and saved in '{folder.path}'.")
     learner.load_state_dict(average.network.state_dict())
     learner.eval()
 
@@ -180,6 +187,7 @@ class Progress:
     ) -> None:
         self.learner, self.average, self.optimiser = learner, average, optimiser
         self.folder, self.stage, self.best = folder, stage, math.inf
+        self._due = time.monotonic() + _SAVE_EVERY
 
     def resume(self) -> int:
         """Load the stage's last checkpoint, if there is one; the number of steps it had done."""
@@ -204,6 +212,7 @@ class Progress:
 
     def save(self, step: int) -> None:
         """Write the stage's last checkpoint."""
+        began = time.monotonic()
         self.folder.save(
             {
                 "step": step,
@@ -214,6 +223,7 @@ class Progress:
             },
             f"last_{self.stage}",
         )
+        self._due = began + max(_SAVE_EVERY, (time.monotonic() - began) / _SAVING)
 
     def judge(self, examine: Examine, step: int, picture: bool) -> dict[str, float]:
         """Examine the averaged network, and keep it if it is the best so far; its figures."""

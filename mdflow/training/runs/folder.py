@@ -3,24 +3,28 @@
 import hashlib
 import io
 import json
+from collections.abc import Callable
 from pathlib import Path
-from typing import Any, TypeVar, cast
+from typing import Any, Self, TypeVar, cast
 
 import numpy as np
 import torch
 import yaml
 from torch.utils.tensorboard import SummaryWriter
 
-from mdflow.config import RunConfig
+from mdflow.config import NetworkConfig, RunConfig
 from mdflow.data.io import write_image
 from mdflow.errors import InputError
 from mdflow.networks import create
+from mdflow.networks._own import is_code, require_named
 from mdflow.networks.checkpoint import load_weights, read_network, save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
+from mdflow.system._lock import Lock, locked
 from mdflow.system.pickled import read_pickled
-from mdflow.system.settings import build, dump, read_yaml
+from mdflow.system.settings import _typed, build, dump, read_yaml
 from mdflow.system.storage import write_whole, writing
+from mdflow.training.runs._resuming import FINGERPRINTS, may_change, note_changes
 
 Run = TypeVar("Run", bound=RunConfig)
 
@@ -30,16 +34,28 @@ DIGEST = 32  # bytes of the SHA-256 that a checkpoint begins with
 class RunFolder:
     """Where a run writes. Made by `open_run`. Of each checkpoint the last `keep` are kept.
 
-    Only the first of several ranks writes; the others have an `Onlooker`.
+    Only the first of several ranks writes; the others have an `Onlooker`. No other process can open the folder until
+    the end of a `with` block, or else while this object lives.
     """
 
     writes = True
+    _lock: Lock | None = None
+    _after_save: Callable[[], None] | None = None  # the run's clock notes the time of each checkpoint
 
     def __init__(self, path: Path, keep: int = 2) -> None:
         self.path, self.keep = path, keep
         (path / "panels").mkdir(parents=True, exist_ok=True)
         (path / "checkpoints").mkdir(exist_ok=True)
         self.events = SummaryWriter(str(path))
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        if self._lock:
+            self._lock.release()
+        if self.writes:
+            self.events.close()
 
     def log(self, stage: str, step: int, figures: dict[str, float]) -> None:
         """Append figures to metrics.jsonl and TensorBoard."""
@@ -76,6 +92,8 @@ class RunFolder:
         path = self.path / "checkpoints" / name
         older = [path.with_name(f"{name}.previous{number if number > 1 else ''}") for number in range(1, self.keep)]
         write_whole(path, hashlib.sha256(content).digest() + content, older)
+        if self._after_save:
+            self._after_save()
 
     def save_network(self, name: str, network: FlowNetwork) -> Path:
         """Write a network's weights to NAME.safetensors; where."""
@@ -98,7 +116,7 @@ class RunFolder:
                 self.save_network(f"checkpoints/start_{name}", network)
             else:
                 made, options, weights = kept
-                if options != network.options:
+                if options != network.options and not is_code(made):
                     device = next(network.parameters()).device
                     network = create(made, **options).to(device)
                 load_weights(network, weights, path)
@@ -192,32 +210,52 @@ def run_config(
     """The config of a command that starts or resumes a run, as mdflow.system.settings.build makes it.
 
     A run that is resumed has its own settings in place of the defaults and of `base`, which may have changed since it
-    was started; only what is typed again is compared with them.
+    was started; only what is typed again is compared with them. InputError if a file alone names a network's code.
     """
     config = build(kind, file, overrides, base, **typed)
     record, resume = config.out / "config.yaml", resume or ranks.restarted()
     goes_on = ranks.number() == 0 and resume and record.exists() and begun(config.out)
     own = ranks.from_first(read_yaml(record) if goes_on else None)
-    return config if own is None else build(kind, file, overrides, own | {"out": config.out}, **typed)
+    if own is not None:
+        config = build(kind, file, overrides, own | {"out": config.out}, **typed)
+    for _, group in config:
+        if isinstance(group, NetworkConfig):
+            require_named(group.name, list(flat(_typed(None, overrides, typed)).values()))
+    return config
 
 
 def open_run(config: RunConfig, resume: bool = False, overwrite: bool = False) -> RunFolder:
     """The run folder config.out, with the resolved config in it.
 
-    Raises InputError if it holds a run already, unless it is to be resumed (with the same config) or overwritten.
-    What torchrun has restarted is resumed.
+    Raises InputError if another process trains in it, or if it holds a run already, unless that is to be resumed (with
+    the same config) or overwritten. What torchrun has restarted is resumed.
     """
-    path = config.out
+    path, record = config.out, config.out / "config.yaml"
     if ranks.number() > 0:
         return Onlooker(path)
-    resume = resume or ranks.restarted()
+    resume, lock = resume or ranks.restarted(), _claim(path)
     check_run(config, resume, overwrite)
     with writing(path):
-        if (overwrite and not resume) or ((path / "config.yaml").exists() and not begun(path)):
+        if (overwrite and not resume) or (record.exists() and not begun(path)):
             clear(path)
         folder = RunFolder(path, config.keep)
-    write_whole(path / "config.yaml", dump(config).encode())
+    folder._lock = lock
+    before = flat(read_yaml(record)) if record.exists() and begun(path) else {}
+    note_changes(before, flat(config.model_dump(mode="json")), path)
+    write_whole(record, dump(config).encode())
     return folder
+
+
+def _claim(path: Path) -> Lock | None:
+    """Make a run folder and lock it; InputError if it is in use."""
+    with writing(path):
+        path.mkdir(parents=True, exist_ok=True)
+        try:
+            return locked(path / ".lock")
+        except BlockingIOError:
+            if ranks.restarted():  # a rank of the group before may linger
+                return None
+            raise InputError(f"'{path}' is in use by another training; wait for its end, or give another -o.") from None
 
 
 def check_run(config: RunConfig, resume: bool = False, overwrite: bool = False) -> None:
@@ -231,12 +269,15 @@ def check_run(config: RunConfig, resume: bool = False, overwrite: bool = False) 
             f"'{path}' already contains a run; use --resume to continue it, --overwrite to replace it, or another -o."
         )
     if resume and (changed := differences(record, config)):
-        raise InputError(f"'{path}' was started with other settings: {changed}; leave these out to resume.")
+        raise InputError(
+            f"'{path}' was started with other settings: {changed}; leave these out to resume, or start another -o "
+            "from its weights with --init."
+        )
 
 
 def clear(path: Path) -> None:
     """Remove what a run wrote, but for its results; what is somebody else's stays."""
-    patterns = ("checkpoints/*", "panels/*", "bad_batches/*", "events.*", "metrics.jsonl", "left_out.txt")
+    patterns = ("checkpoints/*", "panels/*", "bad_batches/*", "events.*", "metrics.jsonl", "left_out.txt", FINGERPRINTS)
     for old in [file for pattern in patterns for file in path.glob(pattern) if file.is_file()]:
         old.unlink(missing_ok=True)
 
@@ -250,12 +291,13 @@ def begun(path: Path) -> bool:
 def differences(record: Path, config: RunConfig) -> str:
     """Which settings differ from the recorded ones, "" if none do; the first few.
 
-    A setting that the record does not know, because it is newer than the run, counts as its default. Where the folder
-    lies does not matter: it may have been moved.
+    A setting that the record does not know, because it is newer than the run, counts as its default. What `may_change`
+    does not count.
     """
     before = flat(yaml.safe_load(dump(type(config)()))) | flat(read_yaml(record))
     now = flat(yaml.safe_load(dump(config)))
-    changed = [key for key in {**before, **now} if key != "out" and before.get(key) != now.get(key)]
+    changed = [key for key in {**before, **now} if before.get(key) != now.get(key)]
+    changed = [key for key in changed if not may_change(key, before, now, record.parent)]
     shown = [f"{key} {before.get(key)} -> {now.get(key)}" for key in changed[:3]]
     return ", ".join(shown + ([f"and {len(changed) - 3} more"] if len(changed) > 3 else []))
 

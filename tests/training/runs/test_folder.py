@@ -3,6 +3,7 @@ import hashlib
 import io
 import json
 import os
+from concurrent.futures import ThreadPoolExecutor
 
 import numpy as np
 import pytest
@@ -37,8 +38,8 @@ def test_a_run_is_not_written_over(tmp_path):
 
 def test_only_the_same_settings_go_on(tmp_path):
     open_run(config(tmp_path, steps=5)).save({})
-    with pytest.raises(InputError, match="other settings: steps 5 -> 6; leave these out to resume"):
-        open_run(config(tmp_path, steps=6), resume=True)
+    with pytest.raises(InputError, match="other settings: steps 5 -> 4; leave these out to resume"):
+        open_run(config(tmp_path, steps=4), resume=True)
 
 
 def test_a_run_that_was_moved_goes_on(tmp_path):
@@ -74,8 +75,8 @@ def test_a_changed_default_changes_no_run_that_is_resumed(tmp_path):
     assert run_config(PretrainConfig, True, **now) == before
     assert run_config(PretrainConfig, True, overrides=["seed=2"], **now) == before
     assert run_config(PretrainConfig, False, **now).steps == 8
-    typed = run_config(PretrainConfig, True, overrides=["steps=8"], **now)
-    with pytest.raises(InputError, match="other settings: steps 7 -> 8; leave"):
+    typed = run_config(PretrainConfig, True, overrides=["steps=6"], **now)
+    with pytest.raises(InputError, match="other settings: steps 7 -> 6; leave"):
         open_run(typed, resume=True)
 
 
@@ -225,3 +226,36 @@ def test_settings_that_are_newer_than_a_run_do_not_stop_it(tmp_path):
     open_run(config(tmp_path, steps=5), resume=True).save({})
     with pytest.raises(InputError, match="keep 2 -> 7"):
         open_run(config(tmp_path, steps=5, keep=7), resume=True)
+
+
+def test_a_run_goes_on_for_longer_and_on_another_machine(tmp_path):
+    open_run(config(tmp_path, steps=5)).save({"step": 5})
+    assert open_run(config(tmp_path, steps=9, device="cpu", data={"workers": 7}), resume=True).restore() == {"step": 5}
+
+
+def test_data_may_move_but_not_change(tmp_path):
+    for name, content in (("here", b"cats"), ("other", b"dogs")):
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "clip.mp4").write_bytes(content)
+    open_run(config(tmp_path, data={"sources": [f"{tmp_path}/here"]})).save({"step": 1})
+    (tmp_path / "here").rename(tmp_path / "there")
+    for source in (f"{tmp_path}/other", f"{tmp_path}/there?step=2", "synthetic"):
+        with pytest.raises(InputError, match=r"other settings: data\.sources"):
+            open_run(config(tmp_path, data={"sources": [source]}), resume=True)
+    assert open_run(config(tmp_path, data={"sources": [f"{tmp_path}/there"]}), resume=True).restore() == {"step": 1}
+
+
+def test_a_folder_in_use_is_refused_even_to_overwrite(tmp_path):
+    with ThreadPoolExecutor(1) as other:
+        with open_run(config(tmp_path)) as folder:
+            folder.save({"step": 1})
+            with pytest.raises(InputError, match="in use by another training"):
+                other.submit(open_run, config(tmp_path), overwrite=True).result()
+        assert other.submit(open_run, config(tmp_path), resume=True).result().restore() == {"step": 1}
+
+
+def test_code_that_only_a_run_folder_names_is_refused(tmp_path):
+    open_run(config(tmp_path, network={"name": "mine.py:Net"})).save({})
+    with pytest.raises(InputError, match="code is never imported"):
+        run_config(PretrainConfig, True, out=tmp_path / "run")
+    assert run_config(PretrainConfig, True, None, ["network=mine.py:Net"], out=tmp_path / "run").steps == 1000
