@@ -23,7 +23,7 @@ X86 = platform.machine().lower() in ("x86_64", "amd64")
 
 
 class WithKernels(build_py):
-    """The Python files, the core's sources, and libraries for each kind of processor that this compiler knows."""
+    """Python files, recipes, the core's sources, and libraries for each kind of processor that the compiler knows."""
 
     def run(self) -> None:
         """Editable installations have no library: it would be old after the first change of a kernel."""
@@ -35,6 +35,7 @@ class WithKernels(build_py):
             copy = Path(self.build_lib, "mdflow", "kernels", "core", file.relative_to(building._CORE))
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(file, copy)
+        shutil.copytree(Path("configs", "recipes"), Path(self.build_lib, "mdflow", "_recipes"))
         return self.add_libraries(COMPILER) if COMPILER else None
 
     def add_libraries(self, compiler: list[str]) -> None:

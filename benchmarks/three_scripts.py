@@ -28,7 +28,7 @@ from mdflow.system import _local_ranks
 MINUTES, RAFT = (5, 15), "raft-small.pth"
 LADDER = "distill --teacher ladderflow --init {out}/first/network.safetensors --student-init teacher"
 FAST = "distill --teacher fastflownet --init {out}/fast_first/network.safetensors"
-PAPER = f"{LADDER} --set offline=false --batch-size 1 --set optimiser.soap=true --set optimiser.learning_rate=1e-3"
+PAPER = f"{LADDER} --recipe paper --batch-size 1 --set optimiser.soap=true --set optimiser.learning_rate=1e-3"
 ROWS = {
     "first": "pretrain --network ladderflow",
     "photometric": "pretrain --network ladderflow",

@@ -2,7 +2,8 @@
 
 import sys
 from importlib import import_module
-from typing import TYPE_CHECKING
+from types import ModuleType
+from typing import TYPE_CHECKING, Any
 
 from mdflow.old_paths import OldPaths
 
@@ -14,6 +15,7 @@ if TYPE_CHECKING:
     from mdflow.inference.outputs.visualize import flow_to_colour
     from mdflow.inference.predictor import Predictor
     from mdflow.opencv import DenseFlow
+    from mdflow.workflows import distill, pretrain
 
 __all__ = [
     "DenseFlow",
@@ -21,8 +23,10 @@ __all__ = [
     "Predictor",
     "__version__",
     "adapt",
+    "distill",
     "flow_to_colour",
     "open_dataset",
+    "pretrain",
     "read_flow",
     "read_image",
     "write_flow",
@@ -41,6 +45,20 @@ _HOMES = {
 sys.meta_path.insert(0, OldPaths)  # before the usual finders, which would load a moved file once more
 
 
+class _AlsoAWorkflow(ModuleType):
+    """`from mdflow import pretrain` has to serve both `pretrain.run(...)` and `pretrain("clips", "run")`."""
+
+    @property
+    def __wrapped__(self) -> Any:  # inspect.signature looks for this name
+        return getattr(import_module("mdflow.workflows"), self.__name__.rpartition(".")[2])
+
+    def __call__(self, *arguments: Any, **named: Any) -> Any:
+        return self.__wrapped__(*arguments, **named)
+
+    def __reduce__(self) -> tuple[Any, ...]:  # so that a pool can be given it
+        return import_module, (self.__name__,)
+
+
 def __dir__() -> list[str]:
     return __all__
 
@@ -49,6 +67,6 @@ def __getattr__(name: str) -> object:
     # `import mdflow` alone answers at once: torch is loaded with the first name that needs it.
     if name in _HOMES:
         return getattr(import_module(_HOMES[name]), name)
-    if name == "adapt":  # also the path of an earlier module, which can therefore be called as the function
-        return import_module("mdflow.adapt")
+    if name in ("adapt", "distill", "pretrain"):  # also paths of modules, which can therefore be called
+        return import_module(f"mdflow.{name}")
     raise AttributeError(f"module 'mdflow' has no attribute '{name}'")

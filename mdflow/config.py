@@ -5,7 +5,8 @@ from typing import Annotated, Any, Literal
 
 from pydantic import Field, NonNegativeInt
 
-from mdflow.system.settings import Settings
+from mdflow.errors import InputError, hint
+from mdflow.system.settings import Settings, overlay, read_yaml
 
 Weight = Annotated[float, Field(ge=0)]
 Share = Annotated[float, Field(ge=0, le=1)]
@@ -67,7 +68,7 @@ class DataConfig(Settings):
     unreadable: Share = 0.01
     """Share of the samples that may be skipped as unreadable before the run stops."""
     workers: NonNegativeInt = 1
-    """Processes that read and colour frames; 0: the training's own."""
+    """Loader processes, which read and augment frames; 0: the training's own."""
     synthetic: SyntheticConfig = SyntheticConfig()
 
 
@@ -145,7 +146,7 @@ class RunConfig(Settings):
     deterministic: bool = False
     """Whether only operations are used that give the same bits again, where there are such; slower."""
     checkpoint_every: Count = 500
-    """Steps between checkpoints, from which a stopped run goes on."""
+    """Steps between checkpoints, beside one every 30 seconds; a stopped run goes on from the last."""
     keep: Count = 2
     """Number of checkpoints that are kept."""
     panel_every: Count = 250
@@ -397,6 +398,8 @@ class DistillConfig(RunConfig):
     """Whether pseudo-labels are made once a turn, refined, and learned under copy-paste and added camera motion."""
     pairs: Count = 256
     """Most pairs that get pseudo-labels in such a turn."""
+    label_folder: Path | None = None
+    """Folder of flow files, named as the frames, that are the pseudo-labels in place of a network's flow."""
 
     def turns(self) -> tuple[int, int]:
         """The steps of a round in which the student learns, and the teacher."""
@@ -404,22 +407,27 @@ class DistillConfig(RunConfig):
         return student, teacher
 
 
-# The defaults above are what stored runs, files of settings and Python programs build on. Without such a file the
-# commands lay these over them; they suit minutes of a processor.
-_ONE_PAIR_A_STEP: dict[str, Any] = {"batch_size": 1, "score_every": 1000, "panel_every": 1000, "data": {"workers": 0}}
-_FROM_NOTHING: dict[str, Any] = _ONE_PAIR_A_STEP | {
-    "self_weight": 0.0,
-    "loss": {"census_radius": 2, "smooth1": 2.0, "edge": 20.0, "gamma": 0.4},
-    "optimiser": {"learning_rate": 1e-3, "orthogonal": True},
-}
-_NEW_OPTIONS: dict[str, dict[str, Any]] = {"ladderflow": {"coarse_steps": 2}}  # of a network that `pretrain` makes
-_OFFLINE: dict[str, Any] = _ONE_PAIR_A_STEP | {
-    "offline": True,
-    "supervised": {"exponent": 0.4, "gamma": 0.55},
-    "optimiser": {"learning_rate": 1e-3, "orthogonal": True, "constant": 0.3, "weight_decay": 0.01, "ema": 0.99},
-}
-# Over both, where only LadderFlow learns. FastFlowNet's distillation gains nothing at this rate.
-_LADDERFLOW: dict[str, Any] = {"optimiser": {"learning_rate": 3e-3, "orthogonal": False, "soap": True}}
+# The defaults above are what stored runs and Python programs build on; a recipe says how it differs from them.
+# An installed package has a copy of the recipes beside this file, a checkout has them at its top.
+_INSTALLED = Path(__file__).with_name("_recipes")
+_RECIPES = _INSTALLED if _INSTALLED.is_dir() else Path(__file__).parents[1] / "configs" / "recipes"
+
+
+def _recipes_of(verb: str) -> dict[str, Path]:
+    """The files of a command's recipes by name."""
+    return {path.stem: path for path in sorted((_RECIPES / verb).glob("*.yaml"))}
+
+
+def _recipe(verb: str, name: str, ladderflow: bool = False) -> dict[str, Any]:
+    """The settings of a recipe, with those for `ladderflow` if only that learns; InputError for an unknown name."""
+    files = _recipes_of(verb)
+    if name not in files:
+        raise InputError(f"Unknown recipe '{name}': {hint(name, files)}")
+    settings = read_yaml(files[name])
+    own = settings.pop("ladderflow", {})
+    return overlay(settings, own) if ladderflow else settings
+
+
 # `adapt`: the clock replaces the steps, and the video's shape the crop, unless they are given.
 _ADAPTING: dict[str, Any] = {
     "steps": 400,

@@ -30,7 +30,7 @@ class Translation(FlowNetwork):
     def estimate(self, features1: list[Tensor], features2: list[Tensor]) -> list[Tensor]:
         image = features1[0]
         self.calls += self.training
-        backward = torch.arange(len(image)) >= (len(image) + 1) // 2
+        backward = torch.arange(len(image), device=image.device) >= (len(image) + 1) // 2
         signs = torch.where(backward, -1.0, 1.0).view(-1, 1, 1, 1)
         return [signs * self.motion.view(1, 2, 1, 1).expand(len(image), 2, *image.shape[-2:])]
 

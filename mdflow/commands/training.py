@@ -1,30 +1,39 @@
-"""What the training verbs share: flags, config, validation data, what they say."""
+"""What the training verbs share: their flags, and the config that these give."""
 
 import argparse
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 from mdflow.commands.predictor import parse_size
 from mdflow.config import (
     UNTRAINED,
-    NetworkConfig,
     PretrainConfig,
     RunConfig,
     SuperviseConfig,
 )
-from mdflow.data import split_options, split_weight
-from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset
-from mdflow.data.tolerant import left_out_of
-from mdflow.errors import InputError
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
-from mdflow.system.storage import write_whole
-from mdflow.training._start import make_network, open_sources, open_training_data, origin_of, start_of
+from mdflow.training._start import make_network as make_network
+from mdflow.training._start import open_sources as open_sources
+from mdflow.training._start import open_training_data, start_of
+from mdflow.training._start import origin_of as origin_of
 from mdflow.training.runs.folder import Run, RunFolder, open_run, run_config
-
-HELD_OUT_SEED = 1_000_000  # added to the synthetic seed: scenes that no training sees
+from mdflow.workflows._request import Request
+from mdflow.workflows._run import (
+    HELD_OUT_SEED as HELD_OUT_SEED,
+)
+from mdflow.workflows._run import (
+    announce,
+    list_left_out,
+    network_of,
+    open_held_out,
+    write_result,
+)
+from mdflow.workflows._run import (
+    without_seed as without_seed,
+)
 
 
 def add_training_arguments(
@@ -55,7 +64,8 @@ def add_learning_arguments(
         "--set", action="append", default=[], metavar="KEY.SUB=VALUE", help="a setting, see docs/settings.md"
     )
     parser.add_argument("--steps", type=int, help=f"training steps (default {defaults.steps})")
-    parser.add_argument("--batch-size", type=int, help=f"image pairs per step (default {defaults.batch_size})")
+    batch = "by the device" if "minutes" in kind.model_fields else defaults.batch_size
+    parser.add_argument("--batch-size", type=int, help=f"image pairs per step (default {batch})")
     parser.add_argument("--seed", type=int, help=f"random seed (default {defaults.seed})")
     parser.add_argument("--device", help=f"cpu, cuda, or auto (default {defaults.device})")
     parser.add_argument(
@@ -75,34 +85,15 @@ def build_config(
 
     Of a resumed run over that run's own settings.
     """
-    return run_config(
-        kind,
-        arguments.resume,
-        arguments.config,
-        arguments.set,
-        base,
-        out=arguments.out,
-        steps=arguments.steps,
-        batch_size=arguments.batch_size,
-        augment__crop=arguments.size,
-        seed=arguments.seed,
-        device=arguments.device,
-        checkpoint_every=arguments.checkpoint_every,
-        data__sources=arguments.data,
-        **flags,
-    )
+    return run_config(kind, arguments.resume, arguments.config, arguments.set, base, **_flags_of(arguments), **flags)
 
 
-def announce(folder: RunFolder, config: RunConfig, learners: Sequence[tuple[NetworkConfig, int]]) -> str:
-    """Say what learns, from which start, for how long, from which data, into which folder; that sentence."""
-    if minutes := getattr(config, "minutes", None):
-        each = ", and ".join(f"{one.name}, {origin_of(one)}" for one, _ in learners) + f", for {minutes:g} minutes"
-    else:
-        each = " and ".join(f"{one.name}, {origin_of(one)}, for {steps} steps" for one, steps in learners)
-    sentence = f"Training {each}, on {', '.join(config.data.sources)}, into {config.out}."
-    if folder.writes:
-        print(sentence, flush=True)
-    return sentence
+def _flags_of(arguments: argparse.Namespace) -> dict[str, Any]:
+    """The settings that the flags of all training verbs give."""
+    same = {
+        name: getattr(arguments, name) for name in ("out", "steps", "batch_size", "seed", "device", "checkpoint_every")
+    }
+    return same | {"augment__crop": arguments.size, "data__sources": arguments.data}
 
 
 def train_one(
@@ -120,57 +111,13 @@ def train_one(
     config = build_config(kind, arguments, **flags)
     if start_of(config.network) != UNTRAINED:
         config = build_config(kind, arguments, trained_base, **flags)
-    network = make_network(config.network, config)
+    network = network_of("network", config, Request(flags, resume=arguments.resume))
     dataset, held_out = open_training_data(config), open_held_out(config)
-    folder = open_run(config, arguments.resume, arguments.overwrite)
-    announce(folder, config, [(config.network, config.steps)])
-    (network,) = folder.keep_start(network=network)
-    try:
-        train(config, network, dataset, held_out, folder)
-    finally:
-        list_left_out(folder, dataset)
-    write_result(folder, "network", network)
-
-
-def list_left_out(folder: RunFolder, dataset: Dataset) -> None:
-    """Write what could not be read to left_out.txt in the run folder, if there is anything."""
-    sentences = left_out_of(dataset)
-    if sentences and folder.writes:
-        path = folder.path / "left_out.txt"
-        write_whole(path, "".join(f"{sentence}.\n" for sentence in sentences).encode())
-        print(f"{len(sentences)} files or pairs could not be read and were left out; '{path}' lists them.")
-
-
-def write_result(folder: RunFolder, name: str, network: FlowNetwork) -> None:
-    """Write trained weights into the run folder, and say so once."""
-    path = folder.save_network(name, network)
-    if folder.writes:
-        print(f"Wrote {path}.")
-
-
-def open_held_out(config: RunConfig) -> Dataset:
-    """What a training is judged on: data.held_out, or synthetic scenes that it does not see, or its own pairs.
-
-    Label-free scores over-fit little, so for a user's own material the training pairs may serve.
-    """
-    unseen = {"length": config.score_pairs, "seed": config.data.synthetic.seed + HELD_OUT_SEED}
-    sources = config.data.held_out or [without_seed(source) for source in config.data.sources]
-    try:
-        return Cached(open_sources(config, sources, **unseen))
-    except InputError as error:
-        if not config.data.held_out:
-            raise
-        raise InputError(
-            f"The validation data, data.held_out, cannot be used: {str(error).rstrip('.')}; give "
-            "--set 'data.held_out=[PATH]', or --set 'data.held_out=[]' to validate on the training data."
-        ) from error
-
-
-def without_seed(source: str) -> str:
-    """A source of synthetic scenes without a seed and a length of its own; another source as it is."""
-    plain, weight = split_weight(source)
-    name, _ = split_options(plain)
-    if name != "synthetic":
-        return source
-    kept = "&".join(part for part in plain.partition("?")[2].split("&") if not part.startswith(("seed=", "length=")))
-    return name + (f"?{kept}" if kept else "") + (f":{weight:g}" if weight is not None else "")
+    with open_run(config, arguments.resume, arguments.overwrite) as folder:
+        announce(folder, config, [(config.network, config.steps)])
+        (network,) = folder.keep_start(network=network)
+        try:
+            train(config, network, dataset, held_out, folder)
+        finally:
+            list_left_out(folder, dataset)
+        write_result(folder, "network", network)

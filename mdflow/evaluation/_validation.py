@@ -7,12 +7,13 @@ from statistics import geometric_mean
 
 import numpy as np
 
+from mdflow.config import RunConfig
 from mdflow.data.augment._hard_views import HardViews
 from mdflow.data.augment.camera_motion import at_rest
-from mdflow.data.batches import _covering
+from mdflow.data.batches import _Covering, _covering
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset, Sample, _Pairs, spread
-from mdflow.evaluation.examine import errors_of, image_planes
+from mdflow.evaluation.examine import Examiner, errors_of, image_planes
 from mdflow.evaluation.quality import label_free_scores
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.networks.dis import SMALLEST
@@ -25,6 +26,7 @@ SCORE, WARPED, RENDERED = "score", "warped", "rendered"
 SEED = 2_000_003  # of no training
 EACH = 2  # warped frames, and rendered scenes, for each real pair
 FLOOR = 0.05  # pixels added to an error, so that a pair which is nearly exact does not decide a geometric mean
+SHORTER_SIDE = 544  # pixels: Sintel, KITTI and FlyingThings3D are validated as they are; 4K would take gigabytes
 FORGETTING = 1.01  # times its start's error on the rendered scenes: what a result may have
 
 
@@ -76,6 +78,17 @@ class Validation:
             errors = [error[pair.known1].mean() for pair, error in errors_of(network, pairs) if pair.known1.any()]
             figures[name] = float(np.exp(np.log(np.add(errors, FLOOR)).mean()) - FLOOR)
         return figures
+
+
+def validated_size(config: RunConfig) -> tuple[int, int]:
+    """What held-out frames are shrunk to cover."""
+    least = 2 * SMALLEST if getattr(config, "minutes", None) or getattr(config, "offline", False) else SHORTER_SIDE
+    return max(config.data.frame[0], least), max(config.data.frame[1], least)
+
+
+def examiner_of(held_out: Dataset, config: RunConfig, by_labels: bool = False) -> Examiner:
+    """What gives the curves and panels of a training while it runs."""
+    return Examiner(_Covering(held_out, validated_size(config)), config.score_pairs, by_labels)
 
 
 def ratio(figures: Figures, others: Figures) -> float:

@@ -18,7 +18,6 @@ from mdflow.config import (
     SuperviseConfig,
 )
 from mdflow.system.settings import Settings, build
-from mdflow.training.pretrain import trained_start
 
 VERBS: dict[str, type[RunConfig]] = {
     "adapt": AdaptConfig,
@@ -38,15 +37,62 @@ Flags override the file, and `--set` overrides both. A run folder's `config.yaml
 
 This page is made from `mdflow/config.py` by `make settings`.
 """
+_RECIPES = """## Recipes
+
+In `pretrain` and `distill` a [recipe](training.md#recipes) changes the defaults of the tables below, and
+[the device](training.md#what-follows-from-the-device) decides `batch_size`, `data.workers` and `pairs`.
+"""
+_COMMON = {
+    "data.sources": ("--data", "to learn from your video"),
+    "out": ("-o", "for each run"),
+    "minutes": ("--minutes", "to train by the clock"),
+    "steps": ("--steps", "for a run that can be repeated"),
+    "network.name": ("--network", "to train another network"),
+    "network.init": ("--init", "to go on from trained weights"),
+    "teacher.name": ("--teacher", "to the light network that you will deploy"),
+    "teacher.init": ("--init", "to the result of `pretrain`"),
+    "student.name": ("--student", "to the strongest network that you can afford"),
+    "student.init": ("--student-init", "to trained weights: a new student is slow to get ahead"),
+    "label_folder": ("--labels", "to learn another program's flow"),
+    "device": ("--device", "to choose a GPU"),
+    "seed": ("--seed", "to see how far runs differ"),
+    "batch_size": ("--batch-size", "up to fill a GPU, down if its memory runs out"),
+    "augment.crop": ("--size", "up for large motion, with `data.frame`"),
+    "data.frame": ("", "up if shrinking loses small objects"),
+    "data.workers": ("", "up if a GPU waits for batches"),
+    "data.held_out": ("", "to validate on other video"),
+    "data.unreadable": ("", "up for a collection with many broken files"),
+    "pairs": ("", "up for long distillations of varied video, down to save memory"),
+    "optimiser.learning_rate": ("", "down if the loss is not finite"),
+    "loss.smooth1": ("", "down if pretraining stays at zero flow, up if its flow is noisy"),
+    "precision": ("", "to bfloat16 on processors with AMX"),
+}
 
 
 def settings_page() -> str:
     """The page as Markdown: what every training has, then each verb's own, then the groups in their order."""
     places = groups()
-    sections = [section("Every training", RunConfig)]
+    sections = [_common(), _recipes(), section("Every training", RunConfig)]
     sections += [section(f"`{verb}`", kind, own_defaults(kind)) for verb, kind in VERBS.items()]
     sections += [section(heading(found), kind, above=common_key(found)) for kind, found in places.items()]
     return "\n".join([OPENING, *sections])
+
+
+def _common() -> str:
+    """The section of the few settings that users have reason to change."""
+    rows = [f"| `{key}` | {f'`{flag}`' if flag else ''} | {reason} |" for key, (flag, reason) in _COMMON.items()]
+    return "\n".join(["## The ones to know", "", "| setting | flag | change it |", "|---|---|---|", *rows, ""])
+
+
+def _recipes() -> str:
+    """The section on what `pretrain` and `distill` lay over the defaults."""
+    rows = []
+    for verb in ("pretrain", "distill"):
+        for name in config._recipes_of(verb):
+            usual, ladder = (flat(config._recipe(verb, name, own)) for own in (False, True))
+            own = {key: value for key, value in ladder.items() if usual.get(key) != value}
+            rows.append(f"| `{verb} --recipe {name}` | {listed(usual) or 'nothing'} | {listed(own)} |")
+    return "\n".join([_RECIPES, "| recipe | changes | and where only LadderFlow learns |", "|---|---|---|", *rows, ""])
 
 
 def section(title: str, kind: type[Settings], after: str = "", above: str = "") -> str:
@@ -118,19 +164,9 @@ def own_defaults(kind: type[RunConfig]) -> str:
             "Unless they are given, the clock decides the steps, and the video's shape the crop and `data.frame`. "
             f"With another network than FastFlowNet, without Muon, or with `scenes` or `sparing` 0: {listed(plain)}."
         )
-    if kind is PretrainConfig:
-        sentences.append(f"From new weights and without `--config`: {listed(flat(config._FROM_NOTHING))}.")
-        sentences.append(f"For LadderFlow then: {listed(flat(config._LADDERFLOW))}.")
-        sentences.append(f"Where it starts from trained weights: {listed(flat(trained_start()))}.")
     if kind is DistillConfig:
         online = ", ".join(f"`{key}`" for key in config._ONLINE_ONLY)
-        sentences.append(
-            "The command sets `never_worse`. Without `--config`, torchrun or a setting of the paper's way "
-            f"({online}; not `augment.crop`) it also has {listed(flat(config._OFFLINE))}. "
-            f"Between two LadderFlows then: {listed(flat(config._LADDERFLOW))}."
-        )
-    if kind in (PretrainConfig, DistillConfig):
-        sentences.append("A GPU and torchrun keep the usual `batch_size` and `data.workers`.")
+        sentences.append(f"Only the recipe `paper` reads {online}; both read `augment.crop`.")
     return " ".join(sentences)
 
 

@@ -13,6 +13,7 @@ import tempfile
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
+from typing import TypeVar
 
 import cv2
 import torch
@@ -26,6 +27,8 @@ from mdflow.system.stopping import ignore_stop_signal
 MOST = 4  # processes: larger batches gain little in minutes, and each process takes a gigabyte
 LAST_WORDS = 5  # seconds that a failing process gets to end
 
+Result = TypeVar("Result")
+
 
 def usable() -> int:
     """How many processes this machine's cores suit: a power of two, and 1 under torchrun."""
@@ -34,7 +37,7 @@ def usable() -> int:
     return min(1 << (torch.get_num_threads().bit_length() - 1), MOST)
 
 
-def run_on(count: int, work: Callable[[], None]) -> None:
+def run_on(count: int, work: Callable[[], Result]) -> Result:
     """Call `work` here and, pickled, in `count` - 1 more processes, as the ranks of one group.
 
     They share this process's threads, and end with it. An InputError of any of them is raised here.
@@ -50,7 +53,7 @@ def run_on(count: int, work: Callable[[], None]) -> None:
             if not all(other.stdout and other.stdout.read(1) for other in others):
                 raise RuntimeError("A process of the training ended before it began.")
             with _joined(folder, 0, count, threads):
-                work()
+                return work()
         except RuntimeError as error:  # as the others' end shows here
             for refusal in folder.glob("refused*"):
                 raise InputError(refusal.read_text(encoding="utf-8")) from None

@@ -3,7 +3,9 @@
 import ctypes
 import gc
 import os
+import shutil
 import sys
+from contextlib import suppress
 from pathlib import Path
 
 # Of glibc's malloc.h, and of Linux.
@@ -56,3 +58,16 @@ def keep_objects() -> None:
     The modules of torch are some hundred thousand objects, and to look through them takes as long as a training step.
     """
     gc.freeze()
+
+
+def _shareable_bytes() -> int:
+    """How much memory processes can share: half of the machine's or the container's, and what /dev/shm has free."""
+    limits = [os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") // 2 if hasattr(os, "sysconf") else 1 << 32]
+    with suppress(OSError):
+        limits.append(shutil.disk_usage("/dev/shm").free)
+    with suppress(OSError):
+        group = Path(Path("/proc/self/cgroup").read_text(encoding="utf-8").rpartition("::/")[2].strip())
+        for folder in (group, *group.parents):
+            with suppress(OSError, ValueError):  # "max": no limit
+                limits.append(int(Path("/sys/fs/cgroup", folder, "memory.max").read_bytes()) // 2)
+    return min(limits)

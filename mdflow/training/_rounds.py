@@ -1,8 +1,6 @@
-"""Who teaches whom in mutual distillation, and which weights are kept."""
+"""The turns of mutual distillation: which are taken, for how long, and which are kept."""
 
-import copy
 from collections.abc import Callable
-from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from mdflow.config import _FROM_TEACHER, DistillConfig
@@ -19,64 +17,57 @@ FINE_TUNING = 0.1  # the share of that rate which such a network takes
 
 
 class Turn(NamedTuple):
-    """One network learns from the other: for so many steps or, by the clock, this share of the time that is left."""
+    """One network learns from the other: the student, or `backward` the teacher."""
 
     stage: str
-    learner: FlowNetwork
-    other: FlowNetwork
+    round: int
+    backward: bool
     steps: int
-    share: float
     shift: int  # added to the seed: no turn sees the batches of another again
-    rate: float  # times the learning rate
 
 
-@dataclass
-class Rounds:
-    """The turns of a run; `teach` trains the learner of one in place. Without a `validation` each is taken and kept."""
+def turns(config: DistillConfig, number: int) -> tuple[Turn, Turn]:
+    """The student's and the teacher's turn of a round."""
+    student_steps, teacher_steps = config.turns()
+    return (
+        Turn(f"round{number}_student", number, False, student_steps, 2000 * number),
+        Turn(f"round{number}_teacher", number, True, teacher_steps, 2000 * number + 1000),
+    )
 
-    config: DistillConfig
-    teacher: FlowNetwork
-    student: FlowNetwork
-    teach: Callable[[Turn], None]
-    validation: Validation | None
-    remarks: list[str] = field(default_factory=list)
 
-    def run(self) -> list[str]:
-        """Take the rounds for as long as they gain; a sentence for each turn that was left out or taken back."""
-        rates = self.rate_of(self.student), self.rate_of(self.teacher)
-        student_steps, teacher_steps = self.config.turns()
-        for number in range(1, self.config.rounds + 1):
-            share, shift = 1 / (self.config.rounds + 1 - number), 2000 * number
-            if student_steps:
-                own = share * (STUDENT_SHARE if teacher_steps else 1)
-                stage = f"round{number}_student"
-                if self.forward(Turn(stage, self.student, self.teacher, student_steps, own, shift, rates[0])):
-                    share = (share - own) / (1 - own) if teacher_steps else 0
-            turn = Turn(
-                f"round{number}_teacher", self.teacher, self.student, teacher_steps, share, shift + 1000, rates[1]
-            )
-            if teacher_steps and not self.backward(turn):
-                break
-        return self.remarks
+class Selection:
+    """What validation decides; without one every turn is taken and kept. `remarks` tell of those that were not."""
 
-    def forward(self, turn: Turn) -> bool:
-        """The teacher teaches the student, unless that is ahead already; whether it did."""
-        if self.validation and not self.shares_weights and self.holds(is_ahead, self.student, self.teacher):
-            self.remarks.append(f"{turn.stage}: left out, since the student is ahead of the teacher already.")
-            return False
-        self.learn(turn)
-        return True
+    def __init__(
+        self, config: DistillConfig, teacher: FlowNetwork, student: FlowNetwork, validation: Validation | None
+    ) -> None:
+        self.config, self.teacher, self.student, self.validation = config, teacher, student, validation
+        self.rates = {network: self.rate_of(network) for network in (student, teacher)}
+        self.remarks: list[str] = []
+        self.last_trained = 0  # the round of the last turn that was taken
 
-    def backward(self, turn: Turn) -> bool:
-        """The student teaches the teacher if it is ahead; whether the teacher has gained."""
-        if self.validation and not self.holds(is_ahead, self.student, self.teacher):
-            behind = ratio(self.validation(self.student), self.validation(self.teacher))
-            self.remarks.append(
-                f"{turn.stage}: left out, since the student did not get ahead of the teacher (its errors are "
-                f"{behind:.2f} times the teacher's), and the teacher keeps its weights. {self.advice(turn)}"
-            )
-            return False
-        return self.learn(turn)
+    def admits(self, turn: Turn) -> bool:
+        """Whether a turn is taken: only the network that is ahead teaches."""
+        if not self.validation or self.config.label_folder or (self.shares_weights and not turn.backward):
+            return True
+        if self.holds(is_ahead, self.student, self.teacher) == turn.backward:
+            return True
+        behind = ratio(self.validation(self.student), self.validation(self.teacher))
+        self.remarks.append(
+            f"{turn.stage}: left out, since the student did not get ahead of the teacher (its errors are "
+            f"{behind:.2f} times the teacher's), and the teacher keeps its weights. {self.advice(turn)}"
+            if turn.backward
+            else f"{turn.stage}: left out, since the student is ahead of the teacher already."
+        )
+        return False
+
+    def share(self, turn: Turn) -> float:
+        """A turn's share of the minutes that are left: all rounds take equally long."""
+        whole = 1 / (self.config.rounds + 1 - turn.round)
+        forward = whole * (STUDENT_SHARE if self.config.turns()[1] else 1)
+        if not turn.backward:
+            return forward
+        return (whole - forward) / (1 - forward) if self.last_trained == turn.round else whole
 
     def advice(self, turn: Turn) -> str:
         """What to do about a student that is not ahead when it should teach."""
@@ -89,15 +80,11 @@ class Rounds:
             "raft_small, whose weights are shipped), or give it many more steps on a GPU."
         )
 
-    def learn(self, turn: Turn) -> bool:
-        """Take a turn, and take it back if the learner got worse; whether it is kept."""
-        before = copy.deepcopy(turn.learner)
-        if self.shares_weights:
-            turn.learner.load_state_dict(turn.other.state_dict())
-        self.teach(turn)
-        if not self.validation or self.holds(improves_on, turn.learner, before):
+    def keeps(self, turn: Turn, learner: FlowNetwork, before: FlowNetwork) -> bool:
+        """Whether a turn has made the learner better than it was."""
+        self.last_trained = turn.round
+        if not self.validation or self.holds(improves_on, learner, before):
             return True
-        turn.learner.load_state_dict(before.state_dict())
         self.remarks.append(
             f"{turn.stage}: taken back, since validation found no gain or a loss on other scenes; the trained weights "
             f"are in checkpoints/best_{turn.stage}.safetensors. Train for longer, or on more varied video."

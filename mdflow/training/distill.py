@@ -1,85 +1,78 @@
-"""MDFlow's stages 2 and 3: teacher and student teach each other over augmented video (Kong & Yang, TCSVT 2022)."""
+"""Mutual distillation, MDFlow's stages 2 and 3 (Kong & Yang, TCSVT 2022). `_round` is the whole method.
 
+The teacher is the light network that is deployed. It teaches a stronger student, which then teaches it back. Either can
+get ahead of the one that taught it, because the labels are refined and masked, and the samples harder than the video.
+"""
+
+import copy
 import math
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
 from functools import partial
-from typing import Any
 
-import torch
-from torch import Tensor
+from torch import nn
 
-from mdflow.config import _ONLINE_ONLY, DistillConfig
-from mdflow.data.batches import Batch, _Covering, batches
+from mdflow import _AlsoAWorkflow
+from mdflow.config import DistillConfig
+from mdflow.data.batches import Batch, batches
 from mdflow.data.previous import require_previous
-from mdflow.data.sample import Dataset, _Pairs, evenly
+from mdflow.data.sample import Dataset, Sample, _Pairs, evenly
 from mdflow.errors import InputError
-from mdflow.evaluation._validation import Validation
-from mdflow.evaluation.examine import Examiner
+from mdflow.evaluation._validation import Validation, examiner_of
+from mdflow.networks._own import as_flow_network
 from mdflow.networks.network import FlowNetwork
-from mdflow.ops.occlusion import visible_inside
 from mdflow.training._clock import Clock
-from mdflow.training._rounds import Rounds, Turn
-from mdflow.training.loop import train
-from mdflow.training.pretrain import cut_coloured, cut_crops
-from mdflow.training.pseudo_labels._offline import Labeller, hard_batches, label_terms
-from mdflow.training.pseudo_labels.confidence import reliable_mask
-from mdflow.training.pseudo_labels.imitation import imitation_loss, pseudo_labels
-from mdflow.training.pseudo_labels.multi_frame import hidden_labels
-from mdflow.training.pseudo_labels.uncertainty import foretelling, sureness
-from mdflow.training.runs.folder import RunFolder, flat
-from mdflow.training.unsupervised import unsupervised_loss
+from mdflow.training._paper import teach_student, teach_teacher, without_effect
+from mdflow.training._rounds import Selection, Turn, turns
+from mdflow.training.devices import _training_modes, pick_device
+from mdflow.training.loop import Examine, Step, train
+from mdflow.training.pseudo_labels._offline import Labeller, hard_batches, label_terms, masked
+from mdflow.training.pseudo_labels.uncertainty import foretelling
+from mdflow.training.runs.folder import RunFolder
 
 _LABELLING = 0.15  # the share of a turn's time in which pairs are labelled
 _SAMPLES_OF_A_PAIR = 8  # in a turn of given steps
 
 
-def teach_student(
-    teacher: FlowNetwork, student: FlowNetwork, config: DistillConfig, batch: Batch, progress: float
-) -> dict[str, Tensor]:
-    """Stage 2: the student sees only augmented frames, and only the teacher's reliable labels.
-
-    With config.multi_frame also labels of what the next frame hides, from the frame before (SMURF).
-    """
-    image1, image2 = batch["image1"], batch["image2"]
-    flow12, flow21 = pseudo_labels(teacher, image1, image2)
-    weight1 = reliable_mask(image1, image2, flow12, flow21, config.confidence)
-    weight2 = reliable_mask(image2, image1, flow21, flow12, config.confidence)
-    if config.multi_frame:
-        visible1 = visible_inside(flow12, flow21)
-        seen_before = hidden_labels(teacher, batch["image0"], image1, flow12, visible1, batch["known0"])
-        flow12 = torch.where(seen_before[1] > 0, seen_before[0], flow12)
-        weight1 = torch.maximum(weight1, config.multi_frame * seen_before[1])
-    coloured = (batch["coloured1"], batch["coloured2"])
-    loss = imitation_loss(student, coloured, (flow12, flow21), (weight1, weight2), config.augment, config.supervised)
-    return {"supervised": loss}
-
-
-def teach_teacher(
-    student: FlowNetwork, teacher: FlowNetwork, config: DistillConfig, batch: Batch, progress: float
-) -> dict[str, Tensor]:
-    """Stage 3: the light network learns from the student's labels and, on the clean frames, without labels.
-
-    The labels are masked by the light network's own current occlusion, and if asked for weighted by how sure the
-    student is of them (U2Flow). The second term is the paper's multi-target learning: it is what gave its best result.
-    """
-    crops, window = cut_crops(batch, config.augment)
-    labels12, labels21 = pseudo_labels(student, batch["image1"], batch["image2"])
-    labels = (window.cut(labels12), window.cut(labels21))
-    flows12, flows21 = teacher.both_directions(crops.image1, crops.image2)
-    terms, weights = unsupervised_loss(crops, flows12, flows21, config.loss, progress, teacher.stepwise)
-    terms = {name: config.unsupervised * value for name, value in terms.items()} if config.unsupervised else {}
-    if config.confidence.deviation is not None:
-        sure1, sure2 = sureness(student, batch["image1"], batch["image2"], config.confidence.deviation)
-        weights = (weights[0] * window.cut(sure1), weights[1] * window.cut(sure2))
-    judged = config.supervised.model_copy(update={"uncertainty": 0.0})  # the student alone foretells its error
-    coloured = cut_coloured(batch, window)
-    supervised = imitation_loss(teacher, coloured, labels, weights, config.augment, judged)
-    return terms | {"supervised": config.labels * supervised}
+def _round(run: "_Run", number: int) -> bool:
+    """The student learns from the teacher, then the teacher from the student; whether to go on."""
+    config, selection = run.config, run.selection
+    learner, other = run.student, run.teacher
+    for turn in turns(config, number):
+        gained = False
+        if turn.steps and selection.admits(turn):
+            before = copy.deepcopy(learner)
+            if selection.shares_weights:
+                learner.load_state_dict(other.state_dict())
+            if config.offline:
+                # Label: the other's flow, refined; the teacher keeps its own where that fits the frames better.
+                flows = run.label(turn, [other, learner] if turn.backward else [other])
+                # Mask: leave out what is occluded, or fits the frames worst.
+                labels = _Pairs(masked(pair, config.confidence, pick_device(config.device)) for pair in flows)
+                # Augment: crops with added camera motion, pasted objects, shadows and noise.
+                stream = partial(hard_batches, labels, config, turn.shift)
+                step = partial(label_terms, config, learner)
+            else:  # The paper does these three within each step.
+                previous = config.multi_frame > 0 and not turn.backward
+                stream = partial(batches, run.video, config, labels=False, shift=turn.shift, previous=previous)
+                step = partial(teach_teacher if turn.backward else teach_student, other, learner, config)
+            # Step: towards the labels, for the turn's steps or minutes.
+            run.train(turn, learner, step, stream)
+            # Validate: a turn that gained nothing is rolled back.
+            gained = selection.keeps(turn, learner, before)
+            if not gained:
+                learner.load_state_dict(before.state_dict())
+        # Swap.
+        learner, other = other, learner
+    return gained or not turn.steps
 
 
+@_training_modes()
 def run(
     config: DistillConfig,
-    teacher: FlowNetwork,
-    student: FlowNetwork,
+    teacher: nn.Module,
+    student: nn.Module,
     dataset: Dataset,
     held_out: Dataset,
     folder: RunFolder,
@@ -93,6 +86,7 @@ def run(
     config.confidence.deviation and the student does not estimate its uncertainty.
     """
     _check(config)
+    teacher, student = as_flow_network(teacher), as_flow_network(student)
     if config.multi_frame:
         require_previous(dataset, "multi_frame")
     if config.confidence.deviation is not None:
@@ -101,69 +95,59 @@ def run(
         Validation(held_out, config.score_pairs, config.data.frame) if config.never_worse else None
     )
     clock = clock or (Clock(config.minutes, folder) if config.minutes else None)
-    examine = Examiner(_Covering(held_out, config.data.frame) if config.offline else held_out, config.score_pairs)
     labeller = Labeller(dataset, config, [] if config.data.held_out else evenly(len(dataset), config.score_pairs))
-
-    def teach(turn: Turn) -> None:
-        seconds = clock.allot(turn.stage, turn.share) if clock else math.inf
-        saved = folder.restore(f"last_{turn.stage}") if config.offline else None
-        finished = saved is not None and saved.get("step") == (clock.done.get(turn.stage) if clock else turn.steps)
-        if config.offline:
-            way = _offline(config, turn, _Pairs([]) if finished else _labels(config, turn, labeller, seconds))
-        else:
-            way = _online(config, turn, dataset, student)
-        steps, replan = clock.plan(turn.stage) if clock else (turn.steps, None)
-        rate = config.optimiser.model_copy(update={"learning_rate": turn.rate * config.optimiser.learning_rate})
-        settings = config.model_copy(update={"optimiser": rate})
-        train(
-            turn.learner,
-            examine=examine,
-            config=settings,
-            steps=steps,
-            folder=folder,
-            stage=turn.stage,
-            replan=replan,
-            **way,
-        )
-
-    return Rounds(config, teacher, student, teach, validation if config.never_worse else None).run()
+    selection = Selection(config, teacher, student, validation if config.never_worse else None)
+    shared = _Run(config, teacher, student, dataset, labeller, selection, examiner_of(held_out, config), clock, folder)
+    for number in range(1, config.rounds + 1):
+        if not _round(shared, number):
+            break
+    return selection.remarks
 
 
-def _online(config: DistillConfig, turn: Turn, dataset: Dataset, student: FlowNetwork) -> dict[str, Any]:
-    """The steps and batches of a turn as the paper has them: the other network labels each batch."""
-    forward = turn.learner is student
-    previous = forward and config.multi_frame > 0
-    return {
-        "step": partial(teach_student if forward else teach_teacher, turn.other, turn.learner, config),
-        "stream": partial(batches, dataset, config, labels=False, shift=turn.shift, previous=previous),
-    }
+@dataclass(frozen=True)
+class _Run:
+    """What the rounds of a run share."""
 
+    config: DistillConfig
+    teacher: FlowNetwork
+    student: FlowNetwork
+    video: Dataset
+    labeller: Labeller
+    selection: Selection
+    examine: Examine
+    clock: Clock | None
+    folder: RunFolder
 
-def _labels(config: DistillConfig, turn: Turn, labeller: Labeller, seconds: float) -> Dataset:
-    """The pseudo-labels of a turn of so many seconds. The teacher's own flow counts where it fits better."""
-    networks = [turn.other, turn.learner] if turn.stage.endswith("teacher") else [turn.other]
-    most = config.pairs if config.minutes else turn.steps * config.batch_size // _SAMPLES_OF_A_PAIR
-    return labeller(networks, most, _LABELLING * seconds)
+    def label(self, turn: Turn, networks: Sequence[FlowNetwork]) -> Iterator[Sample]:
+        """As many pairs with the networks' flow as the turn has steps or time for; none if it was finished before."""
+        steps: int | None = turn.steps
+        most, seconds = turn.steps * self.config.batch_size // _SAMPLES_OF_A_PAIR, math.inf
+        if self.clock:
+            self.clock.allot(turn.stage, self.selection.share(turn))
+            steps = self.clock.done.get(turn.stage)
+            most, seconds = self.config.pairs, _LABELLING * self.clock.length(turn.stage)
+        saved = self.folder.restore(f"last_{turn.stage}")
+        return iter(()) if saved and saved.get("step") == steps else self.labeller(networks, most, seconds)
 
-
-def _offline(config: DistillConfig, turn: Turn, labels: Dataset) -> dict[str, Any]:
-    """The steps and batches of a turn whose pseudo-labels were made first."""
-    return {
-        "step": lambda batch, progress: label_terms(config, turn.learner, batch),
-        "stream": partial(hard_batches, labels, config, turn.shift),
-    }
+    def train(self, turn: Turn, learner: FlowNetwork, step: Step, stream: Callable[[int], Iterator[Batch]]) -> None:
+        """Take the steps of a turn, from its checkpoint if it has one."""
+        steps, replan = turn.steps, None
+        if self.clock:
+            self.clock.allot(turn.stage, self.selection.share(turn))
+            steps, replan = self.clock.plan(turn.stage)
+        rate = {"learning_rate": self.selection.rates[learner] * self.config.optimiser.learning_rate}
+        config = self.config.model_copy(update={"optimiser": self.config.optimiser.model_copy(update=rate)})
+        train(learner, step, stream, self.examine, config, steps, self.folder, turn.stage, replan)
 
 
 def _check(config: DistillConfig) -> None:
     """InputError for settings that do not go together."""
-    if not config.offline:
-        return
-    usual, own = (flat(one.model_dump()) for one in (DistillConfig(), config))
-    changed = [key for key in usual if _only_online(key) and own[key] != usual[key]]
-    if changed:
+    if changed := without_effect(config):
         raise InputError(f"{', '.join(changed)} would have no effect with offline=true; leave out one or the other.")
+    if config.label_folder and not config.offline:
+        raise InputError("The recipe paper labels each batch itself; leave out --labels, or give --recipe offline.")
+    if config.multi_frame and pick_device(config.device).type == "mps":
+        raise InputError("multi_frame needs float64, which Apple's GPUs lack; leave it out, or give --device cpu.")
 
 
-def _only_online(key: str) -> bool:
-    """Whether a setting is one that only the paper's way has."""
-    return f"{key}.".startswith(tuple(f"{one}." for one in _ONLINE_ONLY)) and key != "augment.crop"
+sys.modules[__name__].__class__ = _AlsoAWorkflow

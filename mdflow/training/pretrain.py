@@ -2,16 +2,19 @@
 
 import copy
 import math
+import sys
 from functools import partial
 from typing import Any
 
 import torch
 from torch import Tensor
 
-from mdflow.config import AugmentConfig, PretrainConfig
-from mdflow.data.batches import Batch, _Covering, batches
+from mdflow import _AlsoAWorkflow
+from mdflow.config import AugmentConfig, PretrainConfig, _recipe
+from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset
-from mdflow.evaluation.examine import Examiner
+from mdflow.evaluation._validation import examiner_of
+from mdflow.networks._own import as_flow_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame, resize_flow
 from mdflow.ops.losses import endpoint_error, masked_mean
@@ -19,6 +22,7 @@ from mdflow.ops.occlusion import visible_inside
 from mdflow.training._clock import UNKNOWN, Clock
 from mdflow.training._spread import Spread
 from mdflow.training.augment import Window, draw_window
+from mdflow.training.devices import _training_modes, pick_device
 from mdflow.training.loop import train
 from mdflow.training.pseudo_labels.imitation import Pair, imitation_loss, pseudo_labels
 from mdflow.training.runs.folder import RunFolder
@@ -31,17 +35,8 @@ _PAIRS_A_MINUTE, _SHORT = 64, 30
 
 
 def trained_start() -> dict[str, Any]:
-    """Settings of a pretraining that starts from trained weights, in place of PretrainConfig's.
-
-    Neither reduced frames nor a warm-up without occlusion, small steps, an anchor, and labels by the start
-    itself (docs/adapt.md).
-    """
-    return {
-        "loss": {"reduced": (), "mask_from": 0.0, "forward_backward_from": 0.0},
-        "optimiser": {"learning_rate": 1e-4},
-        "anchor": 1.0,
-        "labels": 0.2,
-    }
+    """Settings of a pretraining that starts from trained weights, in place of PretrainConfig's."""
+    return _recipe("pretrain", "finetune")
 
 
 def pretrain_step(
@@ -125,9 +120,10 @@ def sees_itself_from(config: PretrainConfig) -> int:
     return math.floor(config.self_from * config.steps) if config.self_weight else config.steps
 
 
+@_training_modes()
 def run(
     config: PretrainConfig,
-    network: FlowNetwork,
+    network: torch.nn.Module,
     dataset: Dataset,
     held_out: Dataset,
     folder: RunFolder,
@@ -137,22 +133,26 @@ def run(
 
     `clock`: of config.minutes, where it runs already.
     """
+    network = as_flow_network(network)
     start = copy.deepcopy(network).eval() if config.anchor or config.labels else None
     steps, replan = config.steps, None
     if config.minutes:
         clock = clock or Clock(config.minutes, folder)
         clock.allot("pretrain", 1)
         steps, replan = clock.plan("pretrain")
-        if config.minutes <= _SHORT and config.data.resize:
+        if config.minutes <= _SHORT and config.data.resize and pick_device(config.device).type == "cpu":
             dataset = Spread(dataset, math.ceil(_PAIRS_A_MINUTE * config.minutes), config.data.frame)
     train(
         learner=network,
         step=lambda batch, progress: pretrain_step(network, config, batch, progress, start),
         stream=partial(batches, dataset, config, labels=False, coloured_from=sees_itself_from(config)),
-        examine=Examiner(_Covering(held_out, config.data.frame) if config.minutes else held_out, config.score_pairs),
+        examine=examiner_of(held_out, config),
         config=config,
         steps=steps,
         folder=folder,
         stage="pretrain",
         replan=replan,
     )
+
+
+sys.modules[__name__].__class__ = _AlsoAWorkflow

@@ -6,7 +6,7 @@ from torch import Tensor
 from mdflow.config import QuantizeConfig
 from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset
-from mdflow.evaluation.examine import Examiner
+from mdflow.evaluation._validation import examiner_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.losses import supervised_loss
 from mdflow.training.augment import draw_window
@@ -46,7 +46,7 @@ def run(
         learner=learner,
         step=lambda batch, progress: qat_step(teacher, learner, config, batch),
         stream=lambda start: batches(dataset, config, start, labels=False),
-        examine=Examiner(held_out, config.score_pairs),
+        examine=examiner_of(held_out, config),
         config=config,
         steps=config.steps,
         folder=folder,

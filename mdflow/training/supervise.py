@@ -9,7 +9,8 @@ from mdflow.config import AugmentConfig, SuperviseConfig, SupervisedConfig
 from mdflow.data.augment.copy_paste import collage_batches
 from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset
-from mdflow.evaluation.examine import Examiner
+from mdflow.evaluation._validation import examiner_of
+from mdflow.networks._own import as_flow_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame
 from mdflow.training.augment import draw_geometry, erase
@@ -52,13 +53,14 @@ def freeze_batch_norm(network: nn.Module) -> None:
             module.eval()
 
 
-def run(config: SuperviseConfig, network: FlowNetwork, dataset: Dataset, held_out: Dataset, folder: RunFolder) -> None:
+def run(config: SuperviseConfig, network: nn.Module, dataset: Dataset, held_out: Dataset, folder: RunFolder) -> None:
     """Train `network` in place on `dataset`, judged on `held_out`, both with labels."""
+    learner = as_flow_network(network)
     train(
-        learner=network,
-        step=lambda batch, progress: supervised_step(network, config, batch),
+        learner=learner,
+        step=lambda batch, progress: supervised_step(learner, config, batch),
         stream=partial(collage_batches if config.collages else partial(batches, labels=True), dataset, config),
-        examine=Examiner(held_out, config.score_pairs, by_labels=True),
+        examine=examiner_of(held_out, config, by_labels=True),
         config=config,
         steps=config.steps,
         folder=folder,

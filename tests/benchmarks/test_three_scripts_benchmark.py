@@ -6,6 +6,7 @@ import pytest
 from toy import Pairs, Translation
 
 from benchmarks.three_scripts import ROWS, command_of, errors
+from mdflow.workflows import _distillation, _pretraining
 
 
 @pytest.mark.parametrize("row", ROWS)
@@ -13,7 +14,8 @@ def test_each_row_is_a_command_that_goes_by_the_clock(row):
     verb, *words = command_of(row, Path("my runs"), "clips", 2)
     command, parser = importlib.import_module(f"mdflow.commands.{verb}"), argparse.ArgumentParser()
     command.add_arguments(parser)
-    config = command._config_of(parser.parse_args(words))
+    workflow = _pretraining if verb == "pretrain" else _distillation
+    _, config = workflow.config_of(command._request_of(parser.parse_args(words)))
     assert config.minutes and (config.seed, config.out) == (2, Path("my runs", row))
     assert (config.optimiser.soap, config.optimiser.orthogonal) == (not row.startswith("fast"), row.startswith("fast"))
 

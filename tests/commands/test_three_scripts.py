@@ -28,7 +28,7 @@ def call(tmp_path):
 def settings(call, tmp_path, monkeypatch):
     """The config that flags give a distillation."""
     monkeypatch.setattr("mdflow.training.distill.run", lambda *_: [])
-    monkeypatch.setattr("mdflow.commands._unlabelled.conclude", lambda *_: None)
+    monkeypatch.setattr("mdflow.workflows._run.conclude", lambda *_: None)
 
     def of(*flags):
         assert call("distill", *flags) == 0
@@ -42,13 +42,15 @@ def same(one, other):
 
 
 @pytest.mark.parametrize(
-    "student", [["raft", "--set", "student.options.iterations=1"], ["ladderflow", "--set", "labels=0.5"]]
+    "student", [["raft", "--set", "student.options.iterations=1"], ["ladderflow", "--recipe", "paper"]]
 )
 def test_a_student_that_knows_nothing_leaves_the_shipped_teacher_as_it_is(call, tmp_path, capsys, student):
     flags = ["--teacher", "fastflownet", "--student-init", "untrained", "--steps", 2, "--student", *student]
     assert call("distill", *flags) == 0
     assert same(load_file(tmp_path / "distill" / "teacher.safetensors"), load("fastflownet").state_dict())
-    assert "the student did not get ahead of the teacher" in capsys.readouterr().out
+    told = capsys.readouterr()
+    assert "the student did not get ahead of the teacher" in told.out
+    assert told.err.index("--student torchvision:raft_large") < told.err.index("round1_student")
 
 
 def test_from_nothing_by_the_clock_with_a_table_and_a_report(call, tmp_path, capsys, monkeypatch):
@@ -90,22 +92,11 @@ def test_a_pretraining_that_did_harm_says_so(call, capsys):
 
 def test_many_steps_say_their_time_first(settings, capsys):
     settings(*LADDER, "--steps", 10**6)
-    assert " hours here; --minutes sets" in capsys.readouterr().out.splitlines()[1]
+    assert " hours here; --minutes sets" in capsys.readouterr().out.splitlines()[2]
 
 
 def test_a_long_run_is_one_round(settings):
     assert settings(*LADDER, "--minutes", 120).rounds == 1
-
-
-def test_a_file_of_settings_or_one_of_the_papers_way_keeps_its_meaning(settings, tmp_path):
-    recipe = tmp_path / "recipe.yaml"
-    recipe.write_text("steps: 3\n", encoding="utf-8")
-    for flags in (["--config", recipe], ["--set", "augment.relative=4", "--steps", 3]):
-        config = settings(*LADDER, *flags)
-        assert (config.offline, config.never_worse, config.batch_size) == (False, True, 4)
-        assert config.optimiser == DistillConfig().optimiser
-    config = settings(*LADDER, "--steps", 3)
-    assert (config.offline, config.never_worse, config.optimiser.soap) == (True, True, True)
 
 
 def test_a_run_that_is_older_than_these_settings_goes_on_as_it_began(settings, tmp_path):
@@ -124,6 +115,9 @@ def test_a_run_that_is_older_than_these_settings_goes_on_as_it_began(settings, t
     [
         (["--minutes", 1, "--steps", 5], "leave out one of them"),
         (["--minutes", 1, "--set", "steps=5"], "leave out one of them"),
+        (["--labels", "nowhere"], "No flow files were found in 'nowhere'"),
+        (["--labels", ".", "--recipe", "paper"], "leave out --labels"),
+        (["--labels", ".", *LADDER], "With --labels one network learns"),
         (["--minutes", 0], "'minutes' is 0"),
         (["--student", "raft", "--student-init", "teacher"], "give --student fastflownet"),
         ([*LADDER, "--set", "student.options.hidden=16"], "the teacher's weights do not fit the student"),

@@ -8,7 +8,7 @@ from toy import Pairs, Stopped, Translation, captured
 from mdflow.config import DistillConfig
 from mdflow.errors import InputError
 from mdflow.networks import create
-from mdflow.training import distill
+from mdflow.training import _paper, distill
 from mdflow.training.distill import teach_student, teach_teacher
 from mdflow.training.pseudo_labels.imitation import pseudo_labels
 from mdflow.training.runs.folder import open_run
@@ -70,7 +70,7 @@ class Pan(Translation):
 
 @pytest.mark.parametrize("multi_frame", [0.0, 0.5])
 def test_what_leaves_the_frame_is_learned_from_the_frame_before(monkeypatch, multi_frame):
-    seen = captured(monkeypatch, distill)
+    seen = captured(monkeypatch, _paper)
     dark, grey, bright = (torch.full((1, 3, *SIZE), value) for value in (0.2, 0.4, 0.6))
     frames = {"image0": dark, "image1": grey, "image2": bright, "coloured1": grey, "coloured2": bright}
     config = still(multi_frame=multi_frame, confidence={"occlusion": True, "quantile": None})
@@ -81,10 +81,10 @@ def test_what_leaves_the_frame_is_learned_from_the_frame_before(monkeypatch, mul
 
 
 def test_labels_from_the_frame_before_take_the_place_of_hidden_ones_alone(monkeypatch):
-    seen = captured(monkeypatch, distill)
+    seen = captured(monkeypatch, _paper)
     hidden = torch.zeros(2, 1, *SIZE)
     hidden[..., 56:] = 1
-    monkeypatch.setattr(distill, "hidden_labels", lambda *_: (constant_flow(7, 0, *SIZE, batch=2), hidden))
+    monkeypatch.setattr(_paper, "hidden_labels", lambda *_: (constant_flow(7, 0, *SIZE, batch=2), hidden))
     one = batch(16, 0)
     one |= {"image0": one["image1"], "known0": torch.tensor([True, True])}
     teach_student(Translation(16, 0), Translation(), still(multi_frame=0.5), one, 0.5)
@@ -132,7 +132,7 @@ def test_the_student_gets_only_reliable_labels():
 
 
 def test_each_direction_is_trusted_by_its_own_mask(monkeypatch):
-    seen = captured(monkeypatch, distill)
+    seen = captured(monkeypatch, _paper)
     teach_student(Translation(16, 0), Translation(), still(confidence={"quantile": None}), batch(16, 0), 0.5)
     mask1, mask2 = seen["weights"]
     assert not mask1[..., 48:].any() and (mask1[..., :48] == 1).all()
@@ -140,9 +140,9 @@ def test_each_direction_is_trusted_by_its_own_mask(monkeypatch):
 
 
 def test_each_direction_is_as_sure_as_its_own_label(monkeypatch):
-    seen = captured(monkeypatch, distill)
+    seen = captured(monkeypatch, _paper)
     ones = torch.ones(2, 1, *SIZE)
-    monkeypatch.setattr(distill, "sureness", lambda *_: (0.25 * ones, 0.75 * ones))
+    monkeypatch.setattr(_paper, "sureness", lambda *_: (0.25 * ones, 0.75 * ones))
     teach_teacher(Translation(3, -1), Translation(3, -1), still(confidence={"deviation": 1.0}), batch(), 0.5)
     assert [float(mask[..., 8:-8, 8:-8].mean()) for mask in seen["weights"]] == pytest.approx([0.25, 0.75])
 

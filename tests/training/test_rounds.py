@@ -1,10 +1,13 @@
 """Who teaches whom, with networks whose one weight is their error."""
 
+from types import SimpleNamespace
+
 import pytest
 from toy import Translation
 
 from mdflow.config import DistillConfig
-from mdflow.training._rounds import FINE_TUNING, Rounds
+from mdflow.training._rounds import FINE_TUNING, Selection
+from mdflow.training.distill import _round
 
 DIS = 1.0
 
@@ -21,12 +24,18 @@ def run(teacher, student, ends, /, judge=validation, **settings):
     """The errors of both afterwards, each turn with the error that it began with, and the remarks."""
     networks, turns, ends = (Translation(teacher), Translation(student)), [], iter(ends)
 
-    def teach(turn):
-        turns.append((turn, error(turn.learner)))
-        turn.learner.motion.data[0] = next(ends)
+    config = DistillConfig(offline=True, **settings)
+    selection = Selection(config, *networks, judge)
 
-    remarks = Rounds(DistillConfig(offline=True, **settings), *networks, teach, judge).run()
-    return [error(network) for network in networks], turns, " ".join(remarks)
+    def train(turn, learner, *_):
+        taken = SimpleNamespace(stage=turn.stage, share=selection.share(turn), rate=selection.rates[learner])
+        turns.append((taken, error(learner)))
+        learner.motion.data[0] = next(ends)
+
+    shared = SimpleNamespace(config=config, selection=selection, label=lambda *_: [], train=train)
+    shared.teacher, shared.student = networks
+    all(_round(shared, number + 1) for number in range(config.rounds))
+    return [error(network) for network in networks], turns, " ".join(selection.remarks)
 
 
 def test_a_student_that_gets_ahead_teaches_the_teacher():

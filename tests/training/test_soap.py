@@ -1,6 +1,7 @@
 import io
 
 import torch
+from pretended_gpu import pretended_gpus
 from torch import nn
 
 from mdflow.config import OptimiserConfig
@@ -39,3 +40,21 @@ def test_it_learns_and_goes_on_alike_from_a_checkpoint(tmp_path):
     twin.load_state_dict(network.state_dict())
     resumed.load_state_dict(read_pickled(stored.getvalue(), tmp_path))
     assert learn(network, optimiser, 15) == learn(twin, resumed, 15)
+
+
+def test_a_device_without_eigh_has_its_bases_found_on_the_cpu(monkeypatch):
+    def trained(device):
+        layer = small()[1].to(device)
+        optimiser = make_optimiser(layer, CONFIG)
+        for _ in range(22):
+            layer.weight.grad = torch.randn(layer.weight.shape).to(device)
+            optimiser.step()
+        return layer.weight.cpu()
+
+    usual, seen = trained("cpu"), set()
+    monkeypatch.setattr("mdflow.training._soap.NO_EIGH", ("cuda",))
+    for name in ("eigh", "qr"):
+        real = getattr(torch.linalg, name)
+        monkeypatch.setattr(torch.linalg, name, lambda one, real=real: seen.add(one.device.type) or real(one))
+    with pretended_gpus():
+        assert torch.equal(trained("cuda"), usual) and seen == {"cpu"}

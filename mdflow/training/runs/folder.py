@@ -116,7 +116,7 @@ class RunFolder:
                 self.save_network(f"checkpoints/start_{name}", network)
             else:
                 made, options, weights = kept
-                if options != network.options and not is_code(made):
+                if options != getattr(network, "options", {}) and not is_code(network.name):
                     device = next(network.parameters()).device
                     network = create(made, **options).to(device)
                 load_weights(network, weights, path)

@@ -1,0 +1,97 @@
+"""From what a user asked for to a config: the defaults, a recipe, what the device suggests, then what was typed."""
+
+import math
+import os
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from mdflow.config import (
+    DistillConfig,
+    PretrainConfig,
+    RunConfig,
+)
+from mdflow.data.sample import Dataset
+from mdflow.errors import InputError
+from mdflow.networks.network import FlowNetwork
+from mdflow.system import _local_ranks, ranks
+from mdflow.system.memory import _shareable_bytes
+from mdflow.system.settings import _typed
+from mdflow.training._paper import only_in_paper
+from mdflow.training.devices import pick_device
+from mdflow.training.runs.folder import Run, begun, flat, run_config
+from teachers import known_name
+
+GIVEN = "the given module"  # as `init`
+MOST_WORKERS = 16  # of a rank
+PAIR_BYTES = 36  # for each pixel of data.frame: two wide frames with their flows and masks
+
+
+@dataclass(frozen=True)
+class Request:
+    """A command line or a call. `flags` as mdflow.system.settings.build takes them; `modules`: networks by role."""
+
+    flags: dict[str, Any]
+    recipe: str | None = None
+    file: Path | None = None
+    overrides: list[str] = field(default_factory=list)
+    resume: bool = False
+    overwrite: bool = False
+    judges: Mapping[str, Dataset] = field(default_factory=dict)
+    modules: Mapping[str, FlowNetwork] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        typed = _typed(None, self.overrides, self.flags)
+        if typed.get("minutes") is not None and "steps" in typed:
+            raise InputError("Both minutes and steps were given for the length of the run; leave out one of them.")
+
+    def config(self, kind: type[Run], base: dict[str, Any] | None = None) -> Run:
+        """What was asked for over `base`, or over the settings of the run that is resumed."""
+        return run_config(kind, self.resume, self.file, self.overrides, base, **self.flags)
+
+    def typed(self) -> dict[str, Any]:
+        """What was asked for, by keys such as "data.frame"."""
+        return flat(_typed(self.file, self.overrides, self.flags))
+
+    def file_has_method(self) -> bool:
+        """Whether the file sets losses or augmentation, as published trainings do, which build on the recipe paper."""
+        return any(only_in_paper(key) or key.startswith("self_") for key in flat(_typed(self.file, None, {})))
+
+    def name_of(self, role: str, config: RunConfig) -> str:
+        """The name of the network in a role, as mdflow writes it."""
+        name = getattr(config, role).name
+        return name if role in self.modules else known_name(name)
+
+
+def for_device(config: PretrainConfig | DistillConfig, one_pair: bool) -> dict[str, Any]:
+    """The settings that follow from the machine. `one_pair`: whether the recipe takes one a step on each core."""
+    usual = DistillConfig()
+    if pick_device(config.device).type == "cpu":
+        if one_pair and ranks.count() == 1:
+            return {"batch_size": _local_ranks.usable() if config.minutes else 1, "data": {"workers": 0}}
+        return {"batch_size": math.lcm(usual.batch_size, ranks.count())}
+    cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+    memory = _shareable_bytes()
+    workers = min(cores - 1, memory >> 30) // int(os.environ.get("LOCAL_WORLD_SIZE", 1))  # a gigabyte for each
+    derived = {"batch_size": usual.batch_size * ranks.count(), "data": {"workers": min(max(workers, 1), MOST_WORKERS)}}
+    if isinstance(config, DistillConfig):
+        derived["pairs"] = max(memory // 4 // (PAIR_BYTES * math.prod(config.data.frame)), usual.pairs)
+    return ranks.from_first(derived)
+
+
+def described(recipe: str, request: Request, config: RunConfig) -> str:
+    """The recipe of a run, and what followed from its device, in a sentence."""
+    if (request.resume or ranks.restarted()) and begun(config.out):
+        recipe = f"{recipe + ', ' if isinstance(config, DistillConfig) else ''}as in {config.out / 'config.yaml'}"
+    elif request.file:
+        recipe += f" with {request.file}"
+    pairs = (
+        f", pseudo-labels for up to {config.pairs} pairs"
+        if isinstance(config, DistillConfig) and config.offline
+        else ""
+    )
+    return (
+        f"Recipe {recipe}; on {pick_device(config.device)}: {ranks.count()} process(es), batch size "
+        f"{config.batch_size}, {config.data.workers} loader worker(s){pairs}."
+    )

@@ -1,0 +1,188 @@
+"""What surrounds a training: its processes, networks and validation data, and what it says and writes."""
+
+import math
+import time
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+
+from mdflow.config import (
+    SHIPPED,
+    UNTRAINED,
+    DistillConfig,
+    NetworkConfig,
+    PretrainConfig,
+    RunConfig,
+)
+from mdflow.data import open_dataset, split_options, split_weight
+from mdflow.data.batches import Cached, _Covering
+from mdflow.data.datasets.labelled import labelled_places
+from mdflow.data.sample import Dataset
+from mdflow.data.tolerant import left_out_of
+from mdflow.errors import InputError
+from mdflow.evaluation._validation import Validation, validated_size
+from mdflow.networks import create
+from mdflow.networks._own import check_crop
+from mdflow.networks.network import FlowNetwork
+from mdflow.reports._training import report
+from mdflow.system import _local_ranks, ranks
+from mdflow.system._spawning import is_portable
+from mdflow.system.storage import write_whole
+from mdflow.training._clock import Clock, compile_kernels, seconds_of_step
+from mdflow.training._start import make_network, open_sources, origin_of, start_of
+from mdflow.training.devices import pick_device
+from mdflow.training.runs.folder import RunFolder, begun
+from mdflow.workflows._request import Request
+
+HELD_OUT_SEED = 1_000_000  # added to the synthetic seed: scenes that no training sees
+FEW = 20  # steps, which are over before an estimate of their time would help
+CONCLUDING = 3  # validations: as long takes what follows the last step, the report included
+
+
+@dataclass(frozen=True)
+class Trained:
+    """What a run left in the folder `out`.
+
+    network: the one to deploy, of a distillation the teacher. remarks: sentences on what did not gain.
+    """
+
+    out: Path
+    network: FlowNetwork
+    remarks: Sequence[str]
+    student: FlowNetwork | None = None
+
+
+def on_cores(config: PretrainConfig | DistillConfig, request: Request, work: Callable[[float], Trained]) -> Trained:
+    """Call work(time of the start); by the clock on a CPU in a process for each part of the batch."""
+    count = 1
+    if config.minutes:
+        compile_kernels()
+        if pick_device(config.device).type == "cpu" and not request.modules and is_portable(request):
+            count = math.gcd(config.batch_size, _local_ranks.usable())
+    return _local_ranks.run_on(count, partial(work, time.monotonic()))
+
+
+def network_of(role: str, config: RunConfig, request: Request) -> FlowNetwork:
+    """The network in a role, on the run's device: the given module, or the one that the config names."""
+    if role in request.modules:
+        network = request.modules[role].to(pick_device(config.device))
+        if not any(weight.requires_grad and not weight.is_inference() for weight in network.parameters()):
+            raise InputError(
+                f"The {role} has no weights to train; make it outside inference_mode, and call its requires_grad_()."
+            )
+        check_crop(network, config.augment.crop)
+        return network
+    own, kept = getattr(config, role), config.out / "checkpoints" / f"start_{role}.safetensors"
+    is_gone = start_of(own) not in (SHIPPED, UNTRAINED) and not own.init.exists()
+    resumed = request.resume and begun(config.out) and kept.exists()
+    return make_network(own.model_copy(update={"init": kept}) if is_gone and resumed else own, config)
+
+
+def say(sentence: str) -> None:
+    """Print it once, however many ranks there are."""
+    if ranks.number() == 0:
+        print(sentence, flush=True)
+
+
+def announce(folder: RunFolder, config: RunConfig, learners: Sequence[tuple[NetworkConfig, int]]) -> str:
+    """Say what learns, from which start, for how long, from which data, into which folder; that sentence."""
+    if minutes := getattr(config, "minutes", None):
+        each = ", and ".join(f"{one.name}, {origin_of(one)}" for one, _ in learners) + f", for {minutes:g} minutes"
+    else:
+        each = " and ".join(f"{one.name}, {origin_of(one)}, for {steps} steps" for one, steps in learners)
+    sentence = f"Training {each}, on {', '.join(config.data.sources)}, into {config.out}."
+    if folder.writes:
+        print(sentence, flush=True)
+    return sentence
+
+
+def list_left_out(folder: RunFolder, dataset: Dataset) -> None:
+    """Write what could not be read to left_out.txt in the run folder, if there is anything."""
+    sentences = left_out_of(dataset)
+    if sentences and folder.writes:
+        path = folder.path / "left_out.txt"
+        write_whole(path, "".join(f"{sentence}.\n" for sentence in sentences).encode())
+        print(f"{len(sentences)} files or pairs could not be read and were left out; '{path}' lists them.")
+
+
+def write_result(folder: RunFolder, name: str, network: FlowNetwork) -> None:
+    """Write trained weights into the run folder, and say so once."""
+    path = folder.save_network(name, network)
+    if folder.writes:
+        print(f"Wrote {path}.")
+
+
+def open_held_out(config: RunConfig) -> Dataset:
+    """What a training is judged on: data.held_out, or synthetic scenes that it does not see, or its own pairs.
+
+    Label-free scores over-fit little, so for a user's own material the training pairs may serve.
+    """
+    unseen = {"length": config.score_pairs, "seed": config.data.synthetic.seed + HELD_OUT_SEED}
+    sources = config.data.held_out or [without_seed(source) for source in config.data.sources]
+    try:
+        return Cached(_Covering(open_sources(config, sources, **unseen), validated_size(config)))
+    except InputError as error:
+        if not config.data.held_out:
+            raise
+        raise InputError(
+            f"The validation data, data.held_out, cannot be used: {str(error).rstrip('.')}; give "
+            "--set 'data.held_out=[PATH]', or --set 'data.held_out=[]' to validate on the training data."
+        ) from error
+
+
+def without_seed(source: str) -> str:
+    """A source of synthetic scenes without a seed and a length of its own; another source as it is."""
+    plain, weight = split_weight(source)
+    name, _ = split_options(plain)
+    if name != "synthetic":
+        return source
+    kept = "&".join(part for part in plain.partition("?")[2].split("&") if not part.startswith(("seed=", "length=")))
+    return name + (f"?{kept}" if kept else "") + (f":{weight:g}" if weight is not None else "")
+
+
+def open_labelled(root: str) -> Dataset:
+    """A dataset to measure on; InputError if it has no labels."""
+    dataset = open_dataset(root)
+    if not labelled_places(dataset):
+        raise InputError(f"'{root}' has no ground truth to evaluate against; give a labelled dataset.")
+    return dataset
+
+
+def say_time(
+    folder: RunFolder, config: PretrainConfig | DistillConfig, work: Sequence[tuple[FlowNetwork, int]], passes: float
+) -> None:
+    """Say how long networks take for so many steps each; `passes`: what a step costs beside a supervised one."""
+    if not folder.writes or config.minutes or sum(steps for _, steps in work) < FEW:
+        return
+    minutes = passes * sum(steps * seconds_of_step(network, config) for network, steps in work if steps) / 60
+    about = f"{minutes / 60:.1f} hours" if minutes > 90 else f"{minutes:.0f} minutes" if minutes > 1.5 else "a minute"
+    print(f"These steps take about {about} here; --minutes sets the time in their place.", flush=True)
+
+
+def clock_of(
+    config: PretrainConfig | DistillConfig,
+    folder: RunFolder,
+    began: float,
+    validation: Validation,
+    networks: Sequence[FlowNetwork],
+) -> Clock | None:
+    """The clock of a run by minutes; it leaves time to `conclude`, by how long these networks take to validate."""
+    if not config.minutes:
+        return None
+    each = validation.seconds_of([*networks, create("dis")]) / (len(networks) + 1)
+    return Clock(config.minutes, folder, began, reserve=CONCLUDING * each)
+
+
+def conclude(
+    folder: RunFolder,
+    lead: str,
+    remarks: Sequence[str],
+    networks: Mapping[str, FlowNetwork],
+    validation: Validation,
+    judges: Mapping[str, Dataset],
+) -> None:
+    """Print the table and the remarks, and write the report."""
+    if folder.writes:
+        print(f"\n{report(folder.path, lead, remarks, networks, validation, judges)}\n")
+        print(*remarks, f"Wrote {folder.path / 'report.html'}.", sep="\n")

@@ -1,0 +1,57 @@
+"""A recipe decides the method, and the device the sizes."""
+
+from pathlib import Path
+
+import pytest
+from pretended_gpu import pretended_gpus
+
+from mdflow.config import DistillConfig, PretrainConfig
+from mdflow.errors import InputError
+from mdflow.system.settings import build
+from mdflow.workflows import _distillation, _pretraining
+from mdflow.workflows._request import Request
+
+
+def method(**asked):
+    recipe, config = _distillation.config_of(Request({}, **asked))
+    return recipe, config.offline, config.optimiser, config.supervised, config.augment
+
+
+def test_neither_a_setting_nor_a_file_nor_torchrun_changes_the_method(tmp_path, monkeypatch, capsys):
+    (tmp_path / "mine.yaml").write_text("steps: 3\n")
+    usual = method()
+    assert usual[:2] == ("offline", True)
+    assert method(file=tmp_path / "mine.yaml") == method(overrides=["augment.relative=4"]) == usual
+    assert "augment.relative has no effect in the recipe offline; --recipe paper" in capsys.readouterr().err
+    monkeypatch.setattr("mdflow.system.ranks.count", lambda: 8)
+    monkeypatch.setattr("mdflow.system.ranks.from_first", lambda value: value)
+    assert method() == usual
+    assert _distillation.config_of(Request({}))[1].batch_size == 8
+
+
+def test_the_papers_recipe_is_asked_for_by_name():
+    assert method(recipe="paper") == method(overrides=["offline=false"])
+    assert method(recipe="paper")[:3] == ("paper", False, DistillConfig().optimiser)
+    with pytest.raises(InputError, match="Unknown recipe 'papr'"):
+        method(recipe="papr")
+
+
+@pytest.mark.parametrize(
+    "file", sorted((Path(__file__).parents[2] / "configs").glob("*.yaml")), ids=lambda one: one.stem
+)
+def test_a_published_training_builds_on_the_plain_defaults(file):
+    if file.stem.startswith("mdflow"):
+        assert _distillation.config_of(Request({}, file=file)) == (
+            "paper",
+            build(DistillConfig, file, never_worse=True),
+        )
+    else:
+        assert _pretraining.config_of(Request({}, file=file)) == ("paper", build(PretrainConfig, file))
+
+
+def test_a_gpu_gets_workers_by_the_cores_and_pairs_by_the_memory(monkeypatch):
+    monkeypatch.setattr("os.sched_getaffinity", lambda _: range(8), raising=False)
+    monkeypatch.setattr("mdflow.workflows._request._shareable_bytes", lambda: 32 << 30)
+    with pretended_gpus():
+        _, config = _distillation.config_of(Request({}))
+    assert (config.offline, config.batch_size, config.data.workers) == (True, 4, 7) and config.pairs > 2000
