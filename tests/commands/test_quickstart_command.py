@@ -1,6 +1,5 @@
 """`mdflow quickstart` at a few steps."""
 
-import json
 
 import pytest
 
@@ -10,19 +9,19 @@ from teachers import load
 
 SIZE = [64, 128]
 KEPT = {
-    "teacher": ("fastflownet", "FastFlowNet, distilled from RAFT (small)"),
-    "student": ("raft_small", "RAFT (small), distilled from FastFlowNet"),
-    "adapted": ("fastflownet", "the same, adapted without labels"),
+    "first/network": "LadderFlow, pretrained without labels",
+    "student": "its student, with more iterations",
+    "teacher": "LadderFlow, taught back by the student",
 }
 
 
 def test_every_stage_is_measured_and_its_weights_are_kept(tmp_path, monkeypatch, capsys):
-    for name, steps in {"PRETRAIN": 3, "STUDENT": 1, "TEACHER": 1, "ADAPT": 2}.items():
+    for name, steps in {"PRETRAIN": 3, "STUDENT": 1, "TEACHER": 1}.items():
         monkeypatch.setattr(quickstart, f"{name}_STEPS", steps)
     monkeypatch.setattr(quickstart, "TEST_PAIRS", 1)
     data = quickstart.SHARED["data"] | {"workers": 0, "frame": SIZE}
     data["synthetic"] = data["synthetic"] | {"length": 2, "size": SIZE, "texture_count": 4}
-    small = {"data": data, "batch_size": 1, "augment": quickstart.SHARED["augment"] | {"crop": SIZE}}
+    small = {"data": data, "score_pairs": 1, "augment": quickstart.SHARED["augment"] | {"crop": SIZE}}
     monkeypatch.setattr(quickstart, "SHARED", quickstart.SHARED | small)
     judged_on, open_held_out = [], quickstart.open_held_out
 
@@ -37,18 +36,15 @@ def test_every_stage_is_measured_and_its_weights_are_kept(tmp_path, monkeypatch,
     assert table in capsys.readouterr().out
     rows = [line.rsplit(maxsplit=4) for line in table.splitlines()[2:]]
     errors = {name: float(epe) for name, epe, *_ in rows}
-    assert len(errors) == 8
-    assert errors["FastFlowNet, as shipped"] < 0.5 * errors["zero flow"] < errors["FastFlowNet, untrained"]
-    for name, (network, row) in KEPT.items():
-        kept = load(network, run / f"{name}.safetensors")
+    assert len(errors) == 5
+    for name, row in KEPT.items():
+        kept = load("ladderflow", run / f"{name}.safetensors")
         assert evaluate(kept, judged_on[0])["epe"] == pytest.approx(errors[row], abs=0.006)
-    stages = [json.loads(line)["stage"] for line in (run / "metrics.jsonl").read_text().splitlines()]
-    assert {"pretrain", "round1_student", "round1_teacher"} <= set(stages)
-    assert (run / "adapt" / "metrics.jsonl").exists()
+    assert "offline: true" in (run / "config.yaml").read_text()
     assert main(["quickstart", "-o", str(run)]) == 2
     assert "already contains a run" in capsys.readouterr().err
-    # As after a stop in the last turn of the networks that teach each other.
-    for path in (run / "checkpoints").glob("last_round1_teacher*"):
+    # As after a stop in the distillation.
+    for path in (run / "checkpoints").glob("last_round1_*"):
         path.unlink()
     (run / "result.txt").unlink()
     assert main(["quickstart", "-o", str(run), "--resume"]) == 0
