@@ -25,10 +25,11 @@ FLOORS = [
     {"training"},
     {"adaptation"},
     {"reports", "demo_page"},
+    {"workflows"},
     {"legacy"},
     {"commands"},
 ]
-# A speed is a network with its weights, so what names the speeds can open it; only when asked to.
+# Every room above `teachers` may import it. Below it only the presets do, when they open their weights.
 UPWARD = {"mdflow/inference/presets.py": {"teachers"}}
 FLOOR = {room: floor for floor, rooms in enumerate(FLOORS) for room in rooms}
 
@@ -120,10 +121,10 @@ def test_every_file_stands_in_a_room():
     assert {room_of(path) for path in LIBRARY} - {"__init__", "__main__"} == set(FLOOR) - {"teachers"}
 
 
-def test_what_is_superseded_is_reached_by_one_command_alone():
+def test_what_is_superseded_is_reached_by_its_own_command_alone():
     others = [path for path in LIBRARY + TEACHERS if room_of(path) != "legacy"]
     others += [path for folder in ("scripts", "benchmarks") for path in (ROOT / folder).rglob("*.py")]
-    assert who_imports("mdflow.legacy", others) == ["mdflow/commands/adapt.py"]
+    assert who_imports("mdflow.legacy", others) == ["mdflow/commands/adapt.py", "mdflow/commands/quickstart.py"]
 
 
 def test_nobody_asks_for_the_class_of_a_light_network():

@@ -1,6 +1,6 @@
 """The command line: `mdflow VERB ...`, one module a verb.
 
-This is the top room of the house: it may import teachers, which the library below never does.
+Commands may import every other part of the package, and none of those imports them.
 """
 
 import argparse
