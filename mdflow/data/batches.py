@@ -19,7 +19,7 @@ from mdflow.data.previous import WithPrevious, before
 from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
 from mdflow.system import ranks
-from mdflow.system._spawning import can_spawn, spawning
+from mdflow.system._spawning import can_spawn, in_one_piece, spawning, taken_apart
 from mdflow.system.stopping import ignore_stop_signal, kill_helpers, leave_at_once
 
 Batch = dict[str, Tensor]
@@ -284,12 +284,13 @@ def _loaded(samples: object, sampler: Iterable[list], workers: int) -> Iterator[
         batch_sampler=sampler,
         num_workers=workers,
         prefetch_factor=4 if workers else None,
+        collate_fn=in_one_piece if workers else None,
         worker_init_fn=start_worker,
         # A forked worker inherits the locks of OpenCV's threads, and waits for them for ever.
         multiprocessing_context="spawn" if workers else None,
         pin_memory=torch.cuda.is_available(),
     )
-    return readable(loader)
+    return (taken_apart(*piece) for piece in readable(loader)) if workers else readable(loader)
 
 
 def readable(loader: DataLoader) -> Iterator[Batch]:

@@ -71,10 +71,7 @@ class SharedList(list[Any]):
     def _packed(self) -> tuple[Any, ...]:
         arrays: list[pickle.PickleBuffer] = []
         rest = pickle.dumps(list(self), 5, buffer_callback=arrays.append)
-        places, end = [], 0
-        for array in arrays:
-            places.append(slice(end, end + array.raw().nbytes))
-            end = -(-places[-1].stop // 64) * 64  # aligned
+        places, end = _places([array.raw().nbytes for array in arrays])
         if end > _shareable_bytes() // 2:
             return list, (list(self),)
         memory = torch.empty(end, dtype=torch.uint8).share_memory_()
@@ -85,3 +82,28 @@ class SharedList(list[Any]):
 
 def _unpacked(rest: bytes, memory: Tensor, places: list[slice]) -> list[Any]:
     return pickle.loads(rest, buffers=[memory.numpy()[place] for place in places])
+
+
+def in_one_piece(samples: list[dict[str, Tensor]]) -> tuple[Tensor, bytes]:
+    """A batch as one tensor, and its layout: to receive a tensor takes most of a millisecond, whatever its size."""
+    batch = {name: torch.stack([sample[name] for sample in samples]) for name in samples[0]}
+    places, end = _places([part.nbytes for part in batch.values()])
+    memory, layout = torch.empty(end, dtype=torch.uint8).share_memory_(), {}
+    for place, (name, part) in zip(places, batch.items(), strict=True):
+        memory[place] = part.flatten().view(torch.uint8)
+        layout[name] = place, part.dtype, part.shape
+    return memory, pickle.dumps(layout)
+
+
+def taken_apart(memory: Tensor, layout: bytes) -> dict[str, Tensor]:
+    """The batch again, without a copy."""
+    return {name: memory[place].view(kind).view(shape) for name, (place, kind, shape) in pickle.loads(layout).items()}
+
+
+def _places(sizes: list[int]) -> tuple[list[slice], int]:
+    """Where parts of so many bytes lie in one piece, aligned; and its size."""
+    places, end = [], 0
+    for size in sizes:
+        places.append(slice(end, end + size))
+        end = -(-(end + size) // 64) * 64
+    return places, end

@@ -55,7 +55,7 @@ class Watch:
         path = self.folder.path / "bad_batches" / f"{self.stage}_{number:07d}_{ranks.number()}.safetensors"
         with writing(path):
             path.parent.mkdir(parents=True, exist_ok=True)
-        write_whole(path, save({name: value.cpu().contiguous() for name, value in batch.items()}))
+        write_whole(path, save({name: value.cpu().contiguous().clone() for name, value in batch.items()}))
         log.warning(
             "skipped step %d of %s: loss or gradient is not finite; its batch is saved in '%s'",
             number,
