@@ -92,7 +92,7 @@ def _recipes() -> str:
             usual, ladder = (flat(config._recipe(verb, name, own)) for own in (False, True))
             own = {key: value for key, value in ladder.items() if usual.get(key) != value}
             rows.append(f"| `{verb} --recipe {name}` | {listed(usual) or 'nothing'} | {listed(own)} |")
-    return "\n".join([_RECIPES, "| recipe | changes | and where only LadderFlow learns |", "|---|---|---|", *rows, ""])
+    return "\n".join([_RECIPES, "| recipe | changes | and for LadderFlow |", "|---|---|---|", *rows, ""])
 
 
 def section(title: str, kind: type[Settings], after: str = "", above: str = "") -> str:

@@ -19,6 +19,7 @@ from mdflow.data.sample import _spread_order
 from mdflow.errors import InputError
 from mdflow.evaluation._validation import Validation
 from mdflow.networks import NETWORKS, create
+from mdflow.networks._own import is_code
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.settings import overlay, put
@@ -66,8 +67,10 @@ def config_of(request: Request) -> tuple[str, DistillConfig]:
         base["student"] = {"name": asked.teacher.name}
     elif start_of(asked.student) == SHIPPED and asked.offline:
         base["student"] = {"options": PLAIN.get(known_name(asked.student.name), {})}
-    roles = ["teacher"] if start_of(asked.student) == _FROM_TEACHER else roles_of(request.config(DistillConfig, base))
-    base |= _recipe("distill", recipe, {request.name_of(role, asked) for role in roles} == {"ladderflow"})
+    for role in ROLES:  # new weights have the options that `pretrain` gives them
+        if asked.offline and start_of(getattr(asked, role)) == UNTRAINED:
+            base[role] = _recipe("pretrain", "scratch", request.name_of(role, asked) == "ladderflow").get("network", {})
+    base |= _recipe("distill", recipe, learning(request.config(DistillConfig, base), request) == {"ladderflow"})
     config = request.config(DistillConfig, overlay(base, for_device(asked, asked.offline)))
     if "offline" not in typed and (unused := without_effect(config)):
         warn(f"{', '.join(unused)} has no effect in the recipe {recipe}; --recipe paper uses it.")
@@ -77,6 +80,16 @@ def config_of(request: Request) -> tuple[str, DistillConfig]:
         config = DistillConfig(**values)
     distill._check(config)  # before a folder is made
     return recipe, config
+
+
+def learning(config: DistillConfig, request: Request) -> set[str]:
+    """The names of the networks that the optimiser has to suit: not a trained student that will mostly teach."""
+    if start_of(config.student) == _FROM_TEACHER:
+        return {request.name_of("teacher", config)}
+    names = [request.name_of(role, config) for role, steps in zip(ROLES, config.turns(), strict=True) if steps]
+    start = start_of(config.student)
+    teaches = start == SHIPPED or (start != UNTRAINED and not is_code(config.student.name))
+    return set(names[-1:] if teaches else names)
 
 
 def roles_of(config: DistillConfig) -> list[str]:

@@ -157,7 +157,8 @@ def say_time(
         return
     minutes = passes * sum(steps * seconds_of_step(network, config) for network, steps in work if steps) / 60
     about = f"{minutes / 60:.1f} hours" if minutes > 90 else f"{minutes:.0f} minutes" if minutes > 1.5 else "a minute"
-    print(f"These steps take about {about} here; --minutes sets the time in their place.", flush=True)
+    what = "These steps, if no turn is left out," if len(work) > 1 else "These steps"
+    print(f"{what} take about {about} here; --minutes sets the time in their place.", flush=True)
 
 
 def clock_of(
@@ -167,10 +168,12 @@ def clock_of(
     validation: Validation,
     networks: Sequence[FlowNetwork],
 ) -> Clock | None:
-    """The clock of a run by minutes; it leaves time to `conclude`, by how long these networks take to validate."""
+    """The clock of a run by minutes; it leaves time to `conclude`, by how long the last network takes to validate."""
     if not config.minutes:
         return None
-    each = validation.seconds_of([*networks, create("dis")]) / (len(networks) + 1)
+    for network in networks[:-1]:
+        validation(network)
+    each = validation.seconds_of([networks[-1], create("dis")]) / 2
     return Clock(config.minutes, folder, began, reserve=CONCLUDING * each)
 
 

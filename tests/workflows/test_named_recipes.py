@@ -55,3 +55,10 @@ def test_a_gpu_gets_workers_by_the_cores_and_pairs_by_the_memory(monkeypatch):
     with pretended_gpus():
         _, config = _distillation.config_of(Request({}))
     assert (config.offline, config.batch_size, config.data.workers) == (True, 4, 7) and config.pairs > 2000
+
+
+@pytest.mark.parametrize(("student", "soap"), [("raft_small", True), ("raft", False)])
+def test_a_new_ladderflow_has_its_options_and_beside_a_trained_student_its_optimiser(student, soap):
+    flags = {"teacher__name": "ladderflow", "teacher__init": "untrained", "student__name": student}
+    _, config = _distillation.config_of(Request(flags))
+    assert (config.optimiser.soap, config.teacher.options) == (soap, {"coarse_steps": 2})

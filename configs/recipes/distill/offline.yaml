@@ -5,5 +5,5 @@ score_every: 1000
 panel_every: 1000
 supervised: {exponent: 0.4, gamma: 0.55}
 optimiser: {learning_rate: 1.0e-3, orthogonal: true, constant: 0.3, weight_decay: 0.01, ema: 0.99}
-ladderflow:  # on top, where no other network learns: FastFlowNet gains nothing at this rate
+ladderflow:  # on top, where it is the one that learns: FastFlowNet gains nothing at this rate
   optimiser: {learning_rate: 3.0e-3, orthogonal: false, soap: true}
