@@ -94,7 +94,7 @@ def _as_the_speed_does(refine: bool | int | None) -> bool:
 
 def shipped_network(speed: str, network: str | None = None, **options: object) -> "FlowNetwork":
     """The network of a preset, with the weights that come with mdflow."""
-    # The one file below the commands that knows the weights: a speed is a network, so it must be able to open it.
+    # The one import of `teachers` from a room below it: a preset must be able to open its weights.
     from teachers import load
 
     chosen = preset(speed, network)
