@@ -17,7 +17,7 @@ import cv2
 import numpy as np
 import torch
 
-from mdflow.inference.refiner._ambiguities import follow_outlines, hold_overlays, undo_slips
+from mdflow.inference.refiner._ambiguities import follow_outlines, hold_overlays
 from mdflow.inference.refiner._grids import SAMPLES, affine_flow, camera_model, halved, shrunk  # noqa: F401
 from mdflow.inference.refiner._lighting import evenly_lit
 from mdflow.inference.refiner.backward import inverse, sketch_back
@@ -120,7 +120,6 @@ class Review:
         `given`: the images as they were before their light was evened.
         """
         flow, given = self.on(1, self.flow), given or self.images
-        undo_slips(self.images, flow)
         follow_outlines(self.images, self.pixels(8)[0], flow)
         hold_overlays(given, flow)
         return (with_still_ground if background == "still" else _with_moving_ground)(given, flow)

@@ -44,7 +44,7 @@ class Examples(NamedTuple):
 
 
 class Scorer(nn.Module):
-    """The plain twin of the scorer in vote.cpp; it standardises its inputs as those of `typical` (n,K,FEATURES)."""
+    """The plain twin of the scorer in fusion.h; it standardises its inputs as those of `typical` (n,K,FEATURES)."""
 
     def __init__(self, typical: Tensor, hidden: int) -> None:
         super().__init__()

@@ -1,4 +1,4 @@
-"""The plain twin of cpp/settle.cpp, which learns through the sweeps of its solver.
+"""The plain twin of the core's learned_variational.h, which learns through the sweeps of its solver.
 
 Maps are (channels,B,H,W) here, so that a layer is one product of matrices.
 """
