@@ -23,7 +23,7 @@ from mdflow.inference.refiner.pipeline import Grid, grid_of, reviewed
 from mdflow.inference.refiner.refinement import gray_levels, refine_planes
 from mdflow.kernels._core import binding
 from mdflow.kernels.review import has_review
-from mdflow.networks.network import FlowNetwork
+from mdflow.networks._own import as_flow_network
 from mdflow.ops.directions import BothDirections, JudgedDirections
 from mdflow.ops.occlusion import forward_backward
 from mdflow.ops.padding import FITS, Fit, Size, resize
@@ -35,7 +35,7 @@ PRECISIONS = {"float32": torch.float32, "bfloat16": torch.bfloat16}
 
 
 class Predictor:
-    """A network that takes images of any size.
+    """A network, ours or any `nn.Module` of two images (docs/networks.md), that takes images of any size.
 
     `speed` names a preset (mdflow.inference.presets): "fastest", "fast", "balanced" or "best". Without a `network` that
     is the one that comes with mdflow for it, else it settles the fit and the refinement, where they are not given.
@@ -62,7 +62,7 @@ class Predictor:
     @float32_by_default()
     def __init__(
         self,
-        network: FlowNetwork | None = None,
+        network: torch.nn.Module | None = None,
         fit: str | None = None,
         size: Size | None = None,
         compile: bool = False,
@@ -82,6 +82,8 @@ class Predictor:
             )
         if network is None and speed is None:
             raise InputError("A predictor needs a network or a preset; give for example speed='balanced'.")
+        if isinstance(network, torch.nn.Module) and not hasattr(network, "both_directions"):
+            network = as_flow_network(network)
         if speed is not None:
             refine = None if _as_the_speed_does(refine) else refine
             if network is None:
