@@ -31,7 +31,11 @@ BULK = (1, 99)
 
 FENCE = 1.5
 """How far beyond the bulk, in its widths, values of a gray picture still get a gray level of their own: burnt-in text
-and the sun in a thermal picture do not. Colour is of photographs, whose lamps at night count."""
+and the sun in a thermal picture do not. Colour is of photographs, whose lamps at night count. Spots on an empty
+background, as stars and fluorescent beads are, count too."""
+
+_COARSE, _TEXTURE = 6, 1.2
+"""Texture varies over so many pixels by more than so many times what neighbours do; white noise by half."""
 
 FRAMES_LOOKED_AT = 8
 
@@ -91,15 +95,32 @@ def used_range(frame: np.ndarray) -> tuple[float, float, np.dtype] | None:
         frame = frame[..., 0]
     if (frame == frame[:1, :1]).all():
         return None
-    values = cv2.medianBlur(frame if kind == np.uint16 else without_gaps(frame), 3)
-    values = values[np.isfinite(values)]
-    if kind.kind != "f":
-        values = values[(values > np.iinfo(kind).min) & (values < np.iinfo(kind).max)]
+    filled = frame if kind == np.uint16 else without_gaps(frame)
+    values = cv2.medianBlur(filled, 3)
+    known = np.isfinite(values) if kind.kind == "f" else (values > np.iinfo(kind).min) & (values < np.iinfo(kind).max)
+    values = values[known]
     if not values.size:
         return None
     low, high = (float(value) for value in np.percentile(values, BULK))
     reach = FENCE * (high - low) if frame.ndim == 2 and high > low else np.inf
+    beyond = (values < low - reach) | (values > high + reach)
+    # Burnt-in text has a single value.
+    if beyond.any() and np.ptp(values[beyond]) and _is_empty(filled.astype(np.float32)):
+        darkest, brightest = np.percentile(filled[known][beyond], (0.2, 99.8))  # the median has flattened the peaks
+        return float(min(values.min(), darkest)), float(max(values.max(), brightest)), kind
     return max(float(values.min()), low - reach), min(float(values.max()), high + reach), kind
+
+
+def _is_empty(gray: np.ndarray) -> bool:
+    """Whether nine tenths of a picture show only noise and smooth shading, so that the rest is its subject."""
+    if min(gray.shape) <= 2 * _COARSE:
+        return False
+
+    def curvature(values: np.ndarray, lag: int) -> np.ndarray:
+        return np.abs(values[::4, 2 * lag :] - 2 * values[::4, lag:-lag] + values[::4, : -2 * lag])
+
+    noise = np.percentile(curvature(gray, 1), 70)
+    return bool(np.percentile(curvature(cv2.blur(gray, (3, 3)), _COARSE), 90) <= _TEXTURE * noise)
 
 
 def without_gaps(frame: np.ndarray) -> np.ndarray:

@@ -90,3 +90,14 @@ def test_a_sequence_has_one_stretch_and_says_it_once(caplog):
         found = levels_of_sequence("thermal", 100, read)
     assert found.black == pytest.approx(20140, abs=10) and found.white == pytest.approx(21490, abs=10)
     assert [record.message for record in caplog.records] == [found.sentence("thermal")]
+
+
+@pytest.mark.parametrize(
+    ("kind", "height", "shading"), [(np.uint16, 6000, 0), (np.uint16, -6000, 0), (np.float32, 6000, 1)]
+)
+def test_a_few_spots_on_an_empty_background_are_not_clipped(kind, height, shading):
+    y, x = np.mgrid[:200, :300]
+    spots = sum(np.exp(-((x - place) ** 2 + (y - place) ** 2) / 6) for place in (50, 120))
+    frame = 20000 + shading * x + height * spots + np.random.default_rng(0).normal(0, 10, x.shape)
+    found = choose_levels([frame.astype(kind)])
+    assert found.white - found.black == pytest.approx(6000, rel=0.05)
