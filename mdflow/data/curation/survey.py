@@ -8,6 +8,7 @@ import cv2
 import numpy as np
 from tqdm import tqdm
 
+from mdflow.data.curation._small_things import contrast_of, detailed, travel
 from mdflow.errors import InputError
 
 SMALL_WIDTH = 320
@@ -15,6 +16,7 @@ SMALLEST = 32  # pixels a side: on fewer OpenCV's DIS, preset fast, ends the pro
 BORDER_EVERY = 8
 REACH = 8
 FAR_EVERY = 4
+_CALM = 1 / 256  # of the width: below such motion in REACH frames small things are looked for
 
 
 @dataclass
@@ -49,27 +51,38 @@ def survey_clip(frames: Sequence[np.ndarray], same: float, blank: float) -> Surv
     survey = Survey(*(np.full(count, start) for start in (np.inf, 0.0, np.nan, 0.0, 0.0)))
     flow_of = cv2.DISOpticalFlow_create(cv2.DISOPTICAL_FLOW_PRESET_FAST)
     distinct: deque[np.ndarray] = deque(maxlen=REACH)
+    details: deque[np.ndarray] = deque(maxlen=REACH)  # of the same frames
     seen = 0
     for number, image in readable(frames, survey.unreadable):
         gray = cv2.cvtColor(image, cv2.COLOR_RGB2GRAY)
         if number % BORDER_EVERY == 0 or survey.brightest_row is None:
             watch_borders(survey, gray)
         small = shrink(gray)
-        survey.spread[number] = small.std()
+        survey.spread[number] = contrast_of(small)
         if survey.spread[number] < blank:
             # Flow to or from an empty picture means nothing: what follows starts afresh.
             distinct.clear()
             continue
+        detail = detailed(gray)
         if distinct:
             flow = flow_of.calc(distinct[-1], small, None)
-            survey.motion[number] = fastest(flow) * gray.shape[1] / small.shape[1]
+            survey.motion[number] = _motion(flow, details[-1], detail, _CALM / REACH) * gray.shape[1]
             compare(survey, number, distinct[-1], small, flow)
         if survey.change[number] >= same:
             if len(distinct) == REACH and seen % FAR_EVERY == 0:
-                survey.far_motion[number] = fastest(flow_of.calc(distinct[0], small, None)) / small.shape[1]
+                far = _motion(flow_of.calc(distinct[0], small, None), details[0], detail, _CALM)
+                # In REACH frames a quick thing may have left the range of the search.
+                survey.far_motion[number] = far if far >= _CALM else max(far, REACH * travel(details[-1], detail))
             distinct.append(small)
+            details.append(detail)
             seen += 1
     return survey
+
+
+def _motion(flow: np.ndarray, before: np.ndarray, after: np.ndarray, calm: float) -> float:
+    """The motion as a share of the width: by the flow, or where that is below `calm`, by a small thing."""
+    motion = fastest(flow) / flow.shape[1]
+    return motion if motion >= calm else max(motion, travel(before, after))
 
 
 def readable(frames: Sequence[np.ndarray], unreadable: dict[int, str]) -> Iterator[tuple[int, np.ndarray]]:
@@ -113,7 +126,7 @@ def compare(survey: Survey, number: int, before: np.ndarray, small: np.ndarray, 
     image, flow12 = torch.from_numpy(small).float()[None, None], torch.from_numpy(flow).permute(2, 0, 1)[None]
     change = warp(image, flow12, padding="border")[0, 0].numpy() - before
     # A flash or a change of exposure is no cut: it goes with the median.
-    contrast = max(min(before.std(), small.std()), 1)
+    contrast = max(min(contrast_of(before), contrast_of(small)), 1)
     survey.residual[number] = np.abs(change - np.median(change)).mean() / contrast
 
 
