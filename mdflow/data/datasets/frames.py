@@ -2,13 +2,16 @@
 
 import logging
 import re
+from itertools import pairwise
 from pathlib import Path
 
 import numpy as np
 
 from mdflow.data.datasets.files import FileDataset, PairFiles, folders_below, list_folders, list_images, require_folder
+from mdflow.data.decoding.levels import say_once
+from mdflow.data.sequences._paired import Pair, counterparts, paired, unrelated_among
 from mdflow.data.sequences.beside import is_beside
-from mdflow.data.sequences.films import arrange, listed
+from mdflow.data.sequences.films import Film, arrange, listed
 from mdflow.data.sequences.stills import ImageFiles
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
@@ -34,10 +37,8 @@ class Frames(FileDataset):
         folders, passed_over = clip_folders(root) if self.recognises(root) else (frames_below(root), [])
         found = {folder: arrange(list_images(folder)) for folder in folders}
         pairs = [
-            PairFiles(f"{clip_name(root, folder)}/{image1.stem}", image1, image2)
-            for folder, films in found.items()
-            for film in films.films
-            for image1, image2 in film.pairs(step)
+            PairFiles(f"{clip_name(root, image1.parent)}/{image1.stem}", image1, image2)
+            for image1, image2 in _pairs_of(root, [film for films in found.values() for film in films.films], step)
         ]
         self.beside = [*passed_over, *(image for films in found.values() for image in films.left_out)]
         if self.beside:
@@ -56,6 +57,39 @@ class Frames(FileDataset):
     def lies_below(root: Path) -> bool:
         """Whether there are folders of frames further down."""
         return bool(frames_below(root))
+
+
+def _pairs_of(root: Path, films: list[Film], step: int) -> list[Pair]:
+    """The pairs of all sequences, with a sentence for whatever is not plain video."""
+    twos = list(paired(films))
+    pairs = [pair for two in twos for pair in counterparts(*two)]
+    if pairs:
+        say_once(f"{root} holds pairs, not videos: {_in_words(root, pairs[0])} are read as one, and so on.")
+    taken = {film.images[0] for two in twos for film in two}
+    videos = [film for film in films if film.images[0] not in taken]
+    gaps = [pair for film in videos for pair in sorted(set(pairwise(film.images)) - set(film.pairs()))]
+    if gaps:
+        say_once(f"{root}: no pair crosses {len(gaps)} gap(s), such as that between {_in_words(root, gaps[0])}.")
+    following = [pair for film in videos for pair in film.pairs(step)]
+    if example := unrelated_among(following):
+        say_once(
+            f"{root}: {_in_words(root, example)} and others are paired by their names, but look unrelated; "
+            "if they are, give each video or pair a folder of its own."
+        )
+    return pairs + following
+
+
+def _say_if_paired(root: Path, folders: list[Path]) -> None:
+    """Warn where folders that are about to be read as videos hold first and second frames."""
+    if two := next(paired([film for folder in folders for film in arrange(list_images(folder)).films]), None):
+        say_once(
+            f"{root}: {_in_words(root, counterparts(*two)[0])} look like a pair, but here they are read as frames of "
+            "two videos, whose pictures may be unrelated; give each pair a folder of its own."
+        )
+
+
+def _in_words(root: Path, pair: Pair) -> str:
+    return " and ".join(image.relative_to(root).as_posix() for image in pair)
 
 
 def clip_folders(root: Path) -> tuple[list[Path], list[Path]]:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from mdflow.data.datasets._left_out import frames_beside_videos, say_left_out
 from mdflow.data.datasets.files import is_image, list_images
-from mdflow.data.datasets.frames import clip_folders, folders_of_frames, frames_below
+from mdflow.data.datasets.frames import _say_if_paired, clip_folders, folders_of_frames, frames_below
 from mdflow.data.datasets.known import LABELLED, known_layout
 from mdflow.data.datasets.videos import list_videos, videos_below
 from mdflow.data.decoding.stacks import is_stack
@@ -35,6 +35,7 @@ def clips_of(source: Path) -> list[Path]:
         raise InputError(f"{source} holds no video and no image; expected videos or frames.")
     if source.is_dir():
         say_left_out(source, folders + videos)
+        _say_if_paired(source, folders)
     return folders + videos
 
 

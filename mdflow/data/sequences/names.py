@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from itertools import pairwise
 from pathlib import Path
 
+from mdflow.data.sequences._pauses import places_at, seconds_of
+
 COUNTERS = {"f", "fr", "frame", "frames", "img", "image", "im", "t", "time", "pic", "picture", "photo", "page"}
 """Words before the number that counts frames: img_t003_c01 is the fourth image of a channel."""
 
@@ -132,19 +134,24 @@ def is_date(digits: str) -> bool:
 def places_of(names: Sequence[Name]) -> list[int]:
     """Where each frame of a film stands, counted from 0: a frame that is missing leaves its place free.
 
-    The usual distance of the numbers is one place, 1, or 5 where each fifth frame was kept. Without a usual one
-    nothing is known to be missing.
+    The usual distance of the numbers is one place, 1, or 5 where each fifth frame was kept. Dates count by
+    the time between them; of uneven numbers, such as a clock's ticks, only a long pause is known.
     """
     one_after_another = list(range(len(names)))
     if len({len(name.numbers) for name in names}) > 1:
         return one_after_another
     columns = list(zip(*(name.values for name in names), strict=True))
     counting = [column for column in columns if all(one < other for one, other in pairwise(column))]
-    if date_at(names[0].numbers) is not None:
-        return one_after_another
+    date = date_at(names[0].numbers)
+    if date is not None and (seconds := seconds_of([name.numbers[date:] for name in names])):
+        return places_at(seconds, in_seconds=True)
     for column in reversed(counting):
         distances = [other - one for one, other in pairwise(column)]
         usual, count = Counter(distances).most_common(1)[0] if distances else (1, 0)
         if 2 * count > len(distances) and not any(distance % usual for distance in distances):
             return [(number - column[0]) // usual for number in column]
-    return one_after_another
+    if len(names) < 4 or not columns or len({name.texts for name in names}) > 1:
+        return one_after_another
+    # Without a number that counts, seconds and their fraction, or a day and its time, are read as one.
+    ticks = counting[0] if counting else [int("".join(name.numbers).replace("-", "")) for name in names]
+    return places_at(ticks, in_seconds=False) if list(ticks) == sorted(ticks) else one_after_another
