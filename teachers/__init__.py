@@ -1,14 +1,29 @@
 """Networks ready to teach: which release each comes from, and `load`."""
 
 from pathlib import Path
+from types import ModuleType
 
 from mdflow.errors import InputError, hint
-from mdflow.networks import NETWORKS, create
+from mdflow.networks import NETWORKS, create, options_of
+from mdflow.networks._own import is_code, refuse_own
 from mdflow.networks.checkpoint import described_in, load_weights, read_network, restore
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.unnamed import all_options
 from mdflow.system.values import named
-from teachers import deqflow, fastflownet, gma, lightflow, liteflownet2, pwcnet, raft, raft_mdflow, raft_small
+from teachers import (
+    _imported,
+    _ptlflow,
+    _torchvision,
+    deqflow,
+    fastflownet,
+    gma,
+    lightflow,
+    liteflownet2,
+    pwcnet,
+    raft,
+    raft_mdflow,
+    raft_small,
+)
 from teachers.recognise import recognised
 from teachers.release import Release, State, read_states, without_wrapper
 
@@ -28,6 +43,7 @@ RELEASES: dict[str, Release] = {
 }
 KNOWN = [*dict.fromkeys([*NETWORKS, *RELEASES])]
 WEIGHTS = Path(__file__).parent / "weights"
+_PUBLISHERS = {"torchvision": _torchvision, "ptlflow": _ptlflow}
 
 
 def load(name: str, checkpoint: str | Path | None = None, **options: object) -> FlowNetwork:
@@ -37,11 +53,18 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     without it the weights shipped with mdflow are taken. `options` are the constructor's keywords and
     replace those of the release or file. Raises InputError for an unknown name and for weights that
     cannot be read or do not fit.
+
+    `torchvision:NAME` and `ptlflow:NAME` download their publisher's weights, which `checkpoint` may choose by name.
+    `file.py:callable` and `package.module:callable` run that code: never pass a name that a stranger chose.
     """
     name = known_name(name)
-    if checkpoint is not None:
+    if checkpoint is not None and not _is_published(name):
         require_file(Path(checkpoint))
-    if checkpoint is None:
+    if name in _torchvision.RELEASES and checkpoint is not None and Path(checkpoint).is_file():
+        name = _torchvision.RELEASES[name].network
+    if is_code(name):
+        network = _source_of(name).load(name, None if checkpoint is None else Path(checkpoint), options)
+    elif checkpoint is None:
         network = load_shipped(name, options)
     elif Path(checkpoint).suffix == ".safetensors":
         network = load_own(name, Path(checkpoint), options)
@@ -56,9 +79,26 @@ def untrained(name: str, **options: object) -> FlowNetwork:
     A network's own name gives it as one trains it: what a release's weights want, such as features that are not
     normalised, would keep a new one at zero flow for thousands of steps.
     """
+    if is_code(name):
+        return _source_of(name).untrained(name, options)
     name = named(name, KNOWN)
     network, own = (name, {}) if name in NETWORKS else blueprint(name)
     return create(network, **{**own, **options})
+
+
+def _source_of(name: str) -> ModuleType:
+    """The module with `load`, `untrained` and `options_of` for a name of code."""
+    return _PUBLISHERS.get(name.partition(":")[0], _imported)
+
+
+def _is_published(name: str) -> bool:
+    """Whether another package has weights for the network."""
+    return is_code(name) and _source_of(name) is not _imported
+
+
+def _options_of(name: str) -> list[str]:
+    """The options of whatever `load` takes."""
+    return _source_of(name).options_of(name) if is_code(name) else list(options_of(blueprint(name)[0]))
 
 
 def blueprint(name: str) -> tuple[str, dict[str, object]]:
@@ -69,8 +109,11 @@ def blueprint(name: str) -> tuple[str, dict[str, object]]:
 
 def known_name(name: str) -> str:
     """The name of a network or a release as mdflow writes it; InputError if there is none such."""
+    refuse_own(name)
     meant = named(name, KNOWN)
-    if meant not in KNOWN:
+    if meant.endswith(".py"):
+        raise InputError(f"'{name}' does not say which network in the file is meant; give {name}:CLASS.")
+    if meant not in KNOWN and not is_code(meant):
         raise InputError(f"Unknown network '{name}': {hint(name, KNOWN)}")
     return meant
 
@@ -118,6 +161,7 @@ def restore_named(
     for recorded_name, recorded, state in found:
         if recorded_name == expected:
             return restore(recorded_name, recorded, state, options, path)
+    refuse_own(found[0][0])
     raise InputError(f"'{path}' holds the network '{found[0][0]}', expected '{expected}'.")
 
 

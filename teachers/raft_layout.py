@@ -20,11 +20,27 @@ PATTERNS = {
     r"(?:attn|att)\.to_qk\.": "update.aggregation.query_key.",
     r"(?:update_block\.)?mask\.": "upsampling.weights.",
 }
+_TORCHVISION = {  # its keys to those of RAFT's authors, one substitution after the other
+    r"^feature_encoder\.": "fnet.",
+    r"^context_encoder\.": "cnet.",
+    r"net\.conv\.": "net.conv2.",
+    r"convnormrelu\.": "convnormrelu1.",
+    r"convnormrelu(\d)\.0\.": r"conv\1.",
+    r"convnormrelu(\d)\.1\.": r"norm\1.",
+    r"motion_encoder\.conv(c|f)(?:orr|low)(\d)\.0\.": r"encoder.conv\1\2.",
+    r"motion_encoder\.conv\.0\.": "encoder.conv.",
+    r"recurrent_block\.convgru(\d)\.conv([zrq])\.": r"gru.conv\2\1.",
+    r"^mask_predictor\.convrelu\.0\.": "mask.0.",
+    r"^mask_predictor\.conv\.": "mask.2.",
+}
 GATE = re.compile(r"update_block\.gru\.convz(\d?)\.weight")
 
 
 def convert_raft(state: State, context: int) -> State:
-    """RAFT's keys to ours; `context` is the number of context channels that enter the gated unit."""
+    """The keys of RAFT's authors, or of torchvision, to ours; `context`: its channels in the gated unit."""
+    if any(key.startswith("feature_encoder.") for key in state):
+        for pattern, replacement in _TORCHVISION.items():
+            state = {re.sub(pattern, replacement, key): value for key, value in state.items()}
     state = fuse_gates(state, context)
     # The release lists a shortcut's norm twice, as norm3 and as downsample.1; the second is loaded last.
     state = {key.replace(".downsample.", ".shortcut."): value for key, value in state.items() if ".norm3." not in key}

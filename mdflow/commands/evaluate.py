@@ -32,8 +32,8 @@ from mdflow.evaluation.metrics import HOW_AVERAGED
 from mdflow.evaluation.submission import SUBMISSIONS, write_submission
 from mdflow.inference.adapted import is_run
 from mdflow.inference.presets import preset
-from mdflow.networks import options_of
 from mdflow.reports.tables import ERRORS, LABEL_FREE, REGIONS, figure_table
+from teachers import _options_of
 
 if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor
@@ -229,7 +229,7 @@ def own_options(options: list[str], names: list[str]) -> dict[str, list[str]]:
     if not options:
         return {name: [] for name in names}  # a network in an ONNX file may have any name
     keys = {option: parse_option(option)[0] for option in options}
-    known = {name: options_of(name) for name in names}
+    known = {name: _options_of(name) for name in names}
     for key in keys.values():
         if not any(key in own for own in known.values()):
             has = "; ".join(f"'{name}' has {', '.join(own) or 'none'}" for name, own in known.items())

@@ -2,6 +2,7 @@
 
 import weakref
 from collections.abc import Callable, Iterable
+from contextlib import AbstractContextManager, nullcontext
 from typing import NamedTuple
 
 import torch
@@ -13,9 +14,11 @@ from torch.utils.flop_counter import FlopCounterMode
 
 from mdflow.kernels.native import without_kernels
 from mdflow.networks import create, options_of
+from mdflow.networks._own import is_code
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.correlation import backend
 from mdflow.ops.padding import Size
+from teachers import untrained
 
 # What decides by the images what is computed, made to compute its most: RAFT's costs on demand, DEQ-Flow's early end.
 COUNTED = {"correlation": "all_pairs", "tolerance": 0.0}
@@ -34,7 +37,7 @@ def measure_cost(name: str, options: dict[str, object], size: Size) -> Cost:
 
     Raises InputError for an unknown name or option, and for a size off the network's stride.
     """
-    with FakeTensorMode():
+    with _counting(name):
         network = countable(name, options)
         parameters = sum(parameter.numel() for parameter in network.parameters())
         if not parameters:
@@ -44,8 +47,15 @@ def measure_cost(name: str, options: dict[str, object], size: Size) -> Cost:
     return Cost(parameters, multiply_adds, network.stride)
 
 
+def _counting(name: str) -> AbstractContextManager[object]:
+    """Within, our networks have shapes and no values; other code may need the values."""
+    return nullcontext() if is_code(name) else FakeTensorMode()
+
+
 def countable(name: str, options: dict[str, object]) -> FlowNetwork:
     """The network in evaluation mode, with those of the options COUNTED that it has."""
+    if is_code(name):
+        return untrained(name, **options).eval()
     known = options_of(name)
     most = {option: value for option, value in COUNTED.items() if option in known}
     return create(name, **{**options, **most}).eval()
@@ -76,7 +86,7 @@ def block_costs(name: str, options: dict[str, object], size: Size) -> tuple[dict
     A block is a child of the network; what the network computes outside of them is "elsewhere". The memory is that of
     PyTorch without gradients, weights and images left out, RAFT's with the costs of all pairs.
     """
-    with FakeTensorMode():
+    with _counting(name):
         network = countable(name, options)
         images = torch.empty(2, 1, 3, *size)
         memory = PeakMemory()

@@ -1,6 +1,8 @@
 """A user's own `nn.Module` under the contract of our networks."""
 
+import threading
 from collections.abc import Sequence
+from typing import Any
 
 import torch
 from torch import Tensor, nn
@@ -9,7 +11,10 @@ from mdflow.errors import InputError
 from mdflow.networks.network import Features, FlowNetwork
 
 STRIDE = 64  # of a module that states none: enough for a pyramid of six levels
-PREFIX = "module."  # of the wrapper's keys; files have the module's own
+OWN = "own network"  # what a name of code in a file of weights is read as, so that nothing can import it
+
+# Validation calls a network from several threads, and a module may keep state in a call, as torchvision's RAFT does.
+one_at_a_time = threading.RLock()
 
 
 class OwnNetwork(FlowNetwork):
@@ -44,11 +49,19 @@ class OwnNetwork(FlowNetwork):
         span = self.white - self.black
         return [image1 * span + self.black], [image2 * span + self.black]
 
+    def call(self, image1: Tensor, image2: Tensor) -> object:
+        """What the module returns."""
+        return self.module(image1, image2)
+
     def estimate(self, features1: Features, features2: Features) -> list[Tensor]:
         """The module's flows; InputError if it gives something else."""
         batch, _, height, width = features1[0].shape
-        result = self.module(features1[0], features2[0])
-        flows = list(result) if isinstance(result, list | tuple) else [result]
+        if torch.compiler.is_compiling():
+            result = self.call(features1[0], features2[0])
+        else:
+            with one_at_a_time:
+                result = self.call(features1[0], features2[0])
+        flows: list[Any] = list(result) if isinstance(result, list | tuple) else [result]
         are_flows = all(isinstance(one, Tensor) and one.dim() == 4 and one.shape[:2] == (batch, 2) for one in flows)
         if not (flows and are_flows and flows[-1].shape[2:] == (height, width)):
             raise InputError(
@@ -65,6 +78,20 @@ def as_flow_network(module: nn.Module) -> FlowNetwork:
     if not isinstance(module, nn.Module):
         raise InputError(f"Expected a network, an instance of torch.nn.Module; got {module!r:.80}.")
     return OwnNetwork(module, f"{type(module).__module__}:{type(module).__qualname__}", {})
+
+
+def holder_of_weights(network: FlowNetwork) -> nn.Module:
+    """The module whose state dict a file holds: the user's own, so that it loads without mdflow too."""
+    return network.module if isinstance(network, OwnNetwork) else network
+
+
+def refuse_own(name: str) -> None:
+    """InputError for the name that weights of the user's code are read with."""
+    if name == OWN:
+        raise InputError(
+            "These weights are of a network outside mdflow, and code is never imported because a file names it; "
+            "name it yourself, as in --network FILE.py:CALLABLE=WEIGHTS or --network ptlflow:NAME=WEIGHTS."
+        )
 
 
 def is_code(name: str) -> bool:

@@ -3,6 +3,7 @@
 import hashlib
 import json
 from pathlib import Path
+from typing import cast
 
 import torch
 from safetensors import SafetensorError, safe_open
@@ -11,6 +12,7 @@ from torch import Tensor
 
 from mdflow.errors import InputError
 from mdflow.networks import create
+from mdflow.networks._own import OWN, holder_of_weights, is_code, refuse_own
 from mdflow.networks.network import NOTE, FlowNetwork
 from mdflow.networks.quantized import quantized_like
 from mdflow.networks.unnamed import all_options
@@ -22,7 +24,9 @@ def save_network(path: Path, network: FlowNetwork, half: bool = False) -> None:
 
     `half` stores the weights in half precision, as shipped ones are; they load as float32 all the same.
     """
-    state = {key: value.detach().cpu().contiguous() for key, value in network.state_dict().items()}
+    weights = holder_of_weights(network).state_dict()
+    # Copies: safetensors refuses a tensor that two layers share.
+    state = {key: value.detach().cpu().contiguous().clone() for key, value in weights.items()}
     if half:
         state = {key: value.half() if value.is_floating_point() else value for key, value in state.items()}
     write_whole(path, save(state, metadata=network.description() | {"sha256": digest(state)}))
@@ -44,6 +48,7 @@ def restore(
     Raises InputError if the weights do not fit, or if there is no such network: it blames the file where that is so
     with the recorded options alone.
     """
+    refuse_own(name)
     chosen = {**recorded, **options}
     try:
         network = create(name, **chosen)
@@ -58,14 +63,20 @@ def restore(
     return network
 
 
-def read_network(path: Path) -> tuple[str, dict[str, object], dict[str, Tensor]]:
-    """(network name, all constructor options, state dict) of a file written by save_network."""
+def _read_file(path: Path) -> tuple[dict[str, str], dict[str, Tensor]]:
+    """The metadata and tensors of any .safetensors file."""
     try:
         with safe_open(path, framework="pt") as file:
             description = file.metadata() or {}
             state = {key: file.get_tensor(key) for key in file.keys()}  # noqa: SIM118
     except (OSError, SafetensorError) as error:
         raise InputError(f"Cannot read the weights '{path}': {error}.") from error
+    return description, state
+
+
+def read_network(path: Path) -> tuple[str, dict[str, object], dict[str, Tensor]]:
+    """(network name, all constructor options, state dict) of a file written by save_network."""
+    description, state = _read_file(path)
     if not {"network", "options"} <= description.keys():
         raise InputError(f"'{path}' does not say which network it holds; expected a file written by mdflow.")
     if description.get("sha256", known := digest(state)) != known:  # files of earlier versions have none
@@ -81,7 +92,7 @@ def read_description(description: dict[str, str], path: Path) -> tuple[str, dict
         raise InputError(f"'{path}' has options that cannot be read; expected a file written by mdflow.") from error
     if not isinstance(options, dict):
         raise InputError(f"'{path}' has options that cannot be read; expected a file written by mdflow.")
-    return name, all_options(name, options)
+    return OWN if is_code(name) else name, all_options(name, options)
 
 
 def described_in(state: dict[str, Tensor], path: Path) -> list[tuple[str, dict[str, object], dict[str, Tensor]]]:
@@ -112,8 +123,9 @@ def load_weights(network: FlowNetwork, state: dict[str, Tensor], path: Path) -> 
 
     Convolutions that are quantised in the state become so in the network (mdflow.networks.quantized).
     """
-    quantized_like(network, state)
-    expected = network.state_dict()
+    holder = holder_of_weights(network)
+    quantized_like(cast(FlowNetwork, holder), state)
+    expected = holder.state_dict()
     problems = {
         "missing": [key for key in expected if key not in state],
         "unexpected": [key for key in state if key not in expected],
@@ -125,8 +137,8 @@ def load_weights(network: FlowNetwork, state: dict[str, Tensor], path: Path) -> 
     }
     found = [f"{kind}: {', '.join(keys)}" for kind, keys in problems.items() if keys]
     if found:
-        raise InputError(f"The weights in '{path}' do not fit {type(network).__name__}; {'; '.join(found)}.")
-    network.load_state_dict(state)
+        raise InputError(f"The weights in '{path}' do not fit {type(holder).__name__}; {'; '.join(found)}.")
+    holder.load_state_dict(state)
 
 
 fit_weights = load_weights  # its name in release 0.1

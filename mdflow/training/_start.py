@@ -10,9 +10,10 @@ from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset
 from mdflow.data.tolerant import Tolerant
 from mdflow.errors import InputError
+from mdflow.networks._own import check_crop, is_code
 from mdflow.networks.network import FlowNetwork
 from mdflow.training.devices import pick_device
-from teachers import has_shipped, load, untrained
+from teachers import _is_published, has_shipped, load, untrained
 
 
 def make_network(config: NetworkConfig, run: RunConfig) -> FlowNetwork:
@@ -26,21 +27,18 @@ def make_network(config: NetworkConfig, run: RunConfig) -> FlowNetwork:
         network = untrained(config.name, **config.options)
     else:
         network = load(config.name, None if start == SHIPPED else start, **config.options)
-    if not any(parameter.requires_grad for parameter in network.parameters()):
+    only_teaches = config is getattr(run, "student", None) and getattr(run, "student_steps", None) == 0
+    if not only_teaches and not any(parameter.requires_grad for parameter in network.parameters()):
         raise InputError(f"'{config.name}' has no weights to train; choose another network.")
-    height, width = run.augment.crop
-    if height % network.stride or width % network.stride:
-        raise InputError(
-            f"The crop {height}x{width} does not fit '{config.name}'; give a --size of multiples of {network.stride}."
-        )
-    return network.to(pick_device(run.device))
+    check_crop(network.to(pick_device(run.device)), run.augment.crop)
+    return network
 
 
 def start_of(config: NetworkConfig) -> str:
     """Where the network's weights come from: a file, SHIPPED or UNTRAINED."""
     start = str(config.init)
     if start == AUTO:
-        start = SHIPPED if has_shipped(config.name) else UNTRAINED
+        start = SHIPPED if has_shipped(config.name) or _is_published(config.name) else UNTRAINED
     return start
 
 
@@ -48,6 +46,10 @@ def origin_of(config: NetworkConfig) -> str:
     """Where the network's weights come from, for people."""
     start = start_of(config)
     words = {UNTRAINED: "scratch", SHIPPED: "the shipped weights", _FROM_TEACHER: "the teacher's weights"}
+    if _is_published(config.name):
+        words[SHIPPED] = "the published weights"
+    elif is_code(config.name):
+        words[UNTRAINED] = words[SHIPPED] = "the weights that its code gives it"
     return f"from {words.get(start, start)}"
 
 

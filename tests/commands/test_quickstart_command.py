@@ -1,6 +1,5 @@
 """`mdflow quickstart` at a few steps."""
 
-
 import pytest
 
 from mdflow.commands import main, quickstart

@@ -1,6 +1,5 @@
 """A stopped run of the earlier `mdflow quickstart` goes on as it began."""
 
-
 from argparse import Namespace
 
 import pytest
