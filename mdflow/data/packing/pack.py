@@ -4,6 +4,7 @@ import json
 import multiprocessing
 from collections.abc import Iterator
 from concurrent.futures import Future, ProcessPoolExecutor
+from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -13,6 +14,7 @@ from tqdm import tqdm
 from mdflow.data.packing.packed import DESCRIPTION, arrays_of, open_store, sample_key
 from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
+from mdflow.system._spawning import can_spawn, spawning
 
 if TYPE_CHECKING:
     import lmdb
@@ -84,7 +86,7 @@ def write(store: "lmdb.Environment", contents: dict[bytes, bytes]) -> None:
 
 def read_in_order(dataset: Dataset, indices: list[int], workers: int) -> Iterator[tuple[int, Sample]]:
     """The samples with their indices, read by as many processes; 0 means in this one."""
-    if workers < 1:
+    if workers < 1 or not can_spawn(dataset):
         yield from ((index, dataset[index]) for index in indices)
         return
     # Spawned: a forked process inherits the locks of OpenCV's threads, and waits for them for ever.
@@ -93,7 +95,9 @@ def read_in_order(dataset: Dataset, indices: list[int], workers: int) -> Iterato
         waiting: list[tuple[int, Future]] = []
         try:
             for index in indices:
-                waiting.append((index, pool.submit(held_sample, index)))
+                # The pool starts a process whenever none is idle, so with the first samples.
+                with spawning(dataset) if index in indices[: WAITING * workers] else nullcontext():
+                    waiting.append((index, pool.submit(held_sample, index)))
                 if len(waiting) >= WAITING * workers:
                     first, future = waiting.pop(0)
                     yield first, future.result()

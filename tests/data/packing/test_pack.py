@@ -1,4 +1,5 @@
 import pickle
+import subprocess
 import sys
 
 import numpy as np
@@ -136,3 +137,10 @@ def test_packing_without_lmdb_is_said(tmp_path, monkeypatch):
     monkeypatch.setitem(sys.modules, "lmdb", None)
     with pytest.raises(InputError, match=r"pip install .*lmdb"):
         pack(Few(), "source", tmp_path / "packed.lmdb", workers=1)
+
+
+@pytest.mark.slow
+def test_a_script_without_a_main_guard_runs_once(tmp_path):
+    script = tmp_path / "script.py"
+    script.write_text("from mdflow.data.packing.pack import read_in_order\nprint(*read_in_order('ab', [1], 1))\n")
+    assert subprocess.check_output([sys.executable, script], text=True, timeout=100) == "(1, 'b')\n"
