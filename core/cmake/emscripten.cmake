@@ -11,7 +11,7 @@ function(mdflow_module target source)
   target_link_libraries(${target} PRIVATE mdflow)
   target_link_options(${target} PRIVATE --no-entry -sMODULARIZE -sEXPORT_NAME=createMdflow -sFILESYSTEM=0
     -sEXPORTED_FUNCTIONS=_mdflow_create,_mdflow_compute,_mdflow_destroy,_mdflow_preset,_mdflow_instructions,_mdflow_version,_malloc,_free
-    -sEXPORTED_RUNTIME_METHODS=UTF8ToString,stringToUTF8)
+    -sEXPORTED_RUNTIME_METHODS=UTF8ToString,stringToUTF8,HEAPU8,HEAPU16,HEAPU32,HEAPF32)
 endfunction()
 
 file(CONFIGURE OUTPUT module.cpp CONTENT "")
