@@ -4,7 +4,9 @@ include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
 string(COMPARE EQUAL "${CMAKE_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}" alone)
-option(BUILD_SHARED_LIBS "A shared library in place of a static one" OFF)
+if(alone)  # inside a project it would set the default of all libraries
+  option(BUILD_SHARED_LIBS "A shared library in place of a static one" OFF)
+endif()
 option(MDFLOW_SCALAR "Use no special instructions of any processor" OFF)
 option(MDFLOW_TESTS "Build the tests, which ctest runs" ${alone})
 if(alone AND NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
@@ -24,15 +26,20 @@ add_library(mdflow::mdflow ALIAS mdflow)
 target_include_directories(mdflow PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
                                          $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 target_compile_features(mdflow PRIVATE cxx_std_17)
-target_compile_options(mdflow PRIVATE -Wall -Wno-psabi -fno-trapping-math -fno-math-errno -ffp-contract=fast)
+# These follow the flags of an enclosing project, and so overrule them. Only a Debug build of the library alone is slow.
+set(arithmetic $<$<NOT:$<AND:${alone},$<CONFIG:Debug>>>:-O3> -fno-fast-math -fno-unsafe-math-optimizations)
+list(JOIN arithmetic " " arithmetic)  # as one option, or CMake drops those that the project has named before
+target_compile_options(mdflow PRIVATE "SHELL:${arithmetic} -fno-trapping-math -fno-math-errno -ffp-contract=fast"
+                                      $<IF:${alone},-Wall,-w> -Wno-psabi)
 target_compile_definitions(mdflow PRIVATE $<$<BOOL:${MDFLOW_SCALAR}>:MDFLOW_SCALAR>
                                           $<$<BOOL:${BUILD_SHARED_LIBS}>:MDFLOW_EXPORTS>)
-set_target_properties(mdflow PROPERTIES CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
+set_target_properties(mdflow PROPERTIES CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON UNITY_BUILD OFF)
 
 if(EMSCRIPTEN)
   include(cmake/emscripten.cmake)
 else()
   set_target_properties(mdflow PROPERTIES POSITION_INDEPENDENT_CODE ON)
+  target_compile_options(mdflow PRIVATE -fexceptions)
   # What a program in C must add to a static library.
   set(runtime ${CMAKE_CXX_IMPLICIT_LINK_LIBRARIES})
   list(FILTER runtime INCLUDE REGEX "^(stdc\\+\\+|c\\+\\+|m)$")
@@ -40,7 +47,7 @@ else()
   list(TRANSFORM runtime PREPEND -l)
   list(APPEND runtime -pthread)
   if(BUILD_SHARED_LIBS)
-    target_link_options(mdflow PRIVATE -pthread)
+    target_link_options(mdflow PRIVATE -pthread "SHELL:${arithmetic}")  # or loading it flushes the host's denormals
   else()
     target_link_libraries(mdflow INTERFACE ${runtime})
     list(JOIN runtime " " MDFLOW_RUNTIME)
@@ -62,6 +69,7 @@ endif()
 set_target_properties(mdflow PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION 0)
 install(TARGETS mdflow EXPORT mdflow)
 install(FILES include/mdflow.h TYPE INCLUDE)
+install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/licenses/mdflow)
 install(EXPORT mdflow NAMESPACE mdflow:: FILE mdflowConfig.cmake DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/mdflow)
 write_basic_package_version_file(mdflowConfigVersion.cmake COMPATIBILITY SameMinorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/mdflowConfigVersion.cmake DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/mdflow)

@@ -7,9 +7,9 @@ cd "$(dirname "$0")/.."
 build=$(realpath -m "${BUILD:-build/machines}")
 export NODE_PATH=${NODE_PATH:-/usr/share/nodejs} WINEPREFIX=$build/wine WINEDEBUG=-all WINEDLLOVERRIDES="mscoree,mshtml="
 
-# NAME, then CMake's options.
+# NAME, then CMake's options. $project: one that takes the core in.
 tested() {
-    cmake -S core -B "$build/$1" -G Ninja "${@:2}"
+    cmake -S "${project:-core}" -B "$build/$1" -G Ninja "${@:2}"
     cmake --build "$build/$1" -j 1
     ctest --test-dir "$build/$1" --verbose --no-tests=error
 }
@@ -48,7 +48,7 @@ machine() {
             if [ "$(uname -m)" = x86_64 ]; then  # a processor of 2003 ends a program at any later instruction
                 (cd core/tests && MDFLOW_EXPECT=sse2 qemu-x86_64 -cpu Opteron_G1 "$build/native/tests/test_flows")
             fi ;;
-        scalar) MDFLOW_EXPECT=scalar tested scalar -DMDFLOW_SCALAR=ON ;;
+        scalar) MDFLOW_EXPECT=scalar project=core/tests/enclosing tested scalar -DMDFLOW_SCALAR=ON ;;
         arm64) MDFLOW_EXPECT=neon crossed arm64 Linux aarch64 aarch64-linux-gnu-% "qemu-aarch64;-L;/usr/aarch64-linux-gnu" ;;
         windows) crossed windows Windows AMD64 x86_64-w64-mingw32-%-posix wine ;;
         wasm)

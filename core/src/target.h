@@ -6,6 +6,10 @@
 #include "mdflow.h"
 #include "model.h"
 
+#if defined(__FAST_MATH__) || __FINITE_MATH_ONLY__
+#error "mdflow marks unknown flow by NaN: put -fno-fast-math behind -ffast-math, -ffinite-math-only or -Ofast for its files"
+#endif
+
 #if defined(__x86_64__) && !defined(MDFLOW_SCALAR) && !defined(MDFLOW_ONE_TARGET) && !defined(__AVX2__)
 #define MDFLOW_DISPATCH
 #endif
