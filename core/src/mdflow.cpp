@@ -2,14 +2,18 @@
 
 #include "mdflow.h"
 
+#include <cfenv>
 #include <cstring>
 #include <new>
 #include <system_error>
-#include <thread>
 
 #include "failure.h"
 #include "target.h"
 #include "team.h"
+
+#ifndef __OPTIMIZE__
+#pragma message "mdflow is compiled without optimisation, and will be about 20 times slower than with -O3"
+#endif
 
 using namespace mdflow;
 
@@ -35,8 +39,18 @@ template <class... Values> void require(bool holds, const char *format, Values..
     if (!holds) throw Failure(MDFLOW_BAD_ARGUMENT, format, values...);
 }
 
+// The host may round otherwise, or trap on NaN. It gets its own modes and flags back.
+class DefaultFloats {
+    std::fenv_t before;
+
+  public:
+    DefaultFloats() { std::fegetenv(&before), std::fesetenv(FE_DFL_ENV); }
+    ~DefaultFloats() { std::fesetenv(&before); }
+};
+
 template <class Work> mdflow_status guarded(mdflow_error *error, Work work)
 {
+    const DefaultFloats floats;
     const auto told = [&](const Failure &failure) {
         if (error) *error = failure.error;
         return failure.status;
@@ -93,7 +107,7 @@ int threads_of(int asked)
 #if defined(__EMSCRIPTEN__) && !defined(__EMSCRIPTEN_PTHREADS__)
     return 1;
 #else
-    return asked ? asked : std::clamp<int>(std::thread::hardware_concurrency(), 1, 8);
+    return asked;
 #endif
 }
 

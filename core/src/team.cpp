@@ -7,8 +7,14 @@
 #include <new>
 #include <thread>
 
+#include "cores.h"
+
 #ifdef _WIN32
 #include <windows.h>
+#else
+#include <pthread.h>
+#include <signal.h>
+#include <unistd.h>
 #endif
 
 namespace mdflow {
@@ -53,6 +59,29 @@ thread_local Heap *heap = nullptr;
 thread_local Team::State *led = nullptr;
 #endif
 
+#if defined(_WIN32) || defined(__EMSCRIPTEN__)
+long this_process() { return 0; }  // nothing forks
+struct BlockedSignals {};
+#else
+long this_process() { return getpid(); }
+
+// Threads that start while it lives never take a signal that is meant for the host. Their own faults still reach its
+// handlers.
+class BlockedSignals {
+    sigset_t before;
+
+  public:
+    BlockedSignals()
+    {
+        sigset_t blocked;
+        sigfillset(&blocked);
+        for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS}) sigdelset(&blocked, fault);
+        pthread_sigmask(SIG_BLOCK, &blocked, &before);
+    }
+    ~BlockedSignals() { pthread_sigmask(SIG_SETMASK, &before, nullptr); }
+};
+#endif
+
 }  // namespace
 
 struct Team::State {
@@ -61,6 +90,8 @@ struct Team::State {
         std::atomic<unsigned> round{0};  // the last in which it was taken
     };
     const int size;
+    const bool crowded;  // it has more threads than cores
+    const long process = this_process();
     const std::unique_ptr<Share[]> shares{new Share[size]};
     std::vector<std::thread> helpers;
     std::mutex mutex;
@@ -72,7 +103,7 @@ struct Team::State {
     const void *with = nullptr;
     int count = 0;
 
-    explicit State(int size) : size(size) {}
+    State(int size, int cores) : size(size), crowded(size > cores) {}
     ~State()
     {
         announce([&] { ended = true; });
@@ -87,10 +118,11 @@ struct Team::State {
         changed.notify_all();
     }
 
-    // Tasks follow each other closely, and to wake a sleeper takes longer than many of them.
+    // Tasks follow each other closely, and to wake a sleeper takes longer than many of them. But in a crowded team a
+    // thread that spins keeps the core from the one that it waits for.
     template <class Holds> void await(Holds holds)
     {
-        const auto end = std::chrono::steady_clock::now() + std::chrono::microseconds(500);
+        const auto end = std::chrono::steady_clock::now() + std::chrono::microseconds(crowded ? 0 : 500);
         while (!holds() && std::chrono::steady_clock::now() < end) continue;
         if (holds()) return;
         std::unique_lock<std::mutex> lock(mutex);
@@ -117,12 +149,23 @@ struct Team::State {
     }
 };
 
-Team::Team(int threads) : state(new State(threads))
+Team::Team(int threads) : asked(threads)
 {
-    for (int share = 1; share < threads; share++) state->helpers.emplace_back(&State::help, state.get(), share);
+    constexpr int ENOUGH = 8;
+    const int cores = threads == 1 ? 1 : allowed_cores();
+    state.reset(new State(threads ? threads : std::min(cores, ENOUGH), cores));
+    [[maybe_unused]] const BlockedSignals blocked{};
+    for (int share = 1; share < state->size; share++) state->helpers.emplace_back(&State::help, state.get(), share);
 }
 
-Team::~Team() = default;
+Team::~Team()
+{
+    if (!inherited()) return;
+    release_memory();
+    (void)state.release();  // its threads are the parent's: to join them, or to destroy what they wait on, never ends
+}
+
+bool Team::inherited() const { return state->process != this_process(); }
 
 void Team::release_memory()
 {
@@ -131,6 +174,7 @@ void Team::release_memory()
 
 Team::Lead::Lead(Team &team) : mode(float_mode())
 {
+    if (team.inherited()) Team(team.asked).state.swap(team.state);
     led = team.state.get(), heap = &led->shares[0].heap;
     set_float_mode(FLUSH_TO_ZERO);
 }

@@ -15,11 +15,13 @@ namespace mdflow {
 class Team {
   public:
     struct State;
-    explicit Team(int threads);  // the caller is one of them; throws std::bad_alloc or std::system_error
+    // The caller is one of the threads; 0: one for each allowed core. Throws std::bad_alloc or std::system_error.
+    explicit Team(int threads);
     ~Team();
     void release_memory();
 
     // While it lives, the calling thread leads the team: the functions below and `own_heap` may be called.
+    // After a fork it starts the threads anew, and throws as the team does.
     class Lead {
         uint64_t mode;
 
@@ -29,7 +31,10 @@ class Team {
     };
 
   private:
+    const int asked;
     std::unique_ptr<State> state;
+
+    bool inherited() const;  // by a fork, which copies no threads
 };
 
 int threads();  // 1 within a task

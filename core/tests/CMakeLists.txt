@@ -1,5 +1,8 @@
-foreach(name flows interface memory)
+foreach(name flows interface memory host)
   if(name STREQUAL memory AND (APPLE OR BUILD_SHARED_LIBS))  # it takes the library's malloc by the linker's --wrap
+    continue()
+  endif()
+  if(name STREQUAL host AND (CMAKE_CROSSCOMPILING OR NOT CMAKE_SYSTEM_NAME STREQUAL Linux))
     continue()
   endif()
   add_executable(test_${name} ${name}.cpp)

@@ -59,17 +59,13 @@ class Context:
         library.mdflow_compute.argtypes = c_void_p, POINTER(Image), POINTER(Image), c_void_p, c_void_p, c_char_p
         library.mdflow_preset.restype = library.mdflow_instructions.restype = c_char_p
         library.mdflow_destroy.restype = None
-        self.options = options
-        self.create()
+        self.lock, self.process = threading.Lock(), os.getpid()
+        self.call("mdflow_create", byref(options), byref(self.handle))
         self.preset = library.mdflow_preset(self.handle).decode()
         self.instructions = library.mdflow_instructions(self.handle).decode()
 
-    def create(self) -> None:
-        self.handle, self.lock, self.process = c_void_p(), threading.Lock(), os.getpid()
-        self.call("mdflow_create", byref(self.options), byref(self.handle))
-
-    def __del__(self, process=os.getpid) -> None:
-        if self.handle and self.process == process():  # a forked process would wait for threads that it has not
+    def __del__(self) -> None:
+        if self.handle:
             self.library.mdflow_destroy(self.handle)
 
     def call(self, function: str, *arguments: object) -> None:
@@ -88,8 +84,8 @@ class Context:
         flow: np.ndarray | None = None,
     ) -> list[np.ndarray]:
         """The `wanted` of OUTPUTS for two uint8 images. `flow`: a C-contiguous float32 array (H,W,2) to write to."""
-        if self.process != os.getpid():  # forked, without the context's threads
-            self.create()
+        if self.process != os.getpid():  # forked, perhaps while another thread held the lock
+            self.lock, self.process = threading.Lock(), os.getpid()
         one, two = (rows_of(image) for image in images)
         size = one.shape[:2]
         if before is not None:
