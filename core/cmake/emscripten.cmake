@@ -10,7 +10,7 @@ function(mdflow_module target source)
   set_target_properties(${target} PROPERTIES OUTPUT_NAME mdflow)
   target_link_libraries(${target} PRIVATE mdflow)
   target_link_options(${target} PRIVATE --no-entry -sMODULARIZE -sEXPORT_NAME=createMdflow -sFILESYSTEM=0
-    -sEXPORTED_FUNCTIONS=_mdflow_create,_mdflow_compute,_mdflow_destroy,_mdflow_preset,_mdflow_instructions,_mdflow_version,_malloc,_free
+    -sEXPORTED_FUNCTIONS=_mdflow_create,_mdflow_create_ex,_mdflow_compute,_mdflow_compute_ex,_mdflow_destroy,_mdflow_preset,_mdflow_instructions,_mdflow_version,_malloc,_free
     -sEXPORTED_RUNTIME_METHODS=UTF8ToString,stringToUTF8,HEAPU8,HEAPU16,HEAPU32,HEAPF32)
 endfunction()
 

@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "failure.h"
+#include "levels.h"
 #include "target.h"
 #include "team.h"
 
@@ -111,30 +112,80 @@ int threads_of(int asked)
 #endif
 }
 
-void check_image(const mdflow_image *image, int which)
+// Of a caller whose header may be a later one. When a struct gains a field, its sizes so far must pass too.
+template <class Args> const Args &checked_args(const Args *args)
 {
-    require(image && image->pixels, "Image %d or its pixels are NULL; give both frames.", which);
-    const int width = image->width, height = image->height, format = image->format;
+    constexpr size_t LARGEST = 4096;
+    require(args, "The arguments are NULL; give the address of their struct.");
+    require(args->struct_size >= sizeof(Args) && args->struct_size <= LARGEST,
+            "struct_size is %.0f; set it to the sizeof of its struct, %d.", double(args->struct_size), int(sizeof(Args)));
+    const char *bytes = reinterpret_cast<const char *>(args);
+    require(std::all_of(bytes + sizeof(Args), bytes + args->struct_size, [](char byte) { return !byte; }),
+            "The arguments set a field that mdflow " MDFLOW_VERSION " does not have; leave it 0, or link a later library.");
+    return *args;
+}
+
+// With its stride filled in.
+mdflow_image checked_image(mdflow_image image, int which)
+{
+    constexpr int BYTES[] = {1, 3, 3, 4, 4, 2, 4};  // of a pixel, by format
+    require(image.pixels, "Image %d or its pixels are NULL; give both frames.", which);
+    const int width = image.width, height = image.height, format = image.format;
     require(std::min(width, height) >= 1 && std::max(width, height) <= MDFLOW_MAX_SIDE &&
                 int64_t(width) * height <= MDFLOW_MAX_PIXELS,
             "Image %d is %d wide and %d high; expected sides of 1 to %d and at most %d pixels.", which, width, height,
             MDFLOW_MAX_SIDE, MDFLOW_MAX_PIXELS);
-    require(format >= MDFLOW_GRAY && format <= MDFLOW_BGRA,
-            "Image %d has the format %d; expected MDFLOW_GRAY, _RGB, _BGR, _RGBA or _BGRA.", which, format);
-    const int row = width * (format == MDFLOW_GRAY ? 1 : format < MDFLOW_RGBA ? 3 : 4);
-    require(image->stride >= size_t(row) && image->stride <= size_t(PTRDIFF_MAX / height),
-            "Image %d has a stride of %.0f; expected the bytes from one row down to the next, at least %d.", which,
-            double(Index(image->stride)), row);
+    require(format >= MDFLOW_GRAY && format <= MDFLOW_GRAY_FLOAT,
+            "Image %d has the format %d; expected MDFLOW_GRAY, _RGB, _BGR, _RGBA, _BGRA, _GRAY16 or _GRAY_FLOAT.", which,
+            format);
+    const int row = width * BYTES[format];
+    if (!image.stride) image.stride = row;
+    require(image.stride >= size_t(row) && image.stride <= size_t(PTRDIFF_MAX / height),
+            "Image %d has a stride of %.0f; expected the bytes from one row down to the next, at least %d, or 0.", which,
+            double(Index(image.stride)), row);
+    return image;
 }
+
+void compute(mdflow_context &context, const mdflow_compute_args &args)
+{
+    mdflow_image images[] = {checked_image(args.image1, 1), checked_image(args.image2, 2)};
+    const auto &[one, two] = images;
+    const mdflow_outputs &outputs = args.outputs;
+    require(one.width == two.width && one.height == two.height,
+            "Both images must have the same size, got widths of %d and %d and heights of %d and %d.", one.width, two.width,
+            one.height, two.height);
+    require(one.format == two.format || std::max(one.format, two.format) < MDFLOW_GRAY16,
+            "The images differ in depth; give both in 8 bits, both in 16, or both as floats.");
+    require((!args.black && !args.white) || (args.black < args.white && std::isfinite(double(args.white) - args.black)),
+            "Black is %g and white %g; expected finite values with black below white, or both 0.", args.black, args.white);
+    require(outputs.flow || outputs.occlusion || outputs.confidence || outputs.backward_flow || outputs.backward_occlusion ||
+                outputs.backward_confidence,
+            "All outputs are NULL; give an array for the flow.");
+    if (context.width != one.width || context.height != one.height) context.team.release_memory();
+    context.width = one.width, context.height = one.height;
+    const Team::Lead lead(context.team);
+    Buffer<uint8_t> stretched;
+    if (one.format == MDFLOW_GRAY16) stretched = to_8_bits<uint16_t>(images, {args.black, args.white});
+    if (one.format == MDFLOW_GRAY_FLOAT) stretched = to_8_bits<float>(images, {args.black, args.white});
+    context.target.compute({context.model, one, two, args.before, outputs, context.still_background});
+}
+
+template <class Struct> Struct or_zeros(const Struct *given) { return given ? *given : Struct{}; }
 
 }  // namespace
 
 mdflow_status mdflow_create(const mdflow_options *options, mdflow_context **context, mdflow_error *error)
 {
+    const mdflow_create_args args = {sizeof args, or_zeros(options)};
+    return mdflow_create_ex(&args, context, error);
+}
+
+mdflow_status mdflow_create_ex(const mdflow_create_args *args, mdflow_context **context, mdflow_error *error)
+{
     return guarded(error, [&] {
         require(context, "The place for the context is NULL; give the address of a pointer.");
         *context = nullptr;
-        const mdflow_options given = options ? *options : mdflow_options{};
+        const mdflow_options &given = checked_args(args).options;
         require(given.background == MDFLOW_STILL || given.background == MDFLOW_MOVING,
                 "The background is %d; expected MDFLOW_STILL or MDFLOW_MOVING.", given.background);
         *context = new mdflow_context{target_of(given.instructions), model_of(given), given.background == MDFLOW_STILL,
@@ -145,19 +196,15 @@ mdflow_status mdflow_create(const mdflow_options *options, mdflow_context **cont
 mdflow_status mdflow_compute(mdflow_context *context, const mdflow_image *image1, const mdflow_image *image2,
                              const float *before, const mdflow_outputs *outputs, mdflow_error *error)
 {
+    const mdflow_compute_args args = {sizeof args, or_zeros(image1), or_zeros(image2), before, or_zeros(outputs), 0, 0};
+    return mdflow_compute_ex(context, &args, error);
+}
+
+mdflow_status mdflow_compute_ex(mdflow_context *context, const mdflow_compute_args *args, mdflow_error *error)
+{
     const mdflow_status status = guarded(error, [&] {
         require(context, "The context is NULL; make one with mdflow_create.");
-        check_image(image1, 1), check_image(image2, 2);
-        require(image1->width == image2->width && image1->height == image2->height,
-                "Both images must have the same size, got widths of %d and %d and heights of %d and %d.", image1->width,
-                image2->width, image1->height, image2->height);
-        require(outputs && (outputs->flow || outputs->occlusion || outputs->confidence || outputs->backward_flow ||
-                            outputs->backward_occlusion || outputs->backward_confidence),
-                "All outputs are NULL; give an array for the flow.");
-        if (context->width != image1->width || context->height != image1->height) context->team.release_memory();
-        context->width = image1->width, context->height = image1->height;
-        const Team::Lead lead(context->team);
-        context->target.compute({context->model, *image1, *image2, before, *outputs, context->still_background});
+        compute(*context, checked_args(args));
     });
     if (status == MDFLOW_NO_MEMORY) context->team.release_memory();
     return status;
@@ -169,4 +216,4 @@ const char *mdflow_preset(const mdflow_context *context) { return context ? cont
 
 const char *mdflow_instructions(const mdflow_context *context) { return context ? context->target.name : ""; }
 
-const char *mdflow_version(void) { return "0.1.0"; }
+const char *mdflow_version(void) { return MDFLOW_VERSION; }

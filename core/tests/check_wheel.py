@@ -3,6 +3,7 @@
 python core/tests/check_wheel.py
 """
 
+import importlib.metadata
 import importlib.util
 import os
 import pickle
@@ -42,6 +43,16 @@ class Wheel(unittest.TestCase):
         for views in ([one[5:99, 7:120] for one in RGB], [one[::-1, :, 1] for one in RGB], [one[:1] for one in RGB]):
             assert np.array_equal(self.dis.calc(*views), self.dis.calc(*(one.copy() for one in views)))
         assert np.array_equal(self.dis.both(*BGR).backward_flow, self.dis.calc(*BGR[::-1]))
+
+    def test_gray_of_16_bits_and_floats(self):
+        gray = [one[..., 1] for one in RGB]
+        for kind in ("u2", ">u2", "i2", "f4", "f8"):
+            deep = [(7000 + 2.0 * one).astype(kind) for one in gray]
+            assert np.array_equal(DenseFlow("fast", levels=(7000, 7510)).calc(*deep), self.dis.calc(*gray))
+            assert np.median(np.abs(self.dis.both(*deep).flow - self.dis.calc(*gray))) < 0.05
+
+    def test_it_has_its_licence(self):
+        assert "LICENSE" in [file.name for file in importlib.metadata.files("mdflow-core")]
 
     def test_a_flow_that_is_given_takes_the_result(self):
         for given in (np.zeros((150, 203, 2), np.float32), np.zeros((150, 203, 2), np.float32, order="F")):

@@ -57,12 +57,17 @@ void bad_frames()
                std::strstr(fast.error.text, words);
     };
     const uint8_t *pixels = frames.two.pixels;
-    const std::pair<mdflow_image, const char *> wrong[] = {
-        {{nullptr, 40, 30, 40}, "NULL"},         {{pixels, 0, 30, 40}, "0 wide"},
-        {{pixels, 40, -1, 40}, "-1 high"},       {{pixels, MDFLOW_MAX_SIDE + 1, 1, 40000}, "sides of 1 to"},
-        {{pixels, 9000, 9000, 9000}, "at most"}, {{pixels, 40, 30, 119, MDFLOW_RGB}, "stride of 119"},
-        {{pixels, 40, 30, size_t(-40)}, "-40"},  {{pixels, 40, 30, 200, 5}, "format 5"},
-        {{pixels, 41, 30, 200}, "same size"}};
+    const std::pair<mdflow_image, const char *> wrong[] = {{{nullptr, 40, 30, 40}, "NULL"},
+                                                           {{pixels, 0, 30, 40}, "0 wide"},
+                                                           {{pixels, 40, -1, 40}, "-1 high"},
+                                                           {{pixels, MDFLOW_MAX_SIDE + 1, 1, 40000}, "sides of 1 to"},
+                                                           {{pixels, 9000, 9000, 9000}, "at most"},
+                                                           {{pixels, 40, 30, 119, MDFLOW_RGB}, "stride of 119"},
+                                                           {{pixels, 40, 30, size_t(-40)}, "-40"},
+                                                           {{pixels, 40, 30, 200, 7}, "format 7"},
+                                                           {{pixels, 40, 30, 40, MDFLOW_GRAY16}, "at least 80"},
+                                                           {{pixels, 40, 30, 0, MDFLOW_GRAY_FLOAT}, "differ in depth"},
+                                                           {{pixels, 41, 30, 200}, "same size"}};
     for (const auto &[image, words] : wrong) CHECK(says(&image, &outputs, words));
     CHECK(says(nullptr, &outputs, "NULL") && says(&frames.two, nullptr, "outputs") && says(&frames.two, &none, "outputs"));
     CHECK(mdflow_compute(nullptr, &frames.one, &frames.two, nullptr, &outputs, nullptr) == MDFLOW_BAD_ARGUMENT);
@@ -79,7 +84,7 @@ std::vector<float> flow_as(int format, const std::vector<int> &channels)
         const mdflow_image &from = i ? frames.two : frames.one;
         for (int pixel = 0; pixel < 67 * 40; pixel++)
             for (const int c : channels) bytes[i].push_back(from.pixels[pixel / 67 * from.stride + pixel % 67 * 3 + c]);
-        images[i] = {bytes[i].data(), 67, 40, 67 * channels.size(), format};
+        images[i] = {bytes[i].data(), 67, 40, 0, format};
     }
     return Context("fast").flow(images[0], images[1]);
 }
@@ -91,6 +96,45 @@ void formats()
     CHECK(flow_as(MDFLOW_BGR, {2, 1, 0}) == flow && flow_as(MDFLOW_RGB, {2, 1, 0}) != flow);
     CHECK(flow_as(MDFLOW_RGBA, {0, 1, 2, 1}) == flow && flow_as(MDFLOW_BGRA, {2, 1, 0, 0}) == flow);
     CHECK(flow_as(MDFLOW_GRAY, {1}) == flow_as(MDFLOW_RGB, {1, 1, 1}));
+}
+
+// Their green as numbers from `black` on, in steps of `unit`, at an odd address.
+template <class Number> void deep_gray(int format, float black, float unit)
+{
+    const Frames frames(67, 40);
+    std::vector<uint8_t> bytes(1 + 2 * 67 * 40 * sizeof(Number));
+    for (int i = 0; i < 2 * 67 * 40; i++) {
+        const mdflow_image &from = i < 67 * 40 ? frames.one : frames.two;
+        const Number value = black + unit * from.pixels[i / 67 % 40 * from.stride + i % 67 * 3 + 1];
+        std::memcpy(&bytes[1 + i * sizeof value], &value, sizeof value);
+    }
+    const mdflow_image one = {&bytes[1], 67, 40, 0, format}, two = {&bytes[1 + bytes.size() / 2], 67, 40, 0, format};
+    Context fast("fast", 2);
+    std::vector<float> flow = fast.flow(one, two), expected = flow_as(MDFLOW_GRAY, {1});
+    double off = 0;
+    for (size_t i = 0; i < flow.size(); i++) off += std::abs(flow[i] - expected[i]) / flow.size();
+    CHECK(off < 0.1);
+    mdflow_compute_args args = {sizeof args, one, two, nullptr, {flow.data()}, black, black + 255 * unit};
+    CHECK(mdflow_compute_ex(fast.context, &args, nullptr) == MDFLOW_OK && flow == expected);
+    for (const float white : {black, NAN, INFINITY})
+        args.white = white, CHECK(mdflow_compute_ex(fast.context, &args, nullptr) == MDFLOW_BAD_ARGUMENT);
+}
+
+void structs_of_a_later_header()
+{
+    struct {
+        mdflow_create_args known;
+        size_t added;
+    } args = {{sizeof args, {"fast"}}, 0};
+    mdflow_context *context;
+    mdflow_error error;
+    CHECK(mdflow_create_ex(&args.known, &context, &error) == MDFLOW_OK && !std::strcmp(mdflow_preset(context), "fast"));
+    CHECK(mdflow_compute_ex(context, nullptr, &error) == MDFLOW_BAD_ARGUMENT);
+    mdflow_destroy(context);
+    args.added = 1;
+    CHECK(mdflow_create_ex(&args.known, &context, &error) && !context && std::strstr(error.text, "later library"));
+    args.known.struct_size = 0;
+    CHECK(mdflow_create_ex(&args.known, &context, &error) && std::strstr(error.text, "struct_size is 0"));
 }
 
 void sizes_in_a_video()
@@ -120,4 +164,8 @@ void both_ways()
     CHECK(std::count(&hidden[70 * 128 + 60], &hidden[70 * 128 + 75], 255) > 0);  // before the patch, which moves left
 }
 
-int main() { bad_options(), weights(), bad_frames(), formats(), sizes_in_a_video(), both_ways(); }
+int main()
+{
+    bad_options(), weights(), bad_frames(), formats(), sizes_in_a_video(), both_ways(), structs_of_a_later_header();
+    deep_gray<uint16_t>(MDFLOW_GRAY16, 29000, 3), deep_gray<float>(MDFLOW_GRAY_FLOAT, -0.01f, 1e-4f);
+}

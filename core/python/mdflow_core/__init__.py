@@ -55,8 +55,10 @@ class DenseFlow:
     """Dense flow between uint8 images in gray (H,W), BGR (H,W,3) or BGRA; with `rgb`, red comes first.
 
     speed: "fastest", "fast", "balanced" or "best"; by default "balanced", or the one that `weights` has.
-    weights: a file of `mdflow export --speed`, or its bytes. threads: 0 for one a core, up to 8.
+    weights: a file of `mdflow export --speed`, or its bytes. threads: 0 for one for each allowed core, up to 8.
     background: whether one of an even colour stands "still" or is "moving" with the things on it.
+    levels: black and white of gray images in 16 bits or floats, which are stretched to 8 bits; by default the range
+    that each pair uses.
     Raises ValueError for bad arguments and weights, MemoryError where memory runs out.
     """
 
@@ -67,8 +69,12 @@ class DenseFlow:
         threads: int = 0,
         background: str = "still",
         rgb: bool = False,
+        levels: tuple[float, float] | None = None,
     ) -> None:
-        self._arguments = speed, weights, threads, background, rgb
+        if levels is not None and np.shape(levels) != (2,):
+            raise ValueError(f"Expected the levels as (black, white), got {levels!r}.")
+        self._levels = None if levels is None else (float(levels[0]), float(levels[1]))
+        self._arguments = speed, weights, threads, background, rgb, levels
         self._blue_first, self._settings = not rgb, dict(_DIS_SETTINGS)
         self.collectGarbage()
         self.speed: str = self._context.preset
@@ -84,7 +90,8 @@ class DenseFlow:
         fits = isinstance(given, np.ndarray) and given.shape == (*np.shape(images[0])[:2], 2)
         takes_result = fits and given is flow and given.dtype == np.float32 and given.flags.writeable
         place = given if takes_result and given.flags.carray else None
-        (found,) = self._context.compute(images, self._blue_first, before=given if fits else None, flow=place)
+        before = given if fits else None
+        (found,) = self._context.compute(images, self._blue_first, before=before, flow=place, levels=self._levels)
         if takes_result and place is None:
             flow[:] = found
         if _is_umat(flow):
@@ -93,7 +100,8 @@ class DenseFlow:
 
     def both(self, I0: Any, I1: Any) -> BothWays:
         """The flow both ways with occlusion and confidence, as arrays."""
-        return BothWays(*self._context.compute([_array(I0), _array(I1)], self._blue_first, tuple(OUTPUTS)))
+        images = [_array(I0), _array(I1)]
+        return BothWays(*self._context.compute(images, self._blue_first, tuple(OUTPUTS), levels=self._levels))
 
     def collectGarbage(self) -> None:
         """Free the working memory, which otherwise stays for the next frames."""

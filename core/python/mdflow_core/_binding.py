@@ -6,12 +6,12 @@ import ctypes
 import os
 import threading
 from collections.abc import Sequence
-from ctypes import POINTER, byref, c_char_p, c_int, c_size_t, c_void_p
+from ctypes import byref, c_char_p, c_float, c_int, c_size_t, c_void_p
 
 import numpy as np
 
 BACKGROUNDS = ("still", "moving")
-GRAY, RGB, BGR, RGBA, BGRA = range(5)
+GRAY, RGB, BGR, RGBA, BGRA, GRAY16, GRAY_FLOAT = range(7)
 NO_MEMORY = 3
 KINDS = {"flow": ((2,), np.float32), "occlusion": ((), np.uint8), "confidence": ((), np.float32)}
 OUTPUTS = {way + name: kind for way in ("", "backward_") for name, kind in KINDS.items()}
@@ -32,6 +32,16 @@ class Options(ctypes.Structure):
 
 class Image(ctypes.Structure):
     _fields_ = (("pixels", c_void_p), ("width", c_int), ("height", c_int), ("stride", c_size_t), ("format", c_int))
+
+
+class ComputeArgs(ctypes.Structure):
+    _fields_ = (
+        ("struct_size", c_size_t),
+        ("images", Image * 2),
+        ("before", c_void_p),
+        ("outputs", c_void_p * len(OUTPUTS)),
+        ("levels", c_float * 2),
+    )
 
 
 class Context:
@@ -56,7 +66,6 @@ class Context:
             options.buffer, options.buffer_size = weights, len(weights)
         elif weights is not None:
             options.file = os.fsencode(weights)
-        library.mdflow_compute.argtypes = c_void_p, POINTER(Image), POINTER(Image), c_void_p, c_void_p, c_char_p
         library.mdflow_preset.restype = library.mdflow_instructions.restype = c_char_p
         library.mdflow_destroy.restype = None
         self.lock, self.process = threading.Lock(), os.getpid()
@@ -82,8 +91,9 @@ class Context:
         wanted: Sequence[str] = ("flow",),
         before: np.ndarray | None = None,
         flow: np.ndarray | None = None,
+        levels: tuple[float, float] | None = None,
     ) -> list[np.ndarray]:
-        """The `wanted` of OUTPUTS for two uint8 images. `flow`: a C-contiguous float32 array (H,W,2) to write to."""
+        """The `wanted` of OUTPUTS for two images. `flow`: a C-contiguous float32 array (H,W,2) to write to."""
         if self.process != os.getpid():  # forked, perhaps while another thread held the lock
             self.lock, self.process = threading.Lock(), os.getpid()
         one, two = (rows_of(image) for image in images)
@@ -95,9 +105,11 @@ class Context:
         found = {name: np.empty(size + OUTPUTS[name][0], OUTPUTS[name][1]) for name in wanted}
         if flow is not None:
             found["flow"] = flow
-        outputs = (c_void_p * len(OUTPUTS))(*(found[name].ctypes.data if name in found else None for name in OUTPUTS))
+        outputs = tuple(found[name].ctypes.data if name in found else None for name in OUTPUTS)
         start = None if before is None else before.ctypes.data
-        self.call("mdflow_compute", self.handle, described(one, blue_first), described(two, blue_first), start, outputs)
+        pair = described(one, blue_first), described(two, blue_first)
+        arguments = ComputeArgs(ctypes.sizeof(ComputeArgs), pair, start, outputs, levels or (0, 0))
+        self.call("mdflow_compute_ex", self.handle, byref(arguments))
         return [found[name] for name in wanted]
 
 
@@ -111,20 +123,27 @@ def takes(height: int, width: int) -> bool:
 
 
 def rows_of(image: np.ndarray) -> np.ndarray:
-    """An image as (H,W,C) with no gaps in its rows: a crop is not copied."""
-    if not isinstance(image, np.ndarray) or image.dtype != np.uint8:
+    """An image as (H,W,C) of uint8, uint16 or float32 with no gaps in its rows: a crop is not copied."""
+    if not isinstance(image, np.ndarray) or image.dtype.kind not in "uif":
         given = f"{image.dtype} array" if isinstance(image, np.ndarray) else type(image).__name__
-        raise ValueError(f"Expected uint8 images, got {given}.")
+        raise ValueError(f"Expected uint8 images, or gray ones of integers or floats, got {given}.")
     pixels = image[..., None] if image.ndim == 2 else image
     if pixels.ndim != 3 or pixels.shape[2] not in (1, 3, 4):
         raise ValueError(f"Expected an image (H,W) in gray, or (H,W,3) or (H,W,4) in colour, got {image.shape}.")
     if not takes(*pixels.shape[:2]):
         raise ValueError(f"Expected sides of 1 to {MAX_SIDE} and at most {MAX_PIXELS} pixels, got {image.shape}.")
-    plain = pixels[0].flags.c_contiguous and pixels.strides[0] >= pixels[0].size
+    if pixels.dtype != np.uint8:
+        if pixels.shape[2] > 1:
+            raise ValueError(
+                f"Expected uint8 for images in colour, got {image.dtype}; convert them to that, or to gray."
+            )
+        pixels = pixels.astype(np.uint16 if pixels.dtype.type is np.uint16 else np.float32, copy=False)
+    plain = pixels[0].flags.c_contiguous and pixels.strides[0] >= pixels[0].nbytes
     return pixels if plain else pixels.copy(order="C")
 
 
 def described(pixels: np.ndarray, blue_first: bool) -> Image:
     height, width, channels = pixels.shape
-    layout = GRAY if channels == 1 else (RGB if channels == 3 else RGBA) + blue_first
+    gray = {1: GRAY, 2: GRAY16, 4: GRAY_FLOAT}[pixels.itemsize]
+    layout = gray if channels == 1 else (RGB if channels == 3 else RGBA) + blue_first
     return Image(pixels.ctypes.data, width, height, pixels.strides[0], layout)
