@@ -104,10 +104,23 @@ def test_any_number_of_threads_gives_the_same(on_threads):
 
 
 @needs_kernels
-def test_what_points_out_of_the_frame_reads_nothing_beyond_it():
+@pytest.mark.parametrize("motion", [(3, 3), (-3, -3), (40, 0), (0, -25), (1e9, -1e9)])
+def test_what_points_out_of_the_frame_reads_nothing_beyond_it(motion):
+    gray1, gray2, _ = scene(20, 30)
+    flow = torch.tensor(motion).float()[:, None, None].expand(2, 20, 30)
+    memory = torch.full((5, 20, 30), torch.nan)  # a read before or behind image 2 spoils the result
+    memory[2] = gray2
+    found = refine_flow(gray1, memory[2], flow, 1, 1).numpy()
+    assert found == pytest.approx(plain(gray1, gray2, flow, 1, 1), rel=1e-4, abs=2e-3)
+
+
+@needs_kernels
+@pytest.mark.parametrize("length", [-1e30, torch.inf, torch.nan])
+def test_a_flow_without_an_end_spoils_no_distant_row(length):
     gray1, gray2, flow = scene(20, 30)
-    flow[:, :5], flow[:, 5:9], flow[:, 9:12] = 1e9, -1e30, float("inf")
-    refine_flow(gray1, gray2, flow, 1, 1)
+    expected = refine_flow(gray1, gray2, flow, 1, 1)
+    flow[:, :5] = length
+    assert torch.equal(refine_flow(gray1, gray2, flow, 1, 1)[:, 12:], expected[:, 12:])
 
 
 def test_shapes_that_do_not_fit_are_refused():
