@@ -221,21 +221,23 @@ inline bool shows_motion(const Picture &one, const Picture &two, const float *fl
     return 5 * moved < 4 * stood;
 }
 
-// No motion in a flow (height, width, 2) on one even colour that lies around all things.
+// No motion in a flow (height, width, 2) on one even colour that lies around all things; some if they are many.
 inline void still_background(const Picture &one, const Picture &two, float *flow)
 {
-    constexpr int THINGS = 16;
+    constexpr int THINGS = 16, CROWD = 64;
     if (std::min(one.height, one.width) < WIDE) return;
     const std::optional<Colours> colours = background_colours(one);
     if (!colours || !background_colours(two)) return;
     const Mask even = mask_of(one, *colours).counted(1, 5);
-    if (things_on(even) > THINGS) return;
+    const float kept = std::max(things_on(even) - THINGS, 0) / float(CROWD - THINGS);
+    if (kept >= 1) return;
     const Mask wide = even.counted(WIDE / 2, WIDE * WIDE).counted(WIDE / 2, 1);
     for (int y = 0; y < wide.rows; y++) wide.flood(y, 0, 0), wide.flood(y, wide.columns - 1, 0);
     for (int x = 0; x < wide.columns; x++) wide.flood(0, x, 0), wide.flood(wide.rows - 1, x, 0);
     if (shows_motion(one, two, flow, wide)) return;
     for (Index i = 0; i < Index(wide.rows) * wide.columns; i++)
-        if (wide.values[i] == 2) flow[2 * i] = flow[2 * i + 1] = 0;
+        if (wide.values[i] == 2)
+            for (const Index at : {2 * i, 2 * i + 1}) flow[at] = kept ? kept * flow[at] : 0;
 }
 
 // A grid plus ever coarser and fainter copies of it, so that each value reaches every place.

@@ -13,6 +13,7 @@ AROUND, EACH_SIDE = 0.75, 0.2  # shares of the frame's border that a ground cove
 NOISE = 4.0  # a ground may vary by so many deviations of its noise
 EVEN, NOISIEST = 2, 10  # gray levels: the least and the most that this allows
 THINGS = 16  # more, such as particles, cells or stars, show a motion that goes on between them
+_CROWD = 64  # things: up to so many the ground keeps a growing share of that motion, so that one more changes little
 WIDE = 33  # pixels: narrower gaps move with what is around them
 _COARSER = 0.25  # a moving ground counts things that are twice as far off by so much, area for area
 FITS_BETTER = 0.8  # times the misfit of no motion: then the ground has a faint pattern that moves
@@ -54,10 +55,11 @@ def with_still_ground(images: Sequence[np.ndarray], flow: np.ndarray) -> np.ndar
         return flow
     first, second = (cv2.blur(image, (3, 3)) for image in images)
     even = cv2.medianBlur(cv2.inRange(first, *colours), 3)
-    if things_on(even) <= THINGS:
+    kept = max(things_on(even) - THINGS, 0) / (_CROWD - THINGS)
+    if kept < 1:
         ground = outside(even)
         if not shows_motion(first, second, flow, ground):
-            np.copyto(flow, 0, where=ground)
+            np.copyto(flow, kept * flow if kept else 0, where=ground)
     return flow
 
 

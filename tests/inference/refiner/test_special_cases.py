@@ -53,14 +53,19 @@ def sky():
     return ground
 
 
-def particles():
-    spots = np.random.default_rng(0).random(SIZE) < 0.001
-    return np.dstack([3000 * cv2.GaussianBlur(spots.astype(float), (0, 0), 1.3)] * 3)
-
-
-@pytest.mark.parametrize("ground", [sky(), particles(), texture(SIZE, 0, contrast=6)], ids=["sky", "spots", "faint"])
+@pytest.mark.parametrize("ground", [sky(), texture(SIZE, 0, contrast=6)], ids=["sky", "faint"])
 def test_what_is_no_blank_ground_moves_with_the_camera(ground):
     assert np.array_equal(with_still_ground(on(ground, pan=8), everywhere()), everywhere())
+
+
+def test_the_more_spots_the_more_the_ground_moves_with_them():
+    image, speeds = np.zeros((240, 320, 3), np.uint8), []
+    for y, x in 40 + 24 * np.indices((7, 10)).reshape(2, -1).T:
+        image[y : y + 3, x : x + 3] = 255
+        flow = with_still_ground([image, np.roll(image, (8, 8), (0, 1))], np.full((2, 240, 320), 8, np.float32))
+        assert flow[0, y, x] == 8
+        speeds.append(flow[0, 5, 5])
+    assert speeds[15] == 0 and speeds[-1] == 8 and np.abs(np.diff(speeds)).max() < 0.2
 
 
 def test_a_part_of_a_thing_that_has_the_grounds_colour_moves_with_it():
