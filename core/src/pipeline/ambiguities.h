@@ -3,7 +3,6 @@
 
 #pragma once
 
-#include "camera.h"
 #include "special_cases.h"
 
 namespace mdflow {
@@ -17,7 +16,7 @@ struct Place {
 };
 
 constexpr Place WAYS[] = {{0, 1}, {0, -1}, {1, 0}, {-1, 0}};
-constexpr int FEWEST = 24;                  // cells of a region
+constexpr int FEWEST = 128;                 // cells of a region
 constexpr int SAME = 12, NOISE_LEVELS = 8;  // gray levels
 
 // Cells of a mask that are joined by their sides.
@@ -99,42 +98,6 @@ inline float green_misfit(const Picture &one, const Picture &two, Place at, floa
     const uint32_t *corner = two.row(top) + left;
     const float above = along(corner), under = along(corner + two.width);
     return std::abs(above + (row - top) * (under - above) - channel(one.row(at.y)[at.x], 1));
-}
-
-// Gives the camera's motion to regions that fit it as well as their own, and nothing between: their pattern repeats.
-inline void undo_slips(const Picture &one, const Picture &two, float *flow)
-{
-    const auto own = [&](Index y, int x) { return flow + 2 * (y * one.width + x); };
-    if (std::min(one.height, one.width) <= 12) return;
-    const Grid cells(2, (one.height + 3) / 8, (one.width + 3) / 8, 8);
-    const Camera fit(cells.filled(2, [&](int part, int y, float *to) {
-        for (int x = 0; x < cells.columns; x++) to[x] = own(8 * y + 4, 8 * x + 4)[part] / 8;
-    }));
-    const auto camera = [of = fit.factors](int part, int y, int x) {
-        return 8 * of[part] + of[2 + part] * (x - 4) + of[4 + part] * (y - 4);
-    };
-    const Mask off{cells.rows, cells.columns};
-    for (int y = 0; y < off.rows; y++)
-        for (int x = 0; x < off.columns; x++) {
-            const auto apart = [&](int i) { return std::abs(8 * cells.row(i, y)[x] - camera(i, 8 * y + 4, 8 * x + 4)); };
-            off.row(y)[x] = apart(0) + apart(1) > 4;
-        }
-    each_region(off, [&](const Region &region) {
-        double of_own = 0, between = 0, of_camera = 0;
-        int seen = 0;
-        region.each_cell([&](Place cell) {
-            const Place at{8 * cell.y + 3 * cell.x % 5, 8 * cell.x + 3 * cell.y % 5};
-            const auto misfit = [&, u = own(at.y, at.x)[0], v = own(at.y, at.x)[1]](float share) {
-                return green_misfit(one, two, at, u + share * (camera(0, at.y, at.x) - u),
-                                    v + share * (camera(1, at.y, at.x) - v));
-            };
-            const float three[] = {misfit(0), misfit(0.38f), misfit(1)};
-            if (std::min({three[0], three[1], three[2]}) >= 0)
-                of_own += three[0], between += three[1], of_camera += three[2], seen++;
-        });
-        if (seen < FEWEST || of_camera >= std::min(of_own + 0.05 * between, 0.2 * between)) return;
-        region.each_pixel(8, 1, one, [&](int y, int x) { own(y, x)[0] = camera(0, y, x), own(y, x)[1] = camera(1, y, x); });
-    });
 }
 
 // Points at which the colour of a region ends.

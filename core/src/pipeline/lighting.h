@@ -57,6 +57,18 @@ inline Grid light_samples(const Picture &picture)
     return samples;
 }
 
+// The mean step between neighbours in the rows of that lattice, in gray levels.
+inline float contrast_of(const Picture &picture)
+{
+    const int down = parts_of(picture.height, LATTICE), steps = picture.width - 1;
+    int sum = 0, count = 0;
+    for (int y = down / 2; y < picture.height; y += down, count += steps) {
+        const uint32_t *row = picture.row(y);
+        for (int x = 0; x < steps; x++) sum += std::abs(channel_sum(row + x + 1, 1) - channel_sum(row + x, 1));
+    }
+    return sum / (3.f * count);
+}
+
 // Each level of row y becomes the least of itself times gains(y)[0], itself times gains(y)[1] plus `lift`, and 255.
 template <class Gains> Picture scaled(const Picture &picture, int lift, Gains gains)
 {
@@ -147,7 +159,7 @@ inline Picture toned(const Picture &picture, float gain, float raised)
 // The frames without a change of exposure or rolling bands, brighter if they are dim; none for one that stays as it is.
 inline std::array<std::optional<Frame>, 2> evenly_lit(Frame &one, Frame &two)
 {
-    constexpr float SUSPECT = 0.5f;
+    constexpr float SUSPECT = 0.5f, CONTRAST = 6;
     std::array<std::optional<Frame>, 2> lit;
     if (std::min(one.height, one.width) < 64) return lit;
     const Grid changes = light_samples(one.whole()), second = light_samples(two.whole());
@@ -160,7 +172,9 @@ inline std::array<std::optional<Frame>, 2> evenly_lit(Frame &one, Frame &two)
     const float exposure = exposed ? within(rows.middle, -MOST_CHANGE, MOST_CHANGE) : 0;
     const float gains[] = {std::exp(std::max(exposure, 0.f)), std::exp(std::max(-exposure, 0.f))};
     const float level = gains[1] * median_of(int(second.cells()), [&](int i) { return second[0][i]; });
-    const float wanted = std::min(MIDDLE_LEVEL / std::max(level, 1.f), +BRIGHTEST), raised = wanted < 1.25f ? 1 : wanted;
+    const float contrast = gains[1] * contrast_of(two.whole());
+    const float wanted = std::min({MIDDLE_LEVEL / std::max(level, 1.f), CONTRAST / std::max(contrast, 1.f), +BRIGHTEST});
+    const float raised = wanted < 1.25f ? 1 : wanted;
     if (gains[0] * raised > 1) mended = toned(mended.pixels ? mended : one.whole(), gains[0], raised);
     if (mended.pixels) lit[0].emplace(std::move(mended));
     if (gains[1] * raised > 1) lit[1].emplace(toned(two.whole(), gains[1], raised));

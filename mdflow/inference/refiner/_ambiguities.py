@@ -9,13 +9,10 @@ from collections.abc import Iterator, Sequence
 import cv2
 import numpy as np
 
-from mdflow.inference.refiner._grids import affine_flow, camera_model
 from mdflow.inference.refiner.special_cases import pixels_at
 
 WAYS = np.array([(0, 1), (0, -1), (1, 0), (-1, 0)])  # down and right
-FEWEST = 24  # cells of a region
-SLIP = 4.0  # pixels: the shortest period of a pattern
-BETWEEN = 0.38  # of the way from one motion to another: no small number of periods puts a third fit there
+FEWEST = 128  # cells of a region: in photographs the learned steps know smaller ones better than their outlines do
 FLAT, SAME, SHARP = 3, 12, 36  # gray levels: between cells of one colour, between its pixels, and across an outline
 POINTS, FARTHEST, REACH = 96, 16, 3  # at most on an outline; pixels to it from a flat cell; and around it
 LATTICE = 4 * (np.indices((17, 17)).reshape(2, -1).T - 8)  # shifts to try where the flow on an outline is of no use
@@ -45,24 +42,6 @@ def pixels_around(cells: tuple[np.ndarray, np.ndarray], side: int, more: int, si
 def unlike(one: np.ndarray, other: np.ndarray) -> np.ndarray:
     """The largest difference of the channels of colours."""
     return np.asarray(np.abs(one.astype(np.int16) - other).max(-1))
-
-
-def undo_slips(images: Sequence[np.ndarray], flow: np.ndarray) -> None:
-    """Give the camera's motion to regions that fit it as well as their own, and none between: their pattern repeats."""
-    cells = flow[:, 4::8, 4::8]
-    if min(cells.shape[1:]) < 2:
-        return
-    corner, across, downwards = 8 * camera_model(cells / 8)
-    model = np.array([corner - (across + downwards) / 2, across / 8, downwards / 8])
-    camera = affine_flow(model, flow.shape[1:])
-    for rows, columns in regions_of(np.abs(cells - camera[:, 4::8, 4::8]).sum(0) > SLIP):
-        y, x = 8 * rows + 3 * columns % 5, 8 * columns + 3 * rows % 5  # out of step with any pattern
-        own, other = flow[:, y, x], camera[:, y, x]
-        misfits = np.array([_misfit(images, y, x, own + share * (other - own)) for share in (0, BETWEEN, 1)])
-        seen = np.isfinite(misfits).all(0)
-        of_own, between, of_camera = misfits[:, seen].sum(1)
-        if seen.sum() >= FEWEST and of_camera < min(of_own + 0.05 * between, 0.2 * between):
-            np.copyto(flow, camera, where=pixels_around((rows, columns), 8, 1, flow.shape[1:]))
 
 
 def _misfit(images: Sequence[np.ndarray], y: np.ndarray, x: np.ndarray, motions: np.ndarray) -> np.ndarray:

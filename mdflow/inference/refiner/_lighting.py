@@ -19,6 +19,7 @@ EXPOSURE, MOST = 0.01, 1.4  # logarithms of ratios: the least that is divided ou
 BANDS = 0.012  # the least by which the logarithms of rows differ under bands of light
 SUSPECT, CERTAIN = 0.5, 2.0  # times their scatter within a row: without any motion, and along the camera's
 MIDDLE, DIM, BRIGHTEST = 110, 1.25, 6.0  # the median is raised to that level, by a factor between these two
+CONTRAST = 6.0  # gray levels from pixel to pixel, as in daylight: to raise frames beyond it only enlarges their noise
 KNEE = 170  # gray levels: above it the factor falls off, so that nothing is clipped
 ONE = 256  # gains are applied as whole multiples of its inverse
 
@@ -60,6 +61,7 @@ def evenly_lit(image1: np.ndarray, image2: np.ndarray) -> tuple[np.ndarray, np.n
         exposure = 0
     gains = np.exp([max(exposure, 0), max(-exposure, 0)])
     raised = min(MIDDLE / max(gains[1] * float(_median(second.ravel())), 1), BRIGHTEST)
+    raised = min(raised, CONTRAST / max(gains[1] * _contrast(image2), 1))
     raised = raised if raised >= DIM else 1
     return _toned(image1, gains[0], raised), _toned(image2, gains[1], raised)
 
@@ -108,6 +110,12 @@ def _samples(image: np.ndarray) -> np.ndarray:
     down, across = -(-height // SAMPLES), max(-(-width // SAMPLES), RUN // 2)
     columns = np.arange(0, width - RUN + 1, across)[:, None] + np.arange(RUN)
     return np.asarray(image[down // 2 :: down, columns].sum((2, 3)) / np.float32(3 * RUN), np.float32)
+
+
+def _contrast(image: np.ndarray) -> float:
+    """The mean step between neighbours in the rows of that lattice, in gray levels."""
+    down = -(-len(image) // SAMPLES)
+    return float(np.abs(np.diff(image[down // 2 :: down].sum(2, dtype=np.int32))).mean() / 3)
 
 
 def _log_ratio(first: np.ndarray, second: np.ndarray) -> np.ndarray:

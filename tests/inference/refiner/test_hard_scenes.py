@@ -7,7 +7,7 @@ import torch
 
 from mdflow import Predictor
 from mdflow.inference.presets import shipped_network
-from mdflow.inference.refiner._ambiguities import follow_outlines, hold_overlays, undo_slips
+from mdflow.inference.refiner._ambiguities import follow_outlines, hold_overlays
 from mdflow.inference.refiner._grids import halved
 from mdflow.inference.refiner._lighting import evenly_lit
 from mdflow.inference.refiner.carrying import _unless_worse
@@ -82,7 +82,7 @@ SCENES = {
     "upright bands": lambda: bands(COLUMNS, 90),
     "exposure": lambda: exposed(1.2, 0.7),
     "dim": lambda: exposed(0.2, 0.2),
-    "fence": fence,
+    "dim and noisy": lambda: (panned(np.random.default_rng(0).normal(texture(0, 3, 25), 4), 5, 2), (5, 2), INNER),
     "cartoon": lambda: cartoon(-19, 13),
     "subtitles": subtitles,
 }
@@ -124,16 +124,23 @@ def test_dim_frames_are_raised_alike_and_keep_their_lights():
     assert one[0, 0, 0] == 0 and 200 < one[0, 1, 0] < one[0, 2, 0] == 255
 
 
-def test_a_slip_by_a_period_is_undone_but_not_the_motion_of_a_thing():
-    pair, _, inside = fence()
-    flow = np.where(inside, even(32, 0), even(8, 0))
-    undo_slips(pair, flow)
-    assert np.abs(flow - even(8, 0)).max() < 0.1
-    pair, truth, inside = cartoon(9, 4)
-    flow = even(0, 0)
-    flow[:, 39:122, 59:152] = even(*truth)[:, 39:122, 59:152]
-    undo_slips(pair, flow)
-    assert error(flow.transpose(1, 2, 0), truth, inside) == 0
+def test_particles_on_black_are_not_dim():
+    spots = cv2.GaussianBlur(800.0 * (np.random.default_rng(0).random(SIZE) < 0.03), (0, 0), 0.8)
+    pair = panned(np.dstack([spots] * 3), 2, 1)
+    assert np.median(pair) < 20 and all(lit is image for lit, image in zip(evenly_lit(*pair), pair, strict=True))
+
+
+def test_the_default_preset_does_not_slip_on_a_fence():
+    pair, truth, inside = fence()
+    assert error(Predictor(speed="balanced")(*pair), truth, inside) < 0.1
+
+
+def test_a_small_flat_region_is_left_to_the_learned_steps():
+    scene, flow = texture(), even(0, 0)
+    scene[60:104, 80:124] = 250
+    pair = panned(scene, 4, 0)
+    follow_outlines(pair, halved(halved(pair[0])), flow)
+    assert not flow.any()
 
 
 @pytest.mark.parametrize("widened", [0, 12])
