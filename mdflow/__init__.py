@@ -9,6 +9,9 @@ from mdflow.old_paths import OldPaths
 
 if TYPE_CHECKING:
     from mdflow.adaptation import adapt
+    from mdflow.applications._interpolate import interpolate
+    from mdflow.applications._track import track
+    from mdflow.applications._warp import warp
     from mdflow.data import open_dataset
     from mdflow.data.io import read_flow, read_image, write_flow, write_image
     from mdflow.errors import InputError
@@ -25,10 +28,13 @@ __all__ = [
     "adapt",
     "distill",
     "flow_to_colour",
+    "interpolate",
     "open_dataset",
     "pretrain",
     "read_flow",
     "read_image",
+    "track",
+    "warp",
     "write_flow",
     "write_image",
 ]
@@ -39,6 +45,7 @@ _HOMES = {
     "Predictor": "mdflow.inference.predictor",
     "flow_to_colour": "mdflow.inference.outputs.visualize",
     "open_dataset": "mdflow.data",
+    **{name: f"mdflow.applications._{name}" for name in ("interpolate", "track", "warp")},
     **dict.fromkeys(("read_flow", "read_image", "write_flow", "write_image"), "mdflow.data.io"),
 }
 

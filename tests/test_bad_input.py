@@ -75,6 +75,21 @@ ROWS = [
     ),
     (f"{PREDICT} --scale 0 a.png b.png -o out", r"scale 0\.0 is out of range; expected a speed above 0"),
     (f"{PREDICT} --device quantum a.png b.png -o out", r"device 'quantum' is not available here"),
+    # Tracking and interpolation
+    ("track one.mp4 -o out", r"one\.mp4 holds 1 frame"),
+    ("track mixed -o out", r"'1' and '2' of mixed differ in size"),
+    ("track a.png b.png -o out --grid 0", r"--grid 0 is out of range"),
+    ("track a.png b.png -o out --points notes.txt", r"Line 1 of notes\.txt is not a point; expected .* x,y"),
+    ("track a.png b.png -o out --points far.csv", r"Point 1 at \(3, 7\) is outside .* y from 0 to 5"),
+    ("track a.png b.png -o out --checkpoint missing.pth", r"missing\.pth"),
+    ("track a.png b.png -o tracks.csv", r"'tracks\.csv' looks like a file; give a folder"),
+    ("interpolate one.mp4 -o new.mp4", r"one\.mp4 holds 1 frame"),
+    ("interpolate mixed -o one.mp4 --overwrite", r"'1' and '2' of mixed differ in size"),
+    ("interpolate a.png b.png -o one.mp4", r"'one\.mp4' exists; use --overwrite"),
+    ("interpolate a.png b.png -o out", r"'out' is not a video's name; expected .* \.mp4"),
+    ("interpolate a.png b.png -o new.mp4 --fps 0", r"0 frames a second are out of range"),
+    ("interpolate a.png b.png -o new.mp4 --factor nan", r"'nan' is not a number"),
+    ("interpolate a.png b.png -o new.mp4 --checkpoint missing.pth", r"missing\.pth"),
     # Evaluation
     (EVALUATE, r"No dataset was given; use --sintel .* ROOT"),
     (f"{EVALUATE} --data missing", r"'missing' does not exist; expected a data set's root"),
@@ -226,6 +241,7 @@ def make_files() -> None:
     Path("full").mkdir()
     Path("full/mine.txt").write_text("precious")
     Path("notes.txt").write_text("some notes")
+    Path("far.csv").write_text("x,y\n7,3\n3,7\n")
     Path("broken.onnx").write_text("no network")
     Path("notes.tar").write_text("no archive")
     Path("sharded").mkdir()

@@ -19,7 +19,7 @@ FLOORS = [
     {"ops"},
     {"networks", "data"},
     {"inference"},
-    {"teachers"},
+    {"applications", "teachers"},
     {"deployment"},
     {"evaluation", "opencv"},
     {"training"},

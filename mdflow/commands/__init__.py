@@ -30,6 +30,8 @@ VERBS = {
     "supervise": "train a network with ground truth",
     "evaluate": "evaluate networks on Sintel, KITTI and other datasets",
     "predict": "compute the flow of an image pair, a folder of frames or a video",
+    "track": "follow points through a video",
+    "interpolate": "raise the frame rate of a video",
     "demo": "show flow, occlusion and confidence of your own video in the browser",
     "export": "export a network to ONNX and compare it with PyTorch",
     "quantize": "quantise a network to 8-bit integers for ONNX Runtime",

@@ -1,0 +1,1 @@
+"""What is done with a flow: `mdflow.warp`, `mdflow.track` and `mdflow.interpolate`."""

@@ -1,0 +1,33 @@
+"""What `track` and `interpolate` share: their flags, and the frames of their input."""
+
+import argparse
+from collections.abc import Iterator
+
+import numpy as np
+from tqdm import tqdm
+
+from mdflow.data.reading.footage import Footage
+from mdflow.inference.presets import PRESETS
+
+
+def add_common_arguments(parser: argparse.ArgumentParser, speed: str) -> None:
+    """The input, and where its flow comes from."""
+    parser.add_argument("inputs", nargs="+", metavar="INPUT", help="a video, a folder of frames, or images")
+    parser.add_argument("--speed", choices=PRESETS, default=speed, help=f"the preset of the flow (default {speed})")
+    parser.add_argument("--checkpoint", metavar="PATH", help="your own weights: a file, or a folder of mdflow adapt")
+    parser.add_argument("--overwrite", action="store_true", help="replace earlier results")
+
+
+def numbered_frames(footage: Footage) -> Iterator[tuple[int, np.ndarray]]:
+    """The frames that can be read, with a progress bar; the others are named. InputError where the size changes."""
+    for note in footage.notes:
+        print(note)
+    first = None
+    with tqdm(range(len(footage.names)), unit="frame", leave=False) as numbers:
+        for number in numbers:
+            if (frame := footage._read(number)) is None:
+                tqdm.write(f"Left out: {footage.unreadable[-1]}")
+                continue
+            first = first or (number, frame)
+            footage._check_sizes((first[0], number), first[1], frame)
+            yield number, frame
