@@ -1,7 +1,7 @@
 """Frames between two frames, without a network of their own.
 
-Each of the two flows is splatted to the time in between, and fetches pixels from both frames (as in Baker et al., IJCV
-2011). These two pictures and a plain blend are mixed by how well each explains the frames. All but the fetching and
+Each of the two flows is splatted to the time in between, and fetches pixels from both frames.
+These two pictures and a plain blend are mixed by how well each explains the frames. All but the fetching and
 the mixing is done on a coarser grid.
 """
 
@@ -143,8 +143,8 @@ def _miss(forward: np.ndarray, backward: np.ndarray) -> np.ndarray:
 
 
 def _mix(image1: np.ndarray, image2: np.ndarray, share1: np.ndarray) -> np.ndarray:
-    share1 = cv2.resize(share1, image1.shape[1::-1])
-    return cv2.blendLinear(image1, image2, share1, 1 - share1)
+    weight = cv2.resize(1024 * share1, image1.shape[1::-1])  # OpenCV adds 1e-5 to the sum, which 16 bits would show
+    return cv2.blendLinear(image1, image2, weight, 1024 - weight)
 
 
 def _shrink(image: np.ndarray) -> np.ndarray:

@@ -10,11 +10,13 @@ import pytest
 from films import blocks
 
 from benchmarks.interpolation import measure
-from mdflow import InputError, interpolate
+from mdflow import InputError, interpolate, track
 from mdflow.applications._inputs import open_predictor
 from mdflow.applications._videos import at_rate, frame_rate
 from mdflow.commands import main
 from mdflow.data.decoding.video import Video
+from mdflow.networks import create
+from mdflow.networks.checkpoint import save_network
 
 WIDE = cv2.resize(blocks(400), None, fx=2, fy=2, interpolation=cv2.INTER_CUBIC)
 
@@ -35,6 +37,18 @@ def test_type_and_channels_are_kept(kind, white, channels):
     made = interpolate(first, last)
     assert (made.dtype, made.shape) == (truth.dtype, truth.shape)
     assert cv2.PSNR(made, truth, white) > 30
+
+
+def test_16_bits_are_mixed_without_loss():
+    assert (interpolate(*np.full((2, 32, 32), 60000, np.uint16), 0.3) == 60000).all()
+
+
+def test_the_weights_of_a_run_folder_are_used(tmp_path):
+    save_network(tmp_path / "network.safetensors", create("zero"))
+    shipped, blind = (interpolate(seen(0), seen(32), checkpoint=path) for path in (None, tmp_path))
+    assert cv2.PSNR(blind, seen(16)) < 20 < cv2.PSNR(shipped, seen(16))
+    shipped, blind = (track([seen(0), seen(32)], [[99, 80]], checkpoint=path)[0] for path in (None, tmp_path))
+    assert shipped[1, 0, 0] < 68 < blind[1, 0, 0]
 
 
 def test_the_sample_clip_is_made_again_better_than_by_a_blend_or_by_ffmpeg():
