@@ -64,7 +64,7 @@ def stages(folder: Path, steps: int) -> None:
     settings = flags(SETTINGS | {"steps": steps})
     first = ["pretrain", *settings, "-o", str(folder / "first"), "--resume"]
     start = str(folder / "first" / "network.safetensors")
-    student = ["--student", "raft_small", "--set", "student.options.iterations=1"]
+    student = ["--recipe", "paper", "--student", "raft_small", "--set", "student.options.iterations=1"]
     second = ["distill", *settings, "--init", start, *student, "-o", str(folder / "second"), "--resume"]
     for command in (first, second):
         status = mdflow(command)

@@ -34,6 +34,7 @@ WARM_UP = 300  # seconds after which memory is expected to be flat
 STEPS = 300  # of a stage
 COMPARED = 2  # rounds that are run again undisturbed
 SETTINGS = SMALL | {
+    "offline": False,
     "steps": STEPS,
     "batch_size": 2,
     "score_pairs": 2,

@@ -94,9 +94,8 @@ def learning(config: DistillConfig, request: Request) -> set[str]:
 
 def roles_of(config: DistillConfig) -> list[str]:
     """The networks that take part: both, but with labels from files only those that learn."""
-    return [role for role, steps in zip(ROLES, config.turns(), strict=True) if steps or not config.label_folder] or [
-        "teacher"
-    ]
+    learners = [role for role, steps in zip(ROLES, config.turns(), strict=True) if steps]
+    return learners if config.label_folder and learners else list(ROLES)
 
 
 def warn(sentence: str) -> None:
@@ -107,6 +106,8 @@ def warn(sentence: str) -> None:
 
 def warn_of_new_student(config: DistillConfig) -> None:
     """Say beforehand that a student from scratch will not get to teach a trained teacher."""
+    if is_code(config.student.name) and str(config.student.init) != UNTRAINED:  # the code may load weights
+        return
     is_new = start_of(config.student) == UNTRAINED != start_of(config.teacher)
     is_long = config.minutes >= LONG_MINUTES if config.minutes else config.turns()[0] >= LONG_STEPS
     on_cpu = pick_device(config.device).type == "cpu"

@@ -51,9 +51,8 @@ class Labeller:
         else:
             found = (pair for batch in self.batches(most) for pair in labelled(batch, networks, self.device))
         end = time.monotonic() + seconds
-        for done, pair in enumerate(
-            tqdm(islice(found, most), "pseudo-labels", most, disable=ranks.number() > 0 or None), 1
-        ):
+        bar = tqdm(islice(found, most), "pseudo-labels", most, disable=ranks.number() > 0 or None)
+        for done, pair in enumerate(bar, 1):
             yield pair
             if done >= FEWEST and time.monotonic() > end:
                 return

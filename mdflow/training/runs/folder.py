@@ -233,8 +233,9 @@ def open_run(config: RunConfig, resume: bool = False, overwrite: bool = False) -
     path, record = config.out, config.out / "config.yaml"
     if ranks.number() > 0:
         return Onlooker(path)
-    resume, lock = resume or ranks.restarted(), _claim(path)
+    resume = resume or ranks.restarted()
     check_run(config, resume, overwrite)
+    lock = _claim(path)
     with writing(path):
         if (overwrite and not resume) or (record.exists() and not begun(path)):
             clear(path)
@@ -249,7 +250,7 @@ def open_run(config: RunConfig, resume: bool = False, overwrite: bool = False) -
 def _claim(path: Path) -> Lock | None:
     """Make a run folder and lock it; InputError if it is in use."""
     with writing(path):
-        path.mkdir(parents=True, exist_ok=True)
+        (path / "checkpoints").mkdir(parents=True, exist_ok=True)
         try:
             return locked(path / ".lock")
         except BlockingIOError:
