@@ -173,7 +173,8 @@ def test_there_is_one_place_for_each_foreign_tool():
     assert who_imports("kornia", library) == ["mdflow/training/augment.py"]
     assert who_imports("gradio", library) == ["mdflow/demo_page/page.py"]
     assert [path.name for path in library if "grid_sample" in called(path)] == ["geometry.py"]
-    for never in ("torchvision", "ptlflow", "timm", "lightning"):
+    assert who_imports("torchvision", library) == ["teachers/_torchvision.py"]
+    for never in ("ptlflow", "timm", "lightning"):
         assert who_imports(never, library) == []
 
 
