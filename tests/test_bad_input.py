@@ -140,7 +140,7 @@ ROWS = [
     (f"{PRETRAIN} synthetic --init code.pth", r"'code\.pth' is not a plain weight file"),
     (f"{PRETRAIN} synthetic --device quantum", r"device 'quantum' is not available here"),
     ("pretrain -o run --data synthetic", r"'run' already contains a run; use --resume to continue it, --overwrite"),
-    ("pretrain -o run --data synthetic --steps 5 --resume", r"'run' was started with other settings: .* to resume"),
+    ("pretrain -o run --data synthetic --steps 2 --resume", r"'run' was started with other settings: .* to resume"),
     ("pretrain -o notes.txt --data synthetic", r"Cannot write to 'notes\.txt': Not a directory"),
     ("distill --teacher zero --student raft -o out --data synthetic", r"'zero' has no weights to train"),
     ("distill --student nobody -o out --data synthetic", r"Unknown network 'nobody': expected one of fastflownet"),

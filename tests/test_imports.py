@@ -174,7 +174,8 @@ def test_there_is_one_place_for_each_foreign_tool():
     assert who_imports("gradio", library) == ["mdflow/demo_page/page.py"]
     assert [path.name for path in library if "grid_sample" in called(path)] == ["geometry.py"]
     assert who_imports("torchvision", library) == ["teachers/_torchvision.py"]
-    for never in ("ptlflow", "timm", "lightning"):
+    assert who_imports("ptlflow", library) == ["teachers/_ptlflow.py"]
+    for never in ("timm", "lightning"):
         assert who_imports(never, library) == []
 
 
