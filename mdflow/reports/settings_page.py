@@ -34,6 +34,7 @@ file (not for `adapt`):
     mdflow pretrain --config mine.yaml --set augment.crop=192x256 --set data.sources=[clips,more/clips]
 
 Flags override the file, and `--set` overrides both. A run folder's `config.yaml` holds all settings of that run.
+Write values as you like: `192x256`, `2e3`, `5%`, `~/clips`.
 
 This page is made from `mdflow/config.py` by `make settings`.
 """
