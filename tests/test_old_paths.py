@@ -4,6 +4,7 @@ import importlib
 import pickle
 import subprocess
 import sys
+from pathlib import Path
 from unittest.mock import patch
 
 import mdflow.losses as L
@@ -11,13 +12,14 @@ import pytest
 
 from mdflow.old_paths import NEW_PATHS
 
+# Each moved module with names that it had in its release: a lost or wrong row of NEW_PATHS does not change this list.
+RELEASED = Path(__file__).with_name("old_paths.txt").read_text().splitlines()
 
-@pytest.mark.parametrize(("old", "new"), NEW_PATHS.items())
-def test_an_old_path_gives_what_stands_at_the_new_one(old, new):
-    before, now = importlib.import_module(old), importlib.import_module(new)
-    names = [name for name, value in vars(now).items() if getattr(value, "__module__", None) == new]
-    names = names or [name for name in vars(now) if name.isupper()]  # a module of constants
-    assert names or hasattr(now, "__path__")
+
+@pytest.mark.parametrize("line", RELEASED)
+def test_an_old_path_gives_the_names_of_its_release(line):
+    old, *names = line.split()
+    before, now = importlib.import_module(old), importlib.import_module(NEW_PATHS[old])
     for name in names:
         assert getattr(before, name) is getattr(now, name)
 
