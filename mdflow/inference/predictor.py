@@ -24,6 +24,7 @@ from mdflow.inference.refiner.refinement import gray_levels, refine_planes
 from mdflow.kernels._core import binding
 from mdflow.kernels.review import has_review
 from mdflow.networks._own import as_flow_network
+from mdflow.networks.network import FlowNetwork
 from mdflow.ops.directions import BothDirections, JudgedDirections
 from mdflow.ops.occlusion import forward_backward
 from mdflow.ops.padding import FITS, Fit, Size, resize
@@ -103,7 +104,7 @@ class Predictor:
             raise InputError(f"Unknown precision '{precision}'; choose from {', '.join(PRECISIONS)}.")
         if size is not None and fit != "resize":
             raise InputError(f"A size goes with the fit 'resize', not with '{fit}'.")
-        self.network = network.to(device).eval()
+        self.network: FlowNetwork = network.to(device).eval()
         if precision == "bfloat16":
             require_bfloat16(self._device())
         self.refine = int(refine or 0)

@@ -42,7 +42,7 @@ TEST_PAIRS = 32
 
 def resume(arguments: argparse.Namespace) -> tuple[dict[str, FlowNetwork], Dataset]:
     """Train from nothing, and adapt the shipped weights; the networks of each stage, and pairs to measure on."""
-    shared = SHARED | {"out": arguments.out, "seed": arguments.seed, "score_pairs": TEST_PAIRS}
+    shared: dict[str, Any] = SHARED | {"out": arguments.out, "seed": arguments.seed, "score_pairs": TEST_PAIRS}
     device = pick_device("auto")
     shared["precision"] = fastest_precision(device)
     first = shared | {"steps": PRETRAIN_STEPS, "self_from": 0.8}
