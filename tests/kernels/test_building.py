@@ -122,5 +122,6 @@ def test_the_wheels_own_library_is_taken_if_it_can_be(damaged, monkeypatch, tmp_
     building.compile_library([*compiler_command(), *building.OPTIONS, *flags], building.sources_of(sources), file)
     if damaged:
         file.write_bytes(b"for another system")
+    native._say_compiling.cache_clear()  # a process says it once
     assert native.native_library(sources).one() == 1
     assert ("compiling" in capsys.readouterr().err) == damaged
