@@ -22,7 +22,7 @@ def recipe(speed: str, network: Any, fit: str | None) -> Recipe | None:
     weights = parameters_of(network)
     if fit not in SHRINK or not weights or not weights[0].is_cpu:
         return None
-    return Recipe(network, SHRINK[fit], *_plan_of(speed))
+    return Recipe(network, SHRINK[fit], *_plan_of(speed, network))
 
 
 class CorePreset:
@@ -30,7 +30,8 @@ class CorePreset:
 
     def __init__(self, background: str) -> None:
         self.background = background
-        self._kept: tuple[object, list[Tensor], list[Any]] = None, [], []  # settings, weights, and their idle contexts
+        # Settings, the network's weights, their idle contexts, the refiner's weights.
+        self._kept: tuple[object, list[Tensor], list[Any], object] = None, [], [], None
 
     def __reduce__(self) -> tuple[type, tuple[str]]:
         return CorePreset, (self.background,)
@@ -54,8 +55,8 @@ class CorePreset:
         network, kept = recipe.network, self._kept
         settings = _core.library(), threads, recipe.shrink, recipe.plan, network.coarse_steps, network.finest_steps
         weights = parameters_of(network)
-        if settings != kept[0] or not all(map(same, weights, kept[1])):
-            kept = self._kept = settings, [one.detach().clone() for one in weights], []
+        if settings != kept[0] or recipe.weights is not kept[3] or not all(map(same, weights, kept[1])):
+            kept = self._kept = settings, [one.detach().clone() for one in weights], [], recipe.weights
         return kept[2]
 
 

@@ -3,8 +3,8 @@
 from pathlib import Path
 
 RESULT = "network.safetensors"  # the network for use without a speed, and for export
-SPEEDS = "speeds"  # the folder of LadderFlow's weights
-# Speeds that see the frames at a like size share weights.
+SPEEDS = "speeds"  # the folder of LadderFlow's weights, each file with those of its refiner
+# A speed without a file of its own takes that of one which sees the frames at a like size.
 LEARNED_AT = {"fastest": "fast", "fast": "fast", "balanced": "balanced", "best": "balanced"}
 
 
@@ -15,7 +15,12 @@ def is_run(checkpoint: Path | str | None) -> bool:
 
 def speed_file(run: Path, speed: str) -> Path:
     """Where LadderFlow's weights for a speed are, if the run has made such."""
-    return run / SPEEDS / f"{LEARNED_AT.get(speed, speed)}.safetensors"
+    own = _own_file(run, speed)
+    return own if own.is_file() else _own_file(run, LEARNED_AT.get(speed, speed))
+
+
+def _own_file(run: Path, speed: str) -> Path:
+    return run / SPEEDS / f"{speed}.safetensors"
 
 
 def file_at(checkpoint: Path, speed: str, usual: str) -> Path:

@@ -222,7 +222,7 @@ class Predictor:
             ]
         else:
             starts = zip(*images, self._sketches(pair, fit), earlier, strict=True)
-            found = [reviewed(self.review, *each, self._core.background) for each in starts]
+            found = [reviewed(self.review, *each, self._core.background, self.network) for each in starts]
         return torch.from_numpy(found[0][None] if len(found) == 1 else np.stack(found)).to(self._device())
 
     def _for_core(self, fit: Fit) -> Recipe | None:

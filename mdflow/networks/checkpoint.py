@@ -2,9 +2,11 @@
 
 import hashlib
 import json
+import re
 from pathlib import Path
 from typing import cast
 
+import numpy as np
 import torch
 from safetensors import SafetensorError, safe_open
 from safetensors.torch import save
@@ -18,6 +20,8 @@ from mdflow.networks.quantized import quantized_like
 from mdflow.networks.unnamed import all_options
 from mdflow.system.storage import write_whole
 
+_REFINER = re.compile(r"refiner/(\w+)/(\d+)")  # the key of a step's weights: its preset, and its place in the plan
+
 
 def save_network(path: Path, network: FlowNetwork, half: bool = False) -> None:
     """Write a network that mdflow.networks.create made to `path`; if interrupted, the old file stays.
@@ -29,6 +33,8 @@ def save_network(path: Path, network: FlowNetwork, half: bool = False) -> None:
     state = {key: value.detach().cpu().contiguous().clone() for key, value in weights.items()}
     if half:
         state = {key: value.half() if value.is_floating_point() else value for key, value in state.items()}
+    for speed, steps in getattr(network, "_refiners", {}).items():
+        state |= {f"refiner/{speed}/{place}": torch.tensor(packed) for place, packed in steps.items()}
     write_whole(path, save(state, metadata=network.description() | {"sha256": digest(state)}))
 
 
@@ -124,6 +130,7 @@ def load_weights(network: FlowNetwork, state: dict[str, Tensor], path: Path) -> 
     Convolutions that are quantised in the state become so in the network (mdflow.networks.quantized).
     """
     holder = holder_of_weights(network)
+    state, refiners = _without_refiners(state)
     quantized_like(cast(FlowNetwork, holder), state)
     expected = holder.state_dict()
     problems = {
@@ -139,6 +146,16 @@ def load_weights(network: FlowNetwork, state: dict[str, Tensor], path: Path) -> 
     if found:
         raise InputError(f"The weights in '{path}' do not fit {type(holder).__name__}; {'; '.join(found)}.")
     holder.load_state_dict(state)
+    network._refiners = refiners
+
+
+def _without_refiners(state: dict[str, Tensor]) -> tuple[dict[str, Tensor], dict[str, dict[str, np.ndarray]]]:
+    """The network's own tensors of a file, and FlowNetwork._refiners."""
+    refiners: dict[str, dict[str, np.ndarray]] = {}
+    for key, packed in state.items():
+        if found := _REFINER.fullmatch(key):
+            refiners.setdefault(found[1], {})[found[2]] = packed.float().numpy().copy()
+    return {key: state[key] for key in state if not _REFINER.fullmatch(key)} if refiners else state, refiners
 
 
 fit_weights = load_weights  # its name in release 0.1

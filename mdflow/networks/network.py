@@ -2,8 +2,10 @@
 
 import json
 from abc import ABC, abstractmethod
+from collections.abc import Mapping
 from typing import Any, ClassVar
 
+import numpy as np
 import torch
 from torch import Tensor, nn
 
@@ -25,10 +27,10 @@ class FlowNetwork(nn.Module, ABC):
     mdflow.networks.create made it; a state dict carries them in its metadata, which torch.save keeps and
     load_state_dict passes over.
 
-    For fine-tuning (mdflow.adaptation), `parameter_groups` says how the names of a group's parameters begin: "coarse"
+    For fine-tuning (`adapt --network`), `parameter_groups` says how the names of a group's parameters begin: "coarse"
     finds large motion, "features" feeds the "finest" level, and "slow" forgets more than it gains. A network names
     those that it has. `windowed`: its finest level can run on windows of a frame, from what its coarse levels found in
-    all of it (mdflow.adaptation.windows).
+    all of it.
     """
 
     stride: int
@@ -37,6 +39,8 @@ class FlowNetwork(nn.Module, ABC):
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {}
     name: str
     options: dict[str, object]
+    # The refiner's weights that `adapt` trained behind this network, by preset and step. They are saved in its file.
+    _refiners: Mapping[str, Mapping[str, np.ndarray]] = {}
 
     def description(self) -> dict[str, str]:
         """The name and all options in text, as every file of weights has them."""

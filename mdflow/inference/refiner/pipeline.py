@@ -17,6 +17,7 @@ import cv2
 import numpy as np
 import torch
 
+from mdflow.errors import InputError
 from mdflow.inference.refiner._ambiguities import follow_outlines, hold_overlays
 from mdflow.inference.refiner._grids import SAMPLES, affine_flow, camera_model, halved, shrunk  # noqa: F401
 from mdflow.inference.refiner._lighting import evenly_lit
@@ -206,20 +207,34 @@ def reviewed(
     sketch: Grid,
     before: np.ndarray | None = None,
     background: str = "still",
+    network: object = None,
 ) -> np.ndarray:
-    """The flow (2,H,W) in pixels after the plan of a speed; `before`: that of the pair before in a film."""
+    """The flow (2,H,W) in pixels after the plan of a speed; `before`: that of the pair before in a film.
+
+    `network`: that of the sketch, which may have a refiner of its own.
+    """
     review = Review(*evenly_lit(image1, image2), sketch)
     if before is not None:
         review.recall(before)
-    review.follow(*_plan_of(speed))
+    review.follow(*_plan_of(speed, network))
     return review.result(background, (image1, image2))
 
 
-def _plan_of(speed: str) -> tuple[tuple[Step, ...], Mapping[str, np.ndarray]]:
-    """The steps of a speed and their weights. "fastest" takes those of "fast" on cells of twice the size."""
+def _plan_of(speed: str, network: object = None) -> tuple[tuple[Step, ...], Mapping[str, np.ndarray]]:
+    """The steps of a speed, and their weights: those that were trained behind the network, else the shipped ones.
+
+    "fastest" takes the steps of "fast" on cells of twice the size. InputError for weights of another plan.
+    """
     if speed == "fastest":
-        return tuple(step._replace(cell=2 * step.cell) for step in PLANS["fast"]), weights_of("fast")
-    return PLANS[speed], weights_of(speed)
+        plan, shipped = tuple(step._replace(cell=2 * step.cell) for step in PLANS["fast"]), weights_of("fast")
+    else:
+        plan, shipped = PLANS[speed], weights_of(speed)
+    own = getattr(network, "_refiners", {}).get(speed, shipped)
+    if own.keys() != shipped.keys() or any(own[place].shape != shipped[place].shape for place in own):
+        raise InputError(
+            f"The checkpoint's refiner has other steps than the preset '{speed}'; run `mdflow adapt` again."
+        )
+    return plan, own
 
 
 def reviewed_both_ways(image1: np.ndarray, image2: np.ndarray, forth: Grid, back: Grid) -> list[np.ndarray]:
