@@ -274,8 +274,19 @@ class SuperviseConfig(RunConfig):
     """In place of `augment`: copy-paste augmentation and synthetic camera motion, halved to the size `augment.crop`."""
 
 
+class _AdaptPresetsConfig(RunConfig):
+    """`mdflow adapt`: the presets learn from synthetic pairs of a video."""
+
+    minutes: _Minutes | None = None
+    """How long the run takes by the clock, in place of the steps of each turn."""
+    speed: Literal["fastest", "fast", "balanced", "best"] | None = None
+    """The one preset that learns beside `balanced`; none: all."""
+    init: Path = Path(SHIPPED)
+    """The folder of an earlier adaptation to start from, or `shipped`."""
+
+
 class AdaptConfig(RunConfig):
-    """`mdflow adapt`: fine-tuning on the pseudo-labels that a teacher ensemble gives a video."""
+    """`mdflow adapt --network`: fine-tuning on the pseudo-labels that a teacher ensemble gives a video."""
 
     network: NetworkConfig = NetworkConfig(init=Path(SHIPPED))
     supervised: SupervisedConfig = SupervisedConfig(exponent=0.7, gamma=0.4)
@@ -428,7 +439,7 @@ def _recipe(verb: str, name: str, ladderflow: bool = False) -> dict[str, Any]:
     return overlay(settings, own) if ladderflow else settings
 
 
-# `adapt`: the clock replaces the steps, and the video's shape the crop, unless they are given.
+# `adapt --network`: the clock replaces the steps, and the video's shape the crop, unless they are given.
 _ADAPTING: dict[str, Any] = {
     "steps": 400,
     "batch_size": 2,

@@ -96,12 +96,12 @@ def small_rehearsals(monkeypatch):
     """The scenes that `adapt` replays and validates on have an eighth of their pixels, and four textures."""
     make_textures = synthetic.make_textures
     monkeypatch.setattr(synthetic, "make_textures", lambda count, *rest: make_textures(min(count, 4), *rest))
-    monkeypatch.setattr("mdflow.adaptation.projected_muon.SCENES", 6)
-    monkeypatch.setattr("mdflow.adaptation._preset_stage.CAMERAS", 1)
-    monkeypatch.setattr("mdflow.evaluation._other_scenes.SIZE", (64, 160))
-    monkeypatch.setattr("mdflow.adaptation.preset_steps.SIZE", (64, 160))
+    monkeypatch.setattr("mdflow.legacy._fine_tuning.projected_muon.SCENES", 6)
+    monkeypatch.setattr("mdflow.legacy._fine_tuning._preset_stage.CAMERAS", 1)
+    monkeypatch.setattr("mdflow.legacy._fine_tuning._other_scenes.SIZE", (64, 160))
+    monkeypatch.setattr("mdflow.legacy._fine_tuning.preset_steps.SIZE", (64, 160))
     for name, sides in {"SIZE": (64, 128), "HEIGHTS": (128,), "WIDTHS": (192, 256)}.items():
-        monkeypatch.setattr(f"mdflow.adaptation.rehearsal.{name}", sides)
+        monkeypatch.setattr(f"mdflow.legacy._fine_tuning.rehearsal.{name}", sides)
 
 
 @pytest.fixture

@@ -30,7 +30,8 @@ FLOORS = [
     {"commands"},
 ]
 # Every room above `teachers` may import it. Below it only the presets do, when they open their weights.
-UPWARD = {"mdflow/inference/presets.py": {"teachers"}}
+# And the released function `adapt` hands over to legacy/ for arguments that only its earlier method has.
+UPWARD = {"mdflow/inference/presets.py": {"teachers"}, "mdflow/adaptation/_run.py": {"legacy"}}
 FLOOR = {room: floor for floor, rooms in enumerate(FLOORS) for room in rooms}
 
 
@@ -124,7 +125,11 @@ def test_every_file_stands_in_a_room():
 def test_what_is_superseded_is_reached_by_its_own_command_alone():
     others = [path for path in LIBRARY + TEACHERS if room_of(path) != "legacy"]
     others += [path for folder in ("scripts", "benchmarks") for path in (ROOT / folder).rglob("*.py")]
-    assert who_imports("mdflow.legacy", others) == ["mdflow/commands/adapt.py", "mdflow/commands/quickstart.py"]
+    assert who_imports("mdflow.legacy", others) == [
+        "mdflow/adaptation/_run.py",
+        "mdflow/commands/adapt.py",
+        "mdflow/commands/quickstart.py",
+    ]
 
 
 def test_nobody_asks_for_the_class_of_a_light_network():

@@ -1,4 +1,4 @@
-"""Fine-tuning the shipped networks on a user's video, without ground truth."""
+"""Adapting the presets to a user's video, without ground truth; the method is in _turns.py."""
 
 from mdflow.adaptation._result import Adaptation
 from mdflow.adaptation._run import adapt

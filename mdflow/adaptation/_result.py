@@ -1,20 +1,25 @@
-"""What an adaptation gave: its candidates with their figures, and the weights that it leaves."""
+"""What an adaptation gave: its candidates with their figures, and which of them are kept."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from mdflow.adaptation._preset_stage import save_speeds
-from mdflow.adaptation._selection import Candidate, best, judged
 from mdflow.data.sample import Dataset
+from mdflow.evaluation._five_frames import SCORE, is_clear_gain
 from mdflow.evaluation.evaluate import evaluate
-from mdflow.evaluation.examine import Examiner
-from mdflow.inference.adapted import RESULT
-from mdflow.networks import create
-from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 
+START = "start"  # the name of the first candidate
 VIDEO = "your video"  # among the data sets that a report shows
+
+
+@dataclass(frozen=True)
+class Candidate:
+    """Weights that may become the result: where they come from, and their label-free figures on the footage."""
+
+    name: str
+    network: FlowNetwork
+    figures: dict[str, float]
 
 
 @dataclass(frozen=True)
@@ -39,26 +44,20 @@ class Adaptation:
 
     @property
     def network(self) -> FlowNetwork:
-        """The network that model selection chose: that of network.safetensors."""
-        return best(self.candidates).network
+        """The network of network.safetensors, for use without a preset."""
+        return self.candidates[0].network
 
 
-def save(result: Adaptation) -> Adaptation:
-    """Write the chosen weights into its folder."""
-    save_speeds(result.out, result.speeds)
-    save_network(result.out / RESULT, result.network)
-    return result
+def chosen(candidates: Sequence[Candidate]) -> Candidate:
+    """The candidate of a preset with the lowest score, if it is clearly ahead of the start; else the start."""
+    start = candidates[0]
+    ahead = [one for one in candidates if is_clear_gain(one.figures, start.figures)]
+    return min(ahead, key=lambda one: one.figures[SCORE], default=start)
 
 
 def epe_key(root: str) -> str:
     """The name of the figure that is a preset's EPE on a set with ground truth."""
     return f"EPE px, {root}"
-
-
-def for_comparison(students: list[FlowNetwork], examine: Examiner) -> list[Candidate]:
-    """What the report shows beside the candidates: no motion at all, and the student if there is one."""
-    zero = judged("zero flow", create("zero"), examine)
-    return [zero, *(judged(f"the student, {student.name}", student, examine) for student in students)]
 
 
 def measured(networks: list[Candidate], test: Dataset) -> dict[str, dict[str, float]]:

@@ -1,37 +1,39 @@
-"""`adapt`: from unlabelled video to a folder of fine-tuned weights."""
+"""`adapt`: from unlabelled video to a folder with weights for each preset."""
 
-import os
-import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from mdflow.adaptation import ensemble, footage
-from mdflow.adaptation._network_stage import MINUTES, Plan, learn_labels
-from mdflow.adaptation._preset_stage import forget_speeds, learn_speeds, speeds_of
-from mdflow.adaptation._result import VIDEO, Adaptation, for_comparison, measured, save, with_errors
-from mdflow.adaptation._selection import Candidate, Shrunk, Stage, TrainingSplit
-from mdflow.adaptation._settings import as_overrides, config_for, given_steps, keys_of
-from mdflow.adaptation._sources import curated_once, divided
-from mdflow.config import UNTRAINED, AdaptConfig, NetworkConfig, RunConfig
-from mdflow.data.batches import Cached
-from mdflow.data.datasets.labelled import labelled_places
-from mdflow.data.sample import Dataset
+from mdflow.adaptation._request import MINUTES, Request, given_steps
+from mdflow.adaptation._result import START, VIDEO, Adaptation, Candidate, chosen, measured, with_errors
+from mdflow.adaptation._turns import learn, preset_of
+from mdflow.adaptation._windows import FRAMES, SMALLEST, Video, read_video
+from mdflow.config import SHIPPED, _AdaptPresetsConfig
+from mdflow.data.sample import Dataset, Sample, _Pairs
 from mdflow.errors import InputError
+from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.evaluation.examine import Examiner
-from mdflow.inference.presets import preset
+from mdflow.inference.adapted import RESULT, SPEEDS, _own_file
+from mdflow.inference.outputs.results import make_folder
+from mdflow.inference.predictor import Predictor
+from mdflow.inference.presets import SKETCHERS
+from mdflow.kernels.review import has_review
+from mdflow.networks import create
+from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.lanes import in_lanes
-from mdflow.training._start import make_network, open_training_data, origin_of
-from mdflow.training.devices import pick_device
-from mdflow.training.runs.folder import check_run
+from mdflow.training._arguments import AnyPath, as_overrides, as_sources, keys_of
+from mdflow.training._clock import Clock
+from mdflow.training.devices import _training_modes, pick_device
+from mdflow.training.runs.folder import begun, check_run, open_run
+from teachers import load
 
-JUDGED_WIDTH = 640
-LONGEST = 1440  # minutes
-SHORT = 3  # minutes: fewer may well be less than the least work takes
-AnyPath = str | os.PathLike[str]
+RESERVE = 12  # seconds for the last validation and the report
+OTHER_STAGES = ("pretrain", "distill", SPEEDS)  # the run folders of the other ways to adapt
+USED = ("augment.crop", "data.sources", "data.unreadable", "data.cache", "data.synthetic")  # of those two groups
 
 
+@_training_modes()
 def adapt(
     sources: AnyPath | Sequence[AnyPath],
     out: AnyPath,
@@ -50,87 +52,104 @@ def adapt(
     resume: bool = False,
     overwrite: bool = False,
 ) -> Adaptation:
-    """Fine-tune the shipped networks on unlabelled videos, folders of frames or data sets, and write weights to `out`.
+    """Adapt the presets to unlabelled videos, folders of frames or data sets, and write weights to `out`.
 
         adapt("clip.mp4", "run", minutes=10)
         predict = Predictor(speed="fast", checkpoint="run")
 
     The arguments are the flags of `mdflow adapt` (docs/adapt.md). `steps` replaces the minutes, and makes a run
     repeatable. `judge`: data sets with ground truth by name, only measured on. `settings`: those of docs/settings.md,
-    such as {"supervised.gamma": 0.5} or ["pairs=8"]. Raises InputError for what cannot be used, before any training.
+    such as {"optimiser.ema": 0.5} or ["keep=1"]. Raises InputError for what cannot be used, before any training.
     """
-    began, out, overrides, tests = time.monotonic(), Path(out), as_overrides(settings), dict(judge or {})
-    steps = given_steps(steps, overrides)
-    sized = bool(size) or "augment.crop" in keys_of(overrides)
-    plan = Plan(began, None if steps else minutes, sized, resume, overwrite)
-    refuse_unusable(out, plan, init, tests)
-    clips, roots = divided([str(one) for one in ([sources] if isinstance(sources, str | os.PathLike) else sources)])
-    if not clips and not roots:
-        raise InputError("No sources were given; expected videos, folders of frames or data sets.")
-    usual = preset(speed).network if speed else None
-    flags: dict[str, Any] = {"network__name": network or usual, "network__init": init, "batch_size": batch_size}
-    flags |= {"seed": seed, "device": device, "data__sources": ([str(out / "curated")] if clips else []) + roots}
-    config = config_for(out, resume, overrides, steps, size, **flags)
-    learner = make_network(config.network, config)
+    overrides = as_overrides(settings)
+    request = Request(
+        sources=as_sources(sources),
+        out=Path(out),
+        minutes=None if minutes is MINUTES else minutes,  # the default must not replace those of a resumed run
+        steps=given_steps(steps, overrides),
+        speed=speed,
+        network=network,
+        init=Path(init) if init else None,
+        size=size,
+        flags={"batch_size": batch_size, "seed": seed, "device": device},
+        judges=dict(judge or {}),
+        overrides=overrides,
+        resume=resume,
+        overwrite=overwrite,
+    )
+    if asking := request.asks_for_pseudo_labels():
+        return by_pseudo_labels(request, f"As {asking} asks for")
+    if not has_review():
+        return by_pseudo_labels(request, "mdflow's core is not compiled. Instead")
+    config = request.config()
     check_run(config, resume, overwrite)
-    if overwrite:
-        (out / "distill" / "config.yaml").unlink(missing_ok=True)  # or --resume would go on with that run's rounds
-    if not resume:
-        forget_speeds(out)
-    say_least(plan)
-
-    curated = curated_once(clips, out / "curated", plan) if clips else []
-    data, start = open_data(config), start_sentence(config.network)
-    print(start, flush=True)
-    stage, candidates, speeds = learn(config, learner, data, plan, speed)
-    others = for_comparison([], Examiner(data.held_out, config.score_pairs))
-    scores = {name: measured([*others, *candidates], test) for name, test in tests.items()}
-    speeds = {name: [with_errors(one, tests) for one in found] for name, found in speeds.items()}
-    shown = {VIDEO: data.held_out} | tests
-    return save(Adaptation(out, [start], candidates, others, curated, scores, speeds, [stage.folder.path], shown))
+    if begun(request.out / "pretrain") and not overwrite:
+        raise InputError(f"'{out}' already contains a run; use --resume to continue it, --overwrite, or another -o.")
+    if video := read_video(config):
+        return by_synthetic_pairs(request, config, video)
+    needed = f"twice {FRAMES} different frames in a row, of {SMALLEST} pixels a side or more"
+    return by_pseudo_labels(request, f"Synthetic pairs need {needed}, which this video does not have. Instead")
 
 
-def refuse_unusable(out: Path, plan: Plan, init: AnyPath | None, tests: Mapping[str, Dataset]) -> None:
-    """Raise InputError for arguments that no setting checks."""
-    if plan.minutes is not None and not 0 < plan.minutes <= LONGEST:
-        raise InputError(f"{plan.minutes} is no number of minutes; expected one from 1 to {LONGEST}.")
-    if str(init) == UNTRAINED:
-        raise InputError("Untrained weights cannot be fine-tuned; train them with `mdflow pretrain`.")
-    if plan.resume and (out / "pretrain" / "config.yaml").exists():
-        raise InputError(f"'{out}' was trained by photometric loss; continue it with `mdflow adapt --resume`.")
-    for name, test in tests.items():
-        if not labelled_places(test):
-            raise InputError(f"'{name}' has no ground truth to evaluate against; give a labelled dataset.")
+def by_pseudo_labels(request: Request, reason: str) -> Adaptation:
+    """Hand over to the method that programs and stored runs of the releases rely on, and say so."""
+    from mdflow.legacy._fine_tuning._run import fine_tune
+
+    print(f"{reason}, networks are fine-tuned on pseudo-labels; the refiner stays, so presets gain little.", flush=True)
+    return fine_tune(request)
 
 
-def say_least(plan: Plan) -> None:
-    """Say what the least is, where the minutes may be fewer."""
-    if plan.minutes is not None and plan.minutes < SHORT and not plan.resume:
-        print(
-            f"This may take longer than {plan.minutes:g} min. The least is pseudo-labels for {ensemble.FEWEST} pairs, "
-            f"{footage.FEWEST} steps for each network and their validation: two minutes or more on two cores.",
-            flush=True,
-        )
+def by_synthetic_pairs(request: Request, config: _AdaptPresetsConfig, video: Video) -> Adaptation:
+    """Train the presets, and write the weights that validation chooses for each."""
+    networks, sentences = networks_to_start(config), opening(request, config, video)
+    print("\n".join(sentences), flush=True)
+    with open_run(config, request.resume, request.overwrite) as folder:
+        for stage in OTHER_STAGES:  # or --resume would go on with a run that this one replaces
+            (request.out / stage / "config.yaml").unlink(missing_ok=True)
+        kept = zip(networks, folder.keep_start(**networks), strict=True)
+        presets = {speed: AtSpeed(network, speed) for speed, network in kept}
+        clock = Clock(config.minutes, folder, request.began, RESERVE) if config.minutes else None
+        with in_lanes(clock is not None and not config.deterministic):
+            found = learn(
+                config.model_copy(update={"device": "cpu", "precision": "float32"}), presets, video, folder, clock
+            )
+        make_folder(request.out / SPEEDS)
+        for speed, start in presets.items():
+            result = preset_of(chosen(found[speed])) if speed in found else start
+            save_network(_own_file(request.out, speed), result.network)
+        # Programs expect this file; without the refiner a preset takes FastFlowNet.
+        save_network(request.out / RESULT, plain := load("fastflownet"))
+
+    judges, pairs = request.judges, _Pairs(Sample(one.name, *one.frames[:2]) for one in video.held_out)
+    named = {"zero flow": create("zero"), START: plain}
+    zero, alone = (Candidate(name, one, Examiner(pairs, 1)(one).figures) for name, one in named.items())
+    judged = {name: measured([zero, alone], judge) for name, judge in judges.items()}
+    speeds = {speed: [with_errors(one, judges) for one in candidates] for speed, candidates in found.items()}
+    return Adaptation(
+        request.out, sentences, [alone], [zero], [], judged, speeds, [folder.path], {VIDEO: pairs, **judges}
+    )
 
 
-def learn(
-    config: AdaptConfig, network: FlowNetwork, data: TrainingSplit, plan: Plan, speed: str | None
-) -> tuple[Stage, list[Candidate], dict[str, list[Candidate]]]:
-    """Train the network, and in the last part of the minutes that of the presets; the candidates of both."""
-    minutes, speeds = plan.minutes, speeds_of(config, speed)
-    first = plan._replace(minutes=minutes * (1 - config.speeds)) if minutes and speeds else plan
-    # What goes by the clock cannot be repeated anyway.
-    with in_lanes(minutes is not None and not config.deterministic and pick_device(config.device).type == "cpu"):
-        stage, candidates = learn_labels(config, network, data, first)
-        return stage, candidates, learn_speeds(stage.config, speeds, data, plan) if speeds else {}
+def networks_to_start(config: _AdaptPresetsConfig) -> dict[str, FlowNetwork]:
+    """Each preset's LadderFlow, with its refiner."""
+    checkpoint = None if str(config.init) == SHIPPED else config.init
+    networks = {speed: Predictor(speed=speed, checkpoint=checkpoint).network for speed in SKETCHERS}
+    if missing := [speed for speed, network in networks.items() if network.name != SKETCHERS[speed].network]:
+        raise InputError(f"'{config.init}' has no weights for {', '.join(missing)}; leave out --init, or give a file.")
+    return networks
 
 
-def open_data(config: RunConfig) -> TrainingSplit:
-    """The pairs to learn from; smaller ones of the same validate, since label-free scores over-fit little."""
-    training = open_training_data(config)
-    return TrainingSplit(training, Cached(Shrunk(training, JUDGED_WIDTH)))
-
-
-def start_sentence(network: NetworkConfig) -> str:
-    """Where a network's weights come from, for people."""
-    return f"{network.name} starts {origin_of(network)}."
+def opening(request: Request, config: _AdaptPresetsConfig, video: Video) -> list[str]:
+    """What the run learns from, and what was given in vain."""
+    height, width = video.training[0].shape[1:3]
+    origin = "the shipped weights" if str(config.init) == SHIPPED else f"those of {config.init}"
+    sentences = [
+        f"The presets start from {origin} and learn from synthetic pairs of {height}x{width}. "
+        f"Windows of {FRAMES} frames: {len(video.training)} to learn from, {len(video.held_out)} held out."
+    ]
+    if pick_device(config.device).type != "cpu":
+        sentences.append("They learn on the CPU, where the refiner runs.")
+    grouped = sorted(key for key in keys_of(request.overrides) if key.startswith(("augment.", "data.", "precision")))
+    if unused := [key for key in grouped if not key.startswith(USED)]:
+        sentences.append(f"Without --network these settings have no effect: {', '.join(unused)}.")
+    return sentences

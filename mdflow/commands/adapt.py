@@ -1,19 +1,19 @@
-"""Fine-tune the shipped networks on your own video without ground truth, and report on before and after."""
+"""Adapt the presets to your own video without ground truth, and report on before and after."""
 
 import argparse
 import shlex
 from pathlib import Path
 from typing import Any
 
-from mdflow.adaptation import adapt
-from mdflow.adaptation._network_stage import MINUTES
-from mdflow.adaptation._run import LONGEST
+from mdflow.adaptation import Adaptation, adapt
+from mdflow.adaptation._request import LONGEST, MINUTES
 from mdflow.commands import integer_flag
 from mdflow.commands._unlabelled import open_labelled
 from mdflow.commands.predictor import parse_size
 from mdflow.commands.speed import add_speed_argument
 from mdflow.legacy import adapt_command as legacy
-from mdflow.reports.adapting import _write_outcome
+from mdflow.legacy._fine_tuning.adapting import _write_outcome
+from mdflow.reports._adaptation import report
 
 TEXTS = (
     "network",
@@ -34,17 +34,17 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     """The flags of `mdflow adapt`."""
     parser.add_argument("sources", nargs="+", metavar="VIDEO", help="videos, folders of frames, datasets")
     parser.add_argument("-o", "--out", type=Path, required=True, metavar="RUN", help="the run folder")
+    parser.add_argument("--minutes", type=parse_minutes, help=f"how long it takes (default {MINUTES:g})")
+    parser.add_argument("--steps", type=int, help="training steps of each turn, in place of --minutes")
+    add_speed_argument(parser, "spend the time on this preset (default: on all)")
+    parser.add_argument("--network", metavar="NAME", help="fine-tune this network on pseudo-labels instead")
     parser.add_argument(
-        "--minutes", type=parse_minutes, help=f"how long it takes (default {MINUTES:g}; on a CPU two at the least)"
+        "--init", metavar="FILE", help="initial weights: an earlier RUN, a network's file, or shipped (default)"
     )
-    parser.add_argument("--steps", type=int, help="training steps for each network, in place of --minutes")
-    add_speed_argument(parser, "make weights for this preset alone (default: for all)")
-    parser.add_argument("--network", metavar="NAME", help="the network to fine-tune (default fastflownet)")
-    parser.add_argument("--init", metavar="FILE", help="initial weights: a file, or shipped (default)")
-    parser.add_argument("--batch-size", type=int, help="cropped image pairs per step (default 2)")
-    parser.add_argument("--size", type=parse_size, metavar="HxW", help="training crop size (default: by the video)")
+    parser.add_argument("--batch-size", type=int, help="crops per step (default 4; 2 with --network)")
+    parser.add_argument("--size", type=parse_size, metavar="HxW", help="training crop size (default 256x320)")
     parser.add_argument("--seed", type=int, help="random seed (default 0)")
-    parser.add_argument("--device", help="cpu, cuda, or auto (default)")
+    parser.add_argument("--device", help="for --network: cpu, cuda, or auto (default)")
     parser.add_argument(
         "--judge", nargs="+", default=[], metavar="ROOT", help="datasets with ground truth to evaluate on, not to train"
     )
@@ -62,6 +62,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 def run(arguments: argparse.Namespace) -> None:
     """Adapt, then write the report into the run folder and print its figures."""
     tests = {root: open_labelled(root) for root in arguments.judge}
+    result: Adaptation
     if legacy.is_asked_for(arguments):
         result = legacy.run(arguments, tests)
     else:
@@ -69,8 +70,12 @@ def run(arguments: argparse.Namespace) -> None:
         flags = {name: getattr(arguments, name) for name in same}
         minutes = arguments.minutes or MINUTES
         result = adapt(arguments.sources, arguments.out, minutes, judge=tests, settings=arguments.set, **flags)
-    print(_write_outcome(result, command_of(arguments)))
-    print(f"Use it:  {use_of(arguments, [Path(row[0]) for row in result.curated])}")
+    command = command_of(arguments)
+    print(_write_outcome(result, command) if isinstance(result, legacy.Adaptation) else report(result, command))
+    clips = [Path(row[0]) for row in result.curated] or [
+        Path(one) for one in arguments.sources if not legacy.is_set(one)
+    ]
+    print(f"Use it:  {use_of(arguments, clips)}")
 
 
 def __getattr__(name: str) -> Any:

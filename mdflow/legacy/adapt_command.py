@@ -8,17 +8,18 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from mdflow.adaptation._network_stage import MINUTES, Plan
-from mdflow.adaptation._preset_stage import forget_speeds
-from mdflow.adaptation._result import VIDEO, Adaptation, for_comparison, measured, save, with_errors  # noqa: F401
-from mdflow.adaptation._run import JUDGED_WIDTH, learn, open_data, start_sentence  # noqa: F401
-from mdflow.adaptation._selection import Candidate, Stage, TrainingSplit
-from mdflow.adaptation._settings import SIZE, STEPS, keys_of  # noqa: F401
-from mdflow.adaptation._sources import FOOTAGE, curated_once, curation_row, divided, is_set, refuse_clips_in  # noqa: F401
 from mdflow.config import AdaptConfig, DistillConfig, NetworkConfig
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.examine import Examiner
 from mdflow.inference.presets import preset
+from mdflow.legacy._fine_tuning._network_stage import MINUTES, Plan
+from mdflow.legacy._fine_tuning._preset_stage import forget_speeds
+from mdflow.legacy._fine_tuning._result import VIDEO, Adaptation, for_comparison, measured, save, with_errors  # noqa: F401
+from mdflow.legacy._fine_tuning._run import JUDGED_WIDTH, learn, open_data, start_sentence  # noqa: F401
+from mdflow.legacy._fine_tuning._selection import Candidate, Stage, TrainingSplit
+from mdflow.legacy._fine_tuning._settings import SIZE, STEPS, keys_of  # noqa: F401
+from mdflow.legacy._fine_tuning._sources import FOOTAGE, curated_once, curation_row, divided, is_set, refuse_clips_in  # noqa: F401
+from mdflow.legacy._fine_tuning.adapting import LABEL_FREE, Account, _write_outcome
 from mdflow.legacy.adapt_settings import (  # noqa: F401
     STUDENT,
     AnyStage,
@@ -33,7 +34,6 @@ from mdflow.legacy.adapt_settings import (  # noqa: F401
 )
 from mdflow.legacy.stages import adapt
 from mdflow.networks.network import FlowNetwork
-from mdflow.reports.adapting import LABEL_FREE, Account, _write_outcome
 from mdflow.reports.tables import figure_table
 from mdflow.training._start import make_network
 from mdflow.training.runs.folder import check_run, open_run

@@ -3,7 +3,9 @@
 import argparse
 from typing import Any
 
-from mdflow.adaptation._settings import (
+from mdflow.config import _PRECONDITIONED, SHIPPED, UNTRAINED, AdaptConfig, DistillConfig, PretrainConfig
+from mdflow.errors import InputError
+from mdflow.legacy._fine_tuning._settings import (
     SIZE,
     STEPS,
     can_spare,  # noqa: F401 (imported from here too)
@@ -11,8 +13,6 @@ from mdflow.adaptation._settings import (
     derived_settings,
     refuse_out,
 )
-from mdflow.config import _PRECONDITIONED, SHIPPED, UNTRAINED, AdaptConfig, DistillConfig, PretrainConfig
-from mdflow.errors import InputError
 from mdflow.system.settings import build, split_setting
 from mdflow.training.pretrain import trained_start
 from mdflow.training.runs.folder import run_config

@@ -8,7 +8,9 @@ from types import ModuleType
 from typing import Any
 
 from mdflow import adaptation
-from mdflow.adaptation._selection import (  # noqa: F401 (imported from here too)
+from mdflow.config import DistillConfig, PretrainConfig
+from mdflow.evaluation.examine import Examiner
+from mdflow.legacy._fine_tuning._selection import (  # noqa: F401 (imported from here too)
     TINY,
     TOGETHER,
     TRADED,
@@ -23,8 +25,6 @@ from mdflow.adaptation._selection import (  # noqa: F401 (imported from here too
     harmed,
     judged,
 )
-from mdflow.config import DistillConfig, PretrainConfig
-from mdflow.evaluation.examine import Examiner
 from mdflow.networks.checkpoint import load_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.training import distill, pretrain

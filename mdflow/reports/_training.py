@@ -8,7 +8,7 @@ from mdflow.evaluation._validation import RENDERED, SCORE, WARPED, Figures, Vali
 from mdflow.evaluation.evaluate import evaluate
 from mdflow.networks import create
 from mdflow.networks.network import FlowNetwork
-from mdflow.reports import adapting, page, tables
+from mdflow.reports import _sections, page, tables
 from mdflow.reports.tables import Column
 from mdflow.training.runs.history import read_metrics
 
@@ -40,13 +40,13 @@ def report(
     first, *_, last = networks
     body = [
         *map(page.note, remarks),
-        page.section("Figures", page.note(MEANING), adapting.figure_table(figures, columns, len(figures) - 1)),
+        page.section("Figures", page.note(MEANING), _sections.figure_table(figures, columns, len(figures) - 1)),
     ]
     stages = read_metrics(folder) if (folder / "metrics.jsonl").exists() else {}
     if any(f"{stage}/held-out" in stages for stage in stages):  # a distillation may have left out every turn
-        body.append(page.section("Training curves", *adapting.charts([folder], figures[first][SCORE])))
+        body.append(page.section("Training curves", *_sections.charts([folder], figures[first][SCORE])))
     for name, dataset in {"your video": validation.pairs, **judges}.items():
-        pictures = adapting.pictures(dataset, networks[first], networks[last])
+        pictures = _sections.pictures(dataset, networks[first], networks[last])
         body.append(page.section(f"Before and after: {name}", *pictures))
     page.write_page(folder / "report.html", page.page("Flow learned from unlabelled video", lead, body))
     return tables.figure_table(["network"], [([name], one) for name, one in figures.items()], columns)

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from mdflow import config
+from mdflow.adaptation._request import MINUTES
 from mdflow.config import (
     AdaptConfig,
     DistillConfig,
@@ -20,11 +21,12 @@ from mdflow.config import (
 from mdflow.system.settings import Settings, build
 
 VERBS: dict[str, type[RunConfig]] = {
-    "adapt": AdaptConfig,
+    "adapt": config._AdaptPresetsConfig,
     "pretrain": PretrainConfig,
     "distill": DistillConfig,
     "supervise": SuperviseConfig,
     "quantize": QuantizeConfig,
+    "adapt --network": AdaptConfig,
 }
 OPENING = """# Settings
 
@@ -113,6 +115,8 @@ def section(title: str, kind: type[Settings], after: str = "", above: str = "") 
 def _defaults_of(kind: type[Settings]) -> dict[str, Any]:
     """The defaults of a class; of `adapt`, which takes no file of settings, those that it lays over them."""
     base = config._ADAPTING | config._PRECONDITIONED if kind is AdaptConfig else {}
+    if kind is config._AdaptPresetsConfig:
+        base = config._recipe("adapt", "synthetic_pairs") | {"minutes": MINUTES}
     return build(kind, base=base).model_dump(mode="json")
 
 

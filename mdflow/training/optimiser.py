@@ -13,7 +13,7 @@ from mdflow.system import ranks
 from mdflow.training.muon import Orthogonal
 
 
-def make_optimiser(learner: FlowNetwork, config: OptimiserConfig) -> torch.optim.Optimizer:
+def make_optimiser(learner: torch.nn.Module, config: OptimiserConfig) -> torch.optim.Optimizer:
     """AdamW, Adam, Muon or SOAP, as the config says, for what of the network learns."""
     learning = {name: parameter for name, parameter in learner.named_parameters() if parameter.requires_grad}
     free = [name for name in learning if name.endswith("bias") and not config.decay_biases]
@@ -30,7 +30,10 @@ def make_optimiser(learner: FlowNetwork, config: OptimiserConfig) -> torch.optim
 
 
 def set_rate(optimiser: torch.optim.Optimizer, config: OptimiserConfig, number: int, steps: int) -> None:
-    """Linear warm-up, constant, linear decay to `final` of the rate; halved at each of `halve_at`."""
+    """Linear warm-up, constant, linear decay to `final` of the rate; halved at each of `halve_at`.
+
+    A group of parameters with a "share" gets so much of it.
+    """
     done = (number + 1) / steps
     factor = 1.0
     if done < config.warm_up:
@@ -39,7 +42,7 @@ def set_rate(optimiser: torch.optim.Optimizer, config: OptimiserConfig, number: 
         factor = 1 - (1 - config.final) * (done - config.constant) / max(1 - config.constant, 1e-9)
     factor *= 0.5 ** sum(done > share for share in config.halve_at)
     for group in optimiser.param_groups:
-        group["lr"] = config.learning_rate * factor
+        group["lr"] = config.learning_rate * factor * group.get("share", 1)
 
 
 def total(terms: dict[str, Tensor]) -> Tensor:

@@ -1,7 +1,5 @@
 """`mdflow.pretrain` and `mdflow.distill`."""
 
-import json
-import os
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -9,16 +7,14 @@ from typing import Any
 
 from torch import nn
 
-from mdflow.data.datasets.labelled import labelled_places
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.networks._own import as_flow_network
-from mdflow.training.runs.folder import flat
+from mdflow.training._arguments import AnyPath, as_overrides, as_sources, require_ground_truth
 from mdflow.workflows import _distillation, _pretraining
 from mdflow.workflows._request import GIVEN, Request
 from mdflow.workflows._run import Trained
 
-AnyPath = str | os.PathLike[str]
 AnyNetwork = str | nn.Module | None
 
 
@@ -95,9 +91,7 @@ def distill(
 
 def completed(request: Request, judges: Mapping[str, Dataset], **roles: tuple[AnyNetwork, AnyPath | None]) -> Request:
     """The request with its sets to measure on, and for each role a network and its initial weights."""
-    for name, dataset in judges.items():
-        if not labelled_places(dataset):
-            raise InputError(f"'{name}' has no ground truth to evaluate against; give a labelled dataset.")
+    require_ground_truth(judges)
     flags, modules = dict(request.flags), {}
     for role, (network, init) in roles.items():
         if network is not None and not isinstance(network, str):
@@ -107,15 +101,3 @@ def completed(request: Request, judges: Mapping[str, Dataset], **roles: tuple[An
             network, init = modules[role].description()["network"], GIVEN
         flags |= {f"{role}__name": network, f"{role}__init": init}
     return replace(request, flags=flags, judges=judges, modules=modules)
-
-
-def as_sources(sources: AnyPath | Sequence[AnyPath]) -> list[str]:
-    """One path or several, as texts."""
-    return [str(one) for one in ([sources] if isinstance(sources, str | os.PathLike) else sources)]
-
-
-def as_overrides(settings: Mapping[str, Any] | Sequence[str]) -> list[str]:
-    """Settings as "key.sub=value"."""
-    if isinstance(settings, Mapping):
-        return [f"{key}={json.dumps(value, default=str)}" for key, value in flat(dict(settings)).items()]
-    return [settings] if isinstance(settings, str) else list(settings)

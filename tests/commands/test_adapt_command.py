@@ -9,12 +9,12 @@ import torch
 from films import blocks, write_moving
 from safetensors.torch import load_file
 
-from mdflow.adaptation._sources import divided
 from mdflow.commands import main
 from mdflow.commands.adapt import open_labelled
 from mdflow.data.io import write_flow, write_image
 from mdflow.data.packing.packed import MAGIC
 from mdflow.errors import InputError
+from mdflow.legacy._fine_tuning._sources import divided
 from teachers import load
 
 SMALL = ["--steps", "4", "--size", "64x64", "--set", "score_pairs=2", "--set", "data.workers=0"]

@@ -8,11 +8,11 @@ import yaml
 from films import write_moving
 from safetensors.torch import load_file
 
-from mdflow.adaptation import _network_stage
-from mdflow.adaptation.footage import crop_for
 from mdflow.commands import main
 from mdflow.commands.adapt import add_arguments
 from mdflow.config import AdaptConfig, DistillConfig, PretrainConfig
+from mdflow.legacy._fine_tuning import _network_stage
+from mdflow.legacy._fine_tuning.footage import crop_for
 from mdflow.legacy.adapt_settings import config_of, stages_of
 from mdflow.training import async_steps as overlap
 from mdflow.training.runs.folder import read_checkpoint

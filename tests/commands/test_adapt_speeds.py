@@ -8,22 +8,22 @@ import pytest
 import torch
 from films import write_moving
 
-from mdflow.adaptation import _network_stage, _preset_stage
-from mdflow.adaptation._preset_stage import at_speed, held_apart, save_speeds, speeds_of
-from mdflow.adaptation._selection import Candidate, best, judged
-from mdflow.adaptation.ensemble import Labelled
 from mdflow.commands import main
 from mdflow.config import AdaptConfig
 from mdflow.data.io import read_flow, read_image
 from mdflow.errors import InputError
-from mdflow.evaluation._other_scenes import OTHER_SCENES, OtherScenes, validation_scenes
 from mdflow.evaluation.at_speed import FROM_LABELS
 from mdflow.evaluation.examine import Examination
 from mdflow.inference.predictor import Predictor
 from mdflow.kernels.review import has_review
+from mdflow.legacy._fine_tuning import _network_stage, _preset_stage
+from mdflow.legacy._fine_tuning._other_scenes import OTHER_SCENES, OtherScenes, validation_scenes
+from mdflow.legacy._fine_tuning._preset_stage import at_speed, held_apart, save_speeds, speeds_of
+from mdflow.legacy._fine_tuning._selection import Candidate, best, judged
+from mdflow.legacy._fine_tuning.adapting import Account, speed_leads
+from mdflow.legacy._fine_tuning.ensemble import Labelled
 from mdflow.networks.checkpoint import save_network
 from mdflow.opencv import DenseFlow
-from mdflow.reports.adapting import Account, speed_leads
 from mdflow.system.stopping import Stopped
 from mdflow.training.runs.folder import read_checkpoint
 from teachers import load

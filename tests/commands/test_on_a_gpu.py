@@ -79,7 +79,9 @@ def test_the_flow_is_right(case):
 @pytest.mark.parametrize("case", ["evaluate", "evaluate without labels", "supervise", "pretrain", "distill", "adapt"])
 @pytest.mark.usefixtures("small_rehearsals")
 def test_a_command_runs(case, monkeypatch):
-    monkeypatch.setattr("mdflow.adaptation._network_stage.COMMITTEE", {"ladderflow": {}, "dis": {}})  # light ones
+    monkeypatch.setattr(
+        "mdflow.legacy._fine_tuning._network_stage.COMMITTEE", {"ladderflow": {}, "dis": {}}
+    )  # light ones
     on_the_second_gpu(case)
 
 

@@ -2,8 +2,8 @@ import numpy as np
 import pytest
 from toy import Pairs, Translation
 
-from mdflow.adaptation._selection import Candidate, Shrunk, Stage, TrainingSplit, best
 from mdflow.config import DistillConfig, PretrainConfig
+from mdflow.legacy._fine_tuning._selection import Candidate, Shrunk, Stage, TrainingSplit, best
 from mdflow.legacy.stages import adapt
 from mdflow.networks import NETWORKS
 from mdflow.training.runs.folder import open_run

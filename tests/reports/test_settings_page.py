@@ -1,7 +1,7 @@
 from pathlib import Path
 
-from mdflow.adaptation._settings import config_for
 from mdflow.config import AdaptConfig, PretrainConfig, RunConfig
+from mdflow.legacy._fine_tuning._settings import config_for
 from mdflow.reports.settings_page import VERBS, flat, groups, meanings_of, settings_page, shown
 
 PAGE = Path(__file__).parents[2] / "docs" / "settings.md"

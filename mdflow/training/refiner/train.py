@@ -19,6 +19,7 @@ CELLS, BATCH = 500, 256  # cells that are taken of a pair, and for a step
 RATE, AGAIN = 1e-2, 0.4  # the learning rate, and its share for weights that were trained before
 PATCH, PATCHES, AT_ONCE = 40, 2, 6  # for a settling: cells a side, how many such of a pair, and for a step
 DECIDED = 0.1  # weight of the candidates' own errors: a right mean of wrong motions is luck
+_HOPELESS = 30.0  # below the best score: smaller shares give denormal gradients, which slow every step
 SMALL = 0.3  # pixels of mean error: beyond it a pair counts less, so that a few lost ones do not decide
 
 
@@ -60,7 +61,8 @@ class Scorer(nn.Module):
         # Candidates differ little from the cell's own motion, so the difference is learned from.
         own = evidence[:, :1]
         units = self.of_candidate(evidence - own) + self.of_own(own) + self.biases
-        return self.last(self.second(units.relu_()).relu())[..., 0].softmax(1)
+        scores = self.last(self.second(units.relu_()).relu())[..., 0]
+        return (scores - scores.detach().amax(1, keepdim=True)).clamp(min=-_HOPELESS).softmax(1)
 
     @torch.no_grad()
     def packed(self) -> np.ndarray:
@@ -105,19 +107,29 @@ def examples_of(lesson: Lesson, vote: Vote, count: int, rng: np.random.Generator
 def fit(parts: Sequence[Examples], hidden: int, steps: int, start: np.ndarray | None = None) -> Scorer:
     """A scorer that brings the vote near to the truth, from the weights `start` on."""
     evidence, errors, weights = (torch.cat(column) for column in zip(*parts, strict=True))
-    alone, errors = errors.norm(dim=2), errors.transpose(1, 2).contiguous()
     scorer = Scorer(evidence[:: len(evidence) // 10_000 + 1].float(), hidden)
     if start is not None:
         scorer.unpack(start)
 
     def loss() -> Tensor:
         batch = torch.randint(len(evidence), (BATCH,))
-        shares = scorer(evidence.index_select(0, batch).float())
-        voted = (shares[:, None] * errors.index_select(0, batch)).sum(2).norm(dim=1)
-        return weights[batch] * (voted + DECIDED * (shares * alone.index_select(0, batch)).sum(1))
+        return _fusion_loss(scorer, *(column.index_select(0, batch) for column in (evidence, errors, weights)))
 
     descend(scorer, loss, steps, RATE if start is None else AGAIN * RATE)
     return scorer
+
+
+def _fusion_loss(scorer: Scorer, evidence: Tensor, errors: Tensor, weights: Tensor) -> Tensor:
+    """The weighted error of each cell of some `Examples`."""
+    shares = scorer(evidence.float())
+    voted = (shares[:, None] * errors.transpose(1, 2).contiguous()).sum(2).norm(dim=1)
+    return weights * (voted + DECIDED * (shares * errors.norm(dim=2)).sum(1))
+
+
+def _settling_loss(settler: Settler, patches: Tensor) -> Tensor:
+    """The weighted error of each cell of patches (C,B,H,W)."""
+    evidence, flow, truth, weights = patches.split([sum(EVIDENCE), 2, 2, 1])
+    return weights * ((settler(evidence, flow) - truth).square().sum(0) + 1e-6).sqrt()
 
 
 def descend(network: nn.Module, loss: Callable[[], Tensor], steps: int, rate: float) -> None:
@@ -136,17 +148,19 @@ def patches_of(lesson: Lesson, step: Settle, rng: np.random.Generator) -> list[T
 
     Fine cells are for the last part of a pixel, so there a pair with large errors counts still less.
     """
+    return _patches(lesson, step, PATCH, PATCHES, rng)
+
+
+def _patches(lesson: Lesson, step: Settle, side: int, count: int, rng: np.random.Generator) -> list[Tensor]:
     review = lesson.review
     flow = review.on(step.cell, review.flow)
     truth, known = lesson.on(step.cell)
     error = step.cell * np.linalg.norm(flow - truth, axis=0) * known
     weights = step.cell * known[None] / np.float32(error.mean() + SMALL) ** (0.5 if step.cell > 4 else 0.75)
     maps = review.overlay(step.cell, flow).evidence(), flow, truth, weights.astype(np.float32)
-    room = np.maximum(np.array(known.shape) - PATCH, 0)
-    corners = rng.integers(-PATCH // 4, room + PATCH // 4, (PATCHES, 2)).clip(0, room)  # or the rim would be rare
-    return [
-        torch.from_numpy(np.concatenate([one[:, y : y + PATCH, x : x + PATCH] for one in maps])) for y, x in corners
-    ]
+    room = np.maximum(np.array(known.shape) - side, 0)
+    corners = rng.integers(-side // 4, room + side // 4, (count, 2)).clip(0, room)  # or the rim would be rare
+    return [torch.from_numpy(np.concatenate([one[:, y : y + side, x : x + side] for one in maps])) for y, x in corners]
 
 
 def fit_settler(patches: Sequence[Tensor], step: Settle, steps: int, start: np.ndarray | None = None) -> Settler:
@@ -157,8 +171,7 @@ def fit_settler(patches: Sequence[Tensor], step: Settle, steps: int, start: np.n
 
     def loss() -> Tensor:
         batch = torch.stack([patches[index] for index in torch.randint(len(patches), (AT_ONCE,))], 1)
-        evidence, flow, truth, weights = batch.split([sum(EVIDENCE), 2, 2, 1])
-        return weights * ((settler(evidence, flow) - truth).square().sum(0) + 1e-6).sqrt()
+        return _settling_loss(settler, batch)
 
     descend(settler, loss, steps, 2 * (RATE if start is None else AGAIN * RATE))
     return settler

@@ -3,9 +3,9 @@
 import numpy as np
 import pytest
 
-from mdflow.adaptation.footage import lessons
 from mdflow.config import AdaptConfig
 from mdflow.data.sample import Sample
+from mdflow.legacy._fine_tuning.footage import lessons
 
 
 class Film:

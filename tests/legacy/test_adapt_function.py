@@ -9,10 +9,12 @@ from films import write_moving
 from safetensors.torch import load_file
 
 import mdflow
-from mdflow.adaptation import _network_stage, _run, adapt
+from mdflow.adaptation import adapt
 from mdflow.commands import main
 from mdflow.data import open_dataset
 from mdflow.errors import InputError
+from mdflow.legacy._fine_tuning import _network_stage, _run
+from mdflow.training.runs.folder import flat
 
 FEW = {"score_pairs": 1, "data": {"workers": 0}, "scenes": 0, "speeds": 0, "close": 0}
 
@@ -34,7 +36,7 @@ def asked(tmp_path, frames, monkeypatch):
 
     def by(*flags):
         with pytest.raises(Begun) as begun:
-            main(["adapt", str(frames), "-o", str(tmp_path / "run"), *flags])
+            main(["adapt", str(frames), "-o", str(tmp_path / "run"), "--network", "fastflownet", *flags])
         return begun.value.args
 
     monkeypatch.setattr(_run, "learn", learn)
@@ -65,8 +67,9 @@ def test_the_name_serves_as_the_function_and_as_the_module_that_it_was():
 
 
 def test_settings_that_distill_has_too_are_taken(asked):
-    config, _ = asked("--set", "supervised.gamma=0.5", "--set", "pairs=8")
-    assert (config.supervised.gamma, config.supervised.exponent, config.pairs) == (0.5, 0.7, 8)
+    (usual, _), (config, _) = asked(), asked("--set", "supervised.gamma=0.125", "--set", "pairs=7")
+    before, after = (flat(one.model_dump()) for one in (usual, config))
+    assert {key: after[key] for key in after if after[key] != before[key]} == {"supervised.gamma": 0.125, "pairs": 7}
 
 
 def test_steps_as_a_setting_count_as_the_flag(asked):
@@ -77,11 +80,13 @@ def test_steps_as_a_setting_count_as_the_flag(asked):
 @pytest.mark.parametrize(("flags", "said"), [(["--minutes", "1"], True), ([], False), (["--steps", "2"], False)])
 def test_too_few_minutes_are_said_first(asked, capsys, flags, said):
     asked(*flags)
-    assert ("The least is pseudo-labels for 8 pairs, 50 steps" in capsys.readouterr().out.splitlines()[0]) == said
+    assert ("The least is pseudo-labels for 8 pairs, 50 steps" in capsys.readouterr().out.splitlines()[1]) == said
 
 
 def test_minutes_as_a_setting_do_not_lead_to_another_way_of_training(tmp_path, frames, capsys):
-    assert main(["adapt", str(frames), "-o", str(tmp_path / "run"), "--set", "minutes=1"]) == 2
+    assert (
+        main(["adapt", str(frames), "-o", str(tmp_path / "run"), "--network", "fastflownet", "--set", "minutes=1"]) == 2
+    )
     assert "Unknown setting 'minutes'" in capsys.readouterr().err
 
 

@@ -7,10 +7,10 @@ import numpy as np
 import pytest
 import torch
 
-from mdflow.adaptation.preset_steps import SHRINK, lessons, shrinks_for, terms_of, view
 from mdflow.config import AdaptConfig
 from mdflow.data.sample import Sample
 from mdflow.inference.presets import SKETCHERS
+from mdflow.legacy._fine_tuning.preset_steps import SHRINK, lessons, shrinks_for, terms_of, view
 from mdflow.ops.geometry import inside_frame, warp
 from mdflow.ops.padding import FITS
 from mdflow.training.loop import make_optimiser, to_device, total, update
@@ -95,7 +95,7 @@ def test_beside_sparing_steps_few_have_scenes(sparing, with_scenes):
 
 
 def test_replay_takes_the_place_of_those_scenes_and_pulls_only_at_what_has_changed(monkeypatch):
-    monkeypatch.setattr("mdflow.adaptation.preset_steps._REPLAYED", 1)
+    monkeypatch.setattr("mdflow.legacy._fine_tuning.preset_steps._REPLAYED", 1)
     config, start = AdaptConfig(sparing=6, never_worse=True), load("ladderflow").train()
     batches = list(islice(lessons([shifted()], config, [4], 0), 5))
     sizes = {number: batch["old_image1"].shape[2:] for number, batch in enumerate(batches) if "old_image1" in batch}

@@ -12,12 +12,12 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from mdflow.adaptation.windows import Coarse
 from mdflow.data.augment.copy_paste import placed
 from mdflow.data.augment.self_warp import paster
 from mdflow.data.batches import Batch, Cached, planes
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset, spread
+from mdflow.legacy._fine_tuning.windows import Coarse
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.losses import sequence_weights
 

@@ -11,15 +11,15 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from mdflow.adaptation.freezing import rests_but_for_detail
-from mdflow.adaptation.hard_examples import Disputed, around
-from mdflow.adaptation.windows import Coarse, fair
 from mdflow.config import AdaptConfig
 from mdflow.data.augment.camera_motion import at_rest, filmed, is_steady, shaken
 from mdflow.data.augment.self_warp import restaged
 from mdflow.data.batches import Batch, Cached, cut, either_way, label_planes, planes
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset, Sample
+from mdflow.legacy._fine_tuning.freezing import rests_but_for_detail
+from mdflow.legacy._fine_tuning.hard_examples import Disputed, around
+from mdflow.legacy._fine_tuning.windows import Coarse, fair
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame
 from mdflow.ops.losses import supervised_loss

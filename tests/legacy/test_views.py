@@ -7,10 +7,10 @@ import numpy as np
 import pytest
 import torch
 
-from mdflow.adaptation.freezing import coarse_weights, feature_weights, resting
-from mdflow.adaptation.views import size_for, view_losses, views
 from mdflow.config import AdaptConfig
 from mdflow.data.sample import Sample
+from mdflow.legacy._fine_tuning.freezing import coarse_weights, feature_weights, resting
+from mdflow.legacy._fine_tuning.views import size_for, view_losses, views
 from mdflow.ops.geometry import warp
 from mdflow.training.loop import to_device
 from teachers import load

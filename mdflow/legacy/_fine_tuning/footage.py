@@ -9,17 +9,6 @@ from itertools import count
 import torch
 from torch import Tensor
 
-from mdflow.adaptation.ensemble import Covering
-from mdflow.adaptation.freezing import (
-    coarse_weights,
-    feature_weights,
-    resting,
-    rests_but_for_detail,
-    weights_in,  # noqa: F401 (imported from here too)
-)
-from mdflow.adaptation.projected_muon import optimiser_for, spares
-from mdflow.adaptation.rehearsal import drift, lacks_speed, rehearsals
-from mdflow.adaptation.views import view_losses, views
 from mdflow.config import AdaptConfig
 from mdflow.data import open_dataset
 from mdflow.data.augment.copy_paste import WithThings
@@ -27,12 +16,23 @@ from mdflow.data.batches import Batch, Cached, batches
 from mdflow.data.mixture import Mixture
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.examine import Examiner
-from mdflow.evaluation.known_motion import MovedFrames
+from mdflow.legacy._fine_tuning.deadline import Deadline
+from mdflow.legacy._fine_tuning.ensemble import Covering
+from mdflow.legacy._fine_tuning.freezing import (
+    coarse_weights,
+    feature_weights,
+    resting,
+    rests_but_for_detail,
+    weights_in,  # noqa: F401 (imported from here too)
+)
+from mdflow.legacy._fine_tuning.known_motion import MovedFrames
+from mdflow.legacy._fine_tuning.projected_muon import optimiser_for, spares
+from mdflow.legacy._fine_tuning.rehearsal import drift, lacks_speed, rehearsals
+from mdflow.legacy._fine_tuning.views import view_losses, views
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import lanes
 from mdflow.training._clock import seconds_of_step
 from mdflow.training.augment import draw_window
-from mdflow.training.deadline import Deadline
 from mdflow.training.loop import train
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.supervise import labelled_loss

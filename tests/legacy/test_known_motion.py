@@ -5,12 +5,12 @@ import numpy as np
 import pytest
 from toy import Pairs, Translation
 
-from mdflow.adaptation._selection import Candidate, best, between
 from mdflow.data.sample import Sample
 from mdflow.evaluation.at_speed import FROM_LABELS
-from mdflow.evaluation.composed import COMPOSED, Composed
 from mdflow.evaluation.examine import Examiner
-from mdflow.evaluation.known_motion import CAMERA, KNOWN, KnownMotion, moved, with_camera
+from mdflow.legacy._fine_tuning._selection import Candidate, best, between
+from mdflow.legacy._fine_tuning.composed import COMPOSED, Composed
+from mdflow.legacy._fine_tuning.known_motion import CAMERA, KNOWN, KnownMotion, moved, with_camera
 from mdflow.networks import NETWORKS
 
 

@@ -6,11 +6,11 @@ import pytest
 import torch
 from torch import nn
 
-from mdflow.adaptation import projected_muon as sparing
-from mdflow.adaptation.projected_muon import Sparing, input_moments, inverted, optimiser_for, patches, spared
-from mdflow.adaptation.rehearsal import rehearsals
 from mdflow.config import AdaptConfig
 from mdflow.kernels.native import without_kernels
+from mdflow.legacy._fine_tuning import projected_muon as sparing
+from mdflow.legacy._fine_tuning.projected_muon import Sparing, input_moments, inverted, optimiser_for, patches, spared
+from mdflow.legacy._fine_tuning.rehearsal import rehearsals
 from mdflow.training.muon import Orthogonal, evened
 from teachers import load
 

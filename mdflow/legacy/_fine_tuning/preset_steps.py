@@ -13,9 +13,6 @@ import numpy as np
 from torch import Tensor
 from torch.utils.data import default_collate
 
-from mdflow.adaptation.footage import has_turn, rehearses, roots, turns
-from mdflow.adaptation.rehearsal import drift, varied
-from mdflow.adaptation.views import PARTS
 from mdflow.config import AdaptConfig
 from mdflow.data.augment.camera_motion import is_steady, shaken
 from mdflow.data.augment.copy_paste import Collages
@@ -23,8 +20,11 @@ from mdflow.data.augment.self_warp import restaged
 from mdflow.data.batches import Batch, Cached, cut, planes, reverse
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset, Sample
-from mdflow.evaluation._other_scenes import SIZE, halved_scenes
 from mdflow.inference.predictor import shrunk_to
+from mdflow.legacy._fine_tuning._other_scenes import SIZE, halved_scenes
+from mdflow.legacy._fine_tuning.footage import has_turn, rehearses, roots, turns
+from mdflow.legacy._fine_tuning.rehearsal import drift, varied
+from mdflow.legacy._fine_tuning.views import PARTS
 from mdflow.networks.network import FlowNetwork
 from mdflow.training.pseudo_labels.uncertainty import judged_loss
 

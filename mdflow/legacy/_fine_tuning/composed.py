@@ -1,6 +1,6 @@
 """Two flows in a row against the one that skips the frame between: a measure without labels that sees edges of motion.
 
-No motion at all passes it perfectly, so it counts only beside a known motion (mdflow.evaluation.known_motion).
+No motion at all passes it perfectly, so it counts only beside a known motion (mdflow.legacy._fine_tuning.known_motion).
 """
 
 from collections.abc import Callable

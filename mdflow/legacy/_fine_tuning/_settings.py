@@ -1,49 +1,20 @@
 """The config of an adaptation: the defaults of mdflow.config, then what was asked for."""
 
-import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any
 
-from mdflow.adaptation._network_stage import for_steps
-from mdflow.adaptation.footage import STAGE, frame_for
-from mdflow.adaptation.projected_muon import spares
+from mdflow.adaptation._request import refuse_out
 from mdflow.config import _ADAPTING, _PRECONDITIONED, AdaptConfig, RunConfig
-from mdflow.errors import InputError
-from mdflow.system.settings import build, split_setting
-from mdflow.training.runs.folder import flat, run_config
+from mdflow.legacy._fine_tuning._network_stage import for_steps
+from mdflow.legacy._fine_tuning.footage import STAGE, frame_for
+from mdflow.legacy._fine_tuning.projected_muon import spares
+from mdflow.training._arguments import keys_of
+from mdflow.training.runs.folder import run_config
 from teachers import known_name
 
 STEPS, SIZE = _ADAPTING["steps"], _ADAPTING["augment"]["crop"]
-FEWEST = 2  # steps: one before each validation
-
-
-def as_overrides(settings: Mapping[str, Any] | Sequence[str]) -> list[str]:
-    """Settings as "key.sub=value"."""
-    if isinstance(settings, Mapping):
-        return [f"{key}={json.dumps(value, default=str)}" for key, value in flat(dict(settings)).items()]
-    return [settings] if isinstance(settings, str) else list(settings)
-
-
-def keys_of(overrides: Sequence[str]) -> set[str]:
-    """The settings that they name."""
-    return {split_setting(one)[0] for one in overrides}
-
-
-def given_steps(steps: int | None, overrides: Sequence[str]) -> int | None:
-    """The steps that were asked for, as a setting or else as an argument; None: the clock decides."""
-    own = [one for one in overrides if split_setting(one)[0] == "steps"]
-    steps = build(AdaptConfig, overrides=own).steps if own else steps
-    if steps is not None and steps < FEWEST:
-        raise InputError(f"--steps {steps} is too few; expected at least {FEWEST}.")
-    return steps
-
-
-def refuse_out(overrides: Sequence[str]) -> None:
-    """Raise InputError if the folder is among the settings: each stage has its own."""
-    if "out" in keys_of(overrides):
-        raise InputError("The run folder is set by -o; leave out --set out.")
 
 
 def config_for(

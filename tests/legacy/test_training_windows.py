@@ -5,7 +5,7 @@ import numpy as np
 import pytest
 import torch
 
-from mdflow.adaptation.windows import Coarse, Windows, fair, offsets
+from mdflow.legacy._fine_tuning.windows import Coarse, Windows, fair, offsets
 from teachers import load
 
 TEXTURE = cv2.resize(np.random.default_rng(0).random((48, 80, 3), np.float32), (320, 192))

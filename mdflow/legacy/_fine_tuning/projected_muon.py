@@ -19,10 +19,10 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
-from mdflow.adaptation.freezing import feature_weights, finest_weights, resting, slow_weights
-from mdflow.adaptation.rehearsal import rehearsals
 from mdflow.config import AdaptConfig
 from mdflow.data.batches import Batch
+from mdflow.legacy._fine_tuning.freezing import feature_weights, finest_weights, resting, slow_weights
+from mdflow.legacy._fine_tuning.rehearsal import rehearsals
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.lanes import side_by_side
 from mdflow.training.devices import to_device

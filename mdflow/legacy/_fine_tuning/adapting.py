@@ -3,36 +3,33 @@
 import textwrap
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from itertools import accumulate
 from pathlib import Path
 
-import numpy as np
-
-from mdflow.adaptation._result import Adaptation, epe_key
-from mdflow.adaptation._selection import Candidate, _forgets, best
 from mdflow.data.io import write_image
-from mdflow.data.sample import Dataset, Sample
-from mdflow.evaluation._other_scenes import OTHER_SCENES
+from mdflow.data.sample import Dataset
 from mdflow.evaluation.at_speed import FROM_LABELS
-from mdflow.evaluation.composed import COMPOSED
-from mdflow.evaluation.examine import image_planes, shrunk
-from mdflow.evaluation.known_motion import CAMERA, KNOWN
-from mdflow.evaluation.metrics import endpoint_error
-from mdflow.evaluation.quality import CENSUS_OF_UNRELATED, unexplained
-from mdflow.inference.outputs.visualize import error_image, flow_to_colour, panel, typical_speed
-from mdflow.inference.predictor import Predictor, image_tensor
-from mdflow.networks.network import FlowNetwork
+from mdflow.evaluation.quality import CENSUS_OF_UNRELATED
+from mdflow.legacy._fine_tuning._other_scenes import OTHER_SCENES
+from mdflow.legacy._fine_tuning._result import Adaptation, epe_key
+from mdflow.legacy._fine_tuning._selection import Candidate, _forgets, best
+from mdflow.legacy._fine_tuning.composed import COMPOSED
+from mdflow.legacy._fine_tuning.known_motion import CAMERA, KNOWN
 from mdflow.reports import page, tables
-from mdflow.reports.chart import Line, line_chart
-from mdflow.reports.tables import Column, Row
-from mdflow.training.runs.history import Curve, read_metrics
-
-SHOWN_PAIRS = 3
-LARGEST_ERROR = 5.0
-UNEXPLAINED = (
-    "Unexplained: the difference between frame 1 and frame 2 warped by the flow. Black is none; white is that of "
-    "unrelated texture, as where frame 2 hides the pixel."
+from mdflow.reports._sections import (  # noqa: F401 (imported from here too)
+    LARGEST_ERROR,
+    SHOWN_PAIRS,
+    UNEXPLAINED,
+    Figures,
+    charts,
+    comparison,
+    figure_table,
+    line_of,
+    pictures,
+    totals,
+    unexplained_picture,
 )
+from mdflow.reports.tables import Column, Row
+
 _MEANING = (
     "Warped frames, camera motion: the video's own frames, moved by a known flow or by a synthetic pan, turn and zoom. "
     "3-frame error: two flows in a row against the one that skips a frame. Other scenes: synthetic ones with "
@@ -53,7 +50,6 @@ AT_SPEED = (
     Column(OTHER_SCENES, "EPE, other scenes", ".2f"),
 )
 LABELLED = (Column("epe", "EPE px", ".2f"), Column("fl", "Fl-all %", ".1f"), Column("score", "score", ".2f"))
-Figures = Mapping[str, float]
 
 
 @dataclass(frozen=True)
@@ -201,75 +197,3 @@ def speed_sections(account: Account, footage: Dataset) -> list[str]:
         if result is not found[0]:
             parts.append(page.picture(*comparison(footage[len(footage) // 2], found[0].network, result.network)))
     return parts
-
-
-def figure_table(figures: Mapping[str, Figures], columns: Sequence[Column], marked: int) -> str:
-    """One row a network, without the columns that none of them has."""
-    columns = [column for column in columns if any(column.key in found for found in figures.values())]
-    lines = [
-        [name, *(format(found[c.key], c.form) if c.key in found else "" for c in columns)]
-        for name, found in figures.items()
-    ]
-    return page.table(["network", *(column.heading for column in columns)], lines, marked)
-
-
-def charts(folders: Sequence[Path], start: float) -> list[str]:
-    """The held-out score and the loss over the steps of all stages, one after the other."""
-    stages = {name: curve for folder in folders for name, curve in read_metrics(folder).items()}
-    turns = [name for name in stages if not name.endswith("/held-out")]
-    begins = dict(zip(turns, accumulate((max(stages[turn]) + 1 for turn in turns), initial=0), strict=False))
-    scores = [line_of(turn, stages[f"{turn}/held-out"], begins[turn], "score") for turn in turns]
-    scores[0] = scores[0]._replace(points=[(0, start), *scores[0].points])
-    losses = [line_of(turn, totals(stages[turn]), begins[turn], "loss") for turn in turns]
-    return [
-        page.note("Label-free score on your video:"),
-        line_chart(scores, "step", "score", {"start": start}),
-        page.note("Training loss; its terms differ between stages:"),
-        line_chart(losses, "step", "loss"),
-    ]
-
-
-def line_of(turn: str, curve: Curve, begin: int, key: str) -> Line:
-    """A figure of a turn over the steps of the whole run."""
-    learner = "student" if turn.endswith("student") else "network"
-    return Line(learner, [(begin + step, row[key]) for step, row in curve.items()], int(learner == "student"))
-
-
-def totals(curve: Curve) -> Curve:
-    """The sum of the loss terms of each step."""
-    return {step: {"loss": sum(terms.values())} for step, terms in curve.items()}
-
-
-def pictures(dataset: Dataset, before: FlowNetwork, after: FlowNetwork) -> list[str]:
-    """Figures of a few pairs spread over the dataset."""
-    places = np.linspace(0, len(dataset) - 1, min(SHOWN_PAIRS + 2, len(dataset))).astype(int)
-    inner = places[1:-1] if len(places) > SHOWN_PAIRS else places
-    return [page.picture(*comparison(dataset[int(place)], before, after)) for place in inner]
-
-
-def comparison(sample: Sample, before: FlowNetwork, after: FlowNetwork) -> tuple[np.ndarray, str]:
-    """A panel of one pair, two rows of three, and its caption: with truth the errors, else what stays unexplained."""
-    flows = [Predictor(network)(sample.image1, sample.image2) for network in (before, after)]
-    truth = sample.flow12
-    scale = typical_speed(flows[1] if truth is None else truth)
-    colours = [flow_to_colour(flow, scale) for flow in flows]
-    if truth is None:
-        below = [sample.image2, *(unexplained_picture(sample, flow) for flow in flows)]
-        labels = ["frame 2", "unexplained, before", "unexplained, after"]
-        meaning = UNEXPLAINED
-    else:
-        known = sample.known1
-        errors = [endpoint_error(flow, np.where(known[..., None], truth, 0)) for flow in flows]
-        below = [flow_to_colour(truth, scale, known), *(error_image(e, known, LARGEST_ERROR) for e in errors)]
-        means = [f"{error[known].mean():.2f} px" for error in errors]
-        labels = ["truth", f"error, before: {means[0]}", f"error, after: {means[1]}"]
-        meaning = f"Error: black is 0, white is {LARGEST_ERROR:g} px or more."
-    rows = [[shrunk(sample.image1), *colours], below]
-    caption = f"{sample.name}; full colour is {scale:.1f} px per frame. {meaning}"
-    return panel(rows, [["frame 1", "flow, before", "flow, after"], labels]), caption
-
-
-def unexplained_picture(sample: Sample, flow: np.ndarray) -> np.ndarray:
-    """The census distance that a flow leaves: black is explained, white is as far as unrelated texture."""
-    distance = unexplained(image_tensor(sample.image1), image_tensor(sample.image2), image_planes(flow))
-    return error_image(distance[0, 0].numpy(), largest=CENSUS_OF_UNRELATED)

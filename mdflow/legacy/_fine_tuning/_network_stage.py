@@ -7,27 +7,27 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from mdflow.adaptation import footage
-from mdflow.adaptation._selection import Candidate, Stage, TrainingSplit, _forgets, best, between, judged
-from mdflow.adaptation.ensemble import Committee, Confirmed, label
-from mdflow.adaptation.hard_examples import Disputed
-from mdflow.adaptation.projected_muon import spares
-from mdflow.adaptation.views import size_for
+from mdflow.adaptation._request import MINUTES  # noqa: F401 (imported from here too)
 from mdflow.config import AdaptConfig
 from mdflow.data.batches import Cached
 from mdflow.evaluation.at_speed import FromLabels
-from mdflow.evaluation.composed import Composed
 from mdflow.evaluation.examine import Examiner
-from mdflow.evaluation.known_motion import KnownMotion, with_camera
+from mdflow.legacy._fine_tuning import footage
+from mdflow.legacy._fine_tuning._selection import Candidate, Stage, TrainingSplit, _forgets, best, between, judged
+from mdflow.legacy._fine_tuning.composed import Composed
+from mdflow.legacy._fine_tuning.deadline import Deadline
+from mdflow.legacy._fine_tuning.ensemble import Committee, Confirmed, label
+from mdflow.legacy._fine_tuning.hard_examples import Disputed
+from mdflow.legacy._fine_tuning.known_motion import KnownMotion, with_camera
+from mdflow.legacy._fine_tuning.projected_muon import spares
+from mdflow.legacy._fine_tuning.views import size_for
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import dump
 from mdflow.system.storage import write_whole
-from mdflow.training.deadline import Deadline
 from mdflow.training.loop import Examine
 from mdflow.training.runs.folder import begun, open_run
 from teachers import load
 
-MINUTES = 10.0
 REPORTING = 3  # times as long as the speeds' first judgement takes all that comes after their training
 CHOOSING = 2  # the same for this stage, whose judgement is larger
 LABELLING = 0.3  # the share of this stage's time in which pairs are labelled

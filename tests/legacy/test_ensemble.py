@@ -4,9 +4,9 @@ import numpy as np
 import pytest
 from toy import Pairs, Translation
 
-from mdflow.adaptation import ensemble as committee
-from mdflow.adaptation.ensemble import Committee, label, spread_places
 from mdflow.data.sample import Sample
+from mdflow.legacy._fine_tuning import ensemble as committee
+from mdflow.legacy._fine_tuning.ensemble import Committee, label, spread_places
 
 
 class Film:

@@ -7,27 +7,27 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
-from mdflow.adaptation import footage
-from mdflow.adaptation import preset_steps as sketching
-from mdflow.adaptation._network_stage import REPORTING, Plan, candidates_of, labels_folder, on_time
-from mdflow.adaptation._selection import Candidate, TrainingSplit, best, judged
-from mdflow.adaptation.ensemble import Confirmed, Labelled
-from mdflow.adaptation.projected_muon import optimiser_for
 from mdflow.config import SHIPPED, AdaptConfig, NetworkConfig, SupervisedConfig
 from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset
-from mdflow.evaluation._other_scenes import OtherScenes, validation_scenes
 from mdflow.evaluation.at_speed import FROM_LABELS, AtSpeed, FromLabels
-from mdflow.evaluation.composed import Composed
 from mdflow.evaluation.examine import Examination, Examiner
-from mdflow.evaluation.known_motion import KnownMotion, with_camera
-from mdflow.inference.adapted import LEARNED_AT, SPEEDS, speed_file
+from mdflow.inference.adapted import LEARNED_AT, SPEEDS, _own_file, speed_file
 from mdflow.inference.presets import shipped_network, usual_network
+from mdflow.legacy._fine_tuning import footage
+from mdflow.legacy._fine_tuning import preset_steps as sketching
+from mdflow.legacy._fine_tuning._network_stage import REPORTING, Plan, candidates_of, labels_folder, on_time
+from mdflow.legacy._fine_tuning._other_scenes import OtherScenes, validation_scenes
+from mdflow.legacy._fine_tuning._selection import Candidate, TrainingSplit, best, judged
+from mdflow.legacy._fine_tuning.composed import Composed
+from mdflow.legacy._fine_tuning.deadline import Deadline
+from mdflow.legacy._fine_tuning.ensemble import Confirmed, Labelled
+from mdflow.legacy._fine_tuning.known_motion import KnownMotion, with_camera
+from mdflow.legacy._fine_tuning.projected_muon import optimiser_for
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import build
 from mdflow.training._start import make_network
-from mdflow.training.deadline import Deadline
 from mdflow.training.loop import Examine, train
 from mdflow.training.runs.folder import begun, open_run
 from teachers import known_name
@@ -49,6 +49,8 @@ def forget_speeds(run: Path) -> None:
     """Remove what an earlier adaptation made for the speeds, or predict would take that."""
     if (run / SPEEDS / "config.yaml").exists():
         shutil.rmtree(run / SPEEDS)
+    for speed in LEARNED_AT:
+        _own_file(run, speed).unlink(missing_ok=True)
 
 
 def learn_speeds(

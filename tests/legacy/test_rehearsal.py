@@ -6,10 +6,10 @@ import numpy as np
 import pytest
 import torch
 
-from mdflow.adaptation import footage
-from mdflow.adaptation.rehearsal import drift, lacks_speed, rehearsals
 from mdflow.config import AdaptConfig
 from mdflow.data.sample import Sample
+from mdflow.legacy._fine_tuning import footage
+from mdflow.legacy._fine_tuning.rehearsal import drift, lacks_speed, rehearsals
 from mdflow.training.loop import to_device, total
 from teachers import load
 

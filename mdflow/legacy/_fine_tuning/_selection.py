@@ -8,14 +8,15 @@ from typing import Generic, TypeVar
 
 import torch
 
+from mdflow.adaptation._result import Candidate
 from mdflow.config import AdaptConfig, DistillConfig, PretrainConfig
 from mdflow.data.batches import scaled
 from mdflow.data.previous import before
 from mdflow.data.sample import Dataset, Sample
-from mdflow.evaluation._other_scenes import OTHER_SCENES
 from mdflow.evaluation.at_speed import FROM_LABELS
-from mdflow.evaluation.composed import COMPOSED
-from mdflow.evaluation.known_motion import CAMERA, KNOWN
+from mdflow.legacy._fine_tuning._other_scenes import OTHER_SCENES
+from mdflow.legacy._fine_tuning.composed import COMPOSED
+from mdflow.legacy._fine_tuning.known_motion import CAMERA, KNOWN
 from mdflow.networks.network import FlowNetwork
 from mdflow.training.loop import Examine
 from mdflow.training.runs.folder import RunFolder
@@ -26,15 +27,6 @@ TRADED = 0.01  # of the pixels that composed flows gain a known motion may lose:
 _FORGETTING = 1.03  # times the start's error on other scenes
 
 StageConfig = TypeVar("StageConfig", PretrainConfig, DistillConfig, AdaptConfig)
-
-
-@dataclass(frozen=True)
-class Candidate:
-    """Weights that may become the result: where they come from, and their label-free figures on the footage."""
-
-    name: str
-    network: FlowNetwork
-    figures: dict[str, float]
 
 
 @dataclass(frozen=True)

@@ -5,9 +5,9 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from mdflow.adaptation.ensemble import Confirmed
-from mdflow.adaptation.hard_examples import Disputed, around
 from mdflow.data.sample import Sample
+from mdflow.legacy._fine_tuning.ensemble import Confirmed
+from mdflow.legacy._fine_tuning.hard_examples import Disputed, around
 from mdflow.networks import create
 
 IMAGE = np.zeros((128, 192, 3), np.uint8)

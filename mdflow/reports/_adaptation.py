@@ -1,0 +1,53 @@
+"""The report of `adapt`: for each preset whether it has gained, and held-out frames before and after."""
+
+import textwrap
+from collections.abc import Sequence
+
+from mdflow.adaptation._result import VIDEO, Adaptation, Candidate, chosen, epe_key
+from mdflow.data.io import write_image
+from mdflow.evaluation._five_frames import DRIFT, PHOTOMETRIC, SCORE
+from mdflow.reports import _sections, page, tables
+from mdflow.reports.tables import Column
+
+COLUMNS = (Column(DRIFT, "drift %", ".1f"), Column(PHOTOMETRIC, "photometric", ".3f"), Column(SCORE, "score", ".2f"))
+MEANING = (
+    "On held-out frames, without ground truth; lower is better. Drift: two chained flows against the one that skips a "
+    "frame. Photometric: gray levels between frames that are four apart, along chained flows. The score is their "
+    "product, as a share of the start's; it ranks weights, and is no estimate of the EPE."
+)
+
+
+def report(result: Adaptation, command: str) -> str:
+    """Write report.html and before_after.png into the folder of an adaptation; its figures for the terminal."""
+    columns = [*COLUMNS, *(Column(epe_key(root), epe_key(root), ".3f") for root in result.judged)]
+    body = [page.command_line(command), *map(page.note, [*result.starts, MEANING])]
+    rows: list[tables.Row] = []
+    for speed, found in result.speeds.items():
+        figures, kept = {one.name: one.figures | {SCORE: share(one, found)} for one in found}, chosen(found)
+        rows += [([speed, name], row) for name, row in figures.items()]
+        body.append(page.section(f"Preset {speed}", _sections.figure_table(figures, columns, found.index(kept))))
+        if kept is not found[0]:
+            for pairs in result.shown.values():
+                body += _sections.pictures(pairs, found[0].network, kept.network)
+    first, video = next(iter(result.speeds.values())), result.shown[VIDEO]
+    picture, _ = _sections.comparison(video[len(video) // 2], first[0].network, chosen(first).network)
+    write_image(result.out / "before_after.png", picture)
+    page.write_page(result.out / "report.html", page.page("Flow adapted to your video", outcome(result), body))
+    table = tables.figure_table(["preset", "weights"], rows, columns)
+    written = f"Wrote {result.out}/speeds, report.html and before_after.png."
+    return f"\n{table}\n\n{textwrap.fill(MEANING, 120)}\n\n{outcome(result)}\n{written}"
+
+
+def share(candidate: Candidate, found: Sequence[Candidate]) -> float:
+    """A score as a share of the start's."""
+    return candidate.figures[SCORE] / found[0].figures[SCORE]
+
+
+def outcome(result: Adaptation) -> str:
+    """In one line: which presets have new weights."""
+    shares = {speed: share(chosen(found), found) for speed, found in result.speeds.items()}
+    gained = ", ".join(f"{speed} (score {score:.2f})" for speed, score in shares.items() if score < 1)
+    others = ", ".join(speed for speed, score in shares.items() if score >= 1)
+    if not gained:
+        return "No clear gain on held-out frames: all presets keep the weights that they started from."
+    return f"Adapted: {gained}." + (f" No clear gain, so unchanged: {others}." if others else "")

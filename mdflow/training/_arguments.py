@@ -1,0 +1,38 @@
+"""Arguments that `mdflow.adapt`, `pretrain` and `distill` have in common."""
+
+import json
+import os
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from mdflow.data.datasets.labelled import labelled_places
+from mdflow.data.sample import Dataset
+from mdflow.errors import InputError
+from mdflow.system.settings import split_setting
+from mdflow.training.runs.folder import flat
+
+AnyPath = str | os.PathLike[str]
+
+
+def as_sources(sources: AnyPath | Sequence[AnyPath]) -> list[str]:
+    """One path or several, as texts."""
+    return [str(one) for one in ([sources] if isinstance(sources, str | os.PathLike) else sources)]
+
+
+def as_overrides(settings: Mapping[str, Any] | Sequence[str]) -> list[str]:
+    """Settings as "key.sub=value"."""
+    if isinstance(settings, Mapping):
+        return [f"{key}={json.dumps(value, default=str)}" for key, value in flat(dict(settings)).items()]
+    return [settings] if isinstance(settings, str) else list(settings)
+
+
+def keys_of(overrides: Sequence[str]) -> set[str]:
+    """The settings that they name."""
+    return {split_setting(one)[0] for one in overrides}
+
+
+def require_ground_truth(judges: Mapping[str, Dataset]) -> None:
+    """InputError for a set to measure on that has none."""
+    for name, dataset in judges.items():
+        if not labelled_places(dataset):
+            raise InputError(f"'{name}' has no ground truth to evaluate against; give a labelled dataset.")

@@ -1,0 +1,129 @@
+"""`adapt` as a user calls it, and the ways in which its weights are used."""
+
+import numpy as np
+import pytest
+import yaml
+from noisy import panning, swirling, written
+
+from mdflow import DenseFlow, Predictor
+from mdflow.adaptation import _result, _run, _turns, adapt
+from mdflow.commands import main
+from mdflow.errors import InputError
+from mdflow.inference._core_preset import open_context
+from mdflow.inference.presets import PRESETS
+from mdflow.kernels.review import has_review
+from mdflow.networks.checkpoint import save_network
+
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(not has_review(), reason="needs the core")]
+PAIR, TRUTH = swirling(99, 2)
+QUICK = ["--steps", "2", "--speed", "fast"]
+
+
+def flow(checkpoint=None, speed="balanced"):
+    return Predictor(speed=speed, checkpoint=checkpoint)(*PAIR)
+
+
+def epe(one, other=TRUTH):
+    return np.linalg.norm(one - other, axis=2).mean()
+
+
+@pytest.fixture(scope="module")
+def run(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("adapted")
+    clips = [str(written(folder / f"clip{seed}", swirling(seed)[0])) for seed in range(3)]
+    assert main(["adapt", *clips, "-o", str(folder / "run"), "--steps", "20"]) == 0
+    return folder / "run"
+
+
+@pytest.fixture
+def command(tmp_path):
+    return ["adapt", str(written(tmp_path / "clip", swirling(7)[0])), "-o", str(tmp_path / "run")]
+
+
+def test_it_pays_on_another_video_of_the_kind(run):
+    shares = {speed: epe(flow(run, speed)) / epe(flow(None, speed)) for speed in PRESETS}
+    assert max(shares.values()) <= 1 and max(shares["balanced"], shares["best"]) < 0.85
+    page = (run / "report.html").read_text(encoding="utf-8")
+    assert "Adapted: balanced" in page and "<img" in page
+
+
+@pytest.mark.parametrize("speed", PRESETS)
+def test_every_way_of_use_has_what_was_learned(run, tmp_path, speed):
+    wanted, file = flow(run, speed), tmp_path / "own.mdflow"
+    assert main(["export", "--speed", speed, "--checkpoint", str(run), "-o", str(file)]) == 0
+    assert np.array_equal(open_context(file.read_bytes()).compute(list(PAIR), False, ["flow"], None)[0], wanted)
+    assert np.array_equal(DenseFlow(speed=speed, checkpoint=run).calc(*PAIR, None), wanted)
+    assert np.array_equal(flow(run / f"speeds/{speed}.safetensors", speed), wanted)
+
+
+def test_the_refiner_in_python_has_it_too(run, monkeypatch):
+    adapted, shipped = flow(run), flow()
+    monkeypatch.setattr(Predictor, "_for_core", lambda *_: None)
+    assert epe(flow(run), adapted) < 0.1 * epe(shipped, adapted)
+
+
+def test_a_predictor_follows_its_networks_refiner(run):
+    predict = Predictor(speed="balanced", checkpoint=run)
+    adapted = predict(*PAIR)
+    predict.network._refiners = {}
+    assert epe(predict(*PAIR)) > 1.1 * epe(adapted)
+
+
+def test_a_refiner_of_another_plan_is_refused(run, tmp_path):
+    network = Predictor(speed="balanced", checkpoint=run).network
+    network._refiners["balanced"]["2"] = np.zeros(3, np.float32)
+    save_network(tmp_path / "other.safetensors", network)
+    with pytest.raises(InputError, match="other steps than the preset"):
+        flow(tmp_path / "other.safetensors")
+
+
+@pytest.mark.parametrize("again", [False, True])
+def test_harmful_training_leaves_the_start(run, command, tmp_path, capsys, again):
+    start = ["--init", str(run)] if again else []
+    assert main([*command, *QUICK, *start, "--set", "optimiser.learning_rate=3"]) == 0
+    assert "No clear gain on held-out frames" in capsys.readouterr().out
+    for speed in PRESETS:
+        assert np.array_equal(flow(tmp_path / "run", speed), flow(run if again else None, speed))
+
+
+def test_a_run_that_stopped_between_turns_ends_with_the_same_weights(command, tmp_path, monkeypatch, capsys):
+    for module in (_run, _turns):
+        monkeypatch.setattr(module, "chosen", lambda candidates: candidates[-1])
+    adapt(command[1], tmp_path / "whole", steps=2, speed="fast")
+    assert main([*command, *QUICK]) == 0
+    for file in [*tmp_path.glob("run/speeds/*"), *tmp_path.glob("run/footage/checkpoints/*turn2*")]:
+        file.unlink()
+    for flags in (QUICK, ["--network", "fastflownet"]):
+        assert main([*command, *flags]) == 2
+        assert "already contains a run" in capsys.readouterr().err
+    assert main([*command, "--resume"]) == 0
+    assert np.array_equal(flow(tmp_path / "run", "fast"), flow(tmp_path / "whole", "fast"))
+    assert epe(flow(tmp_path / "run", "fast"), flow(None, "fast")) > 0
+
+
+def test_a_run_by_the_clock_keeps_its_minutes_when_resumed(command, tmp_path, two_threads):
+    assert main([*command, "--minutes", "0.05", "--speed", "fast"]) == main([*command, "--resume"]) == 0
+    assert yaml.safe_load((tmp_path / "run/footage/config.yaml").read_text())["minutes"] == 0.05
+
+
+@pytest.mark.parametrize(
+    ("frames", "given", "words"),
+    [
+        (2, {}, "need twice 5 different frames"),
+        (10, {"network": "raft_small"}, "--network"),
+        (10, {"init": "mine.safetensors"}, "--init FILE"),
+        (10, {"settings": {"supervised.gamma": 0.5}}, "--set supervised.gamma"),
+    ],
+)
+def test_what_needs_pseudo_labels_gets_them_and_is_told(tmp_path, monkeypatch, capsys, frames, given, words):
+    monkeypatch.setattr("mdflow.legacy._fine_tuning._run.fine_tune", lambda request: "fine-tuned")
+    assert adapt(written(tmp_path / "clip", panning(frames)), tmp_path / "run", **given) == "fine-tuned"
+    assert words in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(("scores", "kept"), [([1, 0.95], 0), ([1, 0.6, 0.7], 1), ([1, np.nan, 0.7], 2)])
+def test_only_a_clear_gain_is_kept(scores, kept):
+    found = [
+        _result.Candidate(str(number), None, {"score": score, "photometric": 1}) for number, score in enumerate(scores)
+    ]
+    assert _result.chosen(found) is found[kept]
