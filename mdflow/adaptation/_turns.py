@@ -36,9 +36,13 @@ def learn(
 ) -> dict[str, list[Candidate]]:
     """For each preset that learns: its start, and what each of its turns gave."""
     turns = [(ALIGNER, 1), (config.speed, 2)] if config.speed else TURNS
-    found = {speed: [validated(START, starts[speed], video)] for speed in dict(turns)}
+    found = {ALIGNER: [validated(START, starts[ALIGNER], video)]}
     aligner = None
     for number, (speed, parts) in enumerate(turns):
+        if speed not in found:
+            if not config.speed and chosen(found[ALIGNER]).name == START:
+                break  # this video has nothing to teach
+            found[speed] = [validated(START, starts[speed], video)]
         stage = f"turn{number + 1}_{speed}"
         if clock:
             clock.allot(stage, parts / sum(later for _, later in turns[number:]))

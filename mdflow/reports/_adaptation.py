@@ -26,7 +26,7 @@ def report(result: Adaptation, command: str) -> str:
         figures, kept = {one.name: one.figures | {SCORE: share(one, found)} for one in found}, chosen(found)
         rows += [([speed, name], row) for name, row in figures.items()]
         body.append(page.section(f"Preset {speed}", _sections.figure_table(figures, columns, found.index(kept))))
-        if kept is not found[0]:
+        if kept is not found[0] or len(result.speeds) == 1:
             for pairs in result.shown.values():
                 body += _sections.pictures(pairs, found[0].network, kept.network)
     first, video = next(iter(result.speeds.values())), result.shown[VIDEO]
