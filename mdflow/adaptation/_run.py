@@ -28,7 +28,7 @@ from mdflow.training.devices import _training_modes, pick_device
 from mdflow.training.runs.folder import begun, check_run, open_run
 from teachers import load
 
-RESERVE = 12  # seconds for the last validation and the report
+RESERVE = 18  # seconds for the last validations and the report
 OTHER_STAGES = ("pretrain", "distill", SPEEDS)  # the run folders of the other ways to adapt
 USED = ("augment.crop", "data.sources", "data.unreadable", "data.cache", "data.synthetic")  # of those two groups
 

@@ -28,6 +28,7 @@ from mdflow.training.runs.folder import RunFolder
 ALIGNER = "balanced"  # the preset whose flow makes the pairs, and so the first to learn
 # Who learns, for how many parts of the time.
 TURNS = (ALIGNER, 2), (ALIGNER, 4), ("fast", 2), ("fastest", 1), ("best", 2)
+AHEAD_OF_HALF = 0.93  # times its score: the score does not see the motion boundaries that trained weights blur
 NETWORK_RATE = 0.06  # LadderFlow's learning rate, as a share of the refiner's
 
 
@@ -50,7 +51,9 @@ def learn(
             aligner = ahead
             scenes = list(side_by_side(partial(scene_of, Predictor(ahead.network, speed=ALIGNER)), video.training))
         learner = learner_of(preset_of(chosen(found[speed])), ahead, scenes, config.seed, number)
-        found[speed].append(trained(learner, f"turn {number + 1}", stage, config, video, folder, clock))
+        whole = trained(learner, f"turn {number + 1}", stage, config, video, folder, clock)
+        half = validated(f"{whole.name}, halfway", halfway(starts[speed], preset_of(whole)), video)
+        found[speed].append(whole if whole.figures[SCORE] < AHEAD_OF_HALF * half.figures[SCORE] else half)
     return found
 
 
@@ -95,6 +98,15 @@ def trained(
     step, stream = lambda batch, _: losses(learner, batch), partial(learner.batches, config.batch_size)
     train(learner, step, stream, examine, config, steps, folder, stage, replan, losses, optimiser)
     return examined[0] if examined else validated(name, learner.preset(), video)  # a resumed run may be past this turn
+
+
+def halfway(start: AtSpeed, end: AtSpeed) -> AtSpeed:
+    """The mean of two presets' weights: it keeps more of what was learned than of what was lost (Wortsman 2022)."""
+    mean, first = copy.deepcopy(end), start.state_dict()
+    mean.load_state_dict({name: ((first[name] + last) / 2).half() for name, last in end.state_dict().items()})
+    before, after = (_plan_of(one.speed, one.network)[1] for one in (start, end))
+    mean.network._refiners = {end.speed: {place: (before[place] + after[place]) / 2 for place in after}}
+    return mean
 
 
 def validated(name: str, preset: AtSpeed, video: Video) -> Candidate:
