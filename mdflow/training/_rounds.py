@@ -81,9 +81,9 @@ class Selection:
         )
 
     def keeps(self, turn: Turn, learner: FlowNetwork, before: FlowNetwork) -> bool:
-        """Whether a turn has made the learner better than it was."""
+        """Whether a turn has made the learner better than it was; one that was behind DIS had nothing to forget."""
         self.last_trained = turn.round
-        if not self.validation or self.holds(improves_on, learner, before):
+        if not self.validation or self.holds(improves_on if self.beats_dis(before) else is_ahead, learner, before):
             return True
         self.remarks.append(
             f"{turn.stage}: taken back, since validation found no gain or a loss on other scenes; the trained weights "
@@ -105,5 +105,8 @@ class Selection:
         """The share of the learning rate at which a network learns."""
         if not (self.validation and self.config.offline):
             return 1.0
-        well_trained = self.validation(network)[RENDERED] < WELL_TRAINED * self.validation(create("dis"))[RENDERED]
-        return FINE_TUNING if ranks.from_first(well_trained) else 1.0
+        return FINE_TUNING if self.beats_dis(network, WELL_TRAINED) else 1.0
+
+    def beats_dis(self, network: FlowNetwork, share: float = 1.0) -> bool:
+        """Whether its error on the rendered scenes is below this share of DIS's."""
+        return self.holds(lambda own, dis: own[RENDERED] < share * dis[RENDERED], network, create("dis"))

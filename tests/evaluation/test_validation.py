@@ -4,8 +4,10 @@ import pytest
 import torch
 from toy import Pairs, Translation
 
+from mdflow.config import DistillConfig
 from mdflow.evaluation._validation import Validation, improves_on, is_ahead
 from mdflow.networks import create
+from mdflow.training._rounds import Selection, turns
 from teachers import load
 
 
@@ -35,6 +37,14 @@ def test_a_gain_on_the_video_does_not_pay_for_forgetting_other_scenes():
     start = {"score": 10.0, "warped": 2.0, "rendered": 2.0}
     assert improves_on(start | {"warped": 1.0, "rendered": 2.01}, start)
     assert not improves_on(start | {"warped": 1.0, "rendered": 2.1}, start)
+
+
+@pytest.mark.parametrize(("dis", "kept"), [(1.0, True), (3.0, False)])
+def test_a_network_behind_dis_has_nothing_to_forget(dis, kept):
+    config, start, trained = DistillConfig(), Translation(0, 0), Translation(1, 0)
+    figures = {start: {"score": 10, "warped": 2, "rendered": 2}, trained: {"score": 10, "warped": 1, "rendered": 2.1}}
+    selection = Selection(config, trained, start, lambda network: figures.get(network, {"rendered": dis}))
+    assert selection.keeps(turns(config, 1)[1], trained, start) == kept
 
 
 def test_what_is_not_finite_is_behind_everything():
