@@ -17,7 +17,7 @@ RIM = 8  # pixels at the border, which do not count
 BLUR = 2.0  # pixels, against the noise in the photometric error
 STILL = 0.5  # pixels added to the motion, so that less drift in a still scene counts too
 GAIN = 0.9  # times the score to beat: weights that gain less are often worse in truth
-AS_GOOD = 1.01  # times the photometric error to beat
+AS_GOOD = 1.01  # times either error
 FLOOR = 0.02  # added to both errors, so that frames which are explained exactly do not decide a geometric mean
 
 
@@ -52,5 +52,6 @@ def figures_on(flow_of: FlowOf, windows: Sequence[np.ndarray]) -> dict[str, floa
 
 
 def is_clear_gain(figures: Mapping[str, float], start: Mapping[str, float]) -> bool:
-    """Whether the score is clearly lower, and not at the cost of the photometric error: zero flow has no drift."""
-    return figures[SCORE] < GAIN * start[SCORE] and figures[PHOTOMETRIC] <= AS_GOOD * start[PHOTOMETRIC]
+    """Whether the score is clearly lower, and neither error higher: bad flow can be very good at one of them."""
+    limits = {SCORE: GAIN, DRIFT: AS_GOOD, PHOTOMETRIC: AS_GOOD}
+    return all(figures[name] < limit * start[name] for name, limit in limits.items())
