@@ -1,0 +1,74 @@
+"""The last stage of `balanced`'s refiner: the installed weights learn dots and grain beside their usual scenes.
+
+python scripts/train_on_noise.py FOLDER
+
+Writes FOLDER/balanced.safetensors. After a stop the same command goes on.
+"""
+
+import argparse
+from collections.abc import Sequence
+from functools import partial
+from pathlib import Path
+
+import numpy as np
+from safetensors.numpy import save
+
+from mdflow.adaptation._learner import Learner
+from mdflow.adaptation._turns import preset_of, trained
+from mdflow.adaptation._windows import read_video
+from mdflow.config import _AdaptPresetsConfig, _recipe
+from mdflow.data.augment.occluders import Labelled
+from mdflow.data.sample import Sample
+from mdflow.evaluation.at_speed import AtSpeed
+from mdflow.inference.predictor import Predictor
+from mdflow.inference.refiner.plans import weights_file, weights_of
+from mdflow.system.memory import keep_pages
+from mdflow.system.settings import build
+from mdflow.system.storage import write_whole
+from mdflow.training.refiner._lessons import ADDED
+from mdflow.training.refiner._noisy_pairs import dots_in_eddies, with_grain
+from mdflow.training.refiner._pairs import pairs_of
+from mdflow.training.runs.folder import open_run
+
+SPEED = "balanced"
+DOTS, GRAIN = 0.25, 0.35  # the share of all pairs, and of the rendered ones
+RATE = 2e-3
+TRUST = 0.7  # the result lies this share of the way from the start to the trained weights
+WATCHED = Path(__file__).parents[1] / "data" / "hands.mp4"  # for the run folder's figures and panel alone
+
+
+def pair_of(scenes: Sequence[Labelled], number: int) -> Sample:
+    """The pair of a step."""
+    rng = np.random.default_rng(number)
+    if rng.random() < DOTS:
+        pair = dots_in_eddies(rng)
+    else:
+        pair = scenes[number % len(scenes)]
+        for add, share in (*ADDED, (with_grain, GRAIN)):
+            pair = add(pair, rng) if rng.random() < share else pair
+    return Sample(str(number), pair[0], pair[1], pair[2].transpose(1, 2, 0).astype(np.float32), pair[3])
+
+
+def main() -> None:
+    """Write the weights."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("folder", type=Path)
+    parser.add_argument("--pairs", type=int, default=180)
+    parser.add_argument("--steps", type=int, default=700)
+    arguments = parser.parse_args()
+    given = {"out": arguments.folder, "steps": arguments.steps, "device": "cpu", "data__sources": [str(WATCHED)]}
+    config = build(
+        _AdaptPresetsConfig, base=_recipe("adapt", "synthetic_pairs"), optimiser__learning_rate=RATE, **given
+    )
+    scenes, video = list(pairs_of(arguments.pairs, None, config.seed)), read_video(config)
+    assert video is not None  # the clip is long enough
+    learner = Learner(AtSpeed(Predictor(speed=SPEED).network, SPEED), partial(pair_of, scenes), first_place=1)
+    with open_run(config, resume=True) as folder:
+        end = preset_of(trained(learner, "noise", "noise", config, video, folder, None)).network._refiners[SPEED]
+    weights = {place: start + TRUST * (end[place] - start) for place, start in weights_of(SPEED).items()}
+    write_whole(weights_file(SPEED, arguments.folder), save(weights))
+
+
+if __name__ == "__main__":
+    keep_pages()
+    main()
