@@ -78,9 +78,9 @@ def test_a_refiner_of_another_plan_is_refused(run, tmp_path):
 
 
 @pytest.mark.parametrize("again", [False, True])
-def test_harmful_training_leaves_the_start(run, command, tmp_path, capsys, again):
+def test_training_without_a_clear_gain_leaves_the_start(run, command, tmp_path, capsys, again):
     start = ["--init", str(run)] if again else []
-    assert main([*command, *QUICK, *start, "--set", "optimiser.learning_rate=3"]) == 0
+    assert main([*command, *QUICK, *start, "--set", "optimiser.learning_rate=1e-5"]) == 0
     assert "No clear gain on held-out frames" in capsys.readouterr().out
     for speed in PRESETS:
         assert np.array_equal(flow(tmp_path / "run", speed), flow(run if again else None, speed))

@@ -53,13 +53,13 @@ def test_outliers_do_not_flatten_a_thermal_scene(flow_of, kind, where, value):
 @pytest.mark.parametrize(("floor", "noise"), [(400, 12), (400, 0), (0, 0)])
 def test_a_few_bright_spots_are_no_outliers(flow_of, floor, noise):
     errors = []
-    for shift in range(8):  # the error of three spots alone depends on where they lie in their cells
+    for rng in map(np.random.default_rng, range(16)):  # lone spots are lost by chance too; if clipped, always
         spots = np.zeros(SIZE)
-        spots[np.add([40, 90, 150], shift), np.add([60, 200, 110], 3 * shift)] = 2e5
+        spots[tuple(rng.integers(20, side - 20, 3) for side in SIZE)] = 2e5
         spots = cv2.GaussianBlur(spots, (0, 0), 2)
         flow = flow_of(panned(floor + spots, noise).astype(np.uint16))
         errors.append(np.linalg.norm(flow - MOTION, axis=2)[spots > 4000].mean())
-    assert np.mean(errors) < 1
+    assert np.median(errors) < 1
 
 
 @pytest.mark.parametrize("size", [(1, 1), (1, 50), (40, 50)])
