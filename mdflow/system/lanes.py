@@ -1,7 +1,7 @@
 """Two pieces of work at once, each on half of the cores.
 
 The maps of a light network are too small to keep two threads busy in one operation, and what lies between the
-operations has one anyway. So two cores do more with a piece each than with one piece together (docs/adapt.md).
+operations has one anyway. So two cores do more with a piece each than with one piece together.
 """
 
 from collections import deque

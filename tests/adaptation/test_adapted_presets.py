@@ -124,6 +124,7 @@ def test_what_needs_pseudo_labels_gets_them_and_is_told(tmp_path, monkeypatch, c
 @pytest.mark.parametrize(("scores", "kept"), [([1, 0.95], 0), ([1, 0.6, 0.7], 1), ([1, np.nan, 0.7], 2)])
 def test_only_a_clear_gain_is_kept(scores, kept):
     found = [
-        _result.Candidate(str(number), None, {"score": score, "drift": score, "photometric": 1}) for number, score in enumerate(scores)
+        _result.Candidate(str(number), None, {"score": score, "drift": score, "photometric": 1})
+        for number, score in enumerate(scores)
     ]
     assert _result.chosen(found) is found[kept]

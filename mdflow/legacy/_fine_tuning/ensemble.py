@@ -1,7 +1,7 @@
 """Labels for unlabelled frames by several networks: at each place what fits the frames best of what they say.
 
 Each network errs at places of its own, and the frames tell which of them is right. So their common labels are better
-than the best of them, and a light network that learns these gets ahead of its teachers (docs/adapt.md).
+than the best of them, and a light network that learns these gets ahead of its teachers.
 """
 
 import copy
