@@ -152,7 +152,7 @@ ROWS = [
     ("demo --frames 1", r"--frames 1 is out of range; expected 2 or more"),
     ("demo --device quantum", r"device 'quantum' is not available here"),
     # Adaptation
-    ("adapt missing -o out", r"missing does not exist; expected a video, a folder of videos, or a folder of frames"),
+    ("adapt missing -o out", r"missing does not exist; expected a video, a folder of frames or videos"),
     ("adapt empty -o out", r"empty holds nothing: no data set is recognised there; expected"),
     ("adapt a.png -o out", r"a\.png is a single image; expected a video, a folder"),
     ("adapt text.mp4 -o out", r"text\.mp4 cannot be opened as a video"),

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from mdflow.config import SHIPPED, UNTRAINED, AdaptConfig, _AdaptPresetsConfig, _recipe
+from mdflow.data.reading.clips import clips_of
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.inference.adapted import is_run
@@ -42,6 +43,8 @@ class Request:
     def __post_init__(self) -> None:
         if not self.sources:
             raise InputError("No sources were given; expected videos, folders of frames or data sets.")
+        for file in filter(Path.is_file, map(Path, self.sources)):
+            clips_of(file)  # refuses a single image
         if not self.steps and self.minutes is not None and not 0 < self.minutes <= LONGEST:
             raise InputError(f"{self.minutes} is no number of minutes; expected one from 1 to {LONGEST}.")
         if str(self.init) == UNTRAINED:

@@ -50,7 +50,8 @@ def forget_speeds(run: Path) -> None:
     if (run / SPEEDS / "config.yaml").exists():
         shutil.rmtree(run / SPEEDS)
     for speed in LEARNED_AT:
-        _own_file(run, speed).unlink(missing_ok=True)
+        if _own_file(run, speed).is_file():
+            _own_file(run, speed).unlink()
 
 
 def learn_speeds(
