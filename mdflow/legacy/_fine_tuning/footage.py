@@ -9,6 +9,7 @@ from itertools import count
 import torch
 from torch import Tensor
 
+from mdflow.adaptation._request import FOLDER
 from mdflow.config import AdaptConfig
 from mdflow.data import open_dataset
 from mdflow.data.augment.copy_paste import WithThings
@@ -37,7 +38,7 @@ from mdflow.training.loop import train
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.supervise import labelled_loss
 
-STAGE = "footage"
+STAGE = FOLDER
 PIXELS = 64 * 1024  # of a crop, at most
 # Sides of the frames that crops are cut from, by the crop's: what always sees its footage whole forgets other scenes.
 ROOM = 4 / 3
