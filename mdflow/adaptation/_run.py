@@ -104,8 +104,9 @@ def by_synthetic_pairs(request: Request, config: _AdaptPresetsConfig, video: Vid
     networks, sentences = networks_to_start(config), opening(request, config, video)
     print("\n".join(sentences), flush=True)
     with open_run(config, request.resume, request.overwrite) as folder:
-        for stage in OTHER_STAGES:  # or --resume would go on with a run that this one replaces
-            (request.out / stage / "config.yaml").unlink(missing_ok=True)
+        if request.overwrite:
+            for stage in OTHER_STAGES:  # or --resume would go on with a run that this one replaces
+                (request.out / stage / "config.yaml").unlink(missing_ok=True)
         kept = zip(networks, folder.keep_start(**networks), strict=True)
         presets = {speed: AtSpeed(network, speed) for speed, network in kept}
         clock = Clock(config.minutes, folder, request.began, RESERVE) if config.minutes else None

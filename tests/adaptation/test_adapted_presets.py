@@ -101,6 +101,14 @@ def test_a_run_that_stopped_between_turns_ends_with_the_same_weights(command, tm
     assert epe(flow(tmp_path / "run", "fast"), flow(None, "fast")) > 0
 
 
+def test_another_run_in_the_folder_is_ended_only_by_overwrite(command, tmp_path):
+    other = tmp_path / "run/distill/config.yaml"
+    other.parent.mkdir(parents=True)
+    other.write_text("rounds: 1")
+    assert main([*command, *QUICK]) == 0 and other.exists()
+    assert main([*command, *QUICK, "--overwrite"]) == 0 and not other.exists()
+
+
 def test_a_run_by_the_clock_keeps_its_minutes_when_resumed(command, tmp_path, two_threads):
     assert main([*command, "--minutes", "0.05", "--speed", "fast"]) == main([*command, "--resume"]) == 0
     assert yaml.safe_load((tmp_path / "run/footage/config.yaml").read_text())["minutes"] == 0.05
