@@ -14,7 +14,7 @@ import numpy as np
 from safetensors.numpy import save
 
 from mdflow.adaptation._learner import Learner
-from mdflow.adaptation._turns import preset_of, trained
+from mdflow.adaptation._turns import trained
 from mdflow.adaptation._windows import read_video
 from mdflow.config import _AdaptPresetsConfig, _recipe
 from mdflow.data.augment.occluders import Labelled
@@ -64,7 +64,7 @@ def main() -> None:
     assert video is not None  # the clip is long enough
     learner = Learner(AtSpeed(Predictor(speed=SPEED).network, SPEED), partial(pair_of, scenes), first_place=1)
     with open_run(config, resume=True) as folder:
-        end = preset_of(trained(learner, "noise", "noise", config, video, folder, None)).network._refiners[SPEED]
+        end = trained(learner, "noise", config, video.validation(), folder, None).network._refiners[SPEED]
     weights = {place: start + TRUST * (end[place] - start) for place, start in weights_of(SPEED).items()}
     write_whole(weights_file(SPEED, arguments.folder), save(weights))
 

@@ -5,7 +5,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from mdflow.data.sample import Dataset
-from mdflow.evaluation._five_frames import SCORE, is_clear_gain
+from mdflow.evaluation._five_frames import SCORE
+from mdflow.evaluation._validation import is_clear_gain
 from mdflow.evaluation.evaluate import evaluate
 from mdflow.networks.network import FlowNetwork
 

@@ -9,7 +9,7 @@ from mdflow.adaptation._result import START, VIDEO, Adaptation, Candidate, chose
 from mdflow.adaptation._turns import learn, preset_of
 from mdflow.adaptation._windows import FRAMES, SMALLEST, Video, read_video
 from mdflow.config import SHIPPED, _AdaptPresetsConfig
-from mdflow.data.sample import Dataset, Sample, _Pairs
+from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.evaluation.examine import Examiner
@@ -121,7 +121,7 @@ def by_synthetic_pairs(request: Request, config: _AdaptPresetsConfig, video: Vid
         # Programs expect this file; without the refiner a preset takes FastFlowNet.
         save_network(request.out / RESULT, plain := load("fastflownet"))
 
-    judges, pairs = request.judges, _Pairs(Sample(one.name, *one.frames[:2]) for one in video.held_out)
+    judges, pairs = request.judges, video.validation().pairs
     named = {"zero flow": create("zero"), START: plain}
     zero, alone = (Candidate(name, one, Examiner(pairs, 1)(one).figures) for name, one in named.items())
     judged = {name: measured([zero, alone], judge) for name, judge in judges.items()}

@@ -11,7 +11,8 @@ from mdflow.adaptation._result import START, Candidate, chosen
 from mdflow.adaptation._synthetic_pairs import Scene, scene_of, synthetic_pair
 from mdflow.adaptation._windows import Video
 from mdflow.config import _AdaptPresetsConfig
-from mdflow.evaluation._five_frames import SCORE, figures_on
+from mdflow.evaluation._five_frames import SCORE
+from mdflow.evaluation._validation import Validation, beats_halfway
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.evaluation.examine import Examination
 from mdflow.inference.outputs.visualize import flow_to_colour
@@ -28,7 +29,6 @@ from mdflow.training.runs.folder import RunFolder
 ALIGNER = "balanced"  # the preset whose flow makes the pairs, and so the first to learn
 # Who learns, for how many parts of the time.
 TURNS = (ALIGNER, 2), (ALIGNER, 4), ("fast", 2), ("fastest", 1), ("best", 2)
-AHEAD_OF_HALF = 0.93  # times its score: the score does not see the motion boundaries that trained weights blur
 NETWORK_RATE = 0.06  # LadderFlow's learning rate, as a share of the refiner's
 
 
@@ -36,14 +36,19 @@ def learn(
     config: _AdaptPresetsConfig, starts: Mapping[str, AtSpeed], video: Video, folder: RunFolder, clock: Clock | None
 ) -> dict[str, list[Candidate]]:
     """For each preset that learns: its start, and what each of its turns gave."""
+    validation = video.validation()
+
+    def validated(name: str, preset: AtSpeed) -> Candidate:
+        return Candidate(name, preset, validation(preset))
+
     turns = [(ALIGNER, 1), (config.speed, 2)] if config.speed else TURNS
-    found = {ALIGNER: [validated(START, starts[ALIGNER], video)]}
+    found = {ALIGNER: [validated(START, starts[ALIGNER])]}
     aligner = None
     for number, (speed, parts) in enumerate(turns):
         if speed not in found:
             if not config.speed and chosen(found[ALIGNER]).name == START:
                 break  # this video has nothing to teach
-            found[speed] = [validated(START, starts[speed], video)]
+            found[speed] = [validated(START, starts[speed])]
         stage = f"turn{number + 1}_{speed}"
         if clock:
             clock.allot(stage, parts / sum(later for _, later in turns[number:]))
@@ -51,9 +56,9 @@ def learn(
             aligner = ahead
             scenes = list(side_by_side(partial(scene_of, Predictor(ahead.network, speed=ALIGNER)), video.training))
         learner = learner_of(preset_of(chosen(found[speed])), ahead, scenes, config.seed, number)
-        whole = trained(learner, f"turn {number + 1}", stage, config, video, folder, clock)
-        half = validated(f"{whole.name}, halfway", halfway(starts[speed], preset_of(whole)), video)
-        found[speed].append(whole if whole.figures[SCORE] < AHEAD_OF_HALF * half.figures[SCORE] else half)
+        whole = validated(f"turn {number + 1}", trained(learner, stage, config, validation, folder, clock))
+        half = validated(f"{whole.name}, halfway", halfway(starts[speed], preset_of(whole)))
+        found[speed].append(whole if beats_halfway(whole.figures, half.figures) else half)
     return found
 
 
@@ -76,28 +81,26 @@ def learner_of(start: AtSpeed, aligner: AtSpeed, scenes: Sequence[Scene], seed: 
 
 def trained(
     learner: Learner,
-    name: str,
     stage: str,
     config: _AdaptPresetsConfig,
-    video: Video,
+    validation: Validation,
     folder: RunFolder,
     clock: Clock | None,
-) -> Candidate:
+) -> AtSpeed:
     """The result of one turn of the training loop."""
-    examined: list[Candidate] = []
 
     def examine(average: FlowNetwork) -> Examination:
         assert isinstance(average, Learner)
-        examined[:] = [now := validated(name, average.preset(), video)]
-        flow = Predictor(now.network)(*video.held_out[0].frames[2:4])
-        return Examination(now.figures, now.figures[SCORE], flow_to_colour(np.asarray(flow)))
+        preset, pair = average.preset(), validation.pairs[0]
+        figures, flow = validation(preset), Predictor(preset)(pair.image1, pair.image2)
+        return Examination(figures, figures[SCORE], flow_to_colour(np.asarray(flow)))
 
     optimiser = make_optimiser(learner.steps, config.optimiser)
     optimiser.add_param_group({"params": list(learner.network.parameters()), "share": NETWORK_RATE})
     steps, replan = clock.plan(stage) if clock else (config.steps, None)
     step, stream = lambda batch, _: losses(learner, batch), partial(learner.batches, config.batch_size)
     train(learner, step, stream, examine, config, steps, folder, stage, replan, losses, optimiser)
-    return examined[0] if examined else validated(name, learner.preset(), video)  # a resumed run may be past this turn
+    return learner.preset()
 
 
 def halfway(start: AtSpeed, end: AtSpeed) -> AtSpeed:
@@ -109,13 +112,7 @@ def halfway(start: AtSpeed, end: AtSpeed) -> AtSpeed:
     return mean
 
 
-def validated(name: str, preset: AtSpeed, video: Video) -> Candidate:
-    """A preset with its figures on the held-out frames."""
-    flow_of = Predictor(preset.network, speed=preset.speed)
-    return Candidate(name, preset, figures_on(flow_of, [window.frames for window in video.held_out]))
-
-
 def preset_of(candidate: Candidate) -> AtSpeed:
-    """The preset that `validated` was given."""
+    """The preset of one that `learn` gave."""
     assert isinstance(candidate.network, AtSpeed)
     return candidate.network

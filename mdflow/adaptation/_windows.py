@@ -11,6 +11,7 @@ import numpy as np
 from mdflow.config import RunConfig
 from mdflow.data.previous import before
 from mdflow.data.sample import Dataset, evenly
+from mdflow.evaluation._validation import Validation
 from mdflow.training._start import open_training_data
 
 FRAMES = 5
@@ -34,6 +35,10 @@ class Video(NamedTuple):
 
     training: list[np.ndarray]
     held_out: list[Window]
+
+    def validation(self) -> Validation:
+        """A new validator on the held-out windows."""
+        return Validation.on_windows([one.name for one in self.held_out], [one.frames for one in self.held_out])
 
 
 def read_video(config: RunConfig) -> Video | None:

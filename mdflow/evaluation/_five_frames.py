@@ -1,6 +1,6 @@
-"""Validation of a flow on five frames in a row, which needs no ground truth and is not flattered by matching noise."""
+"""Validation's figures of a flow on five frames in a row, which are not flattered by matching noise."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any
 
@@ -16,8 +16,6 @@ SCORE, DRIFT, PHOTOMETRIC = "score", "drift", "photometric"
 RIM = 8  # pixels at the border, which do not count
 BLUR = 2.0  # pixels, against the noise in the photometric error
 STILL = 0.5  # pixels added to the motion, so that less drift in a still scene counts too
-GAIN = 0.9  # times the score to beat: weights that gain less are often worse in truth
-AS_GOOD = 1.01  # times either error
 FLOOR = 0.02  # added to both errors, so that frames which are explained exactly do not decide a geometric mean
 
 
@@ -49,9 +47,3 @@ def figures_on(flow_of: FlowOf, windows: Sequence[np.ndarray]) -> dict[str, floa
     errors = np.array(list(side_by_side(partial(errors_on, flow_of), windows)))
     drift, photometric = np.exp(np.log(errors + FLOOR).mean(0)).tolist()
     return {SCORE: drift * photometric, DRIFT: drift, PHOTOMETRIC: photometric}
-
-
-def is_clear_gain(figures: Mapping[str, float], start: Mapping[str, float]) -> bool:
-    """Whether the score is clearly lower, and neither error higher: bad flow can be very good at one of them."""
-    limits = {SCORE: GAIN, DRIFT: AS_GOOD, PHOTOMETRIC: AS_GOOD}
-    return all(figures[name] < limit * start[name] for name, limit in limits.items())

@@ -1,60 +1,96 @@
-"""Which of two networks is ahead, by evidence that needs no ground truth from the user."""
+"""The validator of `pretrain`, `distill` and `adapt`: figures that need no ground truth, and the rule for "better"."""
 
 import hashlib
+import math
 import time
-from collections.abc import Mapping, Sequence
-from statistics import geometric_mean
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Self
 
 import numpy as np
 
 from mdflow.config import RunConfig
-from mdflow.data.augment._hard_views import HardViews
-from mdflow.data.augment.camera_motion import at_rest
 from mdflow.data.batches import _Covering, _covering
-from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset, Sample, _Pairs, spread
-from mdflow.evaluation.examine import Examiner, errors_of, image_planes
-from mdflow.evaluation.quality import label_free_scores
-from mdflow.inference.predictor import Predictor, image_tensor
+from mdflow.evaluation import _five_frames, _two_frames
+from mdflow.evaluation._five_frames import DRIFT, PHOTOMETRIC
+from mdflow.evaluation._two_frames import RENDERED, SCORE, WARPED
+from mdflow.evaluation.at_speed import AtSpeed
+from mdflow.evaluation.examine import Examiner
+from mdflow.inference.predictor import Predictor
 from mdflow.networks.dis import SMALLEST
 from mdflow.networks.network import FlowNetwork
-from mdflow.system.lanes import side_by_side
 
 Figures = Mapping[str, float]
 
-SCORE, WARPED, RENDERED = "score", "warped", "rendered"
-SEED = 2_000_003  # of no training
-EACH = 2  # warped frames, and rendered scenes, for each real pair
-FLOOR = 0.05  # pixels added to an error, so that a pair which is nearly exact does not decide a geometric mean
 SHORTER_SIDE = 544  # pixels: Sintel, KITTI and FlyingThings3D are validated as they are; 4K would take gigabytes
-FORGETTING = 1.01  # times its start's error on the rendered scenes: what a result may have
+AS_GOOD = 1.01  # times a figure that must not rise
+
+
+@dataclass(frozen=True)
+class Better:
+    """The product of the `figures`, each plus `floor`, is below `share` of the other's, and none of `guarded` rose."""
+
+    figures: tuple[str, ...]
+    floor: float = 0.0
+    share: float = 1.0
+    guarded: tuple[str, ...] = ()
+
+    def __call__(self, own: Figures, other: Figures) -> bool:
+        """Whether the weights with the first figures are better."""
+        rose = any(own[name] > AS_GOOD * other[name] for name in self.guarded)
+        return self._product(own) < self.share * self._product(other) and not rose
+
+    def ratio(self, own: Figures, other: Figures) -> float:
+        """The first figures as a share of the others, in the geometric mean."""
+        return (self._product(own) / self._product(other)) ** (1 / len(self.figures))
+
+    def _product(self, found: Figures) -> float:
+        product = math.prod(found[name] + self.floor for name in self.figures)
+        return product if math.isfinite(product) else math.inf
+
+
+# Of networks: one that has something to teach, and one that has also not forgotten other scenes.
+is_ahead = Better((SCORE, WARPED, RENDERED), _two_frames.FLOOR)
+improves_on = replace(is_ahead, guarded=(RENDERED,))
+# Of presets: weights that gain less are often worse in truth, and bad flow can be very good at one of the two figures.
+is_clear_gain = Better((DRIFT, PHOTOMETRIC), share=0.9, guarded=(DRIFT, PHOTOMETRIC))
+# Trained weights against their mean with the start: neither figure sees the motion boundaries that training blurs.
+beats_halfway = Better((DRIFT, PHOTOMETRIC), share=0.93)
 
 
 class Validation:
-    """Three figures of a network on `count` pairs of a video, shrunk to cover `size` (height, width); less is better.
+    """The figures of a network or a preset on held-out video; less is better. Its `pairs` are for pictures."""
 
-    SCORE: the label-free score of the pairs. WARPED: the EPE on their frames under a known warp, with things pasted in.
-    RENDERED: the EPE on synthetic scenes, which stand for all other video. EPEs are geometric means over pairs.
-    """
-
-    def __init__(self, video: Dataset, count: int, size: tuple[int, int]) -> None:
-        size = max(size[0], 2 * SMALLEST), max(size[1], 2 * SMALLEST)
-        self.pairs = _Pairs(_covering(pair, size) for pair in spread(video, count))
-        views = HardViews(_Pairs(map(at_rest, self.pairs)), size, SEED)
-        scenes = Synthetic(EACH * count, size, (0.5, size[1] / 10), SEED, hard=0.3, texture_count=EACH * count)
-        self.labelled = {
-            WARPED: [views.sample(number) for number in range(EACH * count)],
-            RENDERED: spread(scenes, len(scenes)),
-        }
+    def __init__(self, pairs: Dataset, measure: Callable[[Predictor], dict[str, float]]) -> None:
+        self.pairs, self.measure = pairs, measure
         self.known: dict[bytes, dict[str, float]] = {}
 
+    @classmethod
+    def on_pairs(cls, video: Dataset, count: int, size: tuple[int, int]) -> Self:
+        """SCORE, WARPED and RENDERED, of `count` pairs shrunk to cover `size` (height, width): for any data set."""
+        size = max(size[0], 2 * SMALLEST), max(size[1], 2 * SMALLEST)
+        pairs = _Pairs(_covering(pair, size) for pair in spread(video, count))
+        labelled = _two_frames.with_exact_flow(pairs, count, size)
+        return cls(pairs, partial(_two_frames.figures_on, pairs=pairs, labelled=labelled))
+
+    @classmethod
+    def on_windows(cls, names: Sequence[str], windows: Sequence[np.ndarray]) -> Self:
+        """DRIFT and PHOTOMETRIC, of five frames (5,H,W,3) each: on two, a flow that matches the noise would win."""
+        pairs = _Pairs(Sample(name, *frames[:2]) for name, frames in zip(names, windows, strict=True))
+        return cls(pairs, partial(_five_frames.figures_on, windows=windows))
+
     def __call__(self, network: FlowNetwork) -> dict[str, float]:
-        """The figures of a network as it is now; the same weights are measured once."""
-        digest = hashlib.sha256(str(network.description()).encode())
+        """The figures of the weights as they are now; the same weights are measured once."""
+        network, speed = (network.network, network.speed) if isinstance(network, AtSpeed) else (network, None)
+        digest = hashlib.sha256(f"{network.description()}{speed}".encode())
         for weights in network.state_dict().values():
             digest.update(weights.float().cpu().numpy().tobytes())
+        for steps in network._refiners.values():
+            digest.update(b"".join(step.tobytes() for step in steps.values()))
         if digest.digest() not in self.known:
-            self.known[digest.digest()] = self._measure(network)
+            self.known[digest.digest()] = self.measure(Predictor(network, speed=speed))
         return self.known[digest.digest()]
 
     def seconds_of(self, networks: Sequence[FlowNetwork]) -> float:
@@ -63,21 +99,6 @@ class Validation:
         for network in networks:
             self(network)
         return time.monotonic() - began
-
-    def _measure(self, network: FlowNetwork) -> dict[str, float]:
-        predictor = Predictor(network)
-
-        def score(pair: Sample) -> float:
-            both = predictor.both(pair.image1, pair.image2)
-            images = image_tensor(pair.image1), image_tensor(pair.image2)
-            flows = image_planes(np.asarray(both.flow12)), image_planes(np.asarray(both.flow21))
-            return label_free_scores(*images, *flows)[SCORE]
-
-        figures = {SCORE: float(np.mean(list(side_by_side(score, self.pairs))))}
-        for name, pairs in self.labelled.items():
-            errors = [error[pair.known1].mean() for pair, error in errors_of(network, pairs) if pair.known1.any()]
-            figures[name] = float(np.exp(np.log(np.add(errors, FLOOR)).mean()) - FLOOR)
-        return figures
 
 
 def validated_size(config: RunConfig) -> tuple[int, int]:
@@ -89,22 +110,3 @@ def validated_size(config: RunConfig) -> tuple[int, int]:
 def examiner_of(held_out: Dataset, config: RunConfig, by_labels: bool = False) -> Examiner:
     """What gives the curves and panels of a training while it runs."""
     return Examiner(_Covering(held_out, validated_size(config)), config.score_pairs, by_labels)
-
-
-def ratio(figures: Figures, others: Figures) -> float:
-    """One network's figures as a share of another's, in the geometric mean; infinite if they are not finite."""
-    if not np.isfinite(list(figures.values())).all():
-        return np.inf
-    if not np.isfinite(list(others.values())).all():
-        return 0.0
-    return geometric_mean((figures[name] + FLOOR) / (others[name] + FLOOR) for name in (SCORE, WARPED, RENDERED))
-
-
-def is_ahead(figures: Figures, others: Figures) -> bool:
-    """Whether a network with these figures has something to teach one with the others."""
-    return ratio(figures, others) < 1
-
-
-def improves_on(figures: Figures, start: Figures) -> bool:
-    """Whether trained weights are ahead of those that they started from, without having forgotten other scenes."""
-    return is_ahead(figures, start) and not figures[RENDERED] > FORGETTING * start[RENDERED]

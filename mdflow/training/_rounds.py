@@ -1,18 +1,15 @@
 """The turns of mutual distillation: which are taken, for how long, and which are kept."""
 
-from collections.abc import Callable
 from typing import NamedTuple
 
 from mdflow.config import _FROM_TEACHER, DistillConfig
-from mdflow.evaluation._validation import RENDERED, Validation, improves_on, is_ahead, ratio
+from mdflow.evaluation._validation import RENDERED, Better, Validation, improves_on, is_ahead
 from mdflow.networks import create
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 
 STUDENT_SHARE = 0.4  # of a round's minutes
-WELL_TRAINED = (
-    0.8  # times DIS's error on rendered scenes: below it the full learning rate destroys more than it teaches
-)
+WELL_TRAINED = 0.8  # times DIS's error on rendered scenes: below it the full learning rate does more harm than good
 FINE_TUNING = 0.1  # the share of that rate which such a network takes
 
 
@@ -52,7 +49,7 @@ class Selection:
             return True
         if self.holds(is_ahead, self.student, self.teacher) == turn.backward:
             return True
-        behind = ratio(self.validation(self.student), self.validation(self.teacher))
+        behind = is_ahead.ratio(self.validation(self.student), self.validation(self.teacher))
         self.remarks.append(
             f"{turn.stage}: left out, since the student did not get ahead of the teacher (its errors are "
             f"{behind:.2f} times the teacher's), and the teacher keeps its weights. {self.advice(turn)}"
@@ -96,7 +93,7 @@ class Selection:
         """Whether both are one architecture, so that each turn can go on from the weights of the one before."""
         return str(self.config.student.init) == _FROM_TEACHER
 
-    def holds(self, test: Callable[..., bool], one: FlowNetwork, other: FlowNetwork) -> bool:
+    def holds(self, test: Better, one: FlowNetwork, other: FlowNetwork) -> bool:
         """A test of two networks' figures, with the same answer on all ranks."""
         assert self.validation is not None
         return ranks.from_first(test(self.validation(one), self.validation(other)))
@@ -109,4 +106,4 @@ class Selection:
 
     def beats_dis(self, network: FlowNetwork, share: float = 1.0) -> bool:
         """Whether its error on the rendered scenes is below this share of DIS's."""
-        return self.holds(lambda own, dis: own[RENDERED] < share * dis[RENDERED], network, create("dis"))
+        return self.holds(Better((RENDERED,), share=share), network, create("dis"))

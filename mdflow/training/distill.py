@@ -92,7 +92,7 @@ def run(
     if config.confidence.deviation is not None:
         foretelling(student)
     validation = validation or (
-        Validation(held_out, config.score_pairs, config.data.frame) if config.never_worse else None
+        Validation.on_pairs(held_out, config.score_pairs, config.data.frame) if config.never_worse else None
     )
     clock = clock or (Clock(config.minutes, folder) if config.minutes else None)
     labeller = Labeller(dataset, config, [] if config.data.held_out else evenly(len(dataset), config.score_pairs))

@@ -141,7 +141,7 @@ def train(recipe: str, config: DistillConfig, request: Request, began: float) ->
         _run.say_time(folder, config, work, PASSES[config.offline])
         student, teacher = work[0][0], work[-1][0]  # the same, if one alone learns from files
         shown = {f"{list(networks)[-1]} at the start": copy.deepcopy(teacher), **networks}
-        validation = Validation(held_out, config.score_pairs, config.data.frame)
+        validation = Validation.on_pairs(held_out, config.score_pairs, config.data.frame)
         clock = _run.clock_of(config, folder, began, validation, list(networks.values()))
         try:
             remarks = distill.run(config, teacher, student, dataset, held_out, folder, clock, validation)

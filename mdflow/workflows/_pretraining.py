@@ -54,7 +54,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         (network,) = folder.keep_start(network=network)
         _run.say_time(folder, config, [(network, config.steps)], PASSES)
         start = copy.deepcopy(network)
-        validation = Validation(held_out, config.score_pairs, config.data.frame)
+        validation = Validation.on_pairs(held_out, config.score_pairs, config.data.frame)
         clock = _run.clock_of(config, folder, began, validation, [start])
         try:
             pretrain.run(config, network, dataset, held_out, folder, clock)

@@ -2,7 +2,8 @@ import numpy as np
 import pytest
 from noisy import exact_flow, panning
 
-from mdflow.evaluation._five_frames import DRIFT, FLOOR, PHOTOMETRIC, figures_on, is_clear_gain
+from mdflow.evaluation._five_frames import DRIFT, FLOOR, PHOTOMETRIC, figures_on
+from mdflow.evaluation._validation import is_clear_gain
 
 FRAMES = panning(noise=10)
 

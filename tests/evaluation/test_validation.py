@@ -2,10 +2,13 @@ import math
 
 import pytest
 import torch
+from noisy import panning
 from toy import Pairs, Translation
 
 from mdflow.config import DistillConfig
-from mdflow.evaluation._validation import Validation, improves_on, is_ahead
+from mdflow.evaluation._validation import Validation, improves_on, is_ahead, is_clear_gain
+from mdflow.evaluation.at_speed import AtSpeed
+from mdflow.inference.refiner.plans import weights_of
 from mdflow.networks import create
 from mdflow.training._rounds import Selection, turns
 from teachers import load
@@ -13,7 +16,7 @@ from teachers import load
 
 @pytest.fixture(scope="module")
 def validation():
-    return Validation(Pairs(size=96), 2, (64, 96))
+    return Validation.on_pairs(Pairs(size=96), 2, (64, 96))
 
 
 def test_a_trained_network_is_ahead_of_no_flow_and_of_an_untrained_one(validation):
@@ -53,3 +56,17 @@ def test_what_is_not_finite_is_behind_everything():
         {"score": 1.0, "warped": math.nan, "rendered": 1.0},
     )
     assert is_ahead(poor, broken) and not is_ahead(broken, poor)
+
+
+def test_presets_that_share_a_network_are_told_apart_by_speed_and_refiner():
+    validation, network = Validation.on_windows(["pan"], [panning(noise=10)]), load("ladderflow")
+    shipped = validation(AtSpeed(network, "fast"))
+    assert validation(AtSpeed(network, "fast")) is shipped
+    assert validation(AtSpeed(network, "balanced")) != shipped
+    network._refiners = {"fast": {place: step / 2 for place, step in weights_of("fast").items()}}
+    assert validation(AtSpeed(network, "fast")) != shipped
+
+
+@pytest.mark.parametrize(("drift", "photometric", "clear"), [(0.94, 0.94, True), (0.91, 1, False), (0.1, 1.02, False)])
+def test_a_clear_gain_is_a_tenth_of_the_product_with_neither_figure_rising(drift, photometric, clear):
+    assert is_clear_gain({"drift": drift, "photometric": photometric}, {"drift": 1, "photometric": 1}) == clear
