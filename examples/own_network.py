@@ -16,7 +16,7 @@ def layer(inputs: int, outputs: int, stride: int = 1, dilation: int = 1) -> nn.M
 
 
 class TinyFlow(nn.Module):
-    """Warp, correlate and decode at 1/32 to 1/4 of the image, with the same weights at each level."""
+    """Warp, correlate and decode at 1/64 to 1/4 of the image, with the same weights at each level."""
 
     stride = 32  # optional: height and width will be multiples of it
     input_range = (-1, 1)  # optional: black and white
@@ -35,7 +35,8 @@ class TinyFlow(nn.Module):
         """Two (B,3,H,W) RGB images to flows, coarse to fine, each in pixels of its own grid; the last is (B,2,H,W)."""
         images = torch.cat([image1, image2]).contiguous(memory_format=torch.channels_last)
         flows: list[Tensor] = []
-        for factor in (8, 4, 2, 1):
+        # Whole frames have larger motion than the crops of training, so they get one more level.
+        for factor in (8, 4, 2, 1) if self.training else (16, 8, 4, 2, 1):
             features = self.encoder(F.avg_pool2d(images, factor))
             features = features - F.avg_pool2d(features, 5, 1, 2, count_include_pad=False)
             first, second = (features * (features.square().mean(1, keepdim=True) + 1e-6).rsqrt()).chunk(2)
