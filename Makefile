@@ -10,7 +10,7 @@ CPP = $(shell find mdflow/kernels core/include core/src core/tests examples/c ex
 RUN_TESTS = $(BIN)/python -m compileall -q mdflow teachers benchmarks && OMP_NUM_THREADS=1 GOMP_SPINCOUNT=1000 \
   $(BIN)/python -m pytest --dist worksteal
 
-.PHONY: help demo test test-fast coverage lint types format settings sanitize package machines oldest browser hooks clean
+.PHONY: help demo test test-fast coverage lint types format settings refiner sanitize package machines oldest browser hooks clean
 
 help:  ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -46,6 +46,17 @@ format: $(READY)  ## Rewrite files in the project's format
 
 settings: $(READY)  ## Write docs/settings.md anew, after a change of mdflow/config.py
 	$(BIN)/python -m mdflow.reports.settings_page > docs/settings.md
+
+# A stopped training goes on. For a trial: REFINER=runs/trial FLAGS="--pairs 9 --steps 8".
+REFINER ?= runs/refiner
+refiner: $(foreach speed,fast balanced best,$(REFINER)/clean/$(speed).safetensors)  ## Train the refiner from nothing, with textures from CLIPS=FOLDER
+	$(BIN)/python scripts/train_on_noise.py $(REFINER)/noise --start $(REFINER)/clean $(FLAGS)
+	cp $(REFINER)/clean/fast.safetensors $(REFINER)/noise/balanced.safetensors $(REFINER)/clean/best.safetensors $(REFINER)
+
+$(REFINER)/clean/%.safetensors: | $(READY)
+	$(if $(CLIPS),,$(error No videos were given; add CLIPS=FOLDER, a folder of .mp4 files))
+	$(BIN)/python scripts/video_textures.py $(REFINER)/textures "$(CLIPS)"/*.mp4 --frames 6
+	$(BIN)/python scripts/train_review.py $(@D) --speed $* --textures $(REFINER)/textures --scenes $(REFINER)/scenes $(FLAGS)
 
 sanitize: $(READY)  ## Run the tests of the C++ kernels under the address and undefined behaviour sanitizers
 	PATH="$(CURDIR)/$(BIN):$$PATH" bash scripts/sanitize.sh

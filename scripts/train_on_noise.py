@@ -1,6 +1,6 @@
-"""The last stage of `balanced`'s refiner: the installed weights learn dots and grain beside their usual scenes.
+"""The last stage of `balanced`'s refiner: its weights learn dots and grain beside their usual scenes.
 
-python scripts/train_on_noise.py FOLDER
+python scripts/train_on_noise.py FOLDER [--start FOLDER]
 
 Writes FOLDER/balanced.safetensors. After a stop the same command goes on.
 """
@@ -11,7 +11,7 @@ from functools import partial
 from pathlib import Path
 
 import numpy as np
-from safetensors.numpy import save
+from safetensors.numpy import load_file, save
 
 from mdflow.adaptation._learner import Learner
 from mdflow.adaptation._turns import trained
@@ -21,7 +21,7 @@ from mdflow.data.augment.occluders import Labelled
 from mdflow.data.sample import Sample
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.refiner.plans import weights_file, weights_of
+from mdflow.inference.refiner.plans import WEIGHTS, weights_file
 from mdflow.system.memory import keep_pages
 from mdflow.system.settings import build
 from mdflow.system.storage import write_whole
@@ -53,19 +53,22 @@ def main() -> None:
     """Write the weights."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", type=Path)
+    parser.add_argument("--start", type=Path, default=WEIGHTS, help="of train_review.py (default: the shipped weights)")
     parser.add_argument("--pairs", type=int, default=180)
     parser.add_argument("--steps", type=int, default=700)
     arguments = parser.parse_args()
+    network, start = Predictor(speed=SPEED).network, load_file(weights_file(SPEED, arguments.start))
+    network._refiners = {SPEED: start}
     given = {"out": arguments.folder, "steps": arguments.steps, "device": "cpu", "data__sources": [str(WATCHED)]}
     config = build(
         _AdaptPresetsConfig, base=_recipe("adapt", "synthetic_pairs"), optimiser__learning_rate=RATE, **given
     )
     scenes, video = list(pairs_of(arguments.pairs, None, config.seed)), read_video(config)
     assert video is not None  # the clip is long enough
-    learner = Learner(AtSpeed(Predictor(speed=SPEED).network, SPEED), partial(pair_of, scenes), first_place=1)
+    learner = Learner(AtSpeed(network, SPEED), partial(pair_of, scenes), first_place=1)
     with open_run(config, resume=True) as folder:
         end = trained(learner, "noise", config, video.validation(), folder, None).network._refiners[SPEED]
-    weights = {place: start + TRUST * (end[place] - start) for place, start in weights_of(SPEED).items()}
+    weights = {place: first + TRUST * (end[place] - first) for place, first in start.items()}
     write_whole(weights_file(SPEED, arguments.folder), save(weights))
 
 
