@@ -41,6 +41,7 @@ def main() -> None:
     parser.add_argument("--fit", action="store_true", help="print the coefficients that these scenes give")
     for name in ROOTS:
         parser.add_argument(f"--{name}", nargs="+", default=[], metavar="ROOT")
+    parser.add_argument("--data", nargs="+", default=[], metavar="PATH", help="labelled sets of any layout")
     arguments = parser.parse_args()
     network = load(*name_and_checkpoint(arguments.network, None)) if arguments.network else None
     predictor = Predictor(network, speed=None if network else DEFAULT)
@@ -48,7 +49,7 @@ def main() -> None:
         fit(predictor)
         return
     sets: dict[str, list[Dataset]] = {"synthetic": [SCENES]}
-    if any(getattr(arguments, name) for name in ROOTS):
+    if arguments.data or any(getattr(arguments, name) for name in ROOTS):
         sets |= open_sets(arguments)
     heads = ["set", *(f"{low:g} to {high:g}" for low, high in pairwise(BINS)), "all"]
     print(text_table(heads, [[name, *row(predictor, datasets)] for name, datasets in sets.items()]))
