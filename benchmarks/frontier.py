@@ -214,7 +214,7 @@ def draw(ways: list[Way], yardstick: Way, path: Path) -> None:
         axes.annotate(way.name, places[way.name], xytext=(7, 5), textcoords="offset points", fontsize=9)
     axes.set_xscale("log")
     axes.xaxis.set_major_formatter("{x:g}")
-    axes.set_xlim(right=3 * max(time for time, _ in places.values()))  # room for the last name
+    axes.set_xlim(right=6 * max(time for time, _ in places.values()))  # room for the last name
     axes.set_ylim(0, 1.1 * max(mean_share(way, yardstick) for way in ways))
     axes.grid(alpha=0.3)
     axes.set_xlabel(f"processor time of a pair at {SIZE[0]}×{SIZE[1]}, {yardstick.name} = 1")
