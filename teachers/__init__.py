@@ -127,7 +127,8 @@ def require_file(path: Path) -> None:
     """InputError for weights that are not there, or a folder, with the files in it that may be meant."""
     if path.is_dir():
         inside = ", ".join(sorted(file.name for file in path.glob("*.safetensors"))) or "no weights (.safetensors)"
-        raise InputError(f"The weights '{path}' are a folder that holds {inside}; expected a file.")
+        advice = "" if any(path.glob("*.safetensors")) else " If it is a stopped training, finish it with --resume."
+        raise InputError(f"The weights '{path}' are a folder that holds {inside}; expected a file.{advice}")
     if not path.exists():
         raise InputError(f"The weights '{path}' do not exist; expected a .safetensors, .pth or .pt file.")
 

@@ -51,7 +51,7 @@ ROWS = [
     # Networks and how they are used
     ("predict --network fastflow a.png b.png -o out", r"network 'fastflow': did you mean 'fastflownet'\?"),
     (f"{FASTFLOWNET} missing.pth a.png b.png -o out", r"'missing\.pth' do not exist; expected a .* file"),
-    (f"{FASTFLOWNET} run a.png b.png -o out", r"'run' are a folder that holds no weights.*; expected a file"),
+    (f"{FASTFLOWNET} run a.png b.png -o out", r"'run' are a folder that holds no weights.*; expected a file.*--resume"),
     (f"{FASTFLOWNET} code.pth a.png b.png -o out", r"'code\.pth' is not a plain weight file"),
     (f"{FASTFLOWNET} notes.txt a.png b.png -o out", r"'notes\.txt' is not a weight file"),
     (f"{FASTFLOWNET} other.safetensors a.png b.png -o out", r"'other\.safetensors' holds the network 'zero'"),
