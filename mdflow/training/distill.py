@@ -46,8 +46,9 @@ def _round(run: "_Run", number: int) -> bool:
             if selection.shares_weights:
                 learner.load_state_dict(other.state_dict())
             if config.offline:
-                # Label: the other's flow, refined; the teacher keeps its own where that fits the frames better.
-                flows = run.label(turn, [other, learner] if turn.backward else [other])
+                # Label: the other's flow, refined. Only with the same weights does the teacher keep its own where
+                # that fits the frames better: weaker ones often fit with a wrong flow.
+                flows = run.label(turn, [other, learner] if turn.backward and selection.shares_weights else [other])
                 # Mask: leave out what is occluded, or fits the frames worst.
                 labels = _Pairs(masked(pair, config.confidence, pick_device(config.device)) for pair in flows)
                 # Augment: crops with added camera motion, pasted objects, shadows and noise.

@@ -10,6 +10,7 @@ from mdflow.training._rounds import FINE_TUNING, Selection
 from mdflow.training.distill import _round
 
 DIS = 1.0
+TEACHER, STUDENT = 0, 1
 
 
 def error(network):
@@ -26,13 +27,19 @@ def run(teacher, student, ends, /, judge=validation, **settings):
 
     config = DistillConfig(offline=True, **settings)
     selection = Selection(config, *networks, judge)
+    labelled_by = {}
+
+    def label(turn, sources):
+        labelled_by[turn] = [networks.index(source) for source in sources]
+        return []
 
     def train(turn, learner, *_):
         taken = SimpleNamespace(stage=turn.stage, share=selection.share(turn), rate=selection.rates[learner])
+        taken.labelled_by = labelled_by[turn]
         turns.append((taken, error(learner)))
         learner.motion.data[0] = next(ends)
 
-    shared = SimpleNamespace(config=config, selection=selection, label=lambda *_: [], train=train)
+    shared = SimpleNamespace(config=config, selection=selection, label=label, train=train)
     shared.teacher, shared.student = networks
     all(_round(shared, number + 1) for number in range(config.rounds))
     return [error(network) for network in networks], turns, " ".join(selection.remarks)
@@ -42,6 +49,12 @@ def test_a_student_that_gets_ahead_teaches_the_teacher():
     errors, turns, remarks = run(4, 9, [3, 2])
     assert (errors, remarks) == ([2, 3], "")
     assert [(turn.stage, turn.share) for turn, _ in turns] == [("round1_student", 0.4), ("round1_teacher", 1)]
+
+
+@pytest.mark.parametrize(("init", "backward"), [("untrained", [STUDENT]), ("teacher", [STUDENT, TEACHER])])
+def test_weights_that_are_behind_have_no_part_in_the_pseudo_labels(init, backward):
+    _, turns, _ = run(4, 9, [3, 2], student={"init": init})
+    assert [turn.labelled_by for turn, _ in turns] == [[TEACHER], backward]
 
 
 def test_a_student_that_stays_behind_does_not_teach_and_the_user_is_told_what_to_do():
