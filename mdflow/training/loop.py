@@ -33,6 +33,7 @@ from mdflow.training.optimiser import (
 )
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.watch import Watch
+from mdflow.training.unsupervised import _PHOTOMETRIC
 
 LOG_EVERY = 20
 _SAVE_EVERY = 30.0  # seconds, unless saving would then take more than ...
@@ -107,7 +108,7 @@ def train(
                 report(bar, folder, stage, number, terms)
             if is_due(config.score_every, finished, steps):
                 figures = state.judge(examine, finished, picture=is_due(config.panel_every, finished, steps))
-                watch.examined(finished, figures)
+                watch.examined(finished, figures, photometric=not _PHOTOMETRIC.isdisjoint(terms))
             urgent = ranks.any_of(asked_to_stop() or (folder.writes and time.monotonic() > state._due))
             if urgent or is_due(config.checkpoint_every, finished, steps):
                 state.save(finished)

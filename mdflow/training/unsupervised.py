@@ -14,6 +14,7 @@ from mdflow.ops.geometry import inside_frame, resize_flow, warp
 from mdflow.ops.losses import masked_mean, sequence_weights
 from mdflow.ops.occlusion import forward_backward, range_map_visibility
 
+_PHOTOMETRIC = frozenset({"l1", "charbonnier", "ssim", "census", "ternary"})  # the terms that `photometric` can give
 SEEN_AT = 4  # a coarse flow is judged in frames of so many times its size, as the finest one of a pyramid is
 MOST_REDUCED = 8  # by more nothing would be left of a crop
 

@@ -18,6 +18,15 @@ STILL = 0.05  # a flow shorter than this share of the true motion stands still .
 WORTH_MOVING = 0.5  # ... where that motion is longer than this, in pixels
 BLIND = 5.0  # percent of visible pixels, under which everything counts as occluded
 
+_IF_STILL = (
+    "lower loss.smooth1, start with smaller motion (data.resize, data.frame), or start from trained weights (--init)"
+)
+_IF_BLIND = (
+    "the unsupervised loss has almost nothing to learn from, so set loss.occlusion to range_map, raise "
+    "loss.forward_backward_from, or start from trained weights (--init)"
+)
+_WITH_LABELS = "a new network needs more steps, one that was trained before a smaller optimiser.learning_rate"
+
 log = logging.getLogger(__name__)
 
 
@@ -63,8 +72,11 @@ class Watch:
             path,
         )
 
-    def examined(self, finished: int, figures: dict[str, float]) -> None:
-        """Say once that a network has collapsed, and again only if it had recovered in between."""
+    def examined(self, finished: int, figures: dict[str, float], photometric: bool = True) -> None:
+        """Say once that a network has collapsed, and again only if it had recovered in between.
+
+        The advice names the settings of the `photometric` loss only to a stage that has one.
+        """
         if finished < NOT_YET * self.steps:
             return
         moving = figures.get("motion", 0.0)
@@ -73,17 +85,15 @@ class Watch:
             "still",
             moving > WORTH_MOVING and speed < STILL * moving,
             f"after step {finished} of {self.stage} the flow has a mean length of {speed:.2f} px, but the frames move "
-            f"by {moving:.1f} px: the network has collapsed to zero flow; lower loss.smooth1, start with smaller "
-            "motion (data.resize, data.frame), or start from trained weights (--init shipped)",
+            f"by {moving:.1f} px: the network has collapsed to zero flow; "
+            f"{_IF_STILL if photometric else _WITH_LABELS}",
         )
         visible = figures.get("visible", 100.0)
         self.say(
             "blind",
             visible < BLIND,
             f"after step {finished} of {self.stage} only {visible:.1f} % of the pixels count as visible, "
-            "because forward and backward flow disagree, and the unsupervised loss has almost nothing to learn from; "
-            "set loss.occlusion to range_map, raise loss.forward_backward_from, or start from trained "
-            "weights (--init shipped)",
+            f"because forward and backward flow disagree; {_IF_BLIND if photometric else _WITH_LABELS}",
         )
 
     def say(self, trouble: str, present: bool, sentence: str) -> None:

@@ -8,7 +8,7 @@ from toy import Translation
 
 from mdflow.errors import InputError
 from mdflow.networks.checkpoint import read_network
-from mdflow.training.loop import same_bits
+from mdflow.training.loop import Progress, same_bits
 from mdflow.training.runs.folder import open_run
 from mdflow.training.runs.watch import KEPT_BATCHES, LARGEST_BAD_ROW, Watch
 from tests.training.test_loop import settings, train
@@ -88,6 +88,18 @@ def test_a_collapse_is_said_once_until_it_comes_back(tmp_path, caplog, figures, 
         "after step 60",
     ]
     assert sentence.partition(" .* ")[0] in caplog.text and sentence.partition(" .* ")[2] in caplog.text
+
+
+@pytest.mark.parametrize("figures", [{"speed": 0.01}, {"visible": 1.0}])
+@pytest.mark.parametrize(
+    ("terms", "photometric"), [(["supervised"], False), (["census"], True), (["supervised", "ssim"], True)]
+)
+def test_the_advice_suits_the_loss_of_the_stage(tmp_path, caplog, monkeypatch, figures, terms, photometric):
+    monkeypatch.setattr(Progress, "judge", lambda *_, **__: FINE | figures)
+    network = Translation()
+    train(tmp_path, network=network, step=lambda *_: dict.fromkeys(terms, network.motion.sum()))
+    assert ("loss." in caplog.text) == photometric
+    assert ("needs more steps" in caplog.text) != photometric
 
 
 def test_frames_that_stand_still_are_no_collapse(tmp_path, caplog):
