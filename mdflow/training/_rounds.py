@@ -19,6 +19,7 @@ FAR_BEHIND = 2.0  # times the teacher's error
 LONG_STEPS, LONG_MINUTES = 10_000, 120  # of a GPU: a tenth of the steps of RAFT's first published stage
 WELL_TRAINED = 0.8  # times DIS's error on rendered scenes: below it the full learning rate does more harm than good
 FINE_TUNING = 0.1  # the share of that rate which such a network takes
+PLAIN = 0.5  # the share of its samples that are not augmented
 
 
 class Turn(NamedTuple):
@@ -100,6 +101,10 @@ class Selection:
         if not turn.backward:
             return forward
         return (whole - forward) / (1 - forward) if self.last_trained == turn.round else whole
+
+    def plain_share(self, learner: FlowNetwork) -> float:
+        """The share of plain crops among its samples. LadderFlow, with one decoder for all scales, needs none."""
+        return PLAIN if learner in self.fine_tuned and learner.description()["network"] != "ladderflow" else 0
 
     def advice(self, turn: Turn) -> str:
         """What to do about a student that is not ahead when it should teach."""

@@ -33,8 +33,6 @@ from mdflow.training.pseudo_labels._renewal import Labels, entered, label_batche
 from mdflow.training.pseudo_labels.uncertainty import foretelling
 from mdflow.training.runs.folder import RunFolder
 
-_PLAIN = 0.5  # the share of a well-trained network's samples that are not augmented
-
 
 def _round(run: "_Run", number: int) -> bool:
     """The student learns, then the teacher, each from the one that is ahead; whether to go on."""
@@ -49,8 +47,7 @@ def _round(run: "_Run", number: int) -> bool:
                 # Label and mask: its flow through the refiner, without what is occluded or fits the frames worst.
                 labels = run.labels(turn, source)
                 # Augment: added camera motion, pasted objects, shadows and noise; in fine-tuning plain crops too.
-                plain = _PLAIN if learner in selection.fine_tuned else 0
-                stream = partial(label_batches, labels, config, turn.shift, plain)
+                stream = partial(label_batches, labels, config, turn.shift, selection.plain_share(learner))
                 step = partial(label_terms, config, learner)
             else:  # The paper does these three within each step.
                 previous = config.multi_frame > 0 and not turn.backward
