@@ -20,7 +20,7 @@ from mdflow.networks.quantized import quantized_like
 from mdflow.networks.unnamed import all_options
 from mdflow.system.storage import write_whole
 
-_REFINER = re.compile(r"refiner/(\w+)/(\d+)")  # the key of a step's weights: its preset, and its place in the plan
+_REFINER = re.compile(r"refiner/(\w+)/(\d+|plan)")  # of a preset: a step's weights by their place, or the plan
 
 
 def save_network(path: Path, network: FlowNetwork, half: bool = False) -> None:
@@ -171,7 +171,8 @@ def _without_refiners(state: dict[str, Tensor]) -> tuple[dict[str, Tensor], dict
     refiners: dict[str, dict[str, np.ndarray]] = {}
     for key, packed in state.items():
         if found := _REFINER.fullmatch(key):
-            refiners.setdefault(found[1], {})[found[2]] = packed.float().numpy().copy()
+            kind = torch.uint8 if found[2] == "plan" else torch.float32
+            refiners.setdefault(found[1], {})[found[2]] = packed.to(kind).numpy().copy()
     return {key: state[key] for key in state if not _REFINER.fullmatch(key)} if refiners else state, refiners
 
 

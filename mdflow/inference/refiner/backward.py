@@ -7,8 +7,9 @@ import cv2
 import numpy as np
 import torch
 
-from mdflow.inference.presets import shipped_network
+from mdflow.inference.refiner._stored import RELEASED
 from mdflow.inference.refiner.carrying import carried
+from mdflow.networks.checkpoint import load_network
 from mdflow.networks.network import FlowNetwork
 
 COARSE_STEPS = 3
@@ -16,9 +17,9 @@ COARSE_STEPS = 3
 
 @cache
 def adviser() -> FlowNetwork:
-    """The shipped LadderFlow, on the processor and whatever modes its first caller is in."""
+    """The LadderFlow that stored plans rely on, on the processor and whatever modes its first caller is in."""
     with torch.random.fork_rng([]), torch.inference_mode(False), torch.device("cpu"):
-        return shipped_network("fast", "ladderflow", coarse_steps=COARSE_STEPS).float().eval()
+        return load_network(RELEASED / "ladderflow.safetensors", coarse_steps=COARSE_STEPS).float().eval()
 
 
 def sketch_back(images: Sequence[np.ndarray]) -> np.ndarray:

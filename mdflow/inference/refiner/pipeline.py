@@ -17,10 +17,10 @@ import cv2
 import numpy as np
 import torch
 
-from mdflow.errors import InputError
 from mdflow.inference.refiner._ambiguities import follow_outlines, hold_overlays
 from mdflow.inference.refiner._grids import SAMPLES, affine_flow, camera_model, halved, shrunk  # noqa: F401
 from mdflow.inference.refiner._lighting import evenly_lit
+from mdflow.inference.refiner._stored import on_larger_cells, plan_in
 from mdflow.inference.refiner.backward import inverse, sketch_back
 from mdflow.inference.refiner.carrying import _unless_worse, better_of, carried
 from mdflow.inference.refiner.plans import PLANS, Meet, Reverse, Search, Settle, Solve, Step, Vote, weights_of
@@ -221,20 +221,15 @@ def reviewed(
 
 
 def _plan_of(speed: str, network: object = None) -> tuple[tuple[Step, ...], Mapping[str, np.ndarray]]:
-    """The steps of a speed, and their weights: those that were trained behind the network, else the shipped ones.
+    """The steps of a speed, and their weights: those that are stored with the network, else the shipped ones.
 
-    "fastest" takes the steps of "fast" on cells of twice the size. InputError for weights of another plan.
+    "fastest" takes the steps of "fast" on cells of twice the size. InputError for weights that do not fit their plan.
     """
+    if (own := getattr(network, "_refiners", {}).get(speed)) is not None:
+        return plan_in(own, speed), own
     if speed == "fastest":
-        plan, shipped = tuple(step._replace(cell=2 * step.cell) for step in PLANS["fast"]), weights_of("fast")
-    else:
-        plan, shipped = PLANS[speed], weights_of(speed)
-    own = getattr(network, "_refiners", {}).get(speed, shipped)
-    if own.keys() != shipped.keys() or any(own[place].shape != shipped[place].shape for place in own):
-        raise InputError(
-            f"The checkpoint's refiner has other steps than the preset '{speed}'; run `mdflow adapt` again."
-        )
-    return plan, own
+        return on_larger_cells(PLANS["fast"]), weights_of("fast")
+    return PLANS[speed], weights_of(speed)
 
 
 def reviewed_both_ways(image1: np.ndarray, image2: np.ndarray, forth: Grid, back: Grid) -> list[np.ndarray]:

@@ -1,0 +1,75 @@
+"""Stored weights are followed by their own plan, whatever the presets have become."""
+
+import json
+
+import cv2
+import numpy as np
+import pytest
+
+from mdflow import Predictor
+from mdflow.errors import InputError
+from mdflow.inference.refiner._stored import PLAN, RELEASED, plan_in, released, with_plan
+from mdflow.inference.refiner.pipeline import Review
+from mdflow.inference.refiner.plans import PLANS, Solve, weights_of
+from mdflow.kernels.review import has_review
+from mdflow.networks.checkpoint import load_network, save_network
+from scripts.pack_presets import RECORDED
+
+needs_core = pytest.mark.skipif(not has_review(), reason="needs a compiler")
+PAIR = [cv2.imread(str(RECORDED / name), cv2.IMREAD_COLOR_RGB) for name in ("1.ppm", "2.ppm")]
+
+
+def predictor_of(refiner, speed, folder, **options):
+    network = load_network(RELEASED / "ladderflow.safetensors", **options)
+    network._refiners = {speed: refiner}
+    save_network(folder / "own.safetensors", network)
+    return Predictor(speed=speed, checkpoint=folder / "own.safetensors")
+
+
+@needs_core
+def test_a_file_is_followed_by_its_own_plan(tmp_path):
+    plan, weights = (*PLANS["fast"][:3], Solve(4)), {"2": weights_of("fast")["2"]}
+    predict = predictor_of(with_plan(plan, weights), "fast", tmp_path)
+    review = Review(*PAIR, predict.sketch(*PAIR))
+    review.follow(plan, weights)
+    assert np.abs(predict(*PAIR) - review.result().transpose(1, 2, 0)).mean() < 0.01
+
+
+@needs_core
+@pytest.mark.parametrize(
+    ("speed", "options"),
+    [
+        ("fastest", {}),
+        ("fast", {}),
+        ("balanced", {"coarse_steps": 3, "finest_steps": 1}),
+        ("best", {"coarse_steps": 3}),
+    ],
+)
+def test_a_file_without_a_plan_gives_the_flow_of_its_release(speed, options, tmp_path, request):
+    weights = {place: one for place, one in released(speed).items() if place != PLAN}
+    flow = predictor_of(weights, speed, tmp_path, **options)(*PAIR)[::6, ::6]
+    with np.load(request.path.with_name("released_flows.npz")) as gave:
+        assert np.linalg.norm(flow - gave[speed], axis=2).mean() < 0.01
+
+
+@pytest.mark.parametrize(
+    ("rows", "said"),
+    [
+        (7, "cannot be followed"),
+        ([["Solve"]], "cannot be followed"),
+        ([["Blur", 2]], "a step is 'Blur', expected one of Search"),
+        ([["Solve", 3]], "cell is 3, expected one of 1, 2, 4"),
+        ([["Solve", 2.0]], "cell is 2.0"),
+        ([["Solve", 1, 1, 10**9]], "expected 1 to 64"),
+        ([["Solve", 1, 1, 1, float("nan")]], "softness is nan"),
+        ([["Solve", 1]] * 128, "steps is 128"),
+        ([["Settle", 4, 24]], "hidden is 24"),
+        ([["Search", 4, 1, 1], ["Vote", 4, [[99]]]], "field is 99"),
+        ([["Search", 1, 1, 1], ["Vote", 4, [[0]]]], "before any Search"),
+        ([["Reverse", 4], ["Meet", 4, True], ["Meet", 4]], "no backward flow"),
+        ([["Settle", 4]], "other steps"),
+    ],
+)
+def test_a_stored_plan_that_cannot_be_followed_is_refused(rows, said):
+    with pytest.raises(InputError, match=said):
+        plan_in({PLAN: np.frombuffer(json.dumps(rows).encode(), np.uint8)}, "fast")
