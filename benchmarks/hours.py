@@ -1,0 +1,93 @@
+"""The error of a network over the hours of a long `distill`: without a refiner, as a share of DIS's.
+
+    python -m benchmarks.hours RUN=MINUTES... --on SET... [--points 4] [--chart FILE]
+
+MINUTES is the processor time that the run took. It must have kept its checkpoints, of which it writes two a minute: give
+it `--set keep=1000`. Its last turn is measured. The errors are kept in RUN/hours.json, and not measured again.
+"""
+
+import argparse
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+
+import numpy as np
+
+from benchmarks.three_scripts import errors, labelled_pairs
+from mdflow.data.sample import Sample
+from mdflow.networks import create
+from mdflow.networks.checkpoint import load_network
+from mdflow.networks.network import FlowNetwork
+from mdflow.reports.tables import text_table
+from mdflow.training.runs.folder import read_checkpoint
+
+
+def weights_along(run: Path, points: int) -> Iterator[tuple[int, FlowNetwork]]:
+    """The step and the network at the start of a run, and at so many checkpoints at about equal distances."""
+    folder = run / "checkpoints"
+    last = max((path for path in folder.glob("last_round*") if not path.suffix), default=None)
+    if last is None:
+        raise SystemExit(f"'{run}' has no checkpoints of a round; give the folder of a run of distill.")
+    network = load_network(folder / f"start_{last.name.rpartition('_')[2]}.safetensors").eval()
+    yield 0, network
+    paths = {state["step"]: path for path in folder.glob(f"{last.name}*") if (state := read_checkpoint(path))}
+    steps = np.array(sorted(paths))
+    wanted = np.linspace(0, steps[-1], points + 1)[1:]
+    for step in np.unique(steps[np.abs(steps - wanted[:, None]).argmin(1)]).tolist():
+        state = read_checkpoint(paths[step])
+        assert state is not None  # it was read before
+        network.load_state_dict(state["average"])
+        yield step, network
+
+
+def errors_along(run: Path, points: int, sets: Mapping[str, list[Sample]]) -> dict[int, list[float]]:
+    """The EPE on each set, by step."""
+    file, found = run / "hours.json", {}
+    kept = json.loads(file.read_text()) if file.exists() else {}
+    for step, network in weights_along(run, points):
+        known = kept.setdefault(str(step), {})
+        known |= {name: float(errors(network, [pairs])[0]) for name, pairs in sets.items() if name not in known}
+        file.write_text(json.dumps(kept))
+        found[step] = [known[name] for name in sets]
+    return found
+
+
+def draw(curves: Mapping[str, Mapping[float, float]], path: Path) -> None:
+    """Write the chart of shares by hours: runs that start near DIS on the left, those from nothing on the right."""
+    from matplotlib.figure import Figure
+
+    figure = Figure((10, 3.8), layout="constrained")
+    for axes, title in zip(figure.subplots(1, 2), ("from trained weights", "from nothing"), strict=True):
+        for name, curve in curves.items():
+            if (curve[0] > 2) == (title == "from nothing"):
+                axes.plot(list(curve), list(curve.values()), "o-", label=name)
+                axes.legend(frameon=False)
+        axes.set(title=title, xlabel="hours of one core", ylabel="EPE as a share of DIS's")
+        axes.grid(alpha=0.3)
+    figure.savefig(path, dpi=100)
+
+
+def main(words: Sequence[str] | None = None) -> None:
+    """Print the table, and draw the chart."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("runs", nargs="+", metavar="RUN=MINUTES")
+    parser.add_argument("--on", nargs="+", required=True, metavar="SET", help="labelled sets of other scenes")
+    parser.add_argument("--points", type=int, default=4, help="of each run, beside its start")
+    parser.add_argument("--chart", type=Path)
+    arguments = parser.parse_args(words)
+    sets = {source: labelled_pairs(source) for source in arguments.on}
+    dis, lines = errors(create("dis"), list(sets.values())), []
+    curves: dict[str, dict[float, float]] = {}
+    for run, _, minutes in (text.rpartition("=") for text in arguments.runs):
+        found, name = errors_along(Path(run), arguments.points, sets), Path(run).name
+        for step, own in found.items():
+            hours, shares = float(minutes) / 60 * step / max(found), own / dis
+            curves.setdefault(name, {})[hours] = shares.mean()
+            lines.append([name, str(step), *(f"{one:.2f}" for one in (hours, *shares)), f"{shares.mean():.3f}"])
+    print(text_table(["run", "step", "hours", *(Path(source).name for source in sets), "mean"], lines))
+    if arguments.chart:
+        draw(curves, arguments.chart)
+
+
+if __name__ == "__main__":
+    main()
