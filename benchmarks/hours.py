@@ -53,17 +53,16 @@ def errors_along(run: Path, points: int, sets: Mapping[str, list[Sample]]) -> di
 
 
 def draw(curves: Mapping[str, Mapping[float, float]], path: Path) -> None:
-    """Write the chart of shares by hours: runs that start near DIS on the left, those from nothing on the right."""
+    """Write the chart of each run's shares by hours."""
     from matplotlib.figure import Figure
 
-    figure = Figure((10, 3.8), layout="constrained")
-    for axes, title in zip(figure.subplots(1, 2), ("from trained weights", "from nothing"), strict=True):
-        for name, curve in curves.items():
-            if (curve[0] > 2) == (title == "from nothing"):
-                axes.plot(list(curve), list(curve.values()), "o-", label=name)
-                axes.legend(frameon=False)
-        axes.set(title=title, xlabel="hours of one core", ylabel="EPE as a share of DIS's")
-        axes.grid(alpha=0.3)
+    figure = Figure((6.4, 3.6), layout="constrained")
+    axes = figure.subplots()
+    for name, curve in curves.items():
+        axes.plot(list(curve), list(curve.values()), "o-", label=name)
+    axes.set(xlabel="hours of one core", ylabel="EPE as a share of DIS's")
+    axes.legend(frameon=False)
+    axes.grid(alpha=0.3)
     figure.savefig(path, dpi=100)
 
 
