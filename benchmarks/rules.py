@@ -22,7 +22,7 @@ from mdflow.data import open_dataset
 from mdflow.data.sample import Sample
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.refiner import _lighting, pipeline
-from mdflow.inference.refiner.plans import PLANS, Vote, weights_of
+from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.ops.geometry import warp
 from mdflow.ops.losses import census
 from mdflow.reports.tables import text_table
@@ -42,25 +42,21 @@ SWITCHES = {
     "flat colour": (pipeline, "follow_outlines", _unchanged),
     "overlays": (pipeline, "hold_overlays", _unchanged),
     "blank background": (pipeline, "with_still_ground", _unchanged),
-    "exact matches": (pipeline, "kept_where_exact", _unchanged),
-    "eddies": (pipeline, "_unless_worse", _unchanged),
 }
 
 
 def flows_of(predictor: Predictor, images: Sequence[np.ndarray]) -> Iterator[np.ndarray]:
     """The flow (2,H,W) with all rules, then without each. Steps that a rule does not touch are taken once."""
     plan, weights = PLANS[predictor.review], weights_of(predictor.review)
-    late = next((place for place, step in enumerate(plan) if isinstance(step, Vote) and step.cell == 1), len(plan))
     begun: dict[bytes, pipeline.Review] = {}
 
     def flow() -> np.ndarray:
         lit = _lighting.evenly_lit(*images)
         if (key := np.stack(lit).tobytes()) not in begun:
             begun[key] = pipeline.Review(*lit, predictor.sketch(*images))
-            begun[key].follow(plan[:late], weights)
+            begun[key].follow(plan, weights)
         review = copy.copy(begun[key])
         review.flow = copy.deepcopy(review.flow)
-        review.follow(plan, weights, late)
         return review.result(given=images)
 
     yield flow()
@@ -108,7 +104,7 @@ def main(words: Sequence[str] | None = None) -> None:
     """Print the table."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("sources", nargs="+", metavar="SOURCE")
-    parser.add_argument("--speed", choices=PLANS, default="balanced", help="only best has the last two rules")
+    parser.add_argument("--speed", choices=PLANS, default="balanced")
     parser.add_argument("--pairs", type=int, default=8, help="at most, evenly spread over each source (default: 8)")
     parser.add_argument("--light", choices=("dim", "flicker"), help="spoil the frames first")
     arguments = parser.parse_args(words)

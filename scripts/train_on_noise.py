@@ -1,4 +1,4 @@
-"""The last stage of `balanced`'s refiner: its weights learn dots and grain beside their usual scenes.
+"""The last stage of `balanced`'s refiner: all its steps learn together, lone spots beside their usual scenes.
 
 python scripts/train_on_noise.py FOLDER [--start FOLDER]
 
@@ -21,20 +21,22 @@ from mdflow.data.augment.occluders import Labelled
 from mdflow.data.sample import Sample
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.refiner.plans import WEIGHTS, weights_file
+from mdflow.inference.refiner._stored import with_plan
+from mdflow.inference.refiner.plans import PLANS, WEIGHTS, weights_file
 from mdflow.system.memory import keep_pages
 from mdflow.system.settings import build
 from mdflow.system.storage import write_whole
 from mdflow.training._start import open_training_data
 from mdflow.training.refiner._lessons import ADDED
-from mdflow.training.refiner._noisy_pairs import dots_in_eddies, with_grain
+from mdflow.training.refiner._noisy_pairs import with_grain
 from mdflow.training.refiner._pairs import pairs_of
+from mdflow.training.refiner._plain_scenes import drifting_spots
 from mdflow.training.runs.folder import open_run
 
 SPEED = "balanced"
-DOTS, GRAIN = 0.25, 0.35  # the share of all pairs, and of the rendered ones
+DOTS, GRAIN = 0.25, 0.08  # the share of all pairs, and of the rendered ones
 RATE = 2e-3
-TRUST = 0.7  # the result lies this share of the way from the start to the trained weights
+TRUST = 1.0  # the result lies this share of the way from the start to the trained weights
 WATCHED = Path(__file__).parents[1] / "data" / "hands.mp4"  # for the run folder's figures and panel alone
 
 
@@ -42,7 +44,7 @@ def pair_of(scenes: Sequence[Labelled], number: int) -> Sample:
     """The pair of a step."""
     rng = np.random.default_rng(number)
     if rng.random() < DOTS:
-        pair = dots_in_eddies(rng)
+        pair = drifting_spots(rng)
     else:
         pair = scenes[number % len(scenes)]
         for add, share in (*ADDED, (with_grain, GRAIN)):
@@ -55,16 +57,18 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", type=Path)
     parser.add_argument("--start", type=Path, default=WEIGHTS, help="of train_review.py (default: the shipped weights)")
-    parser.add_argument("--pairs", type=int, default=180)
-    parser.add_argument("--steps", type=int, default=700)
+    parser.add_argument("--pairs", type=int, default=400)
+    parser.add_argument("--scenes", type=Path, help="the folder in which train_review.py kept its pairs")
+    parser.add_argument("--steps", type=int, default=400)
     arguments = parser.parse_args()
     network, start = Predictor(speed=SPEED).network, load_file(weights_file(SPEED, arguments.start))
-    network._refiners = {SPEED: start}
+    network._refiners = {SPEED: with_plan(PLANS[SPEED], start)}
     given = {"out": arguments.folder, "steps": arguments.steps, "device": "cpu", "data__sources": [str(WATCHED)]}
     config = build(
         _AdaptPresetsConfig, base=_recipe("adapt", "synthetic_pairs"), optimiser__learning_rate=RATE, **given
     )
-    scenes, video = list(pairs_of(arguments.pairs, None, config.seed)), read_video(config, open_training_data(config))
+    scenes = list(pairs_of(arguments.pairs, None, config.seed, arguments.scenes))
+    video = read_video(config, open_training_data(config))
     assert video is not None  # the clip is long enough
     learner = Learner(AtSpeed(network, SPEED), partial(pair_of, scenes), first_place=1)
     with open_run(config, resume=True) as folder:

@@ -2,6 +2,7 @@
 
 python scripts/train_review.py FOLDER [--speed SPEED ...] [--textures FOLDER] [--start FOLDER] [--scenes FOLDER]
 
+A preset's steps start from those of the faster presets in the folder, so train those first.
 After a stop the same command goes on behind the last step that was learned; name only the speeds that are left.
 """
 
@@ -13,12 +14,12 @@ import numpy as np
 import torch
 from safetensors.numpy import load_file, save
 
-from mdflow.inference.refiner.plans import PLANS, weights_file
+from mdflow.inference.refiner.plans import PLANS, _shared_steps, weights_file
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
 from mdflow.training.refiner._lessons import lessons_of
 from mdflow.training.refiner._pairs import pairs_of
-from mdflow.training.refiner.train import trained_steps
+from mdflow.training.refiner.train import _with_weights, trained_steps
 
 
 def averaged(trained: Mapping[str, np.ndarray], start: Mapping[str, np.ndarray]) -> dict[str, np.ndarray]:
@@ -33,6 +34,12 @@ def averaged(trained: Mapping[str, np.ndarray], start: Mapping[str, np.ndarray])
     return weights
 
 
+def _earlier_presets(speed: str, folder: Path) -> dict[str, dict[str, np.ndarray]]:
+    """The weights that a folder has for the presets that are faster than this one."""
+    files = {other: weights_file(other, folder) for other in list(PLANS)[: list(PLANS).index(speed)]}
+    return {other: load_file(file) for other, file in files.items() if file.exists()}
+
+
 def main(words: Sequence[str] | None = None) -> None:
     """Write the weights."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -42,8 +49,8 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("--start", type=Path, help="weights to go on from, place by place, and to average with")
     parser.add_argument("--keep", type=int, default=0, help="so many first steps keep the weights of --start")
     parser.add_argument("--scenes", type=Path, help="a folder that keeps the pairs for later runs, 2 MB each")
-    parser.add_argument("--pairs", type=int, default=1620, help="each takes 4 MB of memory, for best 12")
-    parser.add_argument("--steps", type=int, default=6000, help="of each vote; a settling takes a quarter")
+    parser.add_argument("--pairs", type=int, default=810, help="each takes 4 MB of memory, for best 12")
+    parser.add_argument("--steps", type=int, default=5000, help="of each vote; a settling takes a quarter")
     parser.add_argument("--seed", type=int, default=0)
     arguments = parser.parse_args(words)
     speeds = arguments.speed or list(PLANS)
@@ -54,9 +61,15 @@ def main(words: Sequence[str] | None = None) -> None:
         path = weights_file(speed, arguments.folder)
         begun = path.with_suffix(".begun")
         kept = {place: values for place, values in starts[speed].items() if int(place) < arguments.keep}
+        earlier = _earlier_presets(speed, arguments.folder)
+        if speed == "best" and "balanced" in earlier:
+            kept = _shared_steps(PLANS[speed], PLANS["balanced"], earlier["balanced"])[1] | kept
+        learned = [step for other, weights in earlier.items() for step in _with_weights(PLANS[other], weights)]
         kept |= load_file(begun) if begun.exists() else {}
         lessons = list(lessons_of(pairs, speed, arguments.seed))
-        for weights in trained_steps(PLANS[speed], lessons, arguments.steps, arguments.seed, kept, starts[speed]):
+        for weights in trained_steps(
+            PLANS[speed], lessons, arguments.steps, arguments.seed, kept, starts[speed], learned
+        ):
             write_whole(begun, save(weights))
         write_whole(path, save(averaged(load_file(begun), starts[speed])))
         begun.unlink()

@@ -18,7 +18,7 @@ namespace mdflow {
 namespace {
 
 constexpr char MAGIC[] = "MDFLOW\r\n";
-constexpr int VERSION = 1, NAME = 16;
+constexpr int VERSION = 2, NAME = 16;
 constexpr size_t HEADER = 20, LARGEST_FILE = 64 << 20;
 
 template <class... Values> Failure bad(const char *format, Values... values)
@@ -34,6 +34,7 @@ void require(bool holds, const char *what)
 struct Reader {
     const uint8_t *next;
     size_t left;
+    int version = 0;
 
     const uint8_t *take(size_t bytes)
     {
@@ -70,8 +71,9 @@ void check_header(Reader &file)
         throw bad("These %lu bytes are no .mdflow file; `mdflow export --speed fast -o NAME.mdflow` writes one.",
                   (unsigned long)size);
     const unsigned long version = file.any<uint32_t>(), whole = file.any<uint32_t>(), sum = file.any<uint32_t>();
-    if (version != VERSION)
-        throw bad("The weights have version %lu of the format, this library reads %d; update it.", version, VERSION);
+    if (version < 1 || version > VERSION)
+        throw bad("The weights have version %lu of the format, this library reads up to %d; update it.", version, VERSION);
+    file.version = version;
     if (whole != size) throw bad("The weights have %lu bytes of %lu; copy the file again.", (unsigned long)size, whole);
     if (sum != adler32(file.next, file.left)) throw bad("The weights are damaged: wrong checksum. Copy the file again.");
 }
@@ -128,6 +130,7 @@ size_t read_settings(Reader &file, Step &step)
         case SETTLE:
             step.hidden = file.any<int>(), step.depth = file.within(0, 16, "a depth");
             step.sweeps = file.within(1, 64, "sweeps");
+            step.planar = file.version > 1 && file.within(0, 1, "the mark of local planes");
             require(step.hidden == 8 || step.hidden == 16 || step.hidden == 32, "a step's width is not 8, 16 or 32");
             return 2 * step.sweeps + (1 + CLUES) * step.hidden +
                    (1 + 2 * step.hidden) * (step.depth * step.hidden + VERDICTS);
@@ -149,6 +152,7 @@ void check_order(const std::vector<Step> &steps, bool large)
         if (large && step.cell == 1) continue;
         if (step.kind == REVERSE) back = true, back_matches = false;
         if (step.kind == VOTE) require(matches && (back_matches || !back), "a vote comes before any search");
+        if (step.planar) require(matches && (back_matches || !back), "local planes come before any search");
         if (step.kind == MEET) require(back, "a meeting has no backward flow"), back = !step.last;
         if (step.kind == SEARCH || step.kind == MEET) matches = back_matches = true;
     }

@@ -6,7 +6,8 @@
 //   presets; each: its name in 16 bytes, steps; each step: kind, cell, its array or -1, and by its kind
 //     INITIAL, REVERSE: coarse steps, finest steps          SEARCH: sweeps, trials          MEET: last
 //     VOTE: hidden, calm (a float), candidates; each: field, right, down
-//     SETTLE: hidden, depth, sweeps                         SOLVE: points, sweeps, softness (a float)
+//     SETTLE: hidden, depth, sweeps, planar (from version 2 on)
+//     SOLVE: points, sweeps, softness (a float)
 
 #pragma once
 
@@ -20,7 +21,7 @@ namespace mdflow {
 
 // INITIAL: LadderFlow's flow of frames that are shrunk until a pixel is a cell.
 enum Kind { INITIAL, SEARCH, VOTE, SETTLE, SOLVE, REVERSE, MEET };
-enum { FLOW, MATCHES, CAMERA, EARLIER, NETWORK, FIELDS };  // the flows that candidates are taken from
+enum { FLOW, MATCHES, CAMERA, EARLIER, NETWORK, PLANAR, FIELDS };  // the flows that candidates are taken from
 
 constexpr int COARSEST = 256;             // cell
 constexpr int FEATURES = 22, SECOND = 8;  // of a vote's network: its inputs, and the width of its second layer
@@ -34,7 +35,7 @@ struct Candidate {
 struct Step {
     Kind kind;
     int cell;
-    int coarse_steps, finest_steps, sweeps, trials, hidden, depth, points, last;
+    int coarse_steps, finest_steps, sweeps, trials, hidden, depth, points, last, planar;
     float calm, softness;
     std::vector<Candidate> candidates;
     std::vector<float> weights;

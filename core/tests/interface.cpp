@@ -42,7 +42,7 @@ void weights()
     bytes[5000]++;
     CHECK(refused({nullptr, nullptr, bytes.data(), bytes.size()}, MDFLOW_BAD_WEIGHTS, "damaged"));
     bytes[8]++;
-    CHECK(refused({nullptr, nullptr, bytes.data(), bytes.size()}, MDFLOW_BAD_WEIGHTS, "version 2"));
+    CHECK(refused({nullptr, nullptr, bytes.data(), bytes.size()}, MDFLOW_BAD_WEIGHTS, "version 3"));
 }
 
 void bad_frames()

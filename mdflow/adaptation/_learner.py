@@ -18,6 +18,7 @@ from mdflow.inference._core_preset import SHRINK
 from mdflow.inference.predictor import Predictor, image_tensor, shrunk_to
 from mdflow.inference.presets import SKETCHERS
 from mdflow.inference.refiner._lighting import evenly_lit
+from mdflow.inference.refiner._stored import with_plan
 from mdflow.inference.refiner.pipeline import Review, _plan_of
 from mdflow.inference.refiner.plans import Settle, Vote
 from mdflow.networks.ladderflow import LadderFlow
@@ -68,7 +69,8 @@ class Learner(AtSpeed):
         network = copy.deepcopy(self.network).half().float().eval()
         cast(LadderFlow, network).coarse_steps = self.coarse_steps
         learned = {place: step.packed() for place, step in self.steps.items() if isinstance(step, Scorer | Settler)}
-        network._refiners = {self.speed: {**_plan_of(self.speed, network)[1], **learned}}
+        plan, weights = _plan_of(self.speed, network)
+        network._refiners = {self.speed: with_plan(plan, {**weights, **learned})}
         return AtSpeed(network, self.speed)
 
     def samples_of(self, network: FlowNetwork, number: int) -> Samples:

@@ -9,6 +9,7 @@ import numpy as np
 from mdflow.adaptation._distilling import NETWORK_RATE, Distiller, mirrored_share
 from mdflow.adaptation._learner import Learner, losses
 from mdflow.adaptation._result import BY_LABELS, START, Candidate, chosen
+from mdflow.adaptation._start_refiners import as_begun
 from mdflow.adaptation._synthetic_pairs import Scene, scene_of, synthetic_pair
 from mdflow.adaptation._windows import Video
 from mdflow.config import _AdaptPresetsConfig
@@ -20,8 +21,9 @@ from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.evaluation.examine import Examination, Examiner
 from mdflow.inference.outputs.visualize import flow_to_colour
 from mdflow.inference.predictor import Predictor
+from mdflow.inference.refiner._stored import PLAN, with_plan
 from mdflow.inference.refiner.pipeline import _plan_of
-from mdflow.inference.refiner.plans import COARSE
+from mdflow.inference.refiner.plans import _shared_steps
 from mdflow.networks._mixing import mixed_weights
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.lanes import side_by_side
@@ -54,6 +56,7 @@ class Turns:
     """What the turns share. `found` has for each preset that was validated its start, and what each turn gave."""
 
     def __init__(self, starts: Mapping[str, AtSpeed], windows: Video | None, distiller: Distiller) -> None:
+        starts = {speed: as_begun(start, distiller.folder) for speed, start in starts.items()}
         self.config, self.starts, self.windows, self.distiller = distiller.config, starts, windows, distiller
         pairs = distiller.held_out
         self.validation = windows.validation() if windows else Validation(pairs, lambda one: figures_on(one, pairs, {}))
@@ -133,11 +136,11 @@ def learner_of(start: AtSpeed, aligner: AtSpeed, scenes: Sequence[Scene], seed: 
     """
     first_place = 0 if turn else 1
     if start.speed == "best":
-        start, first_place = copy.deepcopy(start), 1 + len(COARSE)
+        start = copy.deepcopy(start)
         start.load_state_dict(aligner.state_dict())
-        own, learned = (_plan_of(one.speed, one.network)[1] for one in (start, aligner))
-        shared = {place: learned[str(int(place) - 1)] for place in own if int(place) < first_place}
-        start.network._refiners = {start.speed: {**own, **shared}}
+        (plan, own), (other, learned) = (_plan_of(one.speed, one.network) for one in (start, aligner))
+        first_place, shared = _shared_steps(plan, other, learned)
+        start.network._refiners = {start.speed: with_plan(plan, {**own, **shared})}
     return Learner(
         start, lambda number: synthetic_pair(scenes, np.random.default_rng([seed, turn, number])), first_place
     )
@@ -171,8 +174,9 @@ def halfway(start: AtSpeed, end: AtSpeed) -> AtSpeed:
     """The mean of two presets' weights: it keeps more of what was learned than of what was lost (Wortsman 2022)."""
     mean, weights = copy.deepcopy(end), mixed_weights(start.state_dict(), end.state_dict(), 0.5)
     mean.load_state_dict({name: one.half() for name, one in weights.items()})
-    before, after = (_plan_of(one.speed, one.network)[1] for one in (start, end))
-    mean.network._refiners = {end.speed: {place: (before[place] + after[place]) / 2 for place in after}}
+    (_, before), (plan, after) = (_plan_of(one.speed, one.network) for one in (start, end))
+    steps = {place: (before[place] + after[place]) / 2 for place in after if place != PLAN}
+    mean.network._refiners = {end.speed: with_plan(plan, steps)}
     return mean
 
 

@@ -46,6 +46,11 @@ STEP step_search(const uint64_t *looks1, const uint64_t *looks2, const float *fl
     return on(threads, [&] { search_matches(one, two, flow, guesses, result, sweeps, trials); });
 }
 
+STEP step_planar(const float *flow, const float *back, float *result, int rows, int columns, int)
+{
+    return on(1, [&] { planar_flow(flow, back, rows, columns, result); });
+}
+
 STEP step_vote(const uint64_t *looks1, const uint64_t *looks2, const float *flows, const float *back,
                const Candidate *candidates, const float *weights, float *result, int height, int width, int fields,
                int count, int hidden, float calm, int threads)
@@ -79,19 +84,20 @@ STEP step_vote_evidence(const uint64_t *looks1, const uint64_t *looks2, const fl
 }
 
 STEP step_settle(const uint32_t *image1, const uint32_t *image2, const uint8_t *fine1, const uint8_t *fine2,
-                 const float *flow, const float *camera, const float *weights, float *result, int height, int width,
-                 int hidden, int depth, int sweeps, int threads)
+                 const float *flow, const float *camera, const float *planar, const float *weights, float *result,
+                 int height, int width, int hidden, int depth, int sweeps, int threads)
 {
-    const Frames frames{image1, image2, fine1, fine2, flow, camera, height, width};
+    const Frames frames{image1, image2, fine1, fine2, flow, camera, height, width, planar};
     return on(threads, [&] { settle_flow(frames, weights, hidden, depth, sweeps, result); });
 }
 
 // To learn from: result (CLUES + 24, height, width) gets the clues, four terms of five, the way to the camera, two ties.
 STEP step_settle_evidence(const uint32_t *image1, const uint32_t *image2, const uint8_t *fine1, const uint8_t *fine2,
-                          const float *flow, const float *camera, float *result, int height, int width, int)
+                          const float *flow, const float *camera, const float *planar, float *result, int height, int width,
+                          int)
 {
     return on(1, [&] {
-        Overlay overlay(Frames{image1, image2, fine1, fine2, flow, camera, height, width}, 0);
+        Overlay overlay(Frames{image1, image2, fine1, fine2, flow, camera, height, width, planar}, 0);
         for (int y = 0; y < height; y++) {
             const Overlay::Row row = overlay[y];
             for (int x = 0; x < width; x += LANES) {

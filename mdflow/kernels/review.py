@@ -94,6 +94,16 @@ class Pair:
         return [*self.looks, flows, checked("matches", back, (2, *self.cells)), table]
 
 
+def _planar_flow(flow: np.ndarray, back: np.ndarray) -> np.ndarray:
+    """Around each cell, the motion of the plane that a flow follows where the matches of image 2 confirm it."""
+    cells = flow.shape[-2:]
+    given = checked("a flow", flow, (2, *cells)), checked("matches", back, (2, *cells))
+    result = torch.empty_like(given[0])
+    if flow.size:
+        call("planar", [*given, result], cells)
+    return result.numpy()
+
+
 def checked(name: str, array: np.ndarray, shape: Sequence[int], kind: torch.dtype = torch.float32) -> torch.Tensor:
     """An array as a kernel reads it; InputError for another shape or type."""
     tensor = torch.from_numpy(np.ascontiguousarray(array))

@@ -25,11 +25,17 @@ def rimmed(image: np.ndarray) -> np.ndarray:
 class Overlay:
     """Two images (H,W,4) uint8, a flow (2,H,W) between them, and the camera's affine flow (3,2): of 1, x and y.
 
-    finer: what `rimmed` makes of both images at twice the size.
+    finer: what `rimmed` makes of both images at twice the size. planar: the flow (2,H,W) of local planes; it
+    replaces the camera's, and smoothness is asked of the difference from it.
     """
 
     def __init__(
-        self, images: Sequence[np.ndarray], finer: Sequence[np.ndarray], flow: np.ndarray, camera: np.ndarray
+        self,
+        images: Sequence[np.ndarray],
+        finer: Sequence[np.ndarray],
+        flow: np.ndarray,
+        camera: np.ndarray,
+        planar: np.ndarray | None = None,
     ) -> None:
         self.size = height, width = images[0].shape[:2]
         if min(self.size) < 2 or height * width > LARGEST:
@@ -38,6 +44,8 @@ class Overlay:
         shape = 2 * (height + RIM), 2 * (width + RIM) + TAIL
         self.maps += [checked("a finer image", finer[which], shape, torch.uint8) for which in range(2)]
         self.maps += [checked("a flow", flow, (2, *self.size)), checked("a camera", camera, (3, 2))]
+        # The kernel gets a null pointer for an empty tensor.
+        self.maps += [self.maps[-1].new_empty(0) if planar is None else checked("planes", planar, (2, *self.size))]
 
     def settled(self, hidden: int, depth: int, sweeps: int, weights: np.ndarray) -> np.ndarray:
         """The flow after so many sweeps, by a network with `depth` layers between its first and its last."""

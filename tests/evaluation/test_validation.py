@@ -11,7 +11,8 @@ from mdflow.data.sample import Sample
 from mdflow.evaluation._reference import VIEWS, flow_in_view
 from mdflow.evaluation._validation import Validation, is_ahead, is_clear_gain
 from mdflow.evaluation.at_speed import AtSpeed
-from mdflow.inference.refiner.plans import weights_of
+from mdflow.inference.refiner._stored import with_plan
+from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.networks import create
 from teachers import load
 
@@ -64,7 +65,9 @@ def test_presets_that_share_a_network_are_told_apart_by_speed_and_refiner():
     shipped = validation(AtSpeed(network, "fast"))
     assert validation(AtSpeed(network, "fast")) is shipped
     assert validation(AtSpeed(network, "balanced")) != shipped
-    network._refiners = {"fast": {place: step / 2 for place, step in weights_of("fast").items()}}
+    network._refiners = {
+        "fast": with_plan(PLANS["fast"], {place: step / 2 for place, step in weights_of("fast").items()})
+    }
     assert validation(AtSpeed(network, "fast")) != shipped
 
 

@@ -50,14 +50,9 @@ def test_outliers_do_not_flatten_a_thermal_scene(flow_of, kind, where, value):
     assert np.linalg.norm(flow_of(frames.astype(kind)) - MOTION, axis=2)[24:-24, 24:-24].mean() < 0.1
 
 
-LOST = {(400, 12): [11], (400, 0): ["spread", 5, 6, 7, 9, 11], (0, 0): [14]}  # the places, by floor and noise
-
-
 @pytest.mark.parametrize("places", ["spread", *range(16)])
-@pytest.mark.parametrize(("floor", "noise"), LOST)
-def test_a_few_bright_spots_are_no_outliers(flow_of, floor, noise, places, request):
-    if places in LOST[floor, noise]:
-        request.applymarker(pytest.mark.xfail(strict=True, raises=AssertionError, reason="docs/review.md, Limits"))
+@pytest.mark.parametrize(("floor", "noise"), [(400, 12), (400, 0), (0, 0)])
+def test_a_few_bright_spots_are_no_outliers(flow_of, floor, noise, places):
     spots = np.zeros(SIZE)
     if places == "spread":
         spots[[40, 90, 150], [60, 200, 110]] = 2e5

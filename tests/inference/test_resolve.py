@@ -8,7 +8,8 @@ import torch
 
 from mdflow import Predictor
 from mdflow.commands import predict
-from mdflow.inference.refiner.pipeline import weights_of
+from mdflow.inference.refiner._stored import with_plan
+from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.kernels.native import without_kernels
 from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import save_network
@@ -64,7 +65,7 @@ def among_runs(tmp_path_factory):
     for mark, file in FILES.items():
         network = load("ladderflow" if "speeds" in file else "fastflownet")
         next(network.parameters()).data.fill_(mark)
-        network._refiners = {"fast": weights_of("fast")} if file == FAST else {}
+        network._refiners = {"fast": with_plan(PLANS["fast"], weights_of("fast"))} if file == FAST else {}
         (folder / file).parent.mkdir(parents=True, exist_ok=True)
         save_network(folder / file, network)
     with pytest.MonkeyPatch.context() as patch:

@@ -7,13 +7,15 @@ import torch
 from safetensors.numpy import load_file, save_file
 
 from mdflow.inference.refiner.pipeline import Grid, Review
-from mdflow.inference.refiner.plans import PLANS, Vote, weights_of
+from mdflow.inference.refiner.plans import PLANS, Settle, Vote, weights_of
 from mdflow.kernels.review import FEATURES, has_review
 from mdflow.kernels.settling import CLUES
+from mdflow.ops._arrays import sampled, stays_inside
 from mdflow.ops.directions import warp
+from mdflow.training.refiner import _plain_scenes
 from mdflow.training.refiner import missed_objects as intruders
 from mdflow.training.refiner._lessons import mended, with_bends
-from mdflow.training.refiner.train import Lesson, Scorer
+from mdflow.training.refiner.train import Lesson, Scorer, _most_similar
 from mdflow.training.refiner.variational import Settler
 from scripts import train_review
 
@@ -96,3 +98,21 @@ def test_a_stopped_training_goes_on_and_brings_its_scenes_nearer_to_the_truth(tm
         return total
 
     assert error(weights) < 0.8 * error({key: 0 * one for key, one in weights.items()} | first)
+
+
+@pytest.mark.parametrize(
+    "draw", [_plain_scenes.cells_in_noise, _plain_scenes.drifting_spots, _plain_scenes.panelled_wall]
+)
+@pytest.mark.parametrize("seed", range(2))
+def test_a_plain_scene_moves_as_its_label_says(draw, seed, monkeypatch):
+    monkeypatch.setattr(_plain_scenes, "with_noise", lambda images, *_: [np.float32(one[..., 0]) for one in images])
+    one, two, flow, _ = draw(np.random.default_rng(seed))
+    flow = flow.transpose(1, 2, 0)
+    misfit, unmoved = (np.abs(sampled(two, each) - one)[stays_inside(flow)].mean() for each in (flow, 0 * flow))
+    assert misfit < 0.3 * unmoved
+
+
+def test_a_step_starts_from_an_equal_one_or_else_the_latest_of_its_shape():
+    learned = [(Settle(8), "coarse"), (Settle(4), "fine"), (Settle(2, 32), "wide"), (Vote(2, ()), "vote")]
+    steps = Settle(8), Settle(2), Settle(2, 8), Vote(4, ())
+    assert [_most_similar(step, learned) for step in steps] == ["coarse", "fine", None, "vote"]

@@ -49,6 +49,7 @@ struct Frames {
     const uint8_t *fine1, *fine2;     // gray, with 2x2 pixels for a cell
     const float *flow, *camera;       // (2, height, width); an affine flow (3, 2): at the corner, to the right, downwards
     int height, width;
+    const float *planar;  // null, or the flow of local planes: it replaces the camera's, and its slopes cost nothing
 
     // Of the finer images at the 3x3 corners of a cell's pixels, less their mean. The cells from (y, x) on end at (row,
     // column).
@@ -90,6 +91,7 @@ struct Frames {
 // Image 2 along the flow, beside image 1.
 class Overlay {
     enum { MEAN, CHANGE = 3, U = 6, V, INSIDE, DETAIL, CHANNELS = DETAIL + 6 };  // the first two: of gray, red and blue
+    static constexpr int OFF_PLANE = CHANNELS;                                   // two more, where there are planes
     const Frames frames;
     Band band;
 
@@ -137,17 +139,26 @@ class Overlay {
                                      yt,
                                      tt};
         for (Index c = 0, stride = band.stride; c < CHANNELS; c++) store(to + c * stride + x, all[c]);
+        for (Index part = 0; frames.planar && part < 2; part++) {
+            Lanes plane = {};
+            std::memcpy(&plane, frames.planar + part * height * width + place, bytes);
+            store(to + (OFF_PLANE + part) * band.stride + x, (part ? v : u) - plane);
+        }
     }
 
   public:
     // `kept`: so many rows before the last one asked for can be asked for again.
-    Overlay(const Frames &frames, int kept) : frames(frames), band(frames.height, frames.width, CHANNELS, kept + 5) {}
+    Overlay(const Frames &frames, int kept)
+        : frames(frames), band(frames.height, frames.width, CHANNELS + (frames.planar ? 2 : 0), kept + 5)
+    {
+    }
 
     // The figures of a row, for a register of cells from column x on.
     struct Row {
         const float *rows[5], *camera;
         const Index stride;
         const float y;
+        const bool planar;
 
         Lanes at(int channel, int x, int down = 0) const { return load(rows[2 + down] + channel * stride + x); }
         Lanes across(int channel, int x) const { return 0.5f * (at(channel, x + 1) - at(channel, x - 1)); }
@@ -155,9 +166,10 @@ class Overlay {
         Lanes step(int channel, int x, int down) const { return at(channel, x + !down, down) - at(channel, x); }
 
         Lanes inside(int x) const { return at(INSIDE, x); }
-        Lanes flow_step(int part, int x, int down) const { return step(U + part, x, down); }
+        Lanes flow_step(int part, int x, int down) const { return step((planar ? OFF_PLANE : U) + part, x, down); }
         Lanes to_camera(int part, int x) const
         {
+            if (planar) return -at(OFF_PLANE + part, x);
             return camera[part] + y * camera[4 + part] + counted_from(x) * camera[2 + part] - at(U + part, x);
         }
         INLINED Term gradients(int x) const
@@ -211,7 +223,11 @@ class Overlay {
             for (; x + LANES <= frames.width; x += LANES) look(y, x, sizeof(Lanes), to);
             if (x < frames.width) look(y, x, (frames.width - x) * sizeof(float), to);
         });
-        return {{band[y - 2], band[y - 1], band[y], band[y + 1], band[y + 2]}, frames.camera, band.stride, float(y)};
+        return {{band[y - 2], band[y - 1], band[y], band[y + 1], band[y + 2]},
+                frames.camera,
+                band.stride,
+                float(y),
+                bool(frames.planar)};
     }
 };
 

@@ -5,6 +5,7 @@
 #include "../kernels/fusion.h"
 #include "../kernels/learned_variational.h"
 #include "../kernels/patchmatch.h"
+#include "../kernels/planar_flow.h"
 #include "../kernels/variational.h"
 #include "camera.h"
 #include "carrying.h"
@@ -47,12 +48,20 @@ class Refiner {
         return result;
     }
 
+    Grid planar(int cell) const
+    {
+        constexpr int FINEST = 8;  // cell: planes need no more samples
+        const Grid start = on(std::max(cell, FINEST), flow), both = on(start.cell, matches, true), result = start.alike();
+        planar_flow(start[0], both[2], start.rows, start.columns, result[0]);
+        return on(cell, result);
+    }
+
     Grid voted(const Step &step, const Grid &start)
     {
         Grid fields[FIELDS] = {start, on(step.cell, matches, true), camera(start).flow_like(start)};
         for (const Candidate &candidate : step.candidates)
-            if (!fields[candidate.field].planes)
-                fields[candidate.field] = on(step.cell, candidate.field == EARLIER ? earlier : network);
+            if (const int field = candidate.field; !fields[field].planes)
+                fields[field] = field == PLANAR ? planar(step.cell) : on(step.cell, field == EARLIER ? earlier : network);
         const float *flows[FIELDS];
         for (int i = 0; i < FIELDS; i++) flows[i] = fields[i].planes ? fields[i][0] : nullptr;
         const Election election{flows, fields[MATCHES][2], step.candidates.data(), int(step.candidates.size()),
@@ -67,6 +76,7 @@ class Refiner {
     Grid settled(const Step &step, const Grid &start)
     {
         if (std::min(start.rows, start.columns) < 2) return start;
+        const Grid planes = step.planar ? planar(step.cell) : Grid();
         const Frames frames{one.pixels(2 * step.cell).row(0),
                             two.pixels(2 * step.cell).row(0),
                             one.rimmed(step.cell),
@@ -74,7 +84,8 @@ class Refiner {
                             start[0],
                             camera(start).factors,
                             start.rows,
-                            start.columns};
+                            start.columns,
+                            step.planar ? planes[0] : nullptr};
         const Grid result = start.alike();
         settle_flow(frames, step.weights.data(), step.hidden, step.depth, step.sweeps, result[0]);
         return result;

@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 186159008dcf8f01e6af4a8df9b122e375dfef2c2b4e7c98a55a6447046fbc29
+// Sources: 49da0223e418d22d6abf7a15c97318a6e92d44fe214943dd5e237519d42c0c6b

@@ -9,13 +9,13 @@ import numpy as np
 from torch import Tensor
 
 from mdflow.inference.refiner.backward import adviser
-from mdflow.inference.refiner.plans import Meet, Reverse, Search, Settle, Solve, Step, Vote
+from mdflow.inference.refiner.plans import Meet, Reverse, Search, Settle, Solve, Step, Vote, _PlanarSettle
 from mdflow.kernels.ladder import HIDDEN, LAYERS
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.layers import Activated
 
-MAGIC, VERSION = b"MDFLOW\r\n", 1
+MAGIC, VERSION = b"MDFLOW\r\n", 2
 KINDS = (LadderFlow, Search, Vote, Settle, Solve, Reverse, Meet)
 
 
@@ -60,7 +60,7 @@ def _plan(recipe: Recipe, arrays: dict[bytes, int]) -> bytes:
 
     parts = [_wholes(KINDS.index(LadderFlow), recipe.shrink), of_network(recipe.network)]
     for place, step in enumerate(recipe.plan):
-        parts.append(_wholes(KINDS.index(type(step)), step.cell))
+        parts.append(_wholes(KINDS.index(Settle if isinstance(step, Settle) else type(step)), step.cell))
         if isinstance(step, Reverse):
             parts.append(of_network(adviser()))
         else:
@@ -74,6 +74,8 @@ def _settings(step: Search | Vote | Settle | Solve | Meet) -> bytes:
         return struct.pack("<ifi", step.hidden, step.calm, len(step.candidates)) + candidates
     if isinstance(step, Solve):
         return struct.pack("<iif", step.points, step.sweeps, step.softness)
+    if isinstance(step, Settle):
+        return _wholes(*step[1:], isinstance(step, _PlanarSettle))
     return _wholes(*step[1:])
 
 

@@ -9,7 +9,18 @@ import numpy as np
 from safetensors.numpy import load_file
 
 from mdflow.errors import InputError
-from mdflow.inference.refiner.plans import NETWORK, WEIGHTS, Meet, Reverse, Search, Settle, Step, Vote, weights_file
+from mdflow.inference.refiner.plans import (
+    _PLANAR,
+    WEIGHTS,
+    Meet,
+    Reverse,
+    Search,
+    Settle,
+    Step,
+    Vote,
+    _PlanarSettle,
+    weights_file,
+)
 from mdflow.kernels.review import FEATURES, MOST, SECOND, Candidate
 from mdflow.kernels.settling import CLUES, VERDICTS, WIDTHS
 
@@ -17,7 +28,7 @@ Weights = Mapping[str, np.ndarray]
 
 PLAN = "plan"  # its key among the places
 RELEASED = WEIGHTS / "0.1"  # what files without a plan were trained from; these never change
-KINDS = {kind.__name__: kind for kind in get_args(Step)}
+KINDS = {kind.__name__.lstrip("_"): kind for kind in (*get_args(Step), _PlanarSettle)}
 MOST_STEPS, MOST_BYTES = 127, 2**18
 # Within those of core/src/model.cpp.
 CHOICES: dict[str, Sequence[int]] = {
@@ -28,7 +39,7 @@ CHOICES: dict[str, Sequence[int]] = {
     "depth": range(17),
     "points": range(1, 17),
     "last": (False, True),
-    "field": range(NETWORK + 1),
+    "field": range(_PLANAR + 1),
     "right": range(-4096, 4097),
     "down": range(-4096, 4097),
 }
@@ -37,7 +48,7 @@ BOUNDS = {"calm": (0, 1e6), "softness": (1e-6, 1e6)}
 
 def with_plan(plan: Sequence[Step], weights: Weights) -> dict[str, np.ndarray]:
     """The weights and their plan, to be stored."""
-    text = json.dumps([[type(step).__name__, *step] for step in plan], separators=(",", ":"))
+    text = json.dumps([[type(step).__name__.lstrip("_"), *step] for step in plan], separators=(",", ":"))
     return {**weights, PLAN: np.frombuffer(text.encode(), np.uint8).copy()}
 
 
@@ -123,8 +134,8 @@ def check_order(plan: Sequence[Step]) -> None:
     """ValueError unless each step finds what it needs."""
     has_matches = has_backward = False
     for step in plan:
-        if isinstance(step, Vote) and not has_matches:
-            raise ValueError("a Vote comes before any Search")
+        if isinstance(step, Vote | _PlanarSettle) and not has_matches:
+            raise ValueError("a step that needs matches comes before any Search")
         if isinstance(step, Meet) and not has_backward:
             raise ValueError("a Meet has no backward flow")
         if isinstance(step, Reverse):

@@ -23,16 +23,29 @@ from mdflow.inference.refiner._lighting import evenly_lit
 from mdflow.inference.refiner._stored import on_larger_cells, plan_in
 from mdflow.inference.refiner.backward import inverse, sketch_back
 from mdflow.inference.refiner.carrying import _unless_worse, better_of, carried
-from mdflow.inference.refiner.plans import PLANS, Meet, Reverse, Search, Settle, Solve, Step, Vote, weights_of
+from mdflow.inference.refiner.plans import (
+    _PLANAR,
+    PLANS,
+    Meet,
+    Reverse,
+    Search,
+    Settle,
+    Solve,
+    Step,
+    Vote,
+    _PlanarSettle,
+    weights_of,
+)
 from mdflow.inference.refiner.refinement import SMALLEST, gray_levels
 from mdflow.inference.refiner.special_cases import _with_moving_ground, kept_where_exact, with_still_ground
 from mdflow.kernels.refinement import refine_flow
-from mdflow.kernels.review import CAMERA, Pair
+from mdflow.kernels.review import CAMERA, Pair, _planar_flow
 from mdflow.kernels.settling import Overlay, rimmed
 from mdflow.ops.padding import Fit
 
 BLUR = 0.7  # pixels, of the frames for a solve: sharper ones draw the flow to whole pixels
 FLAT, BEYOND = 0.5, 1.9  # of a solve: bolder than behind a network alone, since it starts from coarser cells
+_PLANAR_CELL = 8  # local planes need no finer samples
 MOST_VOTERS = 9_000_000  # in larger frames than 4K single pixels have no vote: it would take gigabytes
 
 
@@ -110,7 +123,8 @@ class Review:
             assert weights is not None
             found = self.on(step.cell, self.flow)
             if min(found.shape[1:]) > 1:
-                found = self.overlay(step.cell, found).settled(step.hidden, step.depth, step.sweeps, weights)
+                planar = self._planar(step.cell) if isinstance(step, _PlanarSettle) else None
+                found = self.overlay(step.cell, found, planar).settled(step.hidden, step.depth, step.sweeps, weights)
         else:
             found = self.solved(step)
         self.earlier, self.flow = self.flow, Grid(found, step.cell)
@@ -140,11 +154,11 @@ class Review:
             gray1, gray2, torch.from_numpy(flow), step.points, step.sweeps, step.softness, FLAT, BEYOND
         ).numpy()
 
-    def overlay(self, cell: int, flow: np.ndarray) -> Overlay:
+    def overlay(self, cell: int, flow: np.ndarray, planar: np.ndarray | None = None) -> Overlay:
         """What a settling of a flow on such cells sees."""
         if cell not in self._rimmed:
             self._rimmed[cell] = [rimmed(image) for image in self.pixels(cell)]
-        return Overlay(self.pixels(2 * cell), self._rimmed[cell], flow, self.camera(cell, flow))
+        return Overlay(self.pixels(2 * cell), self._rimmed[cell], flow, self.camera(cell, flow), planar)
 
     def camera(self, cell: int, flow: np.ndarray) -> np.ndarray:
         """`camera_model` of the first flow on such cells."""
@@ -152,12 +166,21 @@ class Review:
             self._cameras[cell] = camera_model(flow)
         return self._cameras[cell]
 
+    def _planar(self, cell: int) -> np.ndarray:
+        """On such cells, the motion of the local planes in the flow so far."""
+        assert self.matches is not None  # a plan begins with a search
+        coarse = max(cell, _PLANAR_CELL)
+        planar = _planar_flow(self.on(coarse, self.flow), self.on(coarse, self.matches, sharp=True)[1])
+        return self.on(cell, Grid(planar, coarse))
+
     def fields(self, vote: Vote) -> tuple[np.ndarray, np.ndarray]:
         """The flows that a vote's candidates are taken from, and the matches of image 2."""
         assert self.matches is not None  # a plan begins with a search
         flow, (forth, back) = self.on(vote.cell, self.flow), self.on(vote.cell, self.matches, sharp=True)
         camera = affine_flow(self.camera(vote.cell, flow), flow.shape[1:])
         more = [self.earlier, self.network][: max(0, *(one.field - CAMERA for one in vote.candidates))]
+        if any(one.field == _PLANAR for one in vote.candidates):
+            more.append(Grid(self._planar(vote.cell), vote.cell))
         return np.stack([flow, forth, camera, *(self.on(vote.cell, grid) for grid in more)]), back
 
     def on(self, cell: int, grid: Grid, sharp: bool = False) -> np.ndarray:

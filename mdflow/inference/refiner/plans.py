@@ -1,8 +1,9 @@
 """The steps that the review (pipeline.py) takes at each speed, and the weights of those that learn.
 
-Weights belong to their plan: after a change, scripts/train_review.py makes new ones.
+Weights belong to their plan: after a change, `make refiner` makes new ones.
 """
 
+from collections.abc import Mapping, Sequence
 from functools import cache
 from pathlib import Path
 from typing import NamedTuple
@@ -14,6 +15,7 @@ from mdflow.kernels.refinement import SOFTNESS
 from mdflow.kernels.review import CAMERA, FLOW, MATCHES, Candidate
 
 EARLIER, NETWORK = CAMERA + 1, CAMERA + 2  # more fields: the flow before the last step, and as the network gave it
+_PLANAR = CAMERA + 3  # and the motion of the local plane
 WEIGHTS = Path(__file__).parents[1] / "weights"
 
 
@@ -55,6 +57,10 @@ class Settle(NamedTuple):
     sweeps: int = 8
 
 
+class _PlanarSettle(Settle):
+    """One that smooths towards the motion of the local plane, not towards a constant flow and the camera's."""
+
+
 class Reverse(NamedTuple):
     """From here on the way back takes every step too. It starts from LadderFlow's flow on such cells."""
 
@@ -86,29 +92,29 @@ def corners(away: int, field: int = FLOW) -> tuple[Candidate, ...]:
     return tuple(Candidate(field, right, down) for down in (away, -away) for right in (away, -away))
 
 
-_GIVEN = (Candidate(NETWORK),)  # so that a vote can undo what the steps before it did to a good flow
 COARSE: tuple[Step, ...] = (
     Search(16, 4, 8),
     Search(8, 2, 8),
     Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES), 24),
     Settle(8, 32, 4, 14),
-    Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(8) + _GIVEN, 24),
-    Settle(8, 32, 4, 14),
-    Settle(4, 16, 4, 16),
+    # With the network's flow, a vote can undo what the steps before it did to a good one.
+    Vote(8, own(CAMERA, _PLANAR, NETWORK) + corners(1) + sides(3) + corners(8), 24),
+    _PlanarSettle(8, 32, 4, 14),
+    _PlanarSettle(4, 16, 4, 16),
     Search(4, 2, 3),
-    Vote(4, own(EARLIER) + sides(1) + corners(3) + sides(8) + _GIVEN, calm=0.65),
-    Settle(4, 16, 4, 16),
+    Vote(4, own(NETWORK) + sides(1) + corners(3) + sides(8), calm=0.65),
+    _PlanarSettle(4, 16, 4, 16),
     Vote(4, own(MATCHES) + corners(1) + sides(3) + corners(12), calm=1.25),
-    Settle(4, 16, 3, 16),
+    Settle(4, 16, 4, 16),
 )
 PLANS: dict[str, tuple[Step, ...]] = {
     "fast": (
         Search(16, 3, 8),
         Search(8, 1, 4),
         Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES), 24),
-        Settle(8, 32, 4, 14),
-        Vote(8, own(CAMERA) + corners(1) + sides(3) + corners(8), 24, calm=1),
-        Settle(4, 16, 4, 16),
+        _PlanarSettle(8, 32, 4, 14),
+        Vote(8, own(CAMERA, _PLANAR) + corners(1) + sides(3) + corners(8), 24, calm=1),
+        _PlanarSettle(4, 16, 4, 16),
         Settle(2, 8, 1, 12),
         Solve(1, 1, 6, softness=0.04),
     ),
@@ -117,21 +123,28 @@ PLANS: dict[str, tuple[Step, ...]] = {
         Reverse(4),
         *COARSE,
         Meet(4),
-        Vote(4, own(CAMERA, NETWORK) + corners(1) + sides(3) + corners(8) + sides(24) + sides(2, MATCHES), 32),
-        Settle(4, 32, 4, 20),
-        Search(4, 3, 8),
-        Vote(4, own(CAMERA) + sides(1) + corners(2) + sides(6) + corners(16) + corners(1, MATCHES), 32),
-        Settle(4, 32, 4, 20),
+        Vote(4, own(CAMERA, _PLANAR, NETWORK) + corners(1) + sides(3) + corners(8) + sides(24), 24),
+        _PlanarSettle(4, 32, 4, 14),
+        Meet(4, last=True),
+        Vote(4, own(CAMERA, _PLANAR) + sides(1) + corners(2) + sides(6) + corners(16), 24),
+        _PlanarSettle(4, 32, 4, 14),
         Settle(2, 16, 1, 16),
-        Meet(2),
-        Vote(2, own(CAMERA) + sides(1) + corners(2) + sides(6) + corners(12), 24),
-        Settle(2, 32, 3, 20),
+        Vote(2, own(MATCHES) + sides(1) + corners(2) + sides(5), calm=0.65),
+        _PlanarSettle(2, 16, 4, 16),
+        Vote(2, own(FLOW) + sides(1) + corners(2) + sides(5), calm=1.25),
+        Settle(1, 8, 1, 12),
         Solve(1, 1),
-        Meet(1, last=True),
-        Vote(1, own(MATCHES, EARLIER) + sides(1) + corners(2) + sides(4), 24),
-        Vote(1, own(FLOW) + corners(1) + sides(2) + corners(6), calm=0.5),
     ),
 }
+
+
+def _shared_steps(
+    plan: Sequence[Step], other: Sequence[Step], weights: Mapping[str, np.ndarray]
+) -> tuple[int, dict[str, np.ndarray]]:
+    """Up to which place a plan, behind its Reverse, goes as another does; and the other's weights for those places."""
+    same = [type(one) is type(two) and one == two for one, two in zip(plan[1:], other, strict=False)]
+    count = [*same, False].index(False)
+    return 1 + count, {str(1 + place): weights[str(place)] for place in range(count) if str(place) in weights}
 
 
 def weights_file(speed: str, folder: Path = WEIGHTS) -> Path:

@@ -11,11 +11,17 @@ from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import shipped_network
 from mdflow.inference.refiner._lighting import evenly_lit
 from mdflow.inference.refiner.pipeline import Grid, Review, shrunk
+from mdflow.training.refiner._noisy_pairs import dots_in_eddies, with_grain
+from mdflow.training.refiner._plain_scenes import cells_in_noise, panelled_wall
 from mdflow.training.refiner.missed_objects import with_intruder
 from mdflow.training.refiner.train import Lesson
 
 INTRUDED = 0.3  # the share of pairs with one to three intruders
-STARTS = {"own": 0.35, "fastflownet": 0.3, "mended": 0.25, "truth": 0.1}  # shares
+# Shares. The networks fail more often on real video than on these scenes, so few starts are better than theirs.
+STARTS = {"own": 0.5, "coarser": 0.2, "fastflownet": 0.25, "mended": 0.04, "truth": 0.01}
+GRAIN = 0.08  # the share of rendered pairs with strong noise
+DRAWN = (dots_in_eddies, cells_in_noise, dots_in_eddies, panelled_wall)  # by turns
+DRAWN_EVERY = 8  # rendered pairs
 
 Sketch = Callable[[np.ndarray, np.ndarray], Grid]
 
@@ -43,26 +49,35 @@ def with_bends(pair: Labelled, rng: np.random.Generator) -> Labelled:
 
 
 # Each to this share of the pairs.
-ADDED = (with_bends, 0.25), (with_fence, 0.05), (with_bands, 0.06), (with_subtitles, 0.06)
+ADDED = (with_bends, 0.12), (with_fence, 0.08), (with_bands, 0.06), (with_subtitles, 0.06)
 
 
 def lessons_of(pairs: Sequence[Labelled], speed: str, seed: int) -> Iterator[Lesson]:
-    """Each pair with one of the STARTS: the flow of the speed's own network, of FastFlowNet, or a better one."""
+    """The rendered pairs, augmented anew for each speed, and the DRAWN ones between them, each from one of STARTS."""
     own = Predictor(speed=speed, review=True).sketch
-    other = Predictor(shipped_network(speed), speed=speed, review=True).sketch
-    for index, pair in enumerate(pairs):
-        rng = np.random.default_rng([seed, index, 1])
-        for add, share in ADDED:
-            pair = add(pair, rng) if rng.random() < share else pair
+    others = {
+        "coarser": Predictor(speed="fastest" if speed == "fast" else "fast", review=True).sketch,
+        "fastflownet": Predictor(shipped_network(speed), speed=speed, review=True).sketch,
+    }
+
+    def begun(pair: Labelled, rng: np.random.Generator) -> Lesson:
         truth, known = pair[2:]
         kind = rng.choice(list(STARTS), p=list(STARTS.values()))
-        start = (other if kind == "fastflownet" else own)(*pair[:2])
+        start = others.get(kind, own)(*pair[:2])
         if kind in ("mended", "truth"):
             start = mended(start, truth, known, rng if kind == "mended" else None)
-        lesson = Lesson(Review(*evenly_lit(*pair[:2]), start), truth, known)
+        return Lesson(Review(*evenly_lit(*pair[:2]), start), truth, known)
+
+    for index, pair in enumerate(pairs):
+        rng = np.random.default_rng([seed, index, *speed.encode()])
+        for add, share in (*ADDED, (with_grain, GRAIN)):
+            pair = add(pair, rng) if rng.random() < share else pair
+        lesson = begun(pair, rng)
         for _ in range(rng.integers(1, 4) if rng.random() < INTRUDED else 0):
             lesson = with_intruder(lesson, pairs[int(rng.integers(len(pairs)))][0], rng)
         yield lesson
+        if (index + 1) % DRAWN_EVERY == 0:
+            yield begun(DRAWN[index // DRAWN_EVERY % len(DRAWN)](rng), rng)
 
 
 def mended(sketch: Grid, truth: np.ndarray, known: np.ndarray, rng: np.random.Generator | None) -> Grid:

@@ -6,8 +6,7 @@ import numpy as np
 from mdflow.data.augment.distractors import waves
 from mdflow.data.augment.occluders import Labelled
 from mdflow.ops._arrays import sampled, stays_inside
-
-SIZE = (256, 320)
+from mdflow.training.refiner._pairs import SIZE
 
 
 def dots_in_eddies(rng: np.random.Generator) -> Labelled:

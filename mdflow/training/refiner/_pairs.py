@@ -17,7 +17,7 @@ from mdflow.system.storage import write_whole
 SIZE = (320, 448)
 GRAY = 0.1  # the share of pairs without colour
 ENCODED = 0.15  # of pairs that go through H.264
-KINDS = "hard", "cluttered", "featureless", "decoys", "hard", "fast", "cluttered", "hard", "featureless"
+KINDS = ("hard", "cluttered", "featureless", "decoys", "perspective", "regular", "fast", "cluttered", "layers")
 
 
 class Pairs:
@@ -31,6 +31,11 @@ class Pairs:
         )  # fmt: skip
         self.clear = self.alike((0.5, 10), 77 + seed, camera=0.6, hard=0.2, appearance=False)
         self.fast = self.alike((24, 110), 401 + seed, camera=0.6, hard=0.3, featureless=0.3)
+        self.others = {
+            "perspective": self.alike((8, 64), 601 + seed, camera=1, hard=0.5, regular=0.1),
+            "layers": self.alike((3, 32), 701 + seed, camera=0.2, hard=0.2, appearance=False),
+            "regular": self.alike((2, 24), 809 + seed, camera=0.6, hard=0.3, regular=0.7),
+        }
         self.featureless = [
             self.alike((2, 56), 503 + seed, camera=0.3, featureless=1, appearance=noisy) for noisy in (False, True)
         ]
@@ -55,7 +60,7 @@ class Pairs:
             scenes = self.fast if kind == "fast" else self.featureless[rng.integers(2)]
             pair = rendered(scenes, index, shutter=max(rng.uniform(-0.6, 0.7), 0))
         else:
-            pair = rendered(self.hard, index)
+            pair = rendered(self.others.get(kind, self.hard), index)
             pair = with_decoys(pair, self.surfaces, rng) if kind == "decoys" else pair
         if rng.random() < GRAY:
             grays = (cv2.cvtColor(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY), cv2.COLOR_GRAY2RGB) for image in pair[:2])

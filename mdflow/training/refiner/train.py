@@ -9,15 +9,15 @@ from torch import Tensor, nn
 from tqdm import tqdm
 
 from mdflow.inference.refiner.pipeline import Grid, Review, shrunk
-from mdflow.inference.refiner.plans import Settle, Step, Vote
+from mdflow.inference.refiner.plans import Settle, Step, Vote, _PlanarSettle
 from mdflow.kernels.review import FEATURES, SECOND
 from mdflow.kernels.settling import EVIDENCE
 from mdflow.training.muon import Orthogonal
 from mdflow.training.refiner.variational import Settler
 
-CELLS, BATCH = 500, 256  # cells that are taken of a pair, and for a step
+CELLS, BATCH = 700, 384  # cells that are taken of a pair, and for a step
 RATE, AGAIN = 1e-2, 0.4  # the learning rate, and its share for weights that were trained before
-PATCH, PATCHES, AT_ONCE = 40, 2, 6  # for a settling: cells a side, how many such of a pair, and for a step
+PATCH, PATCHES, AT_ONCE = 40, 3, 6  # for a settling: cells a side, how many such of a pair, and for a step
 DECIDED = 0.1  # weight of the candidates' own errors: a right mean of wrong motions is luck
 _HOPELESS = 30.0  # below the best score: smaller shares give denormal gradients, which slow every step
 SMALL = 0.3  # pixels of mean error: beyond it a pair counts less, so that a few lost ones do not decide
@@ -98,7 +98,7 @@ def examples_of(lesson: Lesson, vote: Vote, count: int, rng: np.random.Generator
     chosen = known & (rng.random(chance.shape, np.float32) < chance)
     motions, evidence = review.pair(vote.cell).evidence(fields, back, vote.candidates, vote.calm / vote.cell, chosen)
     errors = vote.cell * (motions - truth[:, chosen].T[:, None])
-    weights = count / (chance[chosen] * chance.size * (error.mean() + SMALL) ** 0.5)
+    weights = count / (chance[chosen] * chance.size * (error.mean() + SMALL) ** 0.75)
     votes = np.isfinite(errors[:, 0, 0])
     seen, off, counts = (torch.from_numpy(each[votes]) for each in (evidence, errors, weights))
     return Examples(seen.half(), off, counts)
@@ -156,8 +156,12 @@ def _patches(lesson: Lesson, step: Settle, side: int, count: int, rng: np.random
     flow = review.on(step.cell, review.flow)
     truth, known = lesson.on(step.cell)
     error = step.cell * np.linalg.norm(flow - truth, axis=0) * known
-    weights = step.cell * known[None] / np.float32(error.mean() + SMALL) ** (0.5 if step.cell > 4 else 0.75)
-    maps = review.overlay(step.cell, flow).evidence(), flow, truth, weights.astype(np.float32)
+    weights = step.cell * known[None] / np.float32(error.mean() + SMALL) ** (0.75 if step.cell > 4 else 1)
+    planar = review._planar(step.cell) if isinstance(step, _PlanarSettle) else None
+    evidence = review.overlay(step.cell, flow, planar).evidence()
+    if planar is not None:  # the solver smooths what is left
+        flow, truth = flow - planar, truth - planar
+    maps = evidence, flow, truth, weights.astype(np.float32)
     room = np.maximum(np.array(known.shape) - side, 0)
     corners = rng.integers(-side // 4, room + side // 4, (count, 2)).clip(0, room)  # or the rim would be rare
     return [torch.from_numpy(np.concatenate([one[:, y : y + side, x : x + side] for one in maps])) for y, x in corners]
@@ -177,6 +181,22 @@ def fit_settler(patches: Sequence[Tensor], step: Settle, steps: int, start: np.n
     return settler
 
 
+def _with_weights(plan: Sequence[Step], weights: Mapping[str, np.ndarray]) -> list[tuple[Step, np.ndarray]]:
+    """The learned steps of a plan."""
+    return [(step, weights[str(place)]) for place, step in enumerate(plan) if str(place) in weights]
+
+
+def _most_similar(step: Vote | Settle, learned: Sequence[tuple[Step, np.ndarray]]) -> np.ndarray | None:
+    """The latest weights of an equal step, else of one whose network has the same shape."""
+
+    def shape(one: Step) -> tuple[object, ...]:
+        return (one.hidden,) if isinstance(one, Vote) else one[1:]
+
+    equal = [weights for other, weights in learned if other == step]
+    alike = [weights for other, weights in learned if shape(other) == shape(step)]
+    return [None, *alike, *equal][-1]
+
+
 def trained_steps(
     plan: Sequence[Step],
     lessons: Sequence[Lesson],
@@ -184,10 +204,12 @@ def trained_steps(
     seed: int,
     kept: Mapping[str, np.ndarray],
     start: Mapping[str, np.ndarray],
+    learned: Sequence[tuple[Step, np.ndarray]] = (),
 ) -> Iterator[dict[str, np.ndarray]]:
     """The weights of a plan by their places, each time that one more is learned from what those before left.
 
     A vote learns in so many steps, a settling in a quarter of them, from its weights in `start` if it has some.
+    Otherwise it starts from the most similar step before it, in this plan or among those `learned` for others.
     Those that are `kept` do not learn.
     """
     weights, done = dict(kept), 0
@@ -201,7 +223,8 @@ def trained_steps(
     for place, step in enumerate(plan):
         if str(place) in kept or not isinstance(step, Vote | Settle):
             continue
-        rng, begun = np.random.default_rng([seed, place]), start.get(str(place))
+        before = [*learned, *_with_weights(plan[:place], weights)]
+        rng, begun = np.random.default_rng([seed, place]), start.get(str(place), _most_similar(step, before))
         torch.manual_seed(int(rng.integers(2**31)))
         if isinstance(step, Vote):
             parts = [examples_of(lesson, step, CELLS, rng) for lesson in brought_to(place)]
