@@ -2,8 +2,8 @@
 
     python -m benchmarks.hours RUN=MINUTES... --on SET... [--points 4] [--chart FILE]
 
-MINUTES is the processor time that the run took. It must have kept its checkpoints, of which it writes two a minute: give
-it `--set keep=1000`. Its last turn is measured. The errors are kept in RUN/hours.json, and not measured again.
+MINUTES is the processor time that the run took. It must have kept its checkpoints, of which it writes two a minute:
+give it `--set keep=1000`. Its last turn is measured. The errors are kept in RUN/hours.json, and not measured again.
 """
 
 import argparse
