@@ -70,7 +70,7 @@ def chosen(candidates: Sequence[Candidate]) -> Candidate:
         if MIRRORED not in one.figures:
             kept = one if is_lower and is_clear_gain(one.figures, start.figures) else kept
         elif one.figures[MIRRORED] < CLEARLY and (is_lower or kept is start):
-            kept = start = one
+            kept, start = one, one if kept is start else start
     return kept
 
 

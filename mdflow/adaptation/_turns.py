@@ -41,15 +41,17 @@ def learn(run: "Turns") -> None:
     only, found = run.config.speed, run.found[ALIGNER]
     if run.windows:
         run.train_refiner(1, ALIGNER, 0.2 if only else 0.12)
-        if not only and found[-1].figures[SCORE] < PROMISING * found[0].figures[SCORE]:
-            run.train_refiner(2, ALIGNER, 0.3)
     is_noisy = chosen(found) is not found[0]
-    run.train_network([ALIGNER, only] if only else list(run.starts), 0.25 if is_noisy else 0.55 if only else 0.7)
+    goes_on = not only and found[-1].figures[SCORE] < PROMISING * found[0].figures[SCORE]
+    share = 0.18 if is_noisy else 0.35 if goes_on else 0.55 if only else 0.7
+    run.train_network([ALIGNER, only] if only else list(run.starts), share)
     if only and run.windows:
         run.train_refiner(2, only, 0.7 if is_noisy else 0.4)
-    elif is_noisy:
-        for number, (speed, share) in enumerate([("fast", 0.33), ("fastest", 0.25), ("best", 0.5)], 3):
-            run.train_refiner(number, speed, share)
+    elif goes_on:
+        run.train_refiner(2, ALIGNER, 0.38)
+        if is_noisy or chosen(found) is found[-1]:
+            for number, (speed, share) in enumerate([("fast", 0.3), ("fastest", 0.2), ("best", 0.3)], 3):
+                run.train_refiner(number, speed, share)
 
 
 class Turns:
