@@ -1,4 +1,4 @@
-"""The last stage of `balanced`'s refiner: all its steps learn together, lone spots beside their usual scenes.
+"""The last stage of `balanced`'s refiner: all its steps learn together, dots and spots beside their usual scenes.
 
 python scripts/train_on_noise.py FOLDER [--start FOLDER]
 
@@ -28,13 +28,14 @@ from mdflow.system.settings import build
 from mdflow.system.storage import write_whole
 from mdflow.training._start import open_training_data
 from mdflow.training.refiner._lessons import ADDED
-from mdflow.training.refiner._noisy_pairs import with_grain
+from mdflow.training.refiner._noisy_pairs import dots_in_eddies, with_grain
 from mdflow.training.refiner._pairs import pairs_of
 from mdflow.training.refiner._plain_scenes import drifting_spots
 from mdflow.training.runs.folder import open_run
 
 SPEED = "balanced"
-DOTS, GRAIN = 0.25, 0.08  # the share of all pairs, and of the rendered ones
+DOTS, GRAIN = 0.05, 0.08  # the share of all pairs, and of the rendered ones
+_SPOTS = 0.25  # of all pairs
 RATE = 2e-3
 TRUST = 1.0  # the result lies this share of the way from the start to the trained weights
 WATCHED = Path(__file__).parents[1] / "data" / "hands.mp4"  # for the run folder's figures and panel alone
@@ -43,8 +44,8 @@ WATCHED = Path(__file__).parents[1] / "data" / "hands.mp4"  # for the run folder
 def pair_of(scenes: Sequence[Labelled], number: int) -> Sample:
     """The pair of a step."""
     rng = np.random.default_rng(number)
-    if rng.random() < DOTS:
-        pair = drifting_spots(rng)
+    if (kind := rng.random()) < DOTS + _SPOTS:
+        pair = dots_in_eddies(rng) if kind < DOTS else drifting_spots(rng)
     else:
         pair = scenes[number % len(scenes)]
         for add, share in (*ADDED, (with_grain, GRAIN)):

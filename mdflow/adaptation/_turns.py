@@ -48,10 +48,8 @@ def learn(run: "Turns") -> None:
     if only and run.windows:
         run.train_refiner(2, only, 0.7 if is_noisy else 0.4)
     elif goes_on:
-        run.train_refiner(2, ALIGNER, 0.38)
-        if is_noisy or chosen(found) is found[-1]:
-            for number, (speed, share) in enumerate([("fast", 0.3), ("fastest", 0.2), ("best", 0.3)], 3):
-                run.train_refiner(number, speed, share)
+        for number, (speed, share) in enumerate([(ALIGNER, 0.38), ("fast", 0.3), ("fastest", 0.2), ("best", 0.3)], 2):
+            run.train_refiner(number, speed, share)
 
 
 class Turns:
