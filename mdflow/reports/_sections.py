@@ -43,7 +43,8 @@ def charts(folders: Sequence[Path], start: float) -> list[str]:
     turns = [name for name in stages if not name.endswith("/held-out")]
     begins = dict(zip(turns, accumulate((max(stages[turn]) + 1 for turn in turns), initial=0), strict=False))
     scores = [line_of(turn, stages[f"{turn}/held-out"], begins[turn], "score") for turn in turns]
-    scores[0] = scores[0]._replace(points=[(0, start), *scores[0].points])
+    own = next((place for place, turn in enumerate(turns) if not turn.endswith("student")), 0)
+    scores[own] = scores[own]._replace(points=[(begins[turns[own]], start), *scores[own].points])
     losses = [line_of(turn, totals(stages[turn]), begins[turn], "loss") for turn in turns]
     return [
         page.note("Label-free score on your video:"),
