@@ -11,7 +11,6 @@ from functools import partial
 from pathlib import Path
 
 import numpy as np
-from safetensors.numpy import load_file, save
 
 from mdflow.adaptation._learner import Learner
 from mdflow.adaptation._turns import trained
@@ -21,11 +20,10 @@ from mdflow.data.augment.occluders import Labelled
 from mdflow.data.sample import Sample
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.refiner._stored import with_plan
-from mdflow.inference.refiner.plans import PLANS, WEIGHTS, weights_file
+from mdflow.inference.refiner._stored import read_start, with_plan, write_trained
+from mdflow.inference.refiner.plans import WEIGHTS
 from mdflow.system.memory import keep_pages
 from mdflow.system.settings import build
-from mdflow.system.storage import write_whole
 from mdflow.training._start import open_training_data
 from mdflow.training.refiner._lessons import ADDED
 from mdflow.training.refiner._noisy_pairs import dots_in_eddies, with_grain
@@ -62,8 +60,8 @@ def main() -> None:
     parser.add_argument("--scenes", type=Path, help="the folder in which train_review.py kept its pairs")
     parser.add_argument("--steps", type=int, default=400)
     arguments = parser.parse_args()
-    network, start = Predictor(speed=SPEED).network, load_file(weights_file(SPEED, arguments.start))
-    network._refiners = {SPEED: with_plan(PLANS[SPEED], start)}
+    network, (plan, start) = Predictor(speed=SPEED).network, read_start(SPEED, arguments.start)
+    network._refiners = {SPEED: with_plan(plan, start)}
     given = {"out": arguments.folder, "steps": arguments.steps, "device": "cpu", "data__sources": [str(WATCHED)]}
     config = build(
         _AdaptPresetsConfig, base=_recipe("adapt", "synthetic_pairs"), optimiser__learning_rate=RATE, **given
@@ -75,7 +73,7 @@ def main() -> None:
     with open_run(config, resume=True) as folder:
         end = trained(learner, "noise", config, video.validation(), folder, None).network._refiners[SPEED]
     weights = {place: first + TRUST * (end[place] - first) for place, first in start.items()}
-    write_whole(weights_file(SPEED, arguments.folder), save(weights))
+    write_trained(SPEED, arguments.folder, plan, weights)
 
 
 if __name__ == "__main__":

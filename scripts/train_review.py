@@ -14,7 +14,8 @@ import numpy as np
 import torch
 from safetensors.numpy import load_file, save
 
-from mdflow.inference.refiner.plans import PLANS, _shared_steps, weights_file
+from mdflow.inference.refiner._stored import read_start, write_trained
+from mdflow.inference.refiner.plans import PLANS, Step, _shared_steps, weights_file
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
 from mdflow.training.refiner._lessons import lessons_of
@@ -34,10 +35,10 @@ def averaged(trained: Mapping[str, np.ndarray], start: Mapping[str, np.ndarray])
     return weights
 
 
-def _earlier_presets(speed: str, folder: Path) -> dict[str, dict[str, np.ndarray]]:
-    """The weights that a folder has for the presets that are faster than this one."""
-    files = {other: weights_file(other, folder) for other in list(PLANS)[: list(PLANS).index(speed)]}
-    return {other: load_file(file) for other, file in files.items() if file.exists()}
+def _earlier_presets(speed: str, folder: Path) -> dict[str, tuple[tuple[Step, ...], dict[str, np.ndarray]]]:
+    """The plans and weights that a folder has for the presets that are faster than this one."""
+    faster = list(PLANS)[: list(PLANS).index(speed)]
+    return {other: read_start(other, folder) for other in faster if weights_file(other, folder).exists()}
 
 
 def main(words: Sequence[str] | None = None) -> None:
@@ -54,24 +55,22 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("--seed", type=int, default=0)
     arguments = parser.parse_args(words)
     speeds = arguments.speed or list(PLANS)
-    starts = {speed: load_file(weights_file(speed, arguments.start)) if arguments.start else {} for speed in speeds}
+    starts = {speed: read_start(speed, arguments.start) if arguments.start else (PLANS[speed], {}) for speed in speeds}
     arguments.folder.mkdir(parents=True, exist_ok=True)
     pairs = list(pairs_of(arguments.pairs, arguments.textures, arguments.seed, arguments.scenes))
-    for speed in speeds:
+    for speed, (plan, start) in starts.items():
         path = weights_file(speed, arguments.folder)
         begun = path.with_suffix(".begun")
-        kept = {place: values for place, values in starts[speed].items() if int(place) < arguments.keep}
+        kept = {place: values for place, values in start.items() if int(place) < arguments.keep}
         earlier = _earlier_presets(speed, arguments.folder)
         if speed == "best" and "balanced" in earlier:
-            kept = _shared_steps(PLANS[speed], PLANS["balanced"], earlier["balanced"])[1] | kept
-        learned = [step for other, weights in earlier.items() for step in _with_weights(PLANS[other], weights)]
+            kept = _shared_steps(plan, *earlier["balanced"])[1] | kept
+        learned = [step for other in earlier.values() for step in _with_weights(*other)]
         kept |= load_file(begun) if begun.exists() else {}
         lessons = list(lessons_of(pairs, speed, arguments.seed))
-        for weights in trained_steps(
-            PLANS[speed], lessons, arguments.steps, arguments.seed, kept, starts[speed], learned
-        ):
+        for weights in trained_steps(plan, lessons, arguments.steps, arguments.seed, kept, start, learned):
             write_whole(begun, save(weights))
-        write_whole(path, save(averaged(load_file(begun), starts[speed])))
+        write_trained(speed, arguments.folder, plan, averaged(load_file(begun), start))
         begun.unlink()
         del lessons
         print(f"Wrote {path}.", flush=True)

@@ -6,6 +6,8 @@ import pytest
 import torch
 from safetensors.numpy import load_file, save_file
 
+from mdflow import Predictor
+from mdflow.inference.refiner._stored import PLAN, plan_in, read_start, released
 from mdflow.inference.refiner.pipeline import Grid, Review
 from mdflow.inference.refiner.plans import PLANS, Settle, Vote, weights_of
 from mdflow.kernels.review import FEATURES, has_review
@@ -17,7 +19,7 @@ from mdflow.training.refiner import missed_objects as intruders
 from mdflow.training.refiner._lessons import mended, with_bends
 from mdflow.training.refiner.train import Lesson, Scorer, _most_similar
 from mdflow.training.refiner.variational import Settler
-from scripts import train_review
+from scripts import train_on_noise, train_review
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
 
@@ -110,6 +112,27 @@ def test_a_plain_scene_moves_as_its_label_says(draw, seed, monkeypatch):
     flow = flow.transpose(1, 2, 0)
     misfit, unmoved = (np.abs(sampled(two, each) - one)[stays_inside(flow)].mean() for each in (flow, 0 * flow))
     assert misfit < 0.3 * unmoved
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("script", "flags"), [(train_review, ["--speed", "balanced", "--keep", "11"]), (train_on_noise, [])]
+)
+def test_weights_of_a_release_are_trained_on_with_their_own_plan(script, flags, tmp_path, monkeypatch):
+    start = {place: one for place, one in released("balanced").items() if place != PLAN}
+    save_file(start, tmp_path / "balanced.safetensors")
+    words = [str(tmp_path / "out"), "--start", str(tmp_path), "--pairs", "1", "--steps", "4", *flags]
+    monkeypatch.setattr("sys.argv", ["script", *words])
+    script.main()
+    plan, weights = read_start("balanced", tmp_path / "out")
+    assert plan == plan_in(start, "balanced") != PLANS["balanced"]
+    assert 0 < np.abs(weights["11"] - start["11"]).mean() < 0.01
+
+    installed = load_file(tmp_path / "out/balanced.safetensors")
+    monkeypatch.setattr("mdflow.inference.refiner.pipeline.weights_of", lambda _: installed)
+    monkeypatch.setattr(Predictor, "_for_core", lambda *_: None)
+    image = cv2.resize(np.random.default_rng(0).integers(0, 256, (32, 32, 3), np.uint8), (128, 128))
+    assert np.abs(Predictor(speed="balanced")(image, np.roll(image, 3, 1)) - (3, 0)).mean() < 0.1
 
 
 def test_a_step_starts_from_an_equal_one_or_else_the_latest_of_its_shape():

@@ -3,14 +3,16 @@
 import json
 from collections.abc import Mapping, Sequence
 from functools import cache, lru_cache
+from pathlib import Path
 from typing import Any, get_args
 
 import numpy as np
-from safetensors.numpy import load_file
+from safetensors.numpy import load_file, save
 
 from mdflow.errors import InputError
 from mdflow.inference.refiner.plans import (
     _PLANAR,
+    PLANS,
     WEIGHTS,
     Meet,
     Reverse,
@@ -23,6 +25,7 @@ from mdflow.inference.refiner.plans import (
 )
 from mdflow.kernels.review import FEATURES, MOST, SECOND, Candidate
 from mdflow.kernels.settling import CLUES, VERDICTS, WIDTHS
+from mdflow.system.storage import write_whole
 
 Weights = Mapping[str, np.ndarray]
 
@@ -75,12 +78,32 @@ def plan_in(stored: Weights, speed: str) -> tuple[Step, ...]:
             "version wrote it, or run `mdflow adapt` again."
         ) from error
     needed = {str(place): (count,) for place, step in enumerate(plan) if (count := count_of_weights(step))}
-    if needed != {place: weights.shape for place, weights in stored.items() if place != PLAN}:
+    if needed != shapes_in(stored):
         raise InputError(
             f"The checkpoint's refiner has other steps than the preset '{speed}' that it was stored for; run "
             "`mdflow adapt` again."
         )
     return plan
+
+
+def read_start(speed: str, folder: Path) -> tuple[tuple[Step, ...], dict[str, np.ndarray]]:
+    """The plan and the weights of a preset's file in a folder, as the training scripts of any version wrote it.
+
+    One without a plan is of today's, unless it has the places and shapes of the released one.
+    """
+    stored = load_file(weights_file(speed, folder))
+    has_own = PLAN in stored or shapes_in(stored) == shapes_in(released(speed))
+    return plan_in(stored, speed) if has_own else PLANS[speed], {place: stored[place] for place in shapes_in(stored)}
+
+
+def write_trained(speed: str, folder: Path, plan: Sequence[Step], weights: Weights) -> None:
+    """Write what `read_start` reads; a plan that is not today's goes with its weights."""
+    write_whole(weights_file(speed, folder), save(dict(weights) if plan is PLANS[speed] else with_plan(plan, weights)))
+
+
+def shapes_in(stored: Weights) -> dict[str, tuple[int, ...]]:
+    """Those of the weights, by their places."""
+    return {place: weights.shape for place, weights in stored.items() if place != PLAN}
 
 
 def count_of_weights(step: Step) -> int:

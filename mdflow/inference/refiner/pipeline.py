@@ -20,7 +20,7 @@ import torch
 from mdflow.inference.refiner._ambiguities import follow_outlines, hold_overlays
 from mdflow.inference.refiner._grids import SAMPLES, affine_flow, camera_model, halved, shrunk  # noqa: F401
 from mdflow.inference.refiner._lighting import evenly_lit
-from mdflow.inference.refiner._stored import on_larger_cells, plan_in
+from mdflow.inference.refiner._stored import PLAN, on_larger_cells, plan_in
 from mdflow.inference.refiner.backward import inverse, sketch_back
 from mdflow.inference.refiner.carrying import _unless_worse, better_of, carried
 from mdflow.inference.refiner.plans import (
@@ -251,8 +251,9 @@ def _plan_of(speed: str, network: object = None) -> tuple[tuple[Step, ...], Mapp
     if (own := getattr(network, "_refiners", {}).get(speed)) is not None:
         return plan_in(own, speed), own
     if speed == "fastest":
-        return on_larger_cells(PLANS["fast"]), weights_of("fast")
-    return PLANS[speed], weights_of(speed)
+        return on_larger_cells(_plan_of("fast")[0]), weights_of("fast")
+    shipped = weights_of(speed)
+    return plan_in(shipped, speed) if PLAN in shipped else PLANS[speed], shipped
 
 
 def reviewed_both_ways(image1: np.ndarray, image2: np.ndarray, forth: Grid, back: Grid) -> list[np.ndarray]:
@@ -260,7 +261,7 @@ def reviewed_both_ways(image1: np.ndarray, image2: np.ndarray, forth: Grid, back
     one, two = evenly_lit(image1, image2)
     review, other = Review(one, two, forth), Review(two, one, back)
     review.back = other
-    plan = [Meet(step.cell) if isinstance(step, Meet) else step for step in PLANS["best"]]
+    plan = [Meet(step.cell) if isinstance(step, Meet) else step for step in _plan_of("best")[0]]
     review.follow(plan, weights_of("best"), first=1)  # behind its Reverse
     return [review.result(given=(image1, image2)), other.result(given=(image2, image1))]
 
