@@ -4,6 +4,7 @@ torch.optim.Muon takes no convolutions, and computes in bfloat16, which most pro
 """
 
 from collections.abc import Callable
+from functools import reduce
 from typing import Any
 
 import torch
@@ -13,6 +14,8 @@ MOMENTUM = 0.9
 QUINTIC = 3.4445, -4.7750, 2.0315  # Jordan's polynomial: five times over, it takes singular values to about 1
 TYPICAL = 0.2  # root mean square of AdamW's steps, so that its rates carry over (Liu et al. 2025, arXiv 2502.16982)
 NARROWEST = 8  # outputs: a layer that gives a flow is left to AdamW
+# AdamW moves such a layer's flow in proportion to its inputs: PWC-Net's, with 5,000, by pixels in each step.
+_MOST_INPUTS = 288  # FastFlowNet's; a layer with more takes as much smaller steps
 
 
 class Orthogonal(torch.optim.AdamW):
@@ -32,7 +35,12 @@ class Orthogonal(torch.optim.AdamW):
                 weight.mul_(1 - group["lr"] * group["weight_decay"])
                 weight.sub_(evened(ahead).reshape(weight.shape), alpha=group["lr"] * TYPICAL * max(ahead.shape) ** 0.5)
                 weight.grad = None
-        return super().step(closure)
+        weights = [weight for group in self.param_groups for weight in group["params"] if weight.grad is not None]
+        heads = [(weight, weight.clone()) for weight in weights if weight.shape[1:].numel() > _MOST_INPUTS]
+        loss = super().step(closure)
+        for weight, before in heads:
+            weight.lerp_(before, 1 - _MOST_INPUTS / weight.shape[1:].numel())
+        return loss
 
 
 def evened(matrix: Tensor) -> Tensor:
@@ -41,7 +49,23 @@ def evened(matrix: Tensor) -> Tensor:
         return evened(matrix.T).T
     first, third, fifth = QUINTIC
     matrix = matrix / (matrix.norm() + 1e-12)
+    if matrix.is_cpu and matrix.element_size() >= 4 and matrix.shape[1] > 2 * len(matrix):
+        return _evening_factor(matrix @ matrix.T) @ matrix
     for _ in range(5):
         square = matrix @ matrix.T
         matrix = torch.addmm(matrix, torch.addmm(square, square, square, beta=third, alpha=fifth), matrix, beta=first)
     return matrix
+
+
+def _evening_factor(square: Tensor) -> Tensor:
+    """What the five iterations multiply a wide matrix by, from its small Gram matrix alone.
+
+    That squares the condition number, which float32 bears and a GPU's TF32 would not.
+    """
+    first, third, fifth = QUINTIC
+    factors: list[Tensor] = []
+    for _ in range(5):
+        square = factors[-1] @ square @ factors[-1] if factors else square
+        factors.append(torch.addmm(square, square, square, beta=third, alpha=fifth))
+        factors[-1].diagonal().add_(first)
+    return reduce(lambda product, factor: factor @ product, factors)

@@ -16,6 +16,24 @@ def test_directions_stay_and_their_strengths_are_evened(shape):
     assert (found - torch.eye(8)).abs().max() < 0.35
 
 
+@pytest.mark.parametrize("rank", [1, 5, 32])
+def test_a_wide_matrix_is_evened_as_the_same_one_without_its_empty_columns(rank):
+    torch.manual_seed(0)
+    narrow = torch.randn(32, rank) * torch.logspace(0, 4, rank) @ torch.randn(rank, 48)
+    wide = torch.cat([narrow, torch.zeros(32, 200)], 1)
+    assert (evened(wide)[:, :48] - evened(narrow.double())).abs().max() < 1e-3
+
+
+def test_a_step_moves_the_flow_of_a_wide_head_no_further_than_that_of_a_narrow_one():
+    def moved(channels):
+        head, x = nn.Conv2d(channels, 2, 3, bias=False), torch.ones(1, channels, 3, 3)
+        (before := head(x).mean()).backward()
+        Orthogonal(head.parameters(), 1e-3, weight_decay=0).step()
+        return (before - head(x).mean()).item()
+
+    assert [moved(16), moved(32), moved(565)] == pytest.approx([0.144, 0.288, 0.288], rel=1e-3)
+
+
 def test_it_learns_and_goes_on_alike_from_its_state():
     torch.manual_seed(0)
     network, x = nn.Sequential(nn.Conv2d(2, 8, 3, padding=1), nn.Conv2d(8, 2, 1)), torch.randn(4, 2, 8, 8)
