@@ -28,6 +28,7 @@ from mdflow.data.sample import Sample
 from mdflow.evaluation._reference import REFERENCE, mean_error
 from mdflow.evaluation._validation import is_ahead
 from mdflow.evaluation.at_speed import AtSpeed
+from mdflow.inference._setup import PRESET_NETWORK
 from mdflow.networks._mixing import mixed_weights
 from mdflow.reports.tables import text_table
 from mdflow.system.settings import build
@@ -55,7 +56,7 @@ def spoilt(factor: float, shift: float, *arguments: Any) -> Sample:
 def verdicts(camera: Path, seed: int) -> Iterator[tuple[str, str, float, bool]]:
     """For each set of weights and rule: their names, the change of the true error, and whether they are kept."""
     video, test, references = open_dataset(str(camera / "clips")), pairs_at(str(camera / "test")), []
-    start, preset = load("ladderflow"), AtSpeed(Predictor(speed="balanced").network, "balanced")
+    start, preset = load("ladderflow", PRESET_NETWORK), AtSpeed(Predictor(speed="balanced").network, "balanced")
     alone, refined = (error(from_frames(Predictor(one)), test) for one in (start, preset))
     for training, (steps, rate, *wrong) in TRAININGS.items():
         config = build(_AdaptPresetsConfig, steps=steps, seed=seed, device="cpu", optimiser__learning_rate=rate)

@@ -1,4 +1,4 @@
-# The weights teachers/weights/ladderflow.safetensors, from synthetic scenes with exact flow:
+# The presets' LadderFlow, mdflow/inference/weights/0.1/ladderflow.safetensors, from synthetic scenes with exact flow:
 # python scripts/make_weights.py configs/shipped/ladderflow.yaml --videos CLIPS
 # 4 hours on one core of a server processor (AMX for the first two stages). The videos: see fastflownet.yaml.
 network: ladderflow

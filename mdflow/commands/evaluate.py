@@ -17,11 +17,12 @@ from mdflow.commands.predictor import (
     _open,
     _predictor_of,
     add_predictor_arguments,
-    open_network,
+    open_network,  # noqa: F401 (imported from here too)
+    parse_option,
     require_empty_folder,
     require_new_file,
 )
-from mdflow.commands.speed import add_speed_argument, options_at
+from mdflow.commands.speed import add_speed_argument, options_at  # noqa: F401 (imported from here too)
 from mdflow.commands.training import HELD_OUT_SEED
 from mdflow.data import DATASETS, for_source, open_dataset, recognise, split_options
 from mdflow.data.datasets.known import place_of
@@ -33,6 +34,7 @@ from mdflow.errors import InputError
 from mdflow.evaluation.evaluate import PairResult, evaluate_pairs, figures_of
 from mdflow.evaluation.metrics import HOW_AVERAGED
 from mdflow.evaluation.submission import SUBMISSIONS, write_submission
+from mdflow.inference._resolve import resolve
 from mdflow.reports.tables import ERRORS, LABEL_FREE, REGIONS, figure_table
 
 if TYPE_CHECKING:
@@ -197,7 +199,7 @@ def chosen_networks(arguments: argparse.Namespace) -> Iterator[Chosen]:
 
 def opened(chosen: Chosen, options: list[str]) -> "FlowNetwork | OnnxPredictor":
     """The network with its weights."""
-    return open_network(chosen.name, chosen.checkpoint, options_at(chosen.speed, chosen.name, options))
+    return _open(resolve(chosen.speed, chosen.name, chosen.checkpoint, dict(map(parse_option, options))))
 
 
 def measure(arguments: argparse.Namespace, sets: list[tuple[str, str, Dataset]]) -> Iterator[Measured]:

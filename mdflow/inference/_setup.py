@@ -1,12 +1,15 @@
 """The record of what computes a flow."""
 
 from dataclasses import dataclass
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from mdflow.networks.network import FlowNetwork
 
 SHRUNK_TO = {"half": "1/2", "small": "2/5", "quarter": "1/4", "eighth": "1/8"}
+# The refiners were trained behind it. The shipped LadderFlow is better alone, and worse on a preset's shrunk frames.
+PRESET_NETWORK = Path(__file__).with_name("weights") / "0.1" / "ladderflow.safetensors"
 
 
 @dataclass(frozen=True)
@@ -37,7 +40,8 @@ class Setup:
         # The one import of `teachers` from a room below it: a preset must be able to open its weights.
         from teachers import load
 
-        return load(self.network, self.weights, **dict(self.options))
+        is_presets = self.speed and self.network == "ladderflow" and self.weights is None
+        return load(self.network, PRESET_NETWORK if is_presets else self.weights, **dict(self.options))
 
     def describe(self) -> str:
         """All of it in a line, such as "ladderflow, on frames of 1/4 the size, then the refiner"."""

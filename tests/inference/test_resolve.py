@@ -8,7 +8,7 @@ import torch
 
 from mdflow import Predictor
 from mdflow.commands import predict
-from mdflow.inference.refiner._stored import with_plan
+from mdflow.inference.refiner._stored import RELEASED, with_plan
 from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.kernels.native import without_kernels
 from mdflow.kernels.review import has_review
@@ -140,3 +140,10 @@ def test_what_only_flags_can_ask_for(speed, given, expected, options):
 def test_without_the_core_a_preset_is_fastflownet_with_the_plain_refinement():
     with without_kernels(), pytest.warns(UserWarning, match="Without the core.* is not used"):
         assert what_runs(in_python("fast", checkpoint="run")) == ("fastflownet", PLAIN, "small", 1)
+
+
+@pytest.mark.parametrize("speed", list(PLANS))
+def test_a_preset_has_the_ladderflow_that_its_refiner_was_trained_behind(speed):
+    own = Predictor(speed=speed).network.update.weight
+    assert torch.equal(own, load("ladderflow", RELEASED / "ladderflow.safetensors").update.weight)
+    assert not torch.equal(own, load("ladderflow").update.weight)

@@ -12,6 +12,7 @@ from mdflow.config import AdaptConfig
 from mdflow.data.batches import Cached
 from mdflow.evaluation.at_speed import FromLabels
 from mdflow.evaluation.examine import Examiner
+from mdflow.inference._setup import PRESET_NETWORK
 from mdflow.legacy._fine_tuning import footage
 from mdflow.legacy._fine_tuning._selection import Candidate, Stage, TrainingSplit, _forgets, best, between, judged
 from mdflow.legacy._fine_tuning.composed import Composed
@@ -72,7 +73,8 @@ def learn_labels(
     frame = data.training[0].image1.shape[:2]
     if not goes_on and not plan.sized:
         config = for_frames(config, frame, network.stride)
-    others = [load(name, **options) for name, options in COMMITTEE.items() if name != network.name]
+    files = {"ladderflow": PRESET_NETWORK}
+    others = [load(name, files.get(name), **options) for name, options in COMMITTEE.items() if name != network.name]
     limit = None if plan.minutes is None else LABELLING * 60 * plan.minutes
     if limit and goes_on and place.exists():
         limit = 0  # a training goes on with the labels that it began with

@@ -12,6 +12,7 @@ from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.at_speed import FROM_LABELS, AtSpeed, FromLabels
 from mdflow.evaluation.examine import Examination, Examiner
+from mdflow.inference._setup import PRESET_NETWORK
 from mdflow.inference.adapted import LEARNED_AT, SPEEDS, _own_file, speed_file
 from mdflow.inference.presets import shipped_network, usual_network
 from mdflow.legacy._fine_tuning import footage
@@ -64,7 +65,8 @@ def learn_speeds(
     config = sketch_config(config, plan.resume)
     goes_on = plan.resume and begun(config.out)
     folder = open_run(config, plan.resume)
-    (network,) = folder.keep_start(network=make_network(config.network, config))
+    start = config.network.model_copy(update={"init": PRESET_NETWORK})
+    (network,) = folder.keep_start(network=make_network(start, config))
     judging = time.monotonic()
     starts = {speed: at_speed(network, speed) for speed in speeds}
     examines = _examiners(config, starts, unseen, data.held_out)
