@@ -163,7 +163,8 @@ class _Run:
         """Count the pairs that a finished turn has learned from."""
         self.labelled += entered(steps)
         seen = f"{self.labeller.different(entered(steps))} of the {len(self.labeller.video)} pairs"
-        self.lines[turn.stage] = f"{turn.stage}: {steps} steps on {seen}, with pseudo-labels {self.lines[turn.stage]}."
+        taken = "1 step" if steps == 1 else f"{steps} steps"
+        self.lines[turn.stage] = f"{turn.stage}: {taken} on {seen}, with pseudo-labels {self.lines[turn.stage]}."
 
 
 def _check(config: DistillConfig) -> None:

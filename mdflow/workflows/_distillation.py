@@ -25,7 +25,7 @@ from mdflow.training import distill
 from mdflow.training._paper import without_effect
 from mdflow.training._rounds import is_long
 from mdflow.training._start import open_training_data, start_of
-from mdflow.training.devices import _training_modes
+from mdflow.training.devices import _training_modes, pick_device
 from mdflow.training.pseudo_labels._offline import Labeller
 from mdflow.training.runs.folder import begun, open_run
 from mdflow.workflows import _run
@@ -36,6 +36,8 @@ PASSES = {True: 1.3, False: 3.0}  # offline: samples and labels; online: both di
 DEEPER = {"coarse_steps": 1, "finest_steps": 1, "coarse_passes": 1, "iterations": 4}  # of a student than its teacher
 # The shipped RAFT (small) also looks at enlarged frames, in twenty times the time; the refinement does that job here.
 PLAIN = {"raft_small": {"fine_iterations": 0, "finest_iterations": 0, "fine_training": False}}
+# A CPU has time for a few thousand steps of a new RAFT, on one pair each.
+NEW_RAFT = {"iterations": 3, "normalize": True, "context_norm": "instance", "border": "replicate"}
 ROLES = "student", "teacher"  # in the order of their turns
 FEW_STEPS = 50  # of a student from scratch that will not get to teach, where no length is given
 
@@ -93,6 +95,9 @@ def offline_defaults(asked: DistillConfig, request: Request) -> dict[str, Any]:
     found: dict[str, Any] = {"renew": "pairs" not in typed}
     if is_too_new(asked) and not asked.minutes and "steps" not in typed:
         found["student_steps"] = FEW_STEPS
+    is_new_raft = request.name_of("student", asked) == "raft" and start_of(asked.student) == UNTRAINED
+    if is_new_raft and "student" not in request.modules and pick_device(asked.device).type == "cpu":
+        found["student"] = {"options": NEW_RAFT}
     is_trained = request.name_of("teacher", asked) == "fastflownet" and start_of(asked.teacher) != UNTRAINED
     if is_trained and asked.turns()[1] and "data.frame" not in typed:
         found["augment"] = {"crop": list(asked.data.frame)}  # on smaller ones it unlearns large blank surfaces
