@@ -16,7 +16,8 @@ help:  ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
 
 demo: $(READY)  ## Train the shipped FastFlowNet on the sample clip for four minutes, and show before and after
-	$(BIN)/python scripts/distill.py --teacher fastflownet --student raft --data data/hands.mp4 --minutes 4 -o runs/demo --overwrite
+	$(BIN)/python scripts/distill.py --teacher fastflownet --student raft --data data/hands.mp4 --minutes 4 \
+	  --config configs/cameras/fixed.yaml -o runs/demo --overwrite
 	@echo "The picture is runs/demo/before_after.png."
 
 test: $(READY)  ## Run all tests, and list the slowest

@@ -72,3 +72,21 @@ def test_a_new_ladderflow_has_its_options_and_beside_a_trained_student_its_optim
     flags = {"teacher__name": "ladderflow", "teacher__init": "untrained", "student__name": student}
     _, config = _distillation.config_of(Request(flags))
     assert (config.optimiser.soap, config.teacher.options) == (soap, {"coarse_steps": 2})
+
+
+def test_only_a_new_raft_on_a_cpu_has_few_iterations_and_typed_options_win():
+    def options(init="auto", **asked):
+        flags = {"student__name": "raft", "student__init": init}
+        return _distillation.config_of(Request(flags, **asked))[1].student.options
+
+    assert options()["iterations"] == 3 and options()["normalize"]
+    assert options(overrides=["student.options.iterations=8"]) == options() | {"iterations": 8}
+    assert options(recipe="paper") == options("mine.safetensors") == {}
+    with pretended_gpus():
+        assert options() == {}
+
+
+def test_the_file_for_a_fixed_camera_drops_the_mask_and_keeps_the_default_recipe():
+    recipe, config = _distillation.config_of(Request({}, file=Path(__file__).parents[2] / "configs/cameras/fixed.yaml"))
+    assert (recipe, config.confidence.occlusion, config.confidence.quantile) == ("offline", False, None)
+    assert (config.supervised.exponent, config.supervised.gamma) == (1, method()[3].gamma)
