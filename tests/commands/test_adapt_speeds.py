@@ -154,10 +154,10 @@ def test_weights_go_no_further_from_the_start_than_other_scenes_allow(lost, kept
 
 def test_a_preset_that_has_lost_large_motion_shows_on_the_other_scenes():
     examine = OtherScenes(lambda _: Examination({}, 0, None), validation_scenes(3))
-    forgetful = load("ladderflow")
+    start, forgetful = (Predictor(speed="fast").network for _ in range(2))
     with torch.no_grad():
         forgetful.head2.weight.mul_(0.2)
-    before, after = (examine(at_speed(one, "fast")).figures[OTHER_SCENES] for one in (load("ladderflow"), forgetful))
+    before, after = (examine(at_speed(one, "fast")).figures[OTHER_SCENES] for one in (start, forgetful))
     assert after > 1.03 * before
 
 
