@@ -8,7 +8,7 @@ if TYPE_CHECKING:
     from mdflow.networks.network import FlowNetwork
 
 SHRUNK_TO = {"half": "1/2", "small": "2/5", "quarter": "1/4", "eighth": "1/8"}
-# The refiners were trained behind it. The shipped LadderFlow is better alone, and worse on a preset's shrunk frames.
+# The refiners were trained behind it, and lose accuracy behind LadderFlows that learned from mixed video.
 PRESET_NETWORK = Path(__file__).with_name("weights") / "0.1" / "ladderflow.safetensors"
 
 
