@@ -17,7 +17,7 @@ help:  ## Show this list
 
 demo: $(READY)  ## Train the shipped FastFlowNet on the sample clip for four minutes, and show before and after
 	$(BIN)/python scripts/distill.py --teacher fastflownet --student raft --data data/hands.mp4 --minutes 4 \
-	  --config configs/cameras/fixed.yaml -o runs/demo --overwrite
+	  -o runs/demo --overwrite
 	@echo "The picture is runs/demo/before_after.png."
 
 test: $(READY)  ## Run all tests, and list the slowest

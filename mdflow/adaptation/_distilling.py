@@ -17,14 +17,14 @@ from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.lanes import side_by_side
-from mdflow.system.settings import build
+from mdflow.system.settings import build, overlay
 from mdflow.training._clock import Clock
-from mdflow.training._rounds import FINE_TUNING, Selection, turns
+from mdflow.training._rounds import FINE_TUNING_FASTFLOWNET, TRAINED_FASTFLOWNET, Selection, turns
 from mdflow.training.distill import _round, _Run
 from mdflow.training.pseudo_labels._offline import Labeller
 from mdflow.training.runs.folder import RunFolder
 
-NETWORK_RATE, PLAIN_RATE = 0.06, 0.02  # the learning rates of LadderFlow and FastFlowNet, as shares of the refiner's
+NETWORK_RATE, PLAIN_RATE = 0.06, 0.03  # the learning rates of LadderFlow and FastFlowNet, as shares of the refiner's
 MOST_HELD_OUT = 8  # pairs: each takes about twenty flows
 SHARED = {"steps", "seed", "device", "precision", "deterministic", "checkpoint_every", "keep", "score_every"}
 
@@ -57,11 +57,13 @@ class Distiller:
     def config_of(self, is_ladder: bool) -> DistillConfig:
         """The recipe of `distill` with this run's settings; FastFlowNet's is the second round."""
         crop = np.clip(self.config.augment.crop, SMALLEST, AugmentConfig().crop if is_ladder else None)
-        rate = self.config.optimiser.learning_rate * (NETWORK_RATE if is_ladder else PLAIN_RATE / FINE_TUNING)
+        share = NETWORK_RATE if is_ladder else PLAIN_RATE / FINE_TUNING_FASTFLOWNET
+        rate = share * self.config.optimiser.learning_rate
         own = self.config.model_dump(include=SHARED) | {"rounds": 1 if is_ladder else 2, "student_steps": 0}
         own |= {"batch_size": 1, "score_pairs": 1, "data__workers": 0, "data__frame": self.config.data.frame}
         own |= {"augment__crop": (crop // SMALLEST * SMALLEST).tolist(), "optimiser__learning_rate": rate}
-        return build(DistillConfig, None, None, _recipe("distill", "offline", is_ladder), **own)
+        recipe = overlay(_recipe("distill", "offline", is_ladder), {} if is_ladder else TRAINED_FASTFLOWNET)
+        return build(DistillConfig, None, None, recipe, **own)
 
 
 def mirrored_share(new: AtSpeed, old: AtSpeed, references: Sequence[Sample]) -> float:

@@ -9,6 +9,7 @@ from mdflow.evaluation._two_frames import RENDERED, WARPED
 from mdflow.evaluation._validation import Better, Validation, is_ahead
 from mdflow.kernels.review import has_review
 from mdflow.networks import create
+from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training.devices import pick_device
@@ -18,8 +19,10 @@ STUDENT_SHARE, SMALL_SHARE = 0.4, 0.04  # of a round's minutes; the second for a
 FAR_BEHIND = 2.0  # times the teacher's error
 LONG_STEPS, LONG_MINUTES = 10_000, 120  # of a GPU: a tenth of the steps of RAFT's first published stage
 WELL_TRAINED = 0.8  # times DIS's error on rendered scenes: below it the full learning rate does more harm than good
-FINE_TUNING = 0.1  # the share of that rate which such a network takes
+FINE_TUNING, FINE_TUNING_FASTFLOWNET = 0.1, 0.15  # the share of that rate which such a network takes
 PLAIN = 0.5  # the share of its samples that are not augmented
+# A trained FastFlowNet errs mostly along motion boundaries, which the census mask drops and a low exponent neglects.
+TRAINED_FASTFLOWNET = {"supervised": {"exponent": 0.7}, "confidence": {"quantile": None}}
 
 
 class Turn(NamedTuple):
@@ -45,6 +48,11 @@ def is_long(config: DistillConfig) -> bool:
     """Whether a student from scratch has the budget to get ahead of a trained teacher."""
     enough = config.minutes >= LONG_MINUTES if config.minutes else config.turns()[0] >= LONG_STEPS
     return enough and pick_device(config.device).type != "cpu"
+
+
+def skips_fine_iterations(network: FlowNetwork) -> bool:
+    """Whether it ends on enlarged frames in use but not in training, so that only enlarged crops can teach it those."""
+    return isinstance(network, FastFlowNet) and network.fine_iterations > 0
 
 
 class Selection:
@@ -102,6 +110,12 @@ class Selection:
             return forward
         return (whole - forward) / (1 - forward) if self.last_trained == turn.round else whole
 
+    def rate_share(self, learner: FlowNetwork) -> float:
+        """The share of the learning rate that it takes."""
+        if learner not in self.fine_tuned:
+            return 1
+        return FINE_TUNING_FASTFLOWNET if isinstance(learner, FastFlowNet) else FINE_TUNING
+
     def plain_share(self, learner: FlowNetwork) -> float:
         """The share of plain crops among its samples. LadderFlow, with one decoder for all scales, needs none."""
         return PLAIN if learner in self.fine_tuned and learner.description()["network"] != "ladderflow" else 0
@@ -122,9 +136,11 @@ class Selection:
         self.last_trained = turn.round
         if not self.validation or self.holds(is_ahead, learner, before, self.validation_of(learner)):
             return True
+        is_lost = learner is self.student and self.student_is_lost()
+        advice = "The teacher learns without it." if is_lost else "Train for longer, or on more varied video."
         self.remarks.append(
             f"{turn.stage}: taken back, since validation found no gain on the held-out video; the trained weights "
-            f"are in checkpoints/best_{turn.stage}.safetensors. Train for longer, or on more varied video."
+            f"are in checkpoints/best_{turn.stage}.safetensors. {advice}"
         )
         return False
 

@@ -25,7 +25,7 @@ from mdflow.networks._own import as_flow_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.training._clock import Clock
 from mdflow.training._paper import teach_student, teach_teacher, without_effect
-from mdflow.training._rounds import FINE_TUNING, Selection, Turn, turns
+from mdflow.training._rounds import Selection, Turn, skips_fine_iterations, turns
 from mdflow.training.devices import _training_modes, pick_device
 from mdflow.training.loop import Step, train
 from mdflow.training.pseudo_labels._offline import Labeller, label_terms
@@ -47,7 +47,8 @@ def _round(run: "_Run", number: int) -> bool:
                 # Label and mask: its flow through the refiner, without what is occluded or fits the frames worst.
                 labels = run.labels(turn, source)
                 # Augment: added camera motion, pasted objects, shadows and noise; in fine-tuning plain crops too.
-                stream = partial(label_batches, labels, config, turn.shift, selection.plain_share(learner))
+                plain, fine = selection.plain_share(learner), skips_fine_iterations(learner)
+                stream = partial(label_batches, labels, config, turn.shift, plain, fine=fine)
                 step = partial(label_terms, config, learner)
             else:  # The paper does these three within each step.
                 previous = config.multi_frame > 0 and not turn.backward
@@ -149,13 +150,14 @@ class _Run:
         if self.clock:
             self.clock.allot(turn.stage, selection.share(turn))
             steps, replan = self.clock.plan(turn.stage)
-        if learner in selection.fine_tuned:
-            rate = {"learning_rate": FINE_TUNING * config.optimiser.learning_rate}
-            config = config.model_copy(update={"optimiser": config.optimiser.model_copy(update=rate)})
-        if not turn.backward and selection.student_is_lost():
+        rate = {"learning_rate": selection.rate_share(learner) * config.optimiser.learning_rate}
+        config = config.model_copy(update={"optimiser": config.optimiser.model_copy(update=rate)})
+        if lost := not turn.backward and selection.student_is_lost():
             examine = replace(examine, pairs=1)
         twin_step = partial(label_terms, config) if config.offline else None
-        train(learner, step, stream, examine, config, steps, self.folder, turn.stage, replan, twin_step)
+        train(
+            learner, step, stream, examine, config, steps, self.folder, turn.stage, replan, twin_step, _warns=not lost
+        )
         if config.offline:
             self.note(turn, self.clock.done[turn.stage] if self.clock else steps)
 

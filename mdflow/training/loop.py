@@ -59,6 +59,8 @@ def train(
     replan: Callable[[int], int] | None = None,
     twin_step: TwinStep | None = None,
     optimiser: torch.optim.Optimizer | None = None,
+    *,
+    _warns: bool = True,  # of collapsed flow, which is no news of a new network that gets only a few steps
 ) -> None:
     """Train `learner` for `steps` steps; it leaves with the averaged weights (EMA).
 
@@ -110,7 +112,8 @@ def train(
                 report(bar, folder, stage, number, terms)
             if is_due(config.score_every, finished, steps):
                 figures = state.judge(examine, finished, picture=is_due(config.panel_every, finished, steps))
-                watch.examined(finished, figures, photometric=not _PHOTOMETRIC.isdisjoint(terms))
+                if _warns:
+                    watch.examined(finished, figures, photometric=not _PHOTOMETRIC.isdisjoint(terms))
             urgent = ranks.any_of(asked_to_stop() or (folder.writes and time.monotonic() > state._due))
             if urgent or is_due(config.checkpoint_every, finished, steps):
                 state.save(finished)

@@ -23,7 +23,7 @@ from mdflow.system import ranks
 from mdflow.system.settings import overlay, put
 from mdflow.training import distill
 from mdflow.training._paper import without_effect
-from mdflow.training._rounds import is_long
+from mdflow.training._rounds import TRAINED_FASTFLOWNET, is_long
 from mdflow.training._start import open_training_data, start_of
 from mdflow.training.devices import _training_modes, pick_device
 from mdflow.training.pseudo_labels._offline import Labeller
@@ -77,7 +77,7 @@ def config_of(request: Request) -> tuple[str, DistillConfig]:
         if asked.offline and start_of(getattr(asked, role)) == UNTRAINED:
             base[role] = _recipe("pretrain", "scratch", request.name_of(role, asked) == "ladderflow").get("network", {})
     base |= _recipe("distill", recipe, learning(request.config(DistillConfig, base), request) == {"ladderflow"})
-    base |= offline_defaults(asked, request) if asked.offline else {}
+    base = overlay(base, offline_defaults(asked, request) if asked.offline else {})
     config = request.config(DistillConfig, overlay(base, for_device(asked, asked.offline)))
     if "offline" not in typed and (unused := without_effect(config)):
         warn(f"{', '.join(unused)} has no effect in the recipe {recipe}; --recipe paper uses it.")
@@ -101,6 +101,8 @@ def offline_defaults(asked: DistillConfig, request: Request) -> dict[str, Any]:
     is_trained = request.name_of("teacher", asked) == "fastflownet" and start_of(asked.teacher) != UNTRAINED
     if is_trained and asked.turns()[1] and "data.frame" not in typed:
         found["augment"] = {"crop": list(asked.data.frame)}  # on smaller ones it unlearns large blank surfaces
+    if is_trained and asked.turns()[1] and not asked.label_folder:  # in files only the census mask finds occlusions
+        found |= TRAINED_FASTFLOWNET
     return found
 
 

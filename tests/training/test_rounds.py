@@ -67,6 +67,10 @@ def test_a_student_that_is_far_behind_gets_little_of_the_time_unless_the_run_is_
     assert [turn.share for turn, _ in run(4, 20, [15], teacher_steps=0)[1]] == [1]
 
 
+def test_nobody_is_told_to_train_longer_for_a_student_that_is_far_behind():
+    assert ["Train for longer" in run(4, start, [start + 1, 3])[2] for start in (5, 20)] == [True, False]
+
+
 def test_in_the_papers_recipe_a_student_that_stays_behind_does_not_teach_and_the_user_is_told_what_to_do():
     errors, turns, remarks = run(4, 9, [8], rounds=3, offline=False)
     assert errors == [4, 8] and len(turns) == 1

@@ -86,7 +86,18 @@ def test_only_a_new_raft_on_a_cpu_has_few_iterations_and_typed_options_win():
         assert options() == {}
 
 
-def test_the_file_for_a_fixed_camera_drops_the_mask_and_keeps_the_default_recipe():
-    recipe, config = _distillation.config_of(Request({}, file=Path(__file__).parents[2] / "configs/cameras/fixed.yaml"))
-    assert (recipe, config.confidence.occlusion, config.confidence.quantile) == ("offline", False, None)
-    assert (config.supervised.exponent, config.supervised.gamma) == (1, method()[3].gamma)
+@pytest.mark.parametrize(
+    ("settings", "quantile", "exponent"),
+    [
+        ([], None, 0.7),
+        (["confidence.quantile=0.8"], 0.8, 0.7),
+        (["teacher.init=untrained"], 0.9, 0.4),
+        (["teacher.name=ladderflow"], 0.9, 0.4),
+        (["teacher_steps=0"], 0.9, 0.4),
+        (["label_folder=flow"], 0.9, 0.4),
+    ],
+)
+def test_only_a_trained_fastflownet_learns_without_the_census_mask(settings, quantile, exponent):
+    recipe, config = _distillation.config_of(Request({}, overrides=settings))
+    assert (recipe, config.confidence.occlusion, config.confidence.quantile) == ("offline", True, quantile)
+    assert (config.supervised.exponent, config.supervised.gamma) == (exponent, 0.55)

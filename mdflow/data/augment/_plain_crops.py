@@ -4,6 +4,8 @@ import numpy as np
 
 from mdflow.data.batches import Batch, cut, either_way, planes
 from mdflow.data.sample import Sample
+from mdflow.ops.geometry import enlarge
+from mdflow.ops.losses import labels_at
 
 SHIFT = 6  # pixels by which the second frame's crop may lie beside the first's, or a steady motion would be memorised
 MIRRORED = 0.15, 0.5  # shares of the samples: top and bottom, left and right
@@ -25,3 +27,12 @@ def plain_crop(pair: Sample, size: tuple[int, int], rng: np.random.Generator) ->
     parts = {"image1": part(pair.image1, first), "image2": part(pair.image2, second)}
     parts |= {"flow12": flow.astype(np.float32), "valid1": part(pair.known1, first)[..., None]}
     return {name: planes(array) for name, array in parts.items()}
+
+
+def enlarged_crop(pair: Sample, size: tuple[int, int], rng: np.random.Generator) -> Batch:
+    """A plain crop of half of the `size`, enlarged to it as a fine iteration enlarges the frames."""
+    small = plain_crop(pair, (size[0] // 2, size[1] // 2), rng)
+    valid = small["valid1"][None].float()
+    flow, share = labels_at(size, small["flow12"][None].nan_to_num(), valid)
+    images = {name: enlarge(small[name][None].float(), 2)[0].round().byte() for name in ("image1", "image2")}
+    return images | {"flow12": flow[0], "valid1": share[0] > 0.5}

@@ -13,7 +13,7 @@ from torch.utils.data import default_collate
 
 from mdflow.config import DistillConfig
 from mdflow.data.augment._hard_views import HardViews
-from mdflow.data.augment._plain_crops import plain_crop
+from mdflow.data.augment._plain_crops import enlarged_crop, plain_crop
 from mdflow.data.batches import Batch, _loaded
 from mdflow.data.sample import Sample, _Pairs
 from mdflow.system import ranks
@@ -34,10 +34,11 @@ def entered(steps: int) -> int:
 class Window:
     """Training samples by step and place in the batch. `pairs` are those of the stream from the number `first` on."""
 
-    def __init__(self, config: DistillConfig, shift: int, plain: float) -> None:
+    def __init__(self, config: DistillConfig, shift: int, plain: float, fine: bool) -> None:
         self.views = HardViews(_Pairs(), config.augment.crop, config.seed)
         self.size, self.batch_size, self.shift = -(-config.pairs // ranks.count()), config.batch_size, shift
         self.own, self.crop, self.plain = ranks.share(config.batch_size), config.augment.crop, plain
+        self.enlarged = plain / 2 if fine else 0
         self.pairs: list[Sample] = []
         self.first = 0
 
@@ -62,15 +63,20 @@ class Window:
         rng = np.random.default_rng([self.views.seed, number])
         pair = self.pairs[rng.integers(start, end) - self.first]
         self.views.dataset = _Pairs([pair])
-        return plain_crop(pair, self.crop, rng) if rng.random() < self.plain else self.views[number]
+        if (drawn := rng.random()) >= self.plain:
+            return self.views[number]
+        return (enlarged_crop if drawn < self.enlarged else plain_crop)(pair, self.crop, rng)
 
 
-def label_batches(labels: Labels, config: DistillConfig, shift: int, plain: float, start: int) -> Iterator[Batch]:
+def label_batches(
+    labels: Labels, config: DistillConfig, shift: int, plain: float, start: int, fine: bool = False
+) -> Iterator[Batch]:
     """The endless stream of batches from step `start` on; each `shift` gives other ones.
 
-    The share `plain` of their samples are crops as they are, the others hard views.
+    The share `plain` of their samples are crops as they are, the others hard views. With `fine`, half of those crops
+    are enlarged.
     """
-    window = Window(config, shift, plain)
+    window = Window(config, shift, plain, fine)
     window.move(start, [])
     pairs = labels(window.first)
     if config.data.workers:

@@ -1,6 +1,6 @@
 import threading
 import weakref
-from itertools import count, islice
+from itertools import count, islice, repeat
 
 import numpy as np
 import pytest
@@ -8,8 +8,10 @@ import torch
 from toy import Pairs
 
 from mdflow.config import DistillConfig
-from mdflow.data.augment._plain_crops import plain_crop
+from mdflow.data.augment._plain_crops import enlarged_crop, plain_crop
 from mdflow.data.sample import Sample
+from mdflow.networks import create
+from mdflow.training._rounds import skips_fine_iterations
 from mdflow.training.pseudo_labels import _renewal
 
 
@@ -54,3 +56,24 @@ def test_the_flow_of_a_plain_crop_leads_to_the_same_pixels(seed):
     crop = plain_crop(Pairs()[0], (32, 48), np.random.default_rng(seed))
     dx, dy = crop["flow12"][:, 0, 0].int().tolist()
     assert torch.equal(crop["image1"][:, 8:24, 8:40], crop["image2"][:, 8 + dy : 24 + dy, 8 + dx : 40 + dx])
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_the_flow_of_an_enlarged_crop_leads_to_the_same_pixels_and_unknown_flow_does_not_spread(seed):
+    pair = Pairs()[0]
+    valid = np.indices(pair.image1.shape[:2])[1] % 4 > 0
+    flow = np.where(valid[..., None], pair.flow12, np.nan)
+    crop = enlarged_crop(Sample("", pair.image1, pair.image2, flow, valid), (64, 64), np.random.default_rng(seed))
+    [[dx], [dy]] = crop["flow12"][:, crop["valid1"][0]].round(decimals=3).unique(dim=1).int().tolist()
+    assert crop["valid1"].float().mean() == 0.75 and crop["flow12"].isfinite().all()
+    assert torch.equal(crop["image1"][:, 20:44, 20:44], crop["image2"][:, 20 + dy : 44 + dy, 20 + dx : 44 + dx])
+
+
+@pytest.mark.parametrize(("iterations", "share"), [(0, 0), (1, 0.5)])
+def test_half_of_the_plain_crops_are_enlarged_for_a_fine_iteration(iterations, share):
+    image = np.zeros((8, 8, 3), np.uint8)
+    pair = Sample("", image, image, np.full((8, 8, 2), 100, np.float32))
+    config = DistillConfig(batch_size=200, augment={"crop": (8, 8)}, data={"workers": 0})
+    fine = skips_fine_iterations(create("fastflownet", fine_iterations=iterations))
+    batch = next(_renewal.label_batches(lambda _: repeat(pair), config, 0, 1, 0, fine))
+    assert (batch["flow12"].abs() > 150).float().mean() == pytest.approx(share, abs=0.1)
