@@ -27,3 +27,11 @@ def test_the_curve_leads_from_the_start_to_the_result(tmp_path):
 def test_a_folder_without_a_run_is_refused(tmp_path):
     with pytest.raises(SystemExit, match="no checkpoints"):
         hours.errors_along(tmp_path, 2, {})
+
+
+def test_measured_runs_need_no_checkpoints_and_can_follow_each_other(tmp_path):
+    (tmp_path / "hours.json").write_text('{"0": {"a": 4}, "10": {"a": 4}, "5": {"a": 3}}')
+    curve = hours.curve_of(f"{tmp_path}=60,{tmp_path}=30", 2, {"a": []})
+    assert curve == {0: (0, [4]), 0.5: (5, [3]), 1: (10, [4]), 1.25: (15, [3]), 1.5: (20, [4])}
+    with pytest.raises(SystemExit, match="no checkpoints"):
+        hours.curve_of(f"{tmp_path}=60", 2, {"b": []})
