@@ -15,11 +15,12 @@ from mdflow.evaluation._reference import FLOOR, mean_error, with_reference
 from mdflow.evaluation._validation import examiner_of, labelled_size
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
+from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.lanes import side_by_side
 from mdflow.system.settings import build, overlay
 from mdflow.training._clock import Clock
-from mdflow.training._rounds import FINE_TUNING_FASTFLOWNET, TRAINED_FASTFLOWNET, Selection, turns
+from mdflow.training._rounds import TRAINED_FASTFLOWNET, Selection, turns
 from mdflow.training.distill import _round, _Run
 from mdflow.training.pseudo_labels._offline import Labeller
 from mdflow.training.runs.folder import RunFolder
@@ -57,7 +58,7 @@ class Distiller:
     def config_of(self, is_ladder: bool) -> DistillConfig:
         """The recipe of `distill` with this run's settings; FastFlowNet's is the second round."""
         crop = np.clip(self.config.augment.crop, SMALLEST, AugmentConfig().crop if is_ladder else None)
-        share = NETWORK_RATE if is_ladder else PLAIN_RATE / FINE_TUNING_FASTFLOWNET
+        share = NETWORK_RATE if is_ladder else PLAIN_RATE / FastFlowNet._fine_tuning_share
         rate = share * self.config.optimiser.learning_rate
         own = self.config.model_dump(include=SHARED) | {"rounds": 1 if is_ladder else 2, "student_steps": 0}
         own |= {"batch_size": 1, "score_pairs": 1, "data__workers": 0, "data__frame": self.config.data.frame}

@@ -78,6 +78,7 @@ class FastFlowNet(FlowNetwork):
     stride = 64
     div_flow = 20.0  # the decoders work in units of 20 pixels of the full image
     windowed = True
+    _fine_tuning_share = 0.15
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {
         "coarse": tuple(f"{part}{level}" for part in ("decoder", "rconv", "up") for level in (4, 5, 6)),
         "features": ("pconv", "decoder3", "rconv3", "up3"),
@@ -162,6 +163,9 @@ class FastFlowNet(FlowNetwork):
     def fine_stages(self) -> list[tuple[int, int]]:
         """The size of each more look at the frames, and its iterations: training goes without."""
         return [] if self.training else fine_stages(self.fine_iterations, self.finest_iterations)
+
+    def _skips_fine_iterations(self) -> bool:
+        return self.fine_iterations > 0
 
     def coarsen(self) -> None:
         """No fine iterations: a quarter of the time."""

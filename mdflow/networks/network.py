@@ -43,6 +43,7 @@ class FlowNetwork(nn.Module, ABC):
     _refiners: Mapping[str, Mapping[str, np.ndarray]] = {}
     # How the names of the benchmarks begin whose ground truth published weights have learned.
     _trained_on: tuple[str, ...] = ()
+    _fine_tuning_share = 0.1  # of `distill`'s learning rate, for weights that are well trained already
 
     def description(self) -> dict[str, str]:
         """The name and all options in text, as every file of weights has them."""
@@ -77,6 +78,10 @@ class FlowNetwork(nn.Module, ABC):
 
     def coarsen(self) -> None:
         """From now on leave out costly iterations that only add detail; a network that can overrides this."""
+
+    def _skips_fine_iterations(self) -> bool:
+        """Whether it needs enlarged crops, because it ends on enlarged frames in use but never in training."""
+        return False
 
     def grown(self, state: dict[str, Tensor]) -> dict[str, Tensor]:
         """The weights that training starts from where `state` is of this network with other options.

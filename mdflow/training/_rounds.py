@@ -9,7 +9,6 @@ from mdflow.evaluation._two_frames import RENDERED, WARPED
 from mdflow.evaluation._validation import Better, Validation, is_ahead
 from mdflow.kernels.review import has_review
 from mdflow.networks import create
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training.devices import pick_device
@@ -19,8 +18,7 @@ STUDENT_SHARE, SMALL_SHARE = 0.4, 0.04  # of a round's minutes; the second for a
 FAR_BEHIND = 2.0  # times the teacher's error
 LONG_STEPS, LONG_MINUTES = 10_000, 120  # of a GPU: a tenth of the steps of RAFT's first published stage
 WELL_TRAINED = 0.8  # times DIS's error on rendered scenes: below it the full learning rate does more harm than good
-FINE_TUNING, FINE_TUNING_FASTFLOWNET = 0.1, 0.15  # the share of that rate which such a network takes
-PLAIN = 0.5  # the share of its samples that are not augmented
+PLAIN = 0.5  # the share of such a network's samples that are not augmented
 # A trained FastFlowNet errs mostly along motion boundaries, which the census mask drops and a low exponent neglects.
 TRAINED_FASTFLOWNET = {"supervised": {"exponent": 0.7}, "confidence": {"quantile": None}}
 
@@ -48,11 +46,6 @@ def is_long(config: DistillConfig) -> bool:
     """Whether a student from scratch has the budget to get ahead of a trained teacher."""
     enough = config.minutes >= LONG_MINUTES if config.minutes else config.turns()[0] >= LONG_STEPS
     return enough and pick_device(config.device).type != "cpu"
-
-
-def skips_fine_iterations(network: FlowNetwork) -> bool:
-    """Whether it ends on enlarged frames in use but not in training, so that only enlarged crops can teach it those."""
-    return isinstance(network, FastFlowNet) and network.fine_iterations > 0
 
 
 class Selection:
@@ -112,9 +105,7 @@ class Selection:
 
     def rate_share(self, learner: FlowNetwork) -> float:
         """The share of the learning rate that it takes."""
-        if learner not in self.fine_tuned:
-            return 1
-        return FINE_TUNING_FASTFLOWNET if isinstance(learner, FastFlowNet) else FINE_TUNING
+        return learner._fine_tuning_share if learner in self.fine_tuned else 1
 
     def plain_share(self, learner: FlowNetwork) -> float:
         """The share of plain crops among its samples. LadderFlow, with one decoder for all scales, needs none."""

@@ -25,7 +25,7 @@ from mdflow.networks._own import as_flow_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.training._clock import Clock
 from mdflow.training._paper import teach_student, teach_teacher, without_effect
-from mdflow.training._rounds import Selection, Turn, skips_fine_iterations, turns
+from mdflow.training._rounds import Selection, Turn, turns
 from mdflow.training.devices import _training_modes, pick_device
 from mdflow.training.loop import Step, train
 from mdflow.training.pseudo_labels._offline import Labeller, label_terms
@@ -47,7 +47,7 @@ def _round(run: "_Run", number: int) -> bool:
                 # Label and mask: its flow through the refiner, without what is occluded or fits the frames worst.
                 labels = run.labels(turn, source)
                 # Augment: added camera motion, pasted objects, shadows and noise; in fine-tuning plain crops too.
-                plain, fine = selection.plain_share(learner), skips_fine_iterations(learner)
+                plain, fine = selection.plain_share(learner), learner._skips_fine_iterations()
                 stream = partial(label_batches, labels, config, turn.shift, plain, fine=fine)
                 step = partial(label_terms, config, learner)
             else:  # The paper does these three within each step.

@@ -11,7 +11,6 @@ from mdflow.config import DistillConfig
 from mdflow.data.augment._plain_crops import enlarged_crop, plain_crop
 from mdflow.data.sample import Sample
 from mdflow.networks import create
-from mdflow.training._rounds import skips_fine_iterations
 from mdflow.training.pseudo_labels import _renewal
 
 
@@ -74,6 +73,6 @@ def test_half_of_the_plain_crops_are_enlarged_for_a_fine_iteration(iterations, s
     image = np.zeros((8, 8, 3), np.uint8)
     pair = Sample("", image, image, np.full((8, 8, 2), 100, np.float32))
     config = DistillConfig(batch_size=200, augment={"crop": (8, 8)}, data={"workers": 0})
-    fine = skips_fine_iterations(create("fastflownet", fine_iterations=iterations))
+    fine = create("fastflownet", fine_iterations=iterations)._skips_fine_iterations()
     batch = next(_renewal.label_batches(lambda _: repeat(pair), config, 0, 1, 0, fine))
     assert (batch["flow12"].abs() > 150).float().mean() == pytest.approx(share, abs=0.1)
