@@ -127,8 +127,8 @@ class Selection:
         self.last_trained = turn.round
         if not self.validation or self.holds(is_ahead, learner, before, self.validation_of(learner)):
             return True
-        is_lost = learner is self.student and self.student_is_lost()
-        advice = "The teacher learns without it." if is_lost else "Train for longer, or on more varied video."
+        longer = "Train for longer, or on more varied video."
+        advice = "The teacher learns without it." if self.is_lost(learner) else longer
         self.remarks.append(
             f"{turn.stage}: taken back, since validation found no gain on the held-out video; the trained weights "
             f"are in checkpoints/best_{turn.stage}.safetensors. {advice}"
@@ -158,10 +158,14 @@ class Selection:
         is_short = self.config.offline and self.config.turns()[1] > 0 and not is_long(self.config)
         return is_short and self.is_far_behind(self.student)
 
+    def is_lost(self, network: FlowNetwork) -> bool:
+        """Whether this network is such a student."""
+        return network is self.student and self.student_is_lost()
+
     def validation_of(self, network: FlowNetwork) -> Validation:
         """The quick one for such a student: the whole one of RAFT takes a CPU minutes."""
         assert self.validation is not None
-        return self.validation.quick if network is self.student and self.student_is_lost() else self.validation
+        return self.validation.quick if self.is_lost(network) else self.validation
 
     def is_well_trained(self, network: FlowNetwork) -> bool:
         """Whether it is well ahead of DIS on the rendered scenes, so that it is only fine-tuned."""
