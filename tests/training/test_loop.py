@@ -1,5 +1,7 @@
 import json
 import math
+import re
+from types import SimpleNamespace
 
 import numpy as np
 import pytest
@@ -12,6 +14,7 @@ from mdflow.evaluation.examine import Examination
 from mdflow.networks._own import as_flow_network, check_crop
 from mdflow.system import processor
 from mdflow.training import loop
+from mdflow.training._clock import Clock
 from mdflow.training.loop import Average, make_optimiser, pick_device, precision, set_rate, to_device, update
 from mdflow.training.runs.folder import open_run
 from mdflow.training.runs.watch import LARGEST_BAD_ROW
@@ -316,6 +319,27 @@ def test_a_log_file_gets_plain_lines_of_progress(tmp_path, monkeypatch, capsys, 
     *lines, rest = capsys.readouterr().err.split("\n")
     assert [line.partition(" [")[0] for line in lines] == [f"stage: step {step}" for step in steps]
     assert "loss=" in lines[-1] and not rest and all(line.isprintable() for line in lines)
+
+
+@pytest.mark.parametrize(("terminal", "pattern"), [(False, r"(\S+) so far, (\S+) left"), (True, r"([\d:]+)<([\d:]+)")])
+def test_the_time_left_adds_up_to_the_minutes_at_a_changing_pace(tmp_path, monkeypatch, capsys, terminal, pattern):
+    time = SimpleNamespace(now=0, monotonic=lambda: time.now)
+    monkeypatch.setattr("mdflow.training._clock.time", time)
+    monkeypatch.setattr("tqdm.std.time", time.monotonic)
+    monkeypatch.setattr("sys.stderr.isatty", lambda: terminal)
+    network, config = Translation(), settings(tmp_path, checkpoint_every=1000, score_every=1000)
+    clock = Clock(5, folder := open_run(config))
+    clock.allot("stage", 1)
+    steps, replan = clock.plan("stage")
+
+    def step(batch, progress):
+        time.now += 4 if batch["number"] < 30 else 1  # the first steps wait for their labels
+        return pull(network)(batch, progress)
+
+    loop.train(network, step, stream, examine, config, steps, folder, "stage", replan=replan)
+    shown = re.findall(pattern, capsys.readouterr().err.replace("[", " "))
+    ends = [sum(60 * int(span[:-3]) + int(span[-2:]) for span in spans) for spans in shown]
+    assert len(ends) > 5 and ends == pytest.approx([300] * len(ends), abs=8)  # two slow steps
 
 
 class Normalised(torch.nn.Module):
