@@ -9,7 +9,7 @@ import numpy as np
 from torch import Tensor
 
 from mdflow.inference.refiner.backward import adviser
-from mdflow.inference.refiner.plans import Meet, Reverse, Search, Settle, Solve, Step, Vote, _PlanarSettle
+from mdflow.inference.refiner.plans import _PLANAR, Meet, Reverse, Search, Settle, Solve, Step, Vote, _PlanarSettle
 from mdflow.kernels.ladder import HIDDEN, LAYERS
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.ladderflow import LadderFlow
@@ -41,16 +41,27 @@ def parameters_of(network: Any) -> list[Tensor]:
 
 
 def packed(presets: Mapping[str, Recipe]) -> bytes:
-    """The file; what presets share is in it once, and the first is the default."""
+    """The file; what presets share is in it once, and the first is the default.
+
+    It has the oldest version that can hold them, so that a library which is already deployed reads it.
+    """
+    version = max((_version_of(step) for one in presets.values() for step in one.plan), default=1)
     arrays: dict[bytes, int] = {}
     plans = [
-        struct.pack("<16si", name.encode(), 1 + len(one.plan)) + _plan(one, arrays) for name, one in presets.items()
+        struct.pack("<16si", name.encode(), 1 + len(one.plan)) + _plan(one, arrays, version)
+        for name, one in presets.items()
     ]
     body = b"".join([_wholes(len(arrays)), *arrays, _wholes(len(plans)), *plans])
-    return MAGIC + struct.pack("<3I", VERSION, len(MAGIC) + 12 + len(body), zlib.adler32(body)) + body
+    return MAGIC + struct.pack("<3I", version, len(MAGIC) + 12 + len(body), zlib.adler32(body)) + body
 
 
-def _plan(recipe: Recipe, arrays: dict[bytes, int]) -> bytes:
+def _version_of(step: Step) -> int:
+    """The first version of the format that has the step: 2 added local planes."""
+    votes_on_planes = isinstance(step, Vote) and any(one.field == _PLANAR for one in step.candidates)
+    return 2 if votes_on_planes or isinstance(step, _PlanarSettle) else 1
+
+
+def _plan(recipe: Recipe, arrays: dict[bytes, int], version: int) -> bytes:
     def place_of(weights: np.ndarray | None) -> int:
         return -1 if weights is None else arrays.setdefault(_array(weights), len(arrays))
 
@@ -64,17 +75,17 @@ def _plan(recipe: Recipe, arrays: dict[bytes, int]) -> bytes:
         if isinstance(step, Reverse):
             parts.append(of_network(adviser()))
         else:
-            parts += [_wholes(place_of(recipe.weights.get(str(place)))), _settings(step)]
+            parts += [_wholes(place_of(recipe.weights.get(str(place)))), _settings(step, version)]
     return b"".join(parts)
 
 
-def _settings(step: Search | Vote | Settle | Solve | Meet) -> bytes:
+def _settings(step: Search | Vote | Settle | Solve | Meet, version: int) -> bytes:
     if isinstance(step, Vote):
         candidates = b"".join(_wholes(*candidate) for candidate in step.candidates)
         return struct.pack("<ifi", step.hidden, step.calm, len(step.candidates)) + candidates
     if isinstance(step, Solve):
         return struct.pack("<iif", step.points, step.sweeps, step.softness)
-    if isinstance(step, Settle):
+    if isinstance(step, Settle) and version > 1:
         return _wholes(*step[1:], isinstance(step, _PlanarSettle))
     return _wholes(*step[1:])
 

@@ -8,10 +8,12 @@ import pytest
 
 from mdflow import Predictor
 from mdflow.errors import InputError
-from mdflow.inference.refiner._stored import PLAN, RELEASED, plan_in, released, with_plan
+from mdflow.inference._core_preset import open_context
+from mdflow.inference.refiner._packing import Recipe, packed
+from mdflow.inference.refiner._stored import PLAN, RELEASED, count_of_weights, plan_in, released, with_plan
 from mdflow.inference.refiner.pipeline import Review
-from mdflow.inference.refiner.plans import PLANS, Solve, weights_of
-from mdflow.kernels.review import has_review
+from mdflow.inference.refiner.plans import _PLANAR, PLANS, Search, Settle, Solve, Vote, _PlanarSettle, weights_of
+from mdflow.kernels.review import Candidate, has_review
 from mdflow.networks.checkpoint import load_network, save_network
 from scripts.pack_presets import RECORDED
 
@@ -73,3 +75,19 @@ def test_a_file_without_a_plan_gives_the_flow_of_its_release(speed, options, tmp
 def test_a_stored_plan_that_cannot_be_followed_is_refused(rows, said):
     with pytest.raises(InputError, match=said):
         plan_in({PLAN: np.frombuffer(json.dumps(rows).encode(), np.uint8)}, "fast")
+
+
+@needs_core
+@pytest.mark.parametrize(
+    ("plan", "version"),
+    [
+        *[(plan_in(released(speed), speed), 1) for speed in PLANS],
+        ((Search(4, 1, 1), _PlanarSettle(4)), 2),
+        ((Search(4, 1, 1), Vote(4, (Candidate(_PLANAR),)), Settle(4)), 2),
+    ],
+)
+def test_an_export_has_the_oldest_version_that_holds_its_plan(plan, version):
+    weights = {str(place): np.zeros(count) for place, step in enumerate(plan) if (count := count_of_weights(step))}
+    content = packed({"own": Recipe(load_network(RELEASED / "ladderflow.safetensors"), 4, plan, weights)})
+    assert int.from_bytes(content[8:12], "little") == version
+    open_context(content)
