@@ -1,8 +1,12 @@
 """Networks ready to teach: which release each comes from, and `load`."""
 
+import logging
 from pathlib import Path
 from types import ModuleType
 
+import torch
+
+from mdflow.config import SHIPPED
 from mdflow.errors import InputError, hint
 from mdflow.networks import NETWORKS, create, options_of
 from mdflow.networks._own import is_code, refuse_own
@@ -12,7 +16,9 @@ from mdflow.networks.unnamed import all_options
 from mdflow.system.values import named
 from teachers import (
     _imported,
+    _origin,
     _ptlflow,
+    _published,
     _torchvision,
     deqflow,
     fastflownet,
@@ -24,7 +30,7 @@ from teachers import (
     raft_mdflow,
     raft_small,
 )
-from teachers.recognise import recognised
+from teachers.recognise import _network_of, recognised
 from teachers.release import Release, State, _benchmarks_in, read_states, without_wrapper
 
 RELEASES: dict[str, Release] = {
@@ -50,14 +56,19 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     """The network `name` with weights, in evaluation mode.
 
     `checkpoint` is a released file as it was published (.pth, .pt) or one of mdflow's (.safetensors);
-    without it the weights shipped with mdflow are taken. `options` are the constructor's keywords and
-    replace those of the release or file. Raises InputError for an unknown name and for weights that
-    cannot be read or do not fit.
+    without it, or with "shipped", the weights that come with mdflow are taken. "published" or "published:kitti"
+    downloads the authors' once (docs/networks.md). `options` are the constructor's keywords and replace those of the
+    release or file. Raises InputError for an unknown name and for weights that cannot be had or do not fit.
 
     `torchvision:NAME` and `ptlflow:NAME` download their publisher's weights, which `checkpoint` may choose by name.
     `file.py:callable` and `package.module:callable` run that code: never pass a name that a stranger chose.
     """
     name = known_name(name)
+    if _published.is_asked_for(checkpoint):
+        weights = _published_weights(name, str(checkpoint))
+        checkpoint = weights.fetch() if weights else None
+    elif str(checkpoint) == SHIPPED and not Path(SHIPPED).is_file():
+        checkpoint = None
     if checkpoint is not None and not _is_published(name):
         require_file(Path(checkpoint))
     benchmarks = _benchmarks_in(Path(checkpoint).stem) if checkpoint and _is_published(name) else ()
@@ -71,7 +82,7 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
         network = load_own(name, Path(checkpoint), options)
     else:
         network = load_release(name, Path(checkpoint), options)
-    network._trained_on += benchmarks
+    network._trained_on = network._trained_on or benchmarks
     return network.eval()
 
 
@@ -96,6 +107,15 @@ def _source_of(name: str) -> ModuleType:
 def _is_published(name: str) -> bool:
     """Whether another package has weights for the network."""
     return is_code(name) and _source_of(name) is not _imported
+
+
+def _published_weights(name: str, checkpoint: str | Path) -> _published.Weights | None:
+    """What "published" or "published:NAME" would fetch; None for ptlflow's default, InputError if there are none."""
+    name = known_name(name)
+    if name.startswith("ptlflow:") and ":" not in str(checkpoint):
+        return None
+    ours = _torchvision.RELEASES[name].network if name in _torchvision.RELEASES else name
+    return _published.weights_of(ours, checkpoint)
 
 
 def _options_of(name: str) -> list[str]:
@@ -132,12 +152,26 @@ def require_file(path: Path) -> None:
         advice = "" if any(path.glob("*.safetensors")) else " If it is a stopped training, finish it with --resume."
         raise InputError(f"The weights '{path}' are a folder that holds {inside}; expected a file.{advice}")
     if not path.exists():
-        raise InputError(f"The weights '{path}' do not exist; expected a .safetensors, .pth or .pt file.")
+        raise InputError(
+            f"The weights '{path}' do not exist; expected a .safetensors, .pth or .pt file, 'shipped' or 'published'."
+        )
 
 
 def has_shipped(name: str) -> bool:
     """Whether weights of the network `name` come with mdflow."""
     return (WEIGHTS / f"{named(name, KNOWN)}.safetensors").exists()
+
+
+def _fits_shipped(name: str, options: dict[str, object]) -> bool:
+    """Whether the network has shipped weights, and they load under these options."""
+    if not options or not has_shipped(name):
+        return has_shipped(name)
+    try:
+        with torch.random.fork_rng(devices=[]):
+            load_shipped(known_name(name), options)
+    except InputError:
+        return False
+    return True
 
 
 def load_shipped(name: str, options: dict[str, object]) -> FlowNetwork:
@@ -179,17 +213,36 @@ def load_release(name: str, path: Path, options: dict[str, object]) -> FlowNetwo
         return restore_named(name, found, options, path)
     if name not in RELEASES:
         raise InputError(f"No release of '{name}' is known; give a .safetensors file instead of '{path}'.")
-    released, own = blueprint(name)
     state = without_wrapper(saved[0])
-    converted, published = RELEASES[name].convert(state), all_options(released, own)
+    try:
+        return _load_unnamed(name, state, options, path)
+    except InputError as error:
+        if (other := _network_of(state, RELEASES)) not in (None, RELEASES[name].network):
+            raise InputError(
+                f"The weights in '{path}' do not fit '{name}': they are those of '{other}'; choose that network."
+            ) from error
+        raise
+
+
+def _load_unnamed(name: str, state: State, options: dict[str, object], path: Path) -> FlowNetwork:
+    """The network of tensors that do not say its options."""
+    release = RELEASES[name]
+    preprocessing, guess = _origin.preprocessing_of(name, path)
+    published = all_options(release.network, release.options | release.evaluated_with | preprocessing | options)
+    converted = release.convert(state)
     if converted.keys() != state.keys() or name not in NETWORKS:
-        network = create(released, **{**published, **options})
+        network = create(release.network, **published)
         load_weights(network, converted, path)
-        return network
-    candidates = [usual_options(name)]
-    if RELEASES[name].convert is dict:  # the release has our keys
-        candidates.insert(0, published)
-    return recognised(released, state, [one | options for one in candidates], path)
+    else:
+        has_our_keys = release.convert is dict
+        first = published if has_our_keys else all_options(name, options)
+        network = recognised(name, state, [first, usual_options(name) | options], path)
+        if has_our_keys and network.options != published:  # trained by mdflow
+            return network
+    if guess and "preprocessing" not in options:
+        logging.getLogger(__name__).warning(guess)
+    network._trained_on = _origin.benchmarks_of(name, path)
+    return network
 
 
 def usual_options(name: str) -> dict[str, object]:
@@ -199,4 +252,6 @@ def usual_options(name: str) -> dict[str, object]:
 
 def where_to_find(name: str) -> str:
     """The sentence that says where a release can be had."""
+    if name in _published.WEIGHTS:
+        return f" The checkpoint 'published' downloads one; the original is at {RELEASES[name].source}."
     return f" The original is at {RELEASES[name].source}." if name in RELEASES else ""

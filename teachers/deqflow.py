@@ -51,6 +51,7 @@ def release(network: str, hidden: int, published: str) -> Release:
         licence="none stated",
         published=published,
         convert=partial(convert, context=hidden),
+        evaluated_with={"iterations": 60, "slack": 1.0},  # as in its val.sh and its naive_solver
     )
 
 

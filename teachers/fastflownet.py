@@ -4,9 +4,8 @@ from teachers.release import Release
 
 RELEASE = Release(
     network="fastflownet",
-    options={"normalize": False},
+    options={"normalize": False, "activate_costs": False},
     source="https://github.com/ltkong218/MDFlow",
-    # MDFlow's repository has no licence; ptlflow/models/fastflownet/LICENSE is a copy of the authors' terms.
-    licence="academic research only, as ptlflow's copy of the terms says",
+    licence="MIT",
     published="Sintel clean EPE 2.53 train, 4.73 test; KITTI-2015 EPE 3.02 train, Fl-all 11.43 % test",
 )

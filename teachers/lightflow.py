@@ -20,7 +20,7 @@ RELEASE = Release(
     network="lightflow",
     options={},
     source="https://arxiv.org/abs/1804.05830",
-    licence="none stated",
+    licence="MIT",
     published="FlyingChairs EPE 3.45 (paper 3.14; at widths 0.75 and 0.5: 3.63 and 4.44)",
     convert=convert,
 )

@@ -1,4 +1,4 @@
-"""RAFT as MDFlow released it: the original's layout, but another pre-processing and sampling."""
+"""RAFT as MDFlow released it: the original's layout, but another pre-processing."""
 
 from functools import partial
 
@@ -7,9 +7,10 @@ from teachers.release import Release
 
 RELEASE = Release(
     network="raft",
-    options={"preprocessing": "centred", "align_corners": False},
+    # The release asks for PyTorch 1.2, whose grid_sample aligned corners by default.
+    options={"preprocessing": "centred", "align_corners": True},
     source="https://github.com/ltkong218/MDFlow",
-    licence="none stated",
+    licence="MIT",
     published="none: it is the strong partner of MDFlow-Fast in training",
     convert=partial(convert_raft, context=128),
 )

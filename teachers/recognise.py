@@ -9,7 +9,8 @@ import torch.nn.functional as F
 from mdflow.networks import create
 from mdflow.networks.checkpoint import load_weights
 from mdflow.networks.network import FlowNetwork
-from teachers.release import State
+from mdflow.networks.unnamed import all_options
+from teachers.release import Release, State
 
 MOTION = 4  # pixels, to the right
 SIZE = (128, 192)
@@ -19,26 +20,40 @@ log = logging.getLogger(__name__)
 
 
 def recognised(name: str, state: State, candidates: list[dict[str, object]], path: Path) -> FlowNetwork:
-    """The network of these weights with mdflow's usual options, the last candidate, or with those of a release before.
+    """The network of these weights with the first candidate's options, or the last's: those of the shipped weights.
 
     A published FastFlowNet and one trained here have the same names and shapes, but with the options of the other their
-    flow is tens of pixels off: the release's are taken unless the others see motion far better.
+    flow is tens of pixels off. Where both fit, the first are taken unless the others see motion far better.
     """
-    networks = [create(name, **options) for options in candidates]
-    fitting = [one for one in networks if one.state_dict().keys() == state.keys()] or networks[:1]
+    networks = [create(name, **one) for place, one in enumerate(candidates) if one not in candidates[:place]]
+    misfits = [len(_shapes(one.state_dict()) ^ _shapes(state)) for one in networks]
+    fitting = [one for one, count in zip(networks, misfits, strict=True) if count == min(misfits)]
     for network in fitting:
         load_weights(network, state, path)
-    if len(fitting) == 2 and not error_of(networks[1]) < CLEARLY * error_of(networks[0]):
-        return networks[0]
     chosen = fitting[-1]
-    if chosen is networks[-1]:
+    if len(fitting) == 2 and not error_of(chosen) < CLEARLY * error_of(fitting[0]):
+        chosen = fitting[0]
+    if chosen is networks[-1] or chosen.options == all_options(name, {}):
         log.warning(
             "'%s' does not say the options of its network; its weights go with those of mdflow's own %s: %s",
             path,
             name,
-            ", ".join(f"{key}={value}" for key, value in candidates[-1].items()),
+            ", ".join(f"{key}={value}" for key, value in chosen.options.items()),
         )
     return chosen
+
+
+def _network_of(state: State, releases: dict[str, Release]) -> str | None:
+    """The first network whose parameters are all in the state, under its release's keys or under ours."""
+    for release in releases.values():
+        needed = _shapes(dict(create(release.network, **release.options).named_parameters()))
+        if needed <= _shapes(state) or needed <= _shapes(release.convert(state)):
+            return release.network
+    return None
+
+
+def _shapes(state: State) -> set[tuple[str, torch.Size]]:
+    return {(key, tensor.shape) for key, tensor in state.items()}
 
 
 @torch.no_grad()

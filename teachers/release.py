@@ -18,6 +18,7 @@ class Release:
     """A network as somebody published it.
 
     `network` and `options`: what mdflow.networks.create needs; `convert`: the release's keys to ours.
+    `evaluated_with`: further options, with which its files give the published errors.
     """
 
     network: str
@@ -26,6 +27,7 @@ class Release:
     licence: str
     published: str
     convert: Callable[[State], State] = field(default=dict)
+    evaluated_with: dict[str, object] = field(default_factory=dict)
 
 
 def read_release(path: Path) -> State:
@@ -89,7 +91,7 @@ def rename(state: State, patterns: dict[str, str]) -> State:
 
 
 def _benchmarks_in(weights: str) -> tuple[str, ...]:
-    """The benchmarks that weights of torchvision or ptlflow were likely trained on, by their name.
+    """The benchmarks that published weights were likely trained on, by their name.
 
     RAFT's schedule, which most follow, mixes three of them in its stage "sintel", and later stages start from that.
     """

@@ -81,7 +81,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         action="append",
         default=[],
         metavar="NAME[=FILE]",
-        help="a network, with its checkpoint or 'untrained'; repeat to compare several",
+        help="a network, with its checkpoint, 'published' or 'untrained'; repeat to compare several",
     )
     add_speed_argument(
         parser, "a preset, as predict runs it; repeat it, or add --network, to compare", action="append", default=[]

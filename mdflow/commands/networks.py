@@ -8,7 +8,7 @@ from mdflow.networks import options_of
 from mdflow.networks.checkpoint import read_network
 from mdflow.reports.tables import text_table
 from mdflow.system.values import named
-from teachers import KNOWN, RELEASES, WEIGHTS, blueprint, require_known, untrained
+from teachers import KNOWN, RELEASES, WEIGHTS, _published, blueprint, require_known, untrained
 from teachers.release import Release
 
 SIZE = (448, 1024)
@@ -50,6 +50,9 @@ def run(arguments: argparse.Namespace) -> None:
         print("\n" + text_table(heading, lines, left=len(heading)))
     shipped = [shipped_line(name) for name in names if (WEIGHTS / f"{name}.safetensors").exists()]
     print(f"\nWeights that come with mdflow: {'; '.join(shipped) or 'none'}.")
+    for name in names:
+        for variant, weights in _published.WEIGHTS.get(name, {}).items():
+            print(f"{name}=published:{variant} downloads {weights.origin}; {weights.licence}.")
 
 
 def deployment_of(name: str) -> str:

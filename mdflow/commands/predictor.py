@@ -40,7 +40,8 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--checkpoint",
         metavar="FILE",
-        help="weights of the network; with a preset also a folder of mdflow adapt (default: the shipped ones)",
+        help="weights of the network: a file, or 'published' to download its authors'; with a preset also a folder of "
+        "mdflow adapt (default: the shipped ones)",
     )
     parser.add_argument(
         "--option",

@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
+from mdflow.config import SHIPPED
 from mdflow.errors import InputError
 from mdflow.inference._setup import Setup
 from mdflow.inference.adapted import file_at, is_run, speed_file
@@ -84,6 +85,8 @@ def resolve(
     """
     if speed is not None and refine is True:  # which leaves it to the preset; False and numbers do not
         refine = None
+    if str(checkpoint) == SHIPPED and not Path(SHIPPED).exists():
+        checkpoint = None
     fallback = None
     if network is not None:
         name, weights = name_of(network), checkpoint

@@ -17,6 +17,7 @@ from mdflow.inference._core_preset import CorePreset, recipe
 from mdflow.inference._host import float32_by_default, in_float32, processor_by_default
 from mdflow.inference._resolve import resolve
 from mdflow.inference._setup import Setup
+from mdflow.inference._stretching import stretch
 from mdflow.inference.compiled import compiled
 from mdflow.inference.refiner._lighting import evenly_lit
 from mdflow.inference.refiner._packing import Recipe
@@ -126,7 +127,7 @@ class Predictor:
         if precision == "bfloat16":
             require_bfloat16(self._device())
         self._setup, self.refine, self.review = setup, setup.refine, setup.refiner
-        self._fit = partial(resize, size=size) if size else FITS[fit]
+        self._fit = partial(resize if setup.speed else stretch, size=size) if fit == "resize" else FITS[fit]
         self._mixed = partial(torch.autocast, dtype=PRECISIONS[precision], enabled=precision != "float32")
         self._core = CorePreset(background)
         self._core_fit = None if setup.needs_pytorch else fit

@@ -65,7 +65,13 @@ def restore(
         restore(name, recorded, state, {}, path)
         given = ", ".join(f"{key}={value}" for key, value in options.items())
         raise InputError(f"There is no '{name}' with {given}: {reason}.") from error
-    load_weights(network, state if chosen == recorded else network.grown(state), path)
+    try:
+        load_weights(network, state if chosen == recorded else network.grown(state), path)
+    except InputError as error:
+        if chosen == recorded:
+            raise
+        own = ", ".join(f"{key}={recorded.get(key)}" for key in options if options[key] != recorded.get(key))
+        raise InputError(f"{error} They were trained with {own}; keep that, or start from 'untrained'.") from error
     return network
 
 
@@ -125,7 +131,7 @@ def digest(state: dict[str, Tensor]) -> str:
 
 
 def load_weights(network: FlowNetwork, state: dict[str, Tensor], path: Path) -> None:
-    """Load `state` into `network`; raise InputError with every key or shape that does not fit.
+    """Load `state` into `network`; raise InputError with the keys and shapes that do not fit.
 
     Convolutions that are quantised in the state become so in the network (mdflow.networks.quantized).
     """
@@ -145,11 +151,15 @@ def load_weights(network: FlowNetwork, state: dict[str, Tensor], path: Path) -> 
             and state[key].shape != expected[key].shape
         ],
     }
-    found = [f"{kind}: {', '.join(keys)}" for kind, keys in problems.items() if keys]
+    found = [f"{kind}: {_first_of(keys)}" for kind, keys in problems.items() if keys]
     if found:
         raise InputError(f"The weights in '{path}' do not fit {type(holder).__name__}; {'; '.join(found)}.")
     holder.load_state_dict(state)
     network._refiners = refiners
+
+
+def _first_of(keys: list[str], count: int = 3) -> str:
+    return ", ".join(keys[:count]) + (f" and {len(keys) - count} more" if len(keys) > count else "")
 
 
 def _completed(state: dict[str, Tensor], expected: dict[str, Tensor]) -> dict[str, Tensor]:

@@ -53,7 +53,7 @@ class Equilibrium:
 
 
 class DEQFlow(FlowNetwork):
-    """DEQ-Flow; `iterations`, `solver`, `tolerance` and `relative` say how its fixed point is looked for.
+    """DEQ-Flow; `iterations`, `solver`, `tolerance`, `relative` and `slack` say how its fixed point is looked for.
 
     `gma`: GMA's cell instead of RAFT's. `gradient`: "phantom" through `gradient_steps` more iterations,
     damped by `damping`, or the exact "implicit". `corrections`: how many states on the solver's way are
@@ -82,6 +82,7 @@ class DEQFlow(FlowNetwork):
         flow_gradient: bool = False,
         context_norm: str = "batch",
         correlation: str = "fastest",
+        slack: float | None = None,
     ) -> None:
         super().__init__()
         for what, given, known in (
@@ -93,7 +94,9 @@ class DEQFlow(FlowNetwork):
             check_choice(what, given, known)
         if not 1 <= corrections <= iterations:
             raise InputError(f"corrections must be 1 to {iterations}, the number of iterations; got {corrections}.")
-        self.solver, self.stop = solver, Stop(iterations, tolerance, relative)
+        if slack is not None and not slack >= 0:
+            raise InputError(f"slack must be 0 or more, or null to keep the last state; got {slack}.")
+        self.solver, self.stop = solver, Stop(iterations, tolerance, relative, slack)
         self.points = [(index + 1) * iterations // corrections for index in range(corrections)]
         self.gradient, self.gradient_steps, self.damping = gradient, gradient_steps, damping
         # The kernel for windows has no gradient of their places.

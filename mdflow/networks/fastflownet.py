@@ -12,8 +12,10 @@ from torch import Tensor, nn
 from mdflow.errors import InputError
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import (
+    PLACES,
     activated_cost,
     chained,
+    check_choice,
     convolution,
     fine_stages,
     initialize,
@@ -73,11 +75,14 @@ class FastFlowNet(FlowNetwork):
     (see passes_for). `fine_iterations`: as often the finest decoder goes on from the flow on the frames enlarged to
     twice the size, so at 1/2 of the frame (0 as published); `finest_iterations`: then to four times, so at each pixel.
     In evaluation alone, since it learns as much without, and only if the enlarged frames have up to 8 million pixels.
+    `activate_costs`: a LeakyReLU follows the cost volume; off in the released weights. `preprocessing`: "centred" is
+    RGB minus one mean of the pair, as in MDFlow; "bgr" is BGR minus each channel's, as in FastFlowNet's own repository.
     """
 
     stride = 64
     div_flow = 20.0  # the decoders work in units of 20 pixels of the full image
     windowed = True
+    activate_costs, preprocessing = True, "centred"  # of a module that was pickled before it had these options
     _fine_tuning_share = 0.15
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {
         "coarse": tuple(f"{part}{level}" for part in ("decoder", "rconv", "up") for level in (4, 5, 6)),
@@ -92,8 +97,11 @@ class FastFlowNet(FlowNetwork):
         coarse_passes: int | None = None,
         fine_iterations: int = 0,
         finest_iterations: int = 0,
+        activate_costs: bool = True,
+        preprocessing: str = "centred",
     ) -> None:
         super().__init__()
+        check_choice("preprocessing", preprocessing, ("centred", "bgr"))
         if min(coarse_passes or 0, fine_iterations, finest_iterations) < 0:
             raise InputError(
                 "fine_iterations, finest_iterations and coarse_passes must be 0 or more, got "
@@ -101,6 +109,7 @@ class FastFlowNet(FlowNetwork):
             )
         self.normalize, self.coarse_passes = normalize, coarse_passes
         self.fine_iterations, self.finest_iterations = fine_iterations, finest_iterations
+        self.activate_costs, self.preprocessing = activate_costs, preprocessing
         self.correlate = LocalCorrelation(RADIUS, DISPLACEMENTS)
         self.pconv1_1, self.pconv1_2 = convolution(3, 16, stride=2), convolution(16, 16)
         self.pconv2_1, self.pconv2_2, self.pconv2_3 = (
@@ -126,12 +135,12 @@ class FastFlowNet(FlowNetwork):
             start_as_bilinear(getattr(self, f"up{level}"))
 
     def encode(self, image1: Tensor, image2: Tensor) -> tuple[Features, Features]:
-        """Feature maps of levels 2 to 6, images centred by one scalar mean of the pair (MDFlow's release).
+        """Feature maps of levels 2 to 6.
 
         For coarse passes those of the smaller images too, the smallest last, and for fine iterations behind them all
         level 2 of the enlarged images.
         """
-        images = torch.cat(subtract_mean(image1, image2))
+        images = torch.cat(self._centred(image1, image2))
         levels, smaller = self.pyramid(images), images
         for _ in range(self.passes_for(*images.shape[-2:])):
             smaller = scaled(smaller, 0.5, self.stride)
@@ -140,6 +149,11 @@ class FastFlowNet(FlowNetwork):
         levels += [self.finest_features(enlarged) for enlarged in frames]
         halves = [level.chunk(2) for level in levels]
         return [half[0] for half in halves], [half[1] for half in halves]
+
+    def _centred(self, image1: Tensor, image2: Tensor) -> tuple[Tensor, Tensor]:
+        if self.preprocessing == "bgr":
+            return subtract_mean(image1.flip(1), image2.flip(1), over=PLACES)
+        return subtract_mean(image1, image2)
 
     def pyramid(self, images: Tensor) -> list[Tensor]:
         """Features of centred images at levels 2 to 6."""
@@ -251,7 +265,9 @@ class FastFlowNet(FlowNetwork):
 
     def correction(self, level: int, feature1: Tensor, matched1: Tensor, matched2: Tensor, start: Tensor) -> Tensor:
         """What the level's decoder adds to the flow `start`, along which the matched maps lie on each other."""
-        cost = activated_cost(self.correlate(matched1, matched2))
+        cost = self.correlate(matched1, matched2)
+        if self.activate_costs:
+            cost = activated_cost(cost)
         decoder = getattr(self, f"decoder{level}")
         return decoder(joined(cost, chained(feature1, getattr(self, f"rconv{level}")), start)).float()
 

@@ -26,12 +26,14 @@ REGULARIZATION = 1e-4  # of the equations for its weights
 class Stop:
     """A solver ends after `steps`, or for an item whose change |f(x) − x| is below `tolerance`.
 
-    `relative`: the change is measured in units of the state's norm.
+    `relative`: the change is measured in units of the state's norm. `slack`: plain iteration keeps a state only if
+    its change is below that of the last kept one plus this, as DEQ-Flow's release does with 1; None keeps every state.
     """
 
     steps: int
     tolerance: float = 0.0
     relative: bool = False
+    slack: float | None = None
 
 
 @dataclass(frozen=True)
@@ -47,11 +49,12 @@ class Solution:
 def solve(function: Function, start: Tensor, solver: str, stop: Stop, keep: Sequence[int] = ()) -> Solution:
     """Look for the fixed point of `function` from `start` (B,...); `keep`: steps whose state is wanted.
 
-    The last state of plain iteration, else that of the smallest change. After convergence the kept
-    states are the final one. No gradient is recorded; see `phantom_gradient` and `implicit_gradient`.
+    The last state of plain iteration that `stop.slack` allows, else that of the smallest change. After convergence
+    the kept states are the final one. No gradient is recorded; see `phantom_gradient` and `implicit_gradient`.
     """
     if solver not in SOLVERS:
         raise InputError(f"Unknown solver '{solver}'; choose from {', '.join(SOLVERS)}.")
+    slack = stop.slack if solver == "naive" else 0.0
     with torch.no_grad():
         best, points = start.flatten(1), []
         lowest = best.new_full(best.shape[:1], torch.inf)
@@ -61,7 +64,7 @@ def solve(function: Function, start: Tensor, solver: str, stop: Stop, keep: Sequ
             size = change.norm(dim=1)
             if stop.relative:
                 size = size / (state.norm(dim=1) + 1e-8)
-            better = active if solver == "naive" else active & (size < lowest)
+            better = active if slack is None else active & (size < lowest + slack)
             best = torch.where(better[:, None], state, best)
             lowest, taken = torch.where(better, size, lowest), torch.where(better, step, taken)
             if step in keep:

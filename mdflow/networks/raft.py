@@ -77,7 +77,7 @@ class RAFT(FlowNetwork):
     `context_norm`: "batch" as published, "instance" as U2Flow trains it, "none" in the published small network.
     `preprocessing`: "symmetric" maps images to [−1,1] as the original, "centred" subtracts the pair's mean
     as MDFlow's release. `correlation`: "all_pairs", the memory-light "on_demand", or of these the "fastest".
-    `align_corners`: False reproduces MDFlow's release, whose lookups are up to half a pixel off. `uncertainty`: a head
+    `align_corners`: True as in all releases; with False the lookups are up to half a cell off. `uncertainty`: a head
     for `estimate_with_uncertainty`. `upsampling`: "convex" or "bilinear", without it the size's own as published;
     `border`: "constant" mixes in zero flow from beyond the border, as published, "replicate" the border's own.
     `normalize`: costs are cosines (see `normalize_features`), so that a network from nothing finds matches sooner; off

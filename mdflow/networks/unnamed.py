@@ -38,9 +38,17 @@ DEQFLOW = {
     "flow_gradient": False,
     "context_norm": "batch",
     "correlation": "fastest",
+    "slack": None,
 }
 UNNAMED: dict[str, dict[str, object]] = {
-    "fastflownet": {"normalize": True, "coarse_passes": 0, "fine_iterations": 0, "finest_iterations": 0},
+    "fastflownet": {
+        "normalize": True,
+        "coarse_passes": 0,
+        "fine_iterations": 0,
+        "finest_iterations": 0,
+        "activate_costs": True,
+        "preprocessing": "centred",
+    },
     "raft": RAFT,
     "raft_small": RAFT | {"size": "small", "context_norm": "none"},
     "gma": RAFT | {"aggregate": True},

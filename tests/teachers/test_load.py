@@ -4,6 +4,7 @@ import pytest
 import torch
 from safetensors.torch import save_file
 
+import teachers
 from mdflow.errors import InputError
 from mdflow.networks import NETWORKS, create
 from mdflow.networks.checkpoint import save_network
@@ -197,3 +198,30 @@ def test_every_release_makes_its_network_and_says_where_it_is_from(name):
     assert release.source.startswith("https://")
     assert release.licence
     assert release.published
+
+
+def test_weights_of_another_network_are_refused_with_its_name(tmp_path):
+    torch.save(dict(create("raft_small").state_dict()), tmp_path / "weights.pth")
+    with pytest.raises(InputError, match="they are those of 'raft_small'"):
+        load("raft", tmp_path / "weights.pth")
+    assert load("raft_small", tmp_path / "weights.pth").options == create("raft_small").options
+
+
+def test_shipped_weights_serve_unless_an_option_changes_the_tensors(tmp_path, monkeypatch):
+    monkeypatch.setattr(teachers, "WEIGHTS", tmp_path)
+    assert not teachers._fits_shipped("raft", {})
+    save_network(tmp_path / "raft.safetensors", network := create("raft"))
+    assert same_weights(network, load("raft", "shipped"))
+    assert teachers._fits_shipped("raft", {"iterations": 3})
+    assert not teachers._fits_shipped("raft", {"context_norm": "instance"})
+    with pytest.raises(InputError, match=r"and \d+ more\. They were trained with context_norm=batch"):
+        load("raft", context_norm="instance")
+
+
+def test_newly_shipped_weights_do_not_change_the_options_of_stored_tensors(tmp_path, monkeypatch):
+    monkeypatch.setattr(teachers, "WEIGHTS", tmp_path)
+    torch.manual_seed(0)
+    network = create("pwcnet")
+    torch.save(dict(network.state_dict()), tmp_path / "mine.pth")
+    save_network(tmp_path / "pwcnet.safetensors", create("pwcnet", align_corners=False))
+    assert load("pwcnet", tmp_path / "mine.pth").options == network.options

@@ -17,8 +17,10 @@ def assert_equal(flow, expected):
 @pytest.mark.parametrize("correlation", ["all_pairs", "on_demand"])
 def test_raft(original, name, correlation):
     path, images, recorded = original(name)
+    # Recorded under today's default of grid_sample, not under that of the PyTorch which trained MDFlow's weights.
+    options = {"align_corners": False} if name == "raft_mdflow" else {}
     with torch.no_grad():
-        flows = load(name, path, correlation=correlation)(*images)
+        flows = load(name, path, correlation=correlation, **options)(*images)
     assert len(flows) == 12
     assert_equal(flows[-1], recorded["flow"])
     if "flow_iteration_1" in recorded:
@@ -36,7 +38,7 @@ def test_raft(original, name, correlation):
 def test_deqflow(original, case, name, options):
     path, images, recorded = original(case)
     with torch.no_grad():
-        flows = load(name, path, **options)(*images)
+        flows = load(name, path, iterations=12, **options)(*images)  # as many as were recorded
     assert_equal(flows[-1], recorded["flow"])
 
 

@@ -11,7 +11,7 @@ import torch
 from torch import Tensor
 
 from mdflow.networks.fastflownet import FINEST, LEVELS, FastFlowNet
-from mdflow.networks.layers import normalize_features, scaled, subtract_mean
+from mdflow.networks.layers import normalize_features, scaled
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame, resize_flow, warp
 
@@ -38,7 +38,7 @@ class Coarse:
 
     def __init__(self, network: FlowNetwork, image1: Tensor, image2: Tensor) -> None:
         network = cast(FastFlowNet, network)  # what is `windowed` has its methods
-        self.network, self.images = network, subtract_mean(image1, image2)
+        self.network, self.images = network, network._centred(image1, image2)
         pyramids1, pyramids2 = (network.by_frame_size(one)[0] for one in network.encode_pair(image1, image2))
         found = list(islice(network.decode_passes(pyramids1, pyramids2), LEVELS * len(pyramids1) - 1))
         self.flows = [flow * (network.div_flow / 2**level) for level, flow in found]
