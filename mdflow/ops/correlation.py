@@ -14,10 +14,11 @@ from mdflow.kernels.banded_correlation import banded_correlation
 from mdflow.kernels.listed_correlation import has_listed_correlation, listed_correlation
 from mdflow.kernels.native import require_one_shape
 from mdflow.kernels.tiled_correlation import tiled_correlation
+from mdflow.ops._sampler import has_sampler, sampler_correlation, sampler_runs
 
 Displacements = list[tuple[int, int]]
 
-BACKENDS = ("plain", "listed", "tiled", "banded", "triton")
+BACKENDS = ("plain", "listed", "tiled", "banded", "triton", "sampler")
 forced_backend: str | None = None  # set by `backend`
 
 
@@ -52,7 +53,8 @@ def local_correlation(
             return triton_correlation(features1, features2, displacements)
         if name == "banded":
             return banded_correlation(features1, features2, radius, displacements)
-        everything = tiled_correlation(features1, features2, radius)
+        correlate = sampler_correlation if name == "sampler" else tiled_correlation
+        everything = correlate(features1, features2, radius)
     chosen = [(dy + radius) * (2 * radius + 1) + dx + radius for dy, dx in displacements]
     if chosen == list(range(everything.shape[1])):
         return everything
@@ -76,6 +78,8 @@ def usual_backend(features: Tensor) -> str:
         return "banded"
     if features.device.type == "cuda" and HAS_TRITON and triton_runs(features.device):
         return "triton"
+    if features.device.type == "cuda" and sampler_runs(features.device):
+        return "sampler"
     if has_listed_correlation(features):
         return "listed"
     return "tiled" if features.device.type == "cpu" else "plain"
@@ -92,6 +96,11 @@ def backend(name: str) -> Iterator[None]:
         raise InputError(f"Unknown correlation backend '{name}'; expected one of {', '.join(BACKENDS)}.")
     if name == "triton" and not HAS_TRITON:
         raise InputError("The correlation backend 'triton' needs Triton, which is not installed; pip install triton.")
+    if name == "sampler" and not has_sampler():
+        raise InputError(
+            "The correlation backend 'sampler' needs spatial-correlation-sampler, which is not installed; "
+            "docs/networks.md says how to build it."
+        )
     before, forced_backend = forced_backend, name
     try:
         yield
