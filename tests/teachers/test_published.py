@@ -113,3 +113,20 @@ def test_models_that_compute_their_own_loss_can_be_trained(name):
 def test_models_of_more_frames_are_explained(name):
     with pytest.raises(InputError, match="three or more frames"):
         load(f"ptlflow:{name}")
+
+
+@pytest.mark.parametrize(("name", "file"), [("fastflownet", "fastflownet_ft_mix.pth"), ("pwcnet", "pwc_net.pth.tar")])
+@torch.no_grad()
+def test_our_networks_give_ptlflows_flow_where_costs_are_negative(name, file, tmp_path):
+    model = pytest.importorskip("ptlflow").get_model(name).eval()
+    state, costs = model.state_dict(), []
+    for key in {"pconv2_3.0.weight", "conv2b.0.weight"} & state.keys():
+        state[key][:] = 10 * (state[key][0] - state[key][0].mean((1, 2), keepdim=True))  # all channels turn together
+    torch.save(dict(state), tmp_path / file)
+    network, pair = load(name, tmp_path / file), (FRAME[:128, :128], FRAME[2:130, 3:131])
+    network.correlate.register_forward_hook(lambda _, __, cost: costs.append(cost.min()))
+    images = torch.tensor(np.stack(pair)).permute(0, 3, 1, 2).flip(1)[None] / 255
+    if name == "pwcnet":  # ptlflow gives it RGB, where its authors give BGR, and enlarges the flow with aligned corners
+        images, model.upsample1.align_corners = images.flip(2), False
+    assert_same(network, pair, model({"images": images})["flows"][0, 0])
+    assert min(costs) < -0.1
