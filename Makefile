@@ -16,7 +16,7 @@ help:  ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
 
 demo: $(READY)  ## Train the shipped FastFlowNet on the sample clip for four minutes, and show before and after
-	$(BIN)/python scripts/distill.py --teacher fastflownet --student raft --data data/hands.mp4 --minutes 4 \
+	$(BIN)/python scripts/distill.py --teacher fastflownet --student raft --data data/room.mp4 --minutes 4 \
 	  -o runs/demo --overwrite
 	@echo "The picture is runs/demo/before_after.png."
 

@@ -40,7 +40,7 @@ def fed(labels: Sequence[Sample], config: DistillConfig) -> tuple[float, float, 
 def main() -> None:
     """Print a row for each number of workers."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--data", default="data/hands.mp4")
+    parser.add_argument("--data", default="data/room.mp4")
     parser.add_argument("--workers", nargs="+", type=int, default=[0, 1, 2])
     parser.add_argument("--batch-size", type=int, default=4)
     parser.add_argument("--steps", type=int, default=200)

@@ -40,7 +40,7 @@ class Sleeper(nn.Module):
 def distil(out: Path, log: Path, minutes: float) -> None:
     """Begin or resume the run."""
     mdflow.distill(
-        "data/hands.mp4", out, minutes, teacher=Sleeper(log), student=Sleeper(log), settings=SETTINGS, resume=True
+        "data/room.mp4", out, minutes, teacher=Sleeper(log), student=Sleeper(log), settings=SETTINGS, resume=True
     )
 
 

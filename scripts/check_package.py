@@ -18,7 +18,7 @@ from pathlib import Path
 from zipfile import ZipFile
 
 ROOT = Path(__file__).resolve().parents[1]
-CLIP = ROOT / "data" / "hands.mp4"
+CLIP = ROOT / "data" / "room.mp4"
 NO_COMPILER = {"CXX": "no-compiler"}
 LARGEST_CORE = 5_000_000  # bytes of its wheel
 

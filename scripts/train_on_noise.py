@@ -36,7 +36,7 @@ DOTS, GRAIN = 0.05, 0.08  # the share of all pairs, and of the rendered ones
 _SPOTS = 0.25  # of all pairs
 RATE = 2e-3
 TRUST = 1.0  # the result lies this share of the way from the start to the trained weights
-WATCHED = Path(__file__).parents[1] / "data" / "hands.mp4"  # for the run folder's figures and panel alone
+WATCHED = Path(__file__).parents[1] / "data" / "room.mp4"  # for the run folder's figures and panel alone
 
 
 def pair_of(scenes: Sequence[Labelled], number: int) -> Sample:

@@ -41,8 +41,8 @@ jobs:
       - uses: actions/setup-python@v5
         with: {python-version: "3.11"}
       - run: python -m pip install --constraint constraints.txt --editable '.[test]'
-      - run: python -m mdflow predict data/hands.mp4 -o runs/flow --to 5
-      - run: python -m mdflow shard data/hands.mp4 -o runs/shards
+      - run: python -m mdflow predict data/room.mp4 -o runs/flow --to 5
+      - run: python -m mdflow shard data/room.mp4 -o runs/shards
       - run: python -m mdflow pretrain --network ladderflow --data runs/shards -o runs/first --steps 2 --size 64x64
       - run: python -m pytest -n 2 -m "not slow"
   core:

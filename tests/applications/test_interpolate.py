@@ -52,7 +52,7 @@ def test_the_weights_of_a_run_folder_are_used(tmp_path):
 
 
 def test_the_sample_clip_is_made_again_better_than_by_a_blend_or_by_ffmpeg():
-    blend, ffmpeg, ours, *_, cuts = measure(Path(__file__).parents[2] / "data/hands.mp4", 3, "fastest")
+    blend, ffmpeg, ours, *_, cuts = measure(Path(__file__).parents[2] / "data/room.mp4", 3, "fastest")
     assert ours > max(blend, ffmpeg)
     assert cuts == 0
 

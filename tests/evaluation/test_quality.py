@@ -50,7 +50,7 @@ def test_calling_everything_occluded_is_no_way_to_a_good_score(shifted_pair):
 
 def test_unrelated_places_of_a_film_cost_as_much_as_what_is_occluded():
     """So that to call a pixel occluded is neither better nor worse than to be wrong about it."""
-    _, frame = cv2.VideoCapture(str(Path(__file__).parents[2] / "data" / "hands.mp4")).read()
+    _, frame = cv2.VideoCapture(str(Path(__file__).parents[2] / "data" / "room.mp4")).read()
     image = torch.from_numpy(frame).permute(2, 0, 1)[None] / 255
     here, elsewhere = image[..., 50:], image[..., :-50]
     assert float(unexplained(here, elsewhere, torch.zeros_like(here[:, :2])).mean()) == pytest.approx(28, rel=0.1)

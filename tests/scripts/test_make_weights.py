@@ -14,7 +14,7 @@ from teachers import load
 ROOT = Path(__file__).parents[2]
 TINY = {
     "network": "fastflownet",
-    "textures": ["hands.mp4"],
+    "textures": ["room.mp4"],
     "shared": {
         "steps": 1,
         "batch_size": 1,
