@@ -68,7 +68,7 @@ def test_a_recipe_runs_and_skips_what_is_finished(tmp_path, make, capsys):
     recipe.write_text(yaml.safe_dump(TINY, sort_keys=False))
     flags = ["--out", tmp_path / "out", "--videos", ROOT / "data"]
     assert make(recipe, *flags, "--only", "textures", "first") == 0
-    assert len(list((tmp_path / "out" / "textures").glob("hands_*.png"))) == 16
+    assert len(list((tmp_path / "out" / "textures").glob("room_*.png"))) == 16
     assert not (tmp_path / "out" / "second").exists()
     assert make(recipe, *flags) == 0
     assert "first is finished" in capsys.readouterr().out
