@@ -70,25 +70,3 @@ sets:
     root: piv
     files: ["**/{0}_00001_img1.tif", "**/{0}_00001_img2.tif", "**/{0}_00001_flow.flo"]
     pairs: [[DNS_turbulence], [SQG], [backstep_Re800]]
-
-# What follows cannot be rebuilt exactly, because a part of its origin was not recorded.
-tartanair:
-  source: TartanAir v2, trajectory P000, 640x640
-  first_frames: [0, 4, 8]
-  not_recorded: the environment
-cameras:  # of benchmarks/cameras.py; the clips were re-encoded, and pixels that leave the frame have no truth
-  kitti:
-    source: KITTI 2012 and KITTI odometry (Geiger et al.), gray
-    clips: {drive1: 51 frames of 1226x370, drive2: 51 frames of 1240x376}
-    test: seven pairs of other streets, with truth by laser
-    not_recorded: the numbers of the drives, frames and pairs
-  icl:
-    source: ICL-NUIM (Handa et al.), rendered with sensor noise
-    clips: {office3: 70 frames of 640x480}
-    test: seven pairs of later frames
-    not_recorded: the numbers of the frames
-  tum:
-    source: TUM RGB-D (Sturm et al.), a hand-held Kinect
-    clips: {floor: 60 frames of 640x480, rpy: 150 frames of 640x480}
-    test: seven pairs of later frames, with truth from the depth and a fitted pose, good to 0.1 to 0.3 px
-    not_recorded: the full names of the sequences, and the numbers of the frames

@@ -148,7 +148,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("out", type=Path, help="the folder for room.mp4 and room_test/")
     parser.add_argument(
-        "--cache", type=Path, default="runs/room", help="rendered frames; remove after a change of scene"
+        "--cache", type=Path, default="runs/render", help="rendered frames; remove after a change of scene"
     )
     arguments = parser.parse_args()
     stage = Stage(arguments.cache)

@@ -1,0 +1,152 @@
+# Written by benchmarks/shipped_errors.py.
+balanced:
+  epe:
+    chairs: 1.3036
+    eth3d: 0.8366
+    kitti2015: 2.2423
+    kitti_stereo: 1.3161
+    middlebury: 0.1298
+    middlebury2014: 5.8434
+    oxford: 1.3616
+    piv: 0.1305
+    room_test: 0.3842
+    sintel_alley_1: 0.1302
+    sintel_clean: 1.632
+    sintel_final: 15.9995
+  sha256:
+    mdflow/inference/weights/0.1/ladderflow.safetensors: d29a98b0357092307c70639d78e51c38dbb50f329906bf1e62111f4d4c0e47af
+    mdflow/inference/weights/balanced.safetensors: d153a6bb00903d26dd070f4d4803652bcc2f0a857102d8f08e077dda9296d8bc
+best:
+  epe:
+    chairs: 1.2474
+    eth3d: 0.7384
+    kitti2015: 2.4123
+    kitti_stereo: 1.3052
+    middlebury: 0.1162
+    middlebury2014: 6.04
+    oxford: 1.6262
+    piv: 0.1189
+    room_test: 0.3704
+    sintel_alley_1: 0.1162
+    sintel_clean: 1.4003
+    sintel_final: 16.566
+  sha256:
+    mdflow/inference/weights/0.1/ladderflow.safetensors: d29a98b0357092307c70639d78e51c38dbb50f329906bf1e62111f4d4c0e47af
+    mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
+dis:
+  epe:
+    chairs: 3.1112
+    eth3d: 1.076
+    kitti2015: 8.26
+    kitti_stereo: 1.6402
+    middlebury: 0.3364
+    middlebury2014: 11.4128
+    oxford: 35.8345
+    piv: 0.3286
+    room_test: 0.7719
+    sintel_alley_1: 0.2981
+    sintel_clean: 8.3427
+    sintel_final: 22.4971
+  sha256: {}
+fast:
+  epe:
+    chairs: 1.6552
+    eth3d: 0.8677
+    kitti2015: 3.1937
+    kitti_stereo: 1.3928
+    middlebury: 0.1614
+    middlebury2014: 5.891
+    oxford: 1.6329
+    piv: 0.1405
+    room_test: 0.4674
+    sintel_alley_1: 0.1565
+    sintel_clean: 3.1085
+    sintel_final: 17.8243
+  sha256:
+    mdflow/inference/weights/0.1/ladderflow.safetensors: d29a98b0357092307c70639d78e51c38dbb50f329906bf1e62111f4d4c0e47af
+    mdflow/inference/weights/fast.safetensors: e6636eb005d639291d4cc5d64c8977fc99a7ba0d3a061ee27957f37fa1c05acd
+fastest:
+  epe:
+    chairs: 2.2072
+    eth3d: 0.9804
+    kitti2015: 6.7563
+    kitti_stereo: 1.5219
+    middlebury: 0.2729
+    middlebury2014: 9.2874
+    oxford: 1.6561
+    piv: 0.3208
+    room_test: 0.4728
+    sintel_alley_1: 0.2634
+    sintel_clean: 4.2934
+    sintel_final: 18.553
+  sha256:
+    mdflow/inference/weights/0.1/ladderflow.safetensors: d29a98b0357092307c70639d78e51c38dbb50f329906bf1e62111f4d4c0e47af
+    mdflow/inference/weights/fast.safetensors: e6636eb005d639291d4cc5d64c8977fc99a7ba0d3a061ee27957f37fa1c05acd
+fastflownet:
+  epe:
+    chairs: 2.0731
+    eth3d: 0.8563
+    kitti2015: 2.6441
+    kitti_stereo: 1.5298
+    middlebury: 0.2103
+    middlebury2014: 6.7127
+    oxford: 3.4677
+    piv: 0.305
+    room_test: 0.5318
+    sintel_alley_1: 0.1837
+    sintel_clean: 7.6408
+    sintel_final: 18.6804
+  sha256:
+    teachers/weights/fastflownet.safetensors: 9b7a280000116141db8ee83b74f0969a8ceb106412554e63d0ba5550708ada05
+ladderflow:
+  epe:
+    chairs: 2.1185
+    eth3d: 0.9775
+    kitti2015: 6.2981
+    kitti_stereo: 1.5918
+    middlebury: 0.3363
+    middlebury2014: 8.4468
+    oxford: 3.0638
+    piv: 0.5831
+    room_test: 0.6209
+    sintel_alley_1: 0.2699
+    sintel_clean: 4.6501
+    sintel_final: 19.1602
+  sha256:
+    teachers/weights/ladderflow.safetensors: 05a6f88aac4b42e13a537446ad6fd9c49f1d1179f84a2cd4c3cb273a3ec70c13
+raft_small:
+  epe:
+    chairs: 1.95
+    kitti2015: 2.92
+    middlebury: 0.16
+  sha256:
+    teachers/weights/raft_small.safetensors: a67e9051a977b3caf17e27f54c0ab78ab710e69c5714adbe2611ef0a4bca4322
+raft_small=raft-small.pth:
+  epe:
+    chairs: 1.49
+    eth3d: 0.75
+    kitti2015: 2.84
+    kitti_stereo: 1.64
+    middlebury: 0.36
+    middlebury2014: 5.51
+    oxford: 4.46
+    piv: 0.92
+    sintel_alley_1: 0.24
+    sintel_clean: 1.91
+    sintel_final: 12.87
+  sha256: {}
+zero:
+  epe:
+    chairs: 9.0207
+    eth3d: 11.2852
+    kitti2015: 20.9819
+    kitti_stereo: 33.403
+    middlebury: 3.6993
+    middlebury2014: 38.6396
+    oxford: 68.214
+    piv: 1.5331
+    room_test: 7.9235
+    sintel_alley_1: 2.8025
+    sintel_clean: 16.1416
+    sintel_final: 37.159
+  sha256: {}
