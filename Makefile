@@ -15,10 +15,12 @@ RUN_TESTS = $(BIN)/python -m compileall -q mdflow teachers benchmarks && OMP_NUM
 help:  ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
 
-demo: $(READY)  ## Train the shipped FastFlowNet on the sample clip for four minutes, and show before and after
-	$(BIN)/python scripts/distill.py --teacher fastflownet --student raft --data data/room.mp4 --minutes 4 \
+demo: $(READY)  ## Train on the sample camera for five minutes, and measure the true error before and after
+	$(BIN)/python scripts/distill.py --teacher fastflownet --student raft --data data/room.mp4 --minutes 5 \
 	  -o runs/demo --overwrite
-	@echo "The picture is runs/demo/before_after.png."
+	$(BIN)/python scripts/eval_sintel_kitti.py --data data/room_test --network dis \
+	  --network fastflownet --network fastflownet=runs/demo/teacher.safetensors \
+	  --network raft --network raft=runs/demo/student.safetensors --picture runs/demo/errors.png --overwrite
 
 test: $(READY)  ## Run all tests, and list the slowest
 	$(RUN_TESTS) -n 2 --durations=25

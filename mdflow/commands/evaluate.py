@@ -7,6 +7,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
+import numpy as np
+
 from mdflow.commands._rows import (
     chosen_rows,
     data_name,
@@ -27,10 +29,12 @@ from mdflow.commands.training import HELD_OUT_SEED
 from mdflow.data import DATASETS, for_source, open_dataset, recognise, split_options
 from mdflow.data.datasets.known import place_of
 from mdflow.data.decoding.pixels import write_bytes
+from mdflow.data.io import write_image
 from mdflow.data.packing.packed import Packed
 from mdflow.data.sample import Dataset
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
+from mdflow.evaluation._error_maps import Method, error_maps, stacked
 from mdflow.evaluation.evaluate import PairResult, evaluate_pairs, figures_of
 from mdflow.evaluation.metrics import HOW_AVERAGED
 from mdflow.evaluation.submission import SUBMISSIONS, write_submission
@@ -114,6 +118,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--label-free", action="store_true", help="add label-free scores for labelled datasets")
     parser.add_argument("--per-pair", action="store_true", help="show figures for each pair")
     parser.add_argument("--json", type=Path, metavar="FILE", help="also write the figures to this JSON file")
+    parser.add_argument("--picture", type=Path, metavar="FILE", help="also draw flows and error maps, as .png or .jpg")
     parser.add_argument(
         "--submission",
         type=Path,
@@ -137,14 +142,25 @@ def run(arguments: argparse.Namespace) -> None:
         return
     if arguments.json:
         require_new_file(arguments.json, arguments.overwrite)
+    picture = getattr(arguments, "picture", None)
+    if picture:
+        if picture.suffix.lower() not in (".png", ".jpg", ".jpeg"):
+            raise InputError(f"--picture is '{picture}'; give a name that ends in .png or .jpg.")
+        require_new_file(picture, arguments.overwrite)
     sets = list(chosen_sets(arguments))
     if not sets:
         flags = " ".join(f"--{name}" for name in ROOTS)
         raise InputError(f"No dataset was given; use {flags} ROOT, --synthetic, or --data PATH.")
-    measured = list(measure(arguments, sets))
+    panels: list[np.ndarray] = []
+    measured = list(measure(arguments, sets, panels if picture else None))
     print(report(measured, arguments.per_pair))
     if arguments.json:
         write_bytes(arguments.json, json.dumps(as_json(measured, arguments.per_pair), indent=2).encode() + b"\n")
+    if picture:
+        if not panels:
+            raise InputError("--picture needs ground truth, and no pair has any; mdflow predict draws the flow alone.")
+        write_image(picture, stacked(panels))
+        print(f"\nThe flows and their error maps are in {picture}.")
 
 
 def chosen_sets(arguments: argparse.Namespace) -> Iterator[tuple[str, str, Dataset]]:
@@ -202,17 +218,25 @@ def opened(chosen: Chosen, options: list[str]) -> "FlowNetwork | OnnxPredictor":
     return _open(resolve(chosen.speed, chosen.name, chosen.checkpoint, dict(map(parse_option, options))))
 
 
-def measure(arguments: argparse.Namespace, sets: list[tuple[str, str, Dataset]]) -> Iterator[Measured]:
-    """Every network on every set; all networks are opened before the first is measured."""
+def measure(
+    arguments: argparse.Namespace, sets: list[tuple[str, str, Dataset]], panels: list[np.ndarray] | None = None
+) -> Iterator[Measured]:
+    """Every network on every set, with error maps into `panels`; all are opened before the first is measured."""
     networks = [(row, _open(row.setup)) for row in chosen_rows(arguments)]
     sources = [source for _, source, _ in sets]
     for set_name, source, dataset in sets:
         usual = FITS_OF_SETS.get(set_name, "pad")
+        methods = []
         for (label, name, setup), network in networks:
             predictor = _predictor_of(setup, network, arguments.device, usual)
             results = list(evaluate_pairs(predictor, dataset, arguments.label_free, progress=True))
             fit = shown_fit(predictor, setup.fit or usual, arguments.size)
+            methods.append(Method(name, predictor, results))
             yield Measured(set_name, source, label, fit, results, name, setup.describe(), data_name(source, sources))
+        if panels is not None:
+            panels += error_maps(
+                set_name if sources.count(source) > 1 else data_name(source, sources), dataset, methods
+            )
 
 
 def shown_fit(predictor: "Predictor | OnnxPredictor", fit: str, size: list[int] | None) -> str:
@@ -298,6 +322,7 @@ def submission_roots(arguments: argparse.Namespace) -> dict[str, str]:
         raise InputError("A submission takes one folder for each benchmark.")
     unused = {"--json": arguments.json, "--label-free": arguments.label_free, "--per-pair": arguments.per_pair}
     unused |= {"--data": arguments.data, "--synthetic": arguments.synthetic}
+    unused |= {"--picture": getattr(arguments, "picture", None)}
     unused |= {f"--{name}": getattr(arguments, name) for name in ROOTS if name not in SUBMISSIONS}
     flags = [flag for flag, value in unused.items() if value]
     if flags:

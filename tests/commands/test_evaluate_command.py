@@ -229,3 +229,22 @@ def test_an_onnx_file_is_asked_for_nothing_that_it_cannot_do(flags):
 def test_synthetic_scenes_with_options_are_held_out_ones(capsys):
     assert main(["evaluate", "--network", "zero", "--data", "synthetic?length=1&size=[64,64]&texture_count=4"]) == 0
     assert "synthetic" in capsys.readouterr().out
+
+
+def test_the_picture_shows_where_the_error_is(sintel, tmp_path):
+    truth = np.zeros((40, 60, 2), np.float32)
+    truth[:, 20:40], truth[:, 40:] = (3, 4), 1e10
+    write_flow(sintel / "training/flow/scene/frame_0001.flo", truth)
+    out = tmp_path / "new" / "errors.png"
+    words = ["evaluate", "--network", "zero", "--sintel", str(sintel), "--picture", str(out)]
+    assert main(words) == 0
+    for of_pass in np.split(cv2.imread(str(out), cv2.IMREAD_GRAYSCALE), 2):
+        assert of_pass[-20, [-50, -30, -10]].tolist() == [0, 255, 128]  # right, wrong, unknown
+    assert main(words) == 2
+
+
+@pytest.mark.parametrize(("name", "words"), [("errors.pdf", ".png or .jpg"), ("errors.png", "needs ground truth")])
+def test_a_picture_that_cannot_be_made_is_refused(sintel, tmp_path, capsys, name, words):
+    frames = shutil.copytree(sintel / "training/clean/scene", tmp_path / "frames")
+    assert main(["evaluate", "--network", "zero", "--data", str(frames), "--picture", str(tmp_path / name)]) == 2
+    assert words in capsys.readouterr().err
