@@ -10,7 +10,7 @@ CPP = $(shell find mdflow/kernels core/include core/src core/tests examples/c ex
 RUN_TESTS = $(BIN)/python -m compileall -q mdflow teachers benchmarks && OMP_NUM_THREADS=1 GOMP_SPINCOUNT=1000 \
   $(BIN)/python -m pytest --dist worksteal
 
-.PHONY: help demo test test-fast coverage lint types format settings refiner sanitize package machines oldest browser hooks clean
+.PHONY: help demo test test-all test-fast coverage lint types format settings refiner sanitize package machines oldest browser hooks clean
 
 help:  ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -22,8 +22,11 @@ demo: $(READY)  ## Train on the sample camera for five minutes, and measure the 
 	  --network fastflownet --network fastflownet=runs/demo/teacher.safetensors \
 	  --network raft --network raft=runs/demo/student.safetensors --picture runs/demo/errors.png --overwrite
 
-test: $(READY)  ## Run all tests, and list the slowest
-	$(RUN_TESTS) -n 2 --durations=25
+test: $(READY)  ## Run the quick tests: some of every package, and the three scripts
+	$(RUN_TESTS) -n 2 -m quick --durations=10
+
+test-all: test  ## Run the quick tests, then all the others
+	$(RUN_TESTS) -n 2 -m "not quick" --durations=25
 
 test-fast: $(READY)  ## Run the tests that need no training, export or compiler
 	$(RUN_TESTS) -n 2 -m "not slow"

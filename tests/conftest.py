@@ -1,4 +1,4 @@
-"""What tests share, and which of them `make test-fast` leaves out."""
+"""What tests share, and which of them `make test` and `make test-fast` leave out."""
 
 import copy
 import functools
@@ -47,6 +47,36 @@ SLOW = (  # files and folders whose tests train, export, start processes or comp
     "training",
 )
 QUICK = ("commands/test_command_line.py", "networks/test_upsampling.py", "networks/test_raft_update.py")  # of those
+# `make test` runs what is not slow, and these slow files so that it reaches every package, but not the long ones.
+ALSO_IN_MAKE_TEST = (
+    "adaptation/test_synthetic_pairs.py",
+    "adaptation/test_video_windows.py",
+    "benchmarks/test_shipped_errors.py",
+    "commands/test_predict_command.py",
+    "data/curation/test_small_things.py",
+    "deployment/test_frame.py",
+    "legacy/test_views.py",
+    "legacy/test_ensemble.py",
+    "networks/test_recorded.py",
+    "networks/test_create.py",
+    "networks/test_checkpoint.py",
+    "scripts/test_as_typed.py",
+    "teachers/test_load.py",
+    "training/test_unsupervised.py",
+    "training/test_clock.py",
+    "training/test_augment.py",
+    "training/pseudo_labels/test_confidence.py",
+    "training/runs/test_folder.py",
+)
+LONG = (
+    "applications/test_track.py",
+    "data/scenes/test_regular.py",
+    "data/test_batches.py",
+    "inference/refiner/test_refinement.py",
+    "kernels/test_review_kernels.py",
+    "system/test_lanes.py",
+    "system/test_memory.py",
+)
 
 
 @pytest.fixture(scope="session", autouse=True)
@@ -138,10 +168,14 @@ def pytest_collection_finish() -> None:
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Mark slow tests, and those that wait for a second library of kernels."""
+    """Mark slow tests, and those that wait for a second library of kernels; and the quick ones."""
     items.sort(key=lambda item: "kept_traces" not in item.fixturenames)  # in a row, so that one process gets them
     for item in items:
         path = item.path.relative_to(TESTS)
         places = {place.as_posix() for place in (path, *path.parents)}
-        if "other_registers" in item.fixturenames or (places & set(SLOW) and path.as_posix() not in QUICK):
+        marked_slow = item.get_closest_marker("slow") or "other_registers" in item.fixturenames
+        slow = marked_slow or (places & set(SLOW) and path.as_posix() not in QUICK)
+        if slow:
             item.add_marker(pytest.mark.slow)
+        if not marked_slow and path.as_posix() not in LONG and (not slow or path.as_posix() in ALSO_IN_MAKE_TEST):
+            item.add_marker(pytest.mark.quick)
