@@ -131,6 +131,7 @@ raft_small=raft-small.pth:
     middlebury2014: 5.51
     oxford: 4.46
     piv: 0.92
+    room_test: 0.4754
     sintel_alley_1: 0.24
     sintel_clean: 1.91
     sintel_final: 12.87

@@ -23,7 +23,7 @@ def applications(clip: Dataset) -> np.ndarray:
     """Two frames blended, and what warp, track and interpolate make of them."""
     frames = [clip[index].image1 for index in range(10, 20)]
     first, second, drawn = frames[0], frames[1], frames[-1].copy()
-    warped = mdflow.warp(second, mdflow.Predictor(speed="balanced")(first, second))
+    warped = mdflow.warp(second, np.asarray(mdflow.Predictor(speed="balanced")(first, second)))
     positions, visible = mdflow.track(frames, cv2.goodFeaturesToTrack(first[..., 1], 80, 0.02, 24)[:, 0])
     for track in np.rint(positions[:, visible.all(0)]).astype(np.int32).swapaxes(0, 1):
         cv2.polylines(drawn, [track.copy()], False, (255, 255, 0), 1, cv2.LINE_AA)
