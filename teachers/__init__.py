@@ -213,6 +213,8 @@ def load_release(name: str, path: Path, options: dict[str, object]) -> FlowNetwo
         return restore_named(name, found, options, path)
     if name not in RELEASES:
         raise InputError(f"No release of '{name}' is known; give a .safetensors file instead of '{path}'.")
+    if name == "lightflow" and "div_flow" not in options:
+        options = lightflow._options_in(path) | options
     state = without_wrapper(saved[0])
     try:
         return _load_unnamed(name, state, options, path)

@@ -1,5 +1,9 @@
 """LightFlow in the layout of FlowNetL, a PyTorch reimplementation (the paper released no weights)."""
 
+from pathlib import Path
+
+from mdflow.errors import InputError
+from mdflow.system.pickled import read_pickled
 from teachers.release import Release, State, rename
 
 BLOCKS = {
@@ -14,6 +18,19 @@ BLOCKS = {
 def convert(state: State) -> State:
     """The release's keys to ours."""
     return rename(state, {rf"{theirs}\.": f"{ours}." for theirs, ours in BLOCKS.items()})
+
+
+def _options_in(path: Path) -> dict[str, object]:
+    """The div_flow that FlowNetL's training saves beside the weights; its command line leaves that a string."""
+    content = read_pickled(path.read_bytes(), path)
+    if not isinstance(content, dict) or "div_flow" not in content:
+        return {}
+    try:
+        return {"div_flow": float(content["div_flow"])}
+    except (TypeError, ValueError) as error:
+        raise InputError(
+            f"'{path}' has the div_flow {content['div_flow']!r}, expected a number; give the option div_flow."
+        ) from error
 
 
 RELEASE = Release(

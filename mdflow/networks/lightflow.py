@@ -27,15 +27,21 @@ def separable(inputs: int, outputs: int, stride: int = 1) -> nn.Sequential:
 
 
 class LightFlow(FlowNetwork):
-    """LightFlow; `width` scales all channels (published: 1, 0.75 and 0.5)."""
+    """LightFlow; `width` scales all channels (published: 1, 0.75 and 0.5).
+
+    `div_flow`: the unit of flow inside the network, in pixels of the full image.
+    """
 
     stride = 64
-    div_flow = 20.0  # flow inside the network is in units of 20 pixels of the full image
+    div_flow = 20.0  # of a module that was pickled before it had this option
 
-    def __init__(self, width: float = 1.0) -> None:
+    def __init__(self, width: float = 1.0, div_flow: float = 20.0) -> None:
         super().__init__()
         if not 0 < width <= 4:
             raise InputError(f"The width of LightFlow must be above 0 and at most 4, got {width}.")
+        if not 0 < div_flow < float("inf"):
+            raise InputError(f"The div_flow of LightFlow must be a number of pixels above 0, got {div_flow}.")
+        self.div_flow = div_flow
         down = [round(width * channels) for channels in (32, 64, 128, 256, 512, 1024)]
         up = [round(width * channels) for channels in (256, 128, 64, 32, 16)]
         self.down = nn.ModuleList(separable(a, b, 2) for a, b in zip([6, *down[:-1]], down, strict=True))

@@ -6,6 +6,7 @@ import torch
 from torch import Tensor, nn
 
 from mdflow.networks.layers import (
+    PLACES,
     activated_cost,
     convolution,
     initialize,
@@ -13,11 +14,12 @@ from mdflow.networks.layers import (
     normalize_features,
     start_as_bilinear,
     start_near_zero,
+    subtract_mean,
     warp_inside,
 )
 from mdflow.networks.network import Features, FlowNetwork
 from mdflow.ops.correlation import LocalCorrelation
-from mdflow.ops.geometry import resize_flow
+from mdflow.ops.geometry import resize_flow, warp
 
 RADIUS = 4
 COST = (2 * RADIUS + 1) ** 2
@@ -59,15 +61,17 @@ class PWCNet(FlowNetwork):
 
     `normalize`: costs are cosines (see `normalize_features`), needed to train from scratch, for which UFlow has a
     normalisation of its own; off in the released weights. `align_corners`: False for weights trained with a
-    PyTorch whose grid_sample knew no other way.
+    PyTorch whose grid_sample knew no other way. `centred`: as the shipped weights need it, which come from FastFlowNet:
+    the pair's mean is taken off the images, and warped features fade to their mean at the border; off as published.
     """
 
     stride = 64
     div_flow = 20.0  # flow inside the network is in units of 20 pixels of the full image
+    centred = False  # of a module that was pickled before it had this option
 
-    def __init__(self, normalize: bool = True, align_corners: bool = True) -> None:
+    def __init__(self, normalize: bool = True, align_corners: bool = True, centred: bool = False) -> None:
         super().__init__()
-        self.normalize, self.align_corners = normalize, align_corners
+        self.normalize, self.align_corners, self.centred = normalize, align_corners, centred
         self.correlate = LocalCorrelation(RADIUS)
         widths = (3, *WIDTHS)
         self.encoder = nn.ModuleList(
@@ -93,6 +97,8 @@ class PWCNet(FlowNetwork):
 
     def encode(self, image1: Tensor, image2: Tensor) -> tuple[Features, Features]:
         """Feature maps of levels 2 to 6; the network was made for BGR images."""
+        if self.centred:
+            image1, image2 = subtract_mean(image1, image2)
         x, levels = torch.cat([image1, image2]).flip(1), []
         for stage in self.encoder:
             x = stage(x)
@@ -122,9 +128,14 @@ class PWCNet(FlowNetwork):
             return self.cost(feature1, feature2)
         with torch.autocast(coarser.device.type, enabled=False):
             flow = self.up_flow[str(level + 1)](coarser)
-        warped2 = warp_inside(feature2, flow * (self.div_flow / 2**level), self.align_corners)
+        pixels = flow * (self.div_flow / 2**level)
+        if self.centred:
+            matched1, matched2 = subtract_mean(feature1, feature2, over=PLACES)
+            warped2 = warp(matched2, pixels, align_corners=self.align_corners)
+        else:
+            matched1, warped2 = feature1, warp_inside(feature2, pixels, self.align_corners)
         upsampled = self.up_features[str(level + 1)](x)
-        return joined(self.cost(feature1, warped2), feature1, flow, upsampled)
+        return joined(self.cost(matched1, warped2), feature1, flow, upsampled)
 
     def cost(self, feature1: Tensor, warped2: Tensor) -> Tensor:
         """The cost volume of a level, (B,81,h,w)."""
