@@ -114,6 +114,11 @@ ladderflow:
     sintel_final: 19.1602
   sha256:
     teachers/weights/ladderflow.safetensors: 05a6f88aac4b42e13a537446ad6fd9c49f1d1179f84a2cd4c3cb273a3ec70c13
+raft:
+  epe:
+    room_test: 0.6162
+  sha256:
+    teachers/weights/raft.safetensors: e053ddf2e98efc759792d965a0bfb9d7947034c72300e7f35eadeb68bf6192f2
 raft_small:
   epe:
     chairs: 1.95

@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from _students import Stage, check_method
 from pydantic import Field
 
 from mdflow.commands import main as mdflow
@@ -31,8 +32,9 @@ class Recipe(Settings):
     textures: videos whose frames become textures of the synthetic scenes. shared: settings of all trainings, written
     as for --set. stages, by name and in order: the settings of a training (and `verb`, by default supervise), or
     {mean: [STAGE, ...], options: {...}}, the mean of earlier weights with options of the network, or {encoder:
-    fastflownet}, the stage before with that network's encoder. A training starts from the stage before it, or from the
-    one that its network.init names.
+    fastflownet}, the stage before with that network's encoder, or {method: NAME, ...} with the settings of
+    _students.Stage, which begins again after a stop. A training starts from the stage before it, or from the one that
+    its network.init names.
     """
 
     network: str = "fastflownet"
@@ -91,11 +93,13 @@ def run(command: list[str]) -> int:
     # Imported here: torch must not be loaded before the first mdflow command has set up the process.
     import borrow_encoder
     import ship_weights
+    import train_student
     import video_textures
 
     scripts: dict[str, Callable[[list[str]], None]] = {
         "scripts/borrow_encoder.py": borrow_encoder.main,
         "scripts/ship_weights.py": ship_weights.main,
+        "scripts/train_student.py": train_student.main,
         "scripts/video_textures.py": video_textures.main,
     }
     scripts[words[0]](words[1:])
@@ -123,6 +127,10 @@ def steps_of(recipe: Recipe, arguments: argparse.Namespace) -> Iterator[Step]:
         elif own == {"encoder": "fastflownet"}:
             result = out / f"{stage}.safetensors"
             command = ["python", "scripts/borrow_encoder.py", weights(before, results), "-o", str(result)]
+        elif "method" in own:
+            settings = {"network.init": before, "textures": str(out / "textures")} | recipe.shared | own | given
+            result = out / f"{stage}.safetensors"
+            command = [*student(recipe.network, settings, results), "-o", str(result)]
         else:
             settings = {"network.init": before} | shared | own | given
             command, result = training(settings, out / stage, results), out / stage / "network.safetensors"
@@ -136,9 +144,21 @@ def training(settings: dict[str, Any], folder: Path, results: dict[str, Path]) -
     if verb not in VERBS:
         raise InputError(f"'{verb}' is not a training of a recipe; expected one of {', '.join(VERBS)}.")
     settings["network.init"] = weights(settings["network.init"], results)
+    return ["mdflow", verb, "-o", str(folder), "--resume", *checked_flags(VERBS[verb], settings)]
+
+
+def student(network: str, settings: dict[str, Any], results: dict[str, Path]) -> list[str]:
+    """The command of a method of train_student.py, without its result."""
+    method, init = settings.pop("method"), weights(settings.pop("network.init"), results)
+    check_method(network, method)
+    return ["python", "scripts/train_student.py", network, method, "--init", init, *checked_flags(Stage, settings)]
+
+
+def checked_flags(kind: type[Settings], settings: dict[str, Any]) -> list[str]:
+    """A --set for each of the settings; InputError if they are not of that kind."""
     pairs = [f"{key}={value if isinstance(value, str) else json.dumps(value)}" for key, value in settings.items()]
-    build(VERBS[verb], None, pairs)
-    return ["mdflow", verb, "-o", str(folder), "--resume", *(word for pair in pairs for word in ("--set", pair))]
+    build(kind, None, pairs)
+    return [word for pair in pairs for word in ("--set", pair)]
 
 
 def mean(network: str, stage: dict[str, Any], results: dict[str, Path]) -> list[str]:

@@ -85,6 +85,7 @@ def test_a_recipe_runs_and_skips_what_is_finished(tmp_path, make, capsys):
         ({"shared": {"stepps": 3}}, "Unknown setting 'stepps'"),
         ({"stages": {"one": {"network.init": "zero"}}}, "'zero' is no earlier stage"),
         ({"textures": ["none.mp4"]}, "none.mp4 do not exist"),
+        ({"network": "raft", "stages": {"one": {"method": "guess"}}}, "'guess' is no method for raft"),
     ],
 )
 def test_a_wrong_recipe_ends_before_anything_is_trained(tmp_path, make, capsys, change, sentence):

@@ -1,0 +1,15 @@
+# The weights teachers/weights/raft.safetensors, grown from the shipped raft_small:
+# OMP_NUM_THREADS=1 python scripts/make_weights.py configs/shipped/raft.yaml --videos CLIPS
+# The minutes are those of one core of an Intel Xeon at 2 GHz. The videos: see teachers/weights/raft.md.
+network: raft
+textures: [02_cups.mp4, 03_blocks.mp4, 04_coffee.mp4, aerial_clouds.mp4, bedroom.mp4, bee.mp4, box_orbit.mp4,
+           bunny.mp4, butterfly.mp4, camera_roll.mp4, camera_shake.mp4, car-detection.mp4, dog.mp4, drive_city.mp4,
+           drive_highway.mp4, drive_suburb.mp4, fire.mp4, indoor_walls.mp4, juggle.mp4, river_sweep.mp4,
+           room_walk.mp4, solidWhiteRight.mp4, tears_of_steel_1.mp4, tears_of_steel_2.mp4, tears_of_steel_3.mp4,
+           traffic_bridge.mp4]
+stages:
+  encoders: {method: solve_encoders, seed: 1, pairs: 64, size: [192, 256], texture_count: 48}
+  update: {method: solve_update, seed: 3, pairs: 48, size: [192, 256], texture_count: 48}
+  features: {method: train_features, seed: 4, minutes: 4, learning_rate: 1.0e-3, size: [192, 256]}
+  grus: {method: train_update, seed: 5, minutes: 5, learning_rate: 1.0e-4, size: [224, 320], motion: [4, 72]}
+  raft: {mean: [grus], options: {border: replicate}}

@@ -1,0 +1,43 @@
+"""Short ways to trained weights of RAFT, PWC-Net and LightFlow. This file has their settings, and needs no torch."""
+
+from pathlib import Path
+
+from pydantic import Field
+
+from mdflow.errors import InputError
+from mdflow.system.settings import Settings
+
+# Functions of (network, stage) in the module of that name.
+METHODS = {
+    "raft": ("solve_encoders", "train_features", "solve_update", "train_update"),
+    "pwcnet": ("solve", "train_levels"),
+    "lightflow": ("initialize", "train_levels"),
+}
+
+
+class Stage(Settings):
+    """The settings of a method.
+
+    minutes: of processor time, for a training. pairs: how many a least-squares fit sees. size: (height, width).
+    motion: the range of typical displacements in pixels. level: the last pyramid level that runs.
+    For LightFlow, noise: the share of textures that are smooth noise; fixed_statistics: of its BatchNorms.
+    """
+
+    textures: Path = Path("textures")
+    seed: int = 0
+    minutes: float = Field(default=1, gt=0)
+    learning_rate: float = Field(default=1e-4, gt=0)
+    batch_size: int = Field(default=1, gt=0)
+    pairs: int = Field(default=64, gt=0)
+    size: tuple[int, int] = (256, 320)
+    motion: tuple[float, float] = (2, 64)
+    texture_count: int = Field(default=128, gt=0)
+    level: int = Field(default=2, ge=2, le=6)
+    noise: float = 0
+    fixed_statistics: bool = False
+
+
+def check_method(network: str, method: str) -> None:
+    """InputError unless the network has such a method."""
+    if method not in (known := METHODS.get(network, ())):
+        raise InputError(f"'{method}' is no method for {network}; it has {', '.join(known) or 'none'}.")

@@ -1,0 +1,54 @@
+"""Gradient descent for a given processor time."""
+
+import time
+from collections.abc import Callable, Sequence
+
+import numpy as np
+import torch
+from torch import Tensor
+
+from _students import Stage
+from mdflow.training._soap import Soap
+
+Losses = dict[str, Tensor]
+WARM_UP = 20  # steps
+DECAY = 0.7  # the last share of the time, in which the rate falls to zero
+REPORTS = 8
+
+
+def descend(losses: Callable[[], Losses], optimisers: Sequence[torch.optim.Optimizer], stage: Stage) -> None:
+    """Lower the sum of the losses, which are of a new batch at each call, in one step at least."""
+    groups = [group for optimiser in optimisers for group in optimiser.param_groups]
+    weights = [weight for group in groups for weight in group["params"]]
+    start, spent, step, seen = time.process_time(), 0.0, 0, []
+    while spent < 1:
+        step += 1
+        terms = losses()
+        torch.stack(list(terms.values())).sum().backward()
+        torch.nn.utils.clip_grad_norm_(weights, 1, error_if_nonfinite=True)
+        for group in groups:
+            group["lr"] = stage.learning_rate * min(1, step / WARM_UP, (1 - spent) / DECAY)
+        for optimiser in optimisers:
+            optimiser.step()
+            optimiser.zero_grad()
+        seen.append([term.item() for term in terms.values()])
+        before, spent = spent, (time.process_time() - start) / (60 * stage.minutes)
+        if int(REPORTS * spent) > int(REPORTS * before):
+            means = ", ".join(f"{name} {mean:.4f}" for name, mean in zip(terms, np.mean(seen, 0), strict=True))
+            print(f"step {step}: {means}", flush=True)
+            seen.clear()
+
+
+def unexplained(found: Tensor, wanted: Tensor) -> Tensor:
+    """The mean squared difference as a share of the variance of `wanted`."""
+    return torch.nn.functional.mse_loss(found, wanted) / (wanted.var() + 1e-8)
+
+
+def distance(flow: Tensor, wanted: Tensor, exponent: float = 0.7, valid: Tensor | float = 1) -> Tensor:
+    """The mean of a power of the end-point error."""
+    return (((flow - wanted).square().sum(1, keepdim=True) + 1e-3).pow(exponent / 2) * valid).mean()
+
+
+def soap(*parts: torch.nn.Module) -> Soap:
+    """An optimiser of these parts, which from now on have gradients; `descend` sets its rate."""
+    return Soap([{"params": [weight for part in parts for weight in part.requires_grad_().parameters()]}], 1e-4, 0)

@@ -1,0 +1,105 @@
+"""The full RAFT from the shipped small one.
+
+What fits is copied, and the rest is found layer by layer, by least squares. Then it is trained on the small one's
+inner maps (Romero et al., FitNets, ICLR 2015) and flow.
+"""
+
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from _students import Stage
+from _students.descent import Losses, descend, distance, soap, unexplained
+from _students.layers import embed, fit
+from _students.pairs import batches
+from _students.raft_encoders import measure_statistics, solve_blocks
+from _students.raft_update import HIDDEN, WIDE, solve_grus, solve_motion
+from mdflow.data.batches import Batch
+from mdflow.networks.raft import FACTOR, Refinement
+from teachers import load
+
+CONTEXT = [*range(HIDDEN), *range(WIDE, WIDE + 64)]  # where the small context encoder's outputs lie
+UNROLLED = 2  # iterations with a gradient
+
+
+def teacher() -> Any:
+    """The shipped small RAFT, without fine iterations."""
+    return load("raft_small", fine_iterations=0, finest_iterations=0).requires_grad_(False)
+
+
+def doubled(features: Tensor) -> Tensor:
+    """Twice the channels, with the same matching costs."""
+    return torch.cat([features, features], 1) / 2**0.25
+
+
+@torch.no_grad()
+def solve_encoders(network: Any, stage: Stage) -> None:
+    """Both encoders, by least squares."""
+    small, images = teacher(), 2 * next(batches(stage, stage.pairs, 0.25))["image1"] - 1
+    x, wanted = solve_blocks(network.features, small.features, images)
+    fit(network.features.conv2, x, doubled(wanted))
+    network.context.conv2.weight *= 0.1
+    fit(network.context.conv2, *solve_blocks(network.context, small.context, images), CONTEXT)
+    measure_statistics(network.context, images)
+
+
+@torch.no_grad()
+def solve_update(network: Any, stage: Stage) -> None:
+    """The update operator and the upsampling, from two of the small one's iterations on each pair."""
+    small, source, seen = teacher(), batches(stage, 1, 0.7), []
+    for head, theirs in (
+        (network.update.flow, small.update.flow),
+        (network.upsampling.weights, small.upsampling.weights),
+    ):
+        embed(head[0], theirs[0])
+        embed(head[2], theirs[2])
+    calls: list[tuple[Tensor, ...]] = []
+    small.update.register_forward_pre_hook(lambda _, inputs: calls.append(inputs))
+    for number in range(stage.pairs):
+        batch, small.iterations = next(source), 4 + number % 5
+        small(batch["image1"], batch["image2"], last_only=True)
+        contexts = [one.context(2 * batch["image1"] - 1)[:, one.hidden :].relu() for one in (small, network)]
+        seen += [(hidden, cost, flow, *contexts) for hidden, _, cost, flow in (calls[number % 3], calls[-1])]
+        calls.clear()
+    hidden, cost, flow, their_context, context = map(torch.cat, zip(*seen, strict=True))
+    ours = solve_motion(network.update.motion, small.update, cost, flow), context
+    solve_grus(
+        network.update.grus, small.update.grus[0], hidden, (small.update.motion(cost, flow), their_context), ours
+    )
+
+
+def train_features(network: Any, stage: Stage) -> None:
+    """The last stage of the feature encoder, where least squares leave most of their error."""
+    encoder, small, source = network.requires_grad_(False).features, teacher(), batches(stage, stage.batch_size, 0)
+
+    def losses() -> Losses:
+        images = 2 * next(source)["image1"].contiguous(memory_format=torch.channels_last) - 1
+        return {"features": unexplained(encoder(images), doubled(small.features(images)))}
+
+    descend(losses, [soap(encoder.layer3, encoder.conv2)], stage)
+
+
+def train_update(network: Any, stage: Stage) -> None:
+    """The GRUs, in a few iterations from one of the network's own states."""
+    small, source = teacher(), batches(stage, stage.batch_size)
+    network.requires_grad_(False)
+    descend(lambda: update_losses(network, small, next(source)), [soap(network.update.grus)], stage)
+
+
+def update_losses(network: Any, small: Any, batch: Batch) -> Losses:
+    """How far the iterations are from the small network's, and from the truth."""
+    images, skipped = (batch["image1"], batch["image2"]), max(0, int(torch.randint(-1, 6, ())))
+    wanted = list(small.refine(None, *small.encode_pair(*images), skipped + UNROLLED))
+    (features1, image1), (features2, _) = network.encode_pair(*images)
+    hidden, context = network.context(image1).chunk(2, 1)
+    refine = Refinement(network, features1, features2, context.relu(), "fastest", len(wanted))
+    hidden, flow, terms = hidden.tanh(), torch.zeros_like(wanted[0][0]), []
+    for number, (their_flow, their_hidden) in enumerate(wanted):
+        with torch.set_grad_enabled(number >= skipped):
+            hidden, increment = refine(hidden, flow.detach())
+            flow = flow.detach() + increment
+            terms.append((unexplained(hidden[:, :HIDDEN], their_hidden), distance(FACTOR * flow, FACTOR * their_flow)))
+    hints, imitation = (torch.stack(term).mean() for term in zip(*terms[skipped:], strict=True))
+    truth = distance(small.upsampling(flow, hidden[:, :HIDDEN]), batch["flow12"], valid=batch["valid1"])
+    return {"hints": hints, "imitation": imitation / 2, "truth": truth}

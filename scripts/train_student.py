@@ -1,0 +1,49 @@
+"""One stage of the recipes of RAFT, PWC-Net and LightFlow in configs/shipped/, which make_weights.py runs.
+
+python scripts/train_student.py NETWORK METHOD [--init FILE] -o FILE --set textures=FOLDER [--set KEY=VALUE ...]
+"""
+
+import argparse
+import importlib
+import time
+from collections.abc import Sequence
+from pathlib import Path
+
+import cv2
+import torch
+from _students import METHODS, Stage, check_method
+
+from mdflow.config import SHIPPED, UNTRAINED
+from mdflow.networks import create
+from mdflow.networks.checkpoint import save_network
+from mdflow.system.settings import build
+from teachers import load
+
+
+def main(words: Sequence[str] | None = None) -> None:
+    """Apply the method, and write the weights."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("network", choices=METHODS)
+    parser.add_argument("method")
+    parser.add_argument("--init", default=UNTRAINED, metavar="FILE", help=f"or {SHIPPED}, or {UNTRAINED}")
+    parser.add_argument("-o", "--out", type=Path, required=True, metavar="FILE")
+    parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE")
+    arguments = parser.parse_args(words)
+    name, init = arguments.network, arguments.init
+    check_method(name, arguments.method)
+    stage, start = build(Stage, None, arguments.set), time.process_time()
+    torch.manual_seed(stage.seed)
+    cv2.setNumThreads(torch.get_num_threads())
+    network = create(name).eval() if init == UNTRAINED else load(name, None if init == SHIPPED else init)
+    torch.set_flush_denormal(True)  # the gradients of closed gates would slow every step
+    try:
+        getattr(importlib.import_module(f"_students.{name}"), arguments.method)(network, stage)
+    finally:
+        torch.set_flush_denormal(False)
+    arguments.out.parent.mkdir(parents=True, exist_ok=True)
+    save_network(arguments.out, network)
+    print(f"Wrote {arguments.out} after {(time.process_time() - start) / 60:.1f} minutes.", flush=True)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,74 @@
+"""The recipes of RAFT, PWC-Net and LightFlow, cut down to seconds."""
+
+import sys
+from pathlib import Path
+
+import pytest
+import torch
+import yaml
+from torch import nn
+
+from mdflow.networks import create
+from teachers import load
+from teachers.recognise import MOTION, error_of
+
+ROOT = Path(__file__).parents[2]
+
+
+@pytest.fixture(autouse=True)
+def scripts(monkeypatch):
+    monkeypatch.syspath_prepend(ROOT / "scripts")
+    torch.manual_seed(0)
+
+
+@pytest.fixture
+def make(tmp_path, monkeypatch):
+    """The network of a shipped recipe, from one clip and with one step for each training."""
+    import make_weights
+
+    def call(name, *settings):
+        recipe = yaml.safe_load((ROOT / "configs" / "shipped" / f"{name}.yaml").read_text(encoding="utf-8"))
+        (tmp_path / "recipe.yaml").write_text(yaml.safe_dump(recipe | {"textures": ["room.mp4"]}, sort_keys=False))
+        words = ["make_weights.py", tmp_path / "recipe.yaml", "-o", tmp_path, "--videos", ROOT / "data"]
+        words += [f"--set={one}" for one in ("minutes=0.00001", "texture_count=4", "size=[128,128]", *settings)]
+        monkeypatch.setattr(sys, "argv", list(map(str, words)))
+        assert make_weights.main() == 0
+        return load(name, tmp_path / f"{name}.safetensors")
+
+    return call
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["raft", "pwcnet"])
+def test_a_grown_network_sees_motion_after_a_few_pairs(name, make):
+    assert error_of(make(name, "pairs=12", "motion=[2,12]")) < MOTION / 4
+
+
+@pytest.mark.slow
+def test_lightflow_starts_near_zero_flow_and_is_trained_on_the_flow_that_it_gives(make):
+    from _students.lightflow import partial_flow
+
+    network, images = make("lightflow", "batch_size=2"), torch.rand(2, 1, 3, 64, 128)
+    assert error_of(network) == pytest.approx(MOTION, abs=1)
+    torch.testing.assert_close(partial_flow(network, *images, 6), 4 * network(*images)[0], atol=1e-4, rtol=0)
+
+
+@pytest.mark.parametrize(("kernel", "stride", "padding"), [(3, 1, 1), (3, 2, 1), ((1, 5), 1, (0, 2))])
+@torch.no_grad()
+def test_least_squares_recover_a_convolution(kernel, stride, padding):
+    from _students.layers import fit
+
+    wanted, found = (nn.Conv2d(4, 3, kernel, stride, padding) for _ in range(2))
+    maps = torch.randn(3, 4, 16, 22) + 1
+    fit(found, maps, wanted(maps))
+    torch.testing.assert_close(found.state_dict(), wanted.state_dict(), atol=5e-3, rtol=0)
+
+
+@torch.no_grad()
+def test_pwcnet_holds_the_features_of_fastflownet():
+    from _students.pwcnet import copy_encoder, teacher, their_features
+
+    network, fast, images = create("pwcnet", centred=True), teacher(), torch.rand(2, 1, 3, 64, 128) / 4
+    copy_encoder(network.encoder, fast)
+    found = [their_features(one, level) for level, one in enumerate(network.encode(*images)[0], 2)]
+    torch.testing.assert_close(found, fast.encode(*images)[0], atol=1e-4, rtol=0)
