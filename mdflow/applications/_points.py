@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 import numpy as np
 
+from mdflow.applications._imagej import frame_in_label, is_centre_of_area
 from mdflow.applications._queries import Queries
 from mdflow.applications._table import EXPECTED, Pair, Table, cell
 from mdflow.errors import InputError
@@ -16,6 +17,9 @@ FRAME_COLUMNS = ("frame", "frame_idx", "frame_index", "frame_number", "frame num
 TRACK_COLUMNS = ("track", "track_id", "track id", "track n°", "particle", "point", "name")
 MISSING = ("", "nan", "na")
 LIKELY = 0.6  # the likelihood from which a prediction of DeepLabCut is taken
+NEAR = 3.0  # pixels beyond the frame up to which a point of DeepLabCut is moved to the edge
+
+Point = tuple[list[float], int, str]  # position, frame and name
 
 
 class Given(NamedTuple):
@@ -26,14 +30,17 @@ class Given(NamedTuple):
     notes: list[str]
 
 
-def read_points(path: Path, frame_names: Sequence[str]) -> Given:
+def read_points(path: Path, frame_names: Sequence[str], size: Sequence[int] | None = None) -> Given:
     """All points of a table, for footage with these frames; InputError names a line that cannot be read.
 
     A body part or a named track that is given in several frames is one track. Any other point is a track of its own.
+    With the frames' `size` (height, width), DeepLabCut's points outside them are moved to the edge or left out.
     """
     reader = _Reader(path, frame_names)
     if not (points := list(reader.points())):
         raise InputError(f"{path} has no points; {EXPECTED}.")
+    if size and reader.table.deeplabcut:
+        points = reader.within(points, size)
     positions, frames, names = zip(*points, strict=True)
     keys: list[str | int] = [name or number for number, name in enumerate(names)]
     if len(set(zip(keys, frames, strict=True))) < len(keys):  # twice in a frame: the names are of kinds of things
@@ -50,12 +57,18 @@ class _Reader:
         self.length = len(frame_names)
         self.numbers = {name: number for number, name in reversed(list(enumerate(frame_names)))}
         self.folders: set[str] = set()
+        self.centres = self.moved = self.outside = 0
         self.time = self._frame_column()
+        imagej = "X" in self.table.header or "XM" in self.table.header
+        label = self.table.column("label") if imagej and self.time is None else None
+        self.labels = {cell(cells, label) for cells in self.table.rows.values()}
+        self.by_label = any(frame_in_label(text, self.numbers) is not None for text in self.labels)
+        if self.by_label:
+            self.time = label
         title = cell(self.table.header, self.time)
         # ImageJ counts from 1. Its results begin with an unnamed column, or have measurements.
-        imagej = "X" in self.table.header or "XM" in self.table.header
         imagej &= not self.table.keys[0] or self.table.column("area", "mean", "ch", "slice", "counter") is not None
-        self.first = int(title.lower().startswith("slice") or (title == "Frame" and imagej))
+        self.first = int(self.by_label or title.lower().startswith("slice") or (title == "Frame" and imagej))
 
     def _frame_column(self) -> int | None:
         table = self.table
@@ -74,7 +87,7 @@ class _Reader:
     def _values(self, column: int | None) -> set[float]:
         return set(filter(math.isfinite, (_number(cell(cells, column)) for cells in self.table.rows.values())))
 
-    def points(self) -> Iterator[tuple[list[float], int, str]]:
+    def points(self) -> Iterator[Point]:
         """Position, frame and name of each point."""
         table = self.table
         track, wide = table.column(*TRACK_COLUMNS), table.deeplabcut or len(table.pairs) > 1
@@ -89,7 +102,21 @@ class _Reader:
                 position = list(map(_number, texts))
                 if any(cells[len(table.keys) :]) or not all(map(math.isfinite, position)):
                     raise InputError(f"Line {line} of {self.path} is not a point; {EXPECTED}.")
+                if is_centre_of_area(table, cells):
+                    position, self.centres = [value - 0.5 for value in position], self.centres + 1
                 yield position, self._frame(line, cells), f"{cell(cells, track)} {pair.name}".strip()
+
+    def within(self, points: list[Point], size: Sequence[int]) -> list[Point]:
+        """The points in or NEAR the frame. If most are not, the table is of another video: all stay, to be refused."""
+        kept = []
+        for position, frame, name in points:
+            nearest = np.clip(position, 0, [size[1] - 1, size[0] - 1])
+            beyond = float(np.abs(nearest - position).max()) - 0.5
+            if beyond <= NEAR:
+                kept.append((nearest.tolist() if beyond > 0 else position, frame, name))
+                self.moved += beyond > 0
+        self.outside = len(points) - len(kept)
+        return kept if self.outside <= len(kept) else points
 
     def _is_remark(self, cells: list[str]) -> bool:
         """Comments, ImageJ's summary and TrackMate's further headers. A point may be named #1."""
@@ -113,7 +140,9 @@ class _Reader:
             return 0
         text = cell(cells, self.time)
         frame = _number(text) - self.first
-        if math.isnan(frame):
+        if self.by_label:
+            frame = math.nan if (named := frame_in_label(text, self.numbers)) is None else named
+        elif math.isnan(frame):
             frame = self._frame_of_image(PureWindowsPath(*cells[: self.time] if self.table.deeplabcut else (), text))
         if not -0.5 < frame < self.length - 0.5 or abs(frame - round(frame)) > 1e-3:
             raise InputError(
@@ -136,15 +165,26 @@ class _Reader:
         notes, header = [], self.table.header
         if self.time is None:
             times = [at for at, key in enumerate(self.table.keys) if re.search(r"^[tz]\b|time|frame|slice", key)]
-            if unread := [header[column] for column in times if self._values(column) != {0}]:
+            unread = [header[column] for column in times if self._values(column) != {0}]
+            if any(":" in text for text in self.labels):
+                unread.append(cell(header, self.table.column("label")))
+            if unread:
                 notes.append(
                     f"The column '{unread[0]}' is not read, so all points are taken in the first frame; "
                     "for later ones give a column 'frame' that counts from 0."
                 )
+        elif self.by_label:
+            notes.append(f"The column '{header[self.time]}' gives each point's frame, by its image or its slice.")
         elif not self.table.deeplabcut and not self.folders:
             notes.append(f"The column '{header[self.time]}' gives each point's frame, counted from {self.first}.")
         if self.left_out:
             notes.append(f"Left out {self.left_out} position(s): empty, hidden, or of a likelihood below {LIKELY}.")
+        if self.centres:
+            notes.append(f"Took 0.5 px off {self.centres} centre(s), which ImageJ counts from a pixel's corner.")
+        if self.moved:
+            notes.append(f"Moved {self.moved} position(s) from just outside the frame to its edge.")
+        if self.outside:
+            notes.append(f"Left out {self.outside} position(s) more than {NEAR:g} px outside the frame.")
         return notes
 
 

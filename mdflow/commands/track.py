@@ -44,7 +44,7 @@ def run(arguments: argparse.Namespace) -> None:
     footage = open_footage(arguments.inputs)
     first = footage.frames[0]
     if arguments.points:
-        queries, names, notes = read_points(arguments.points, footage.names)
+        queries, names, notes = read_points(arguments.points, footage.names, first.shape[:2])
     else:
         queries, names, notes = Given(checked_queries(grid_points(first, arguments.grid or 32)), [], [])
     queries.require_inside(first)

@@ -1,5 +1,6 @@
 """Tables of points in the forms that programs write."""
 
+import numpy as np
 import pytest
 
 from mdflow import InputError
@@ -11,7 +12,7 @@ TRACKMATE = "TRACK_ID,POSITION_X,POSITION_Y,FRAME\nTrack ID,X,Y,Frame\nTrack ID,
 
 def read(folder, text):
     (folder / "points.csv").write_bytes(text if isinstance(text, bytes) else text.encode())
-    return read_points(folder / "points.csv", list("abcdef"))
+    return read_points(folder / "points.csv", list("abcdef"), (30, 40))
 
 
 @pytest.mark.parametrize(
@@ -21,7 +22,7 @@ def read(folder, text):
         "\ufeffY;X\r\n2;1,5\r\n;\r\n4;3",
         "# y x\n2  1.5e0\n4 3",
         "Ants\n ,Area,X,Y\n1,0,1.5,2\n2,0,3,4",
-        " ,Label,XM,YM\n1,,1.5,2\n2,,3,4\n3,Mean,2.25,3",
+        " ,Label,XM,YM\n1,,2,2.5\n2,,3.5,4.5\n3,Mean,2.75,3.5",
         "name,x (px),y (px)\n#1,1.5,2\n# a remark\n# old,7,7\n#2,3,4",
         "x,y\n1.5,2\n#7,7\n3,4",
         "name,x,y\nant,1.5,2\nant,3,4",
@@ -68,6 +69,8 @@ def test_a_time_that_is_not_read_is_named(tmp_path):
     ("text", "sentence"),
     [
         ("0,10,20", "Line 1"),
+        (" ,Label,X,Y\n1,s.tif:7,1,2", "frame 's.tif:7'.* 1 to 6"),
+        (" ,Label,X,Y\n1,clip:b,1,2\n2,clip:z,1,2", "frame 'clip:z'"),
         ("x,y,slice\n1,2,7", "frame '7'.* 1 to 6"),
         (LABELS + "data,clip,a.png,1,,3,4", "Line 4"),
         (LABELS + "data,clip,z.png,1,2,3,4", "frame 'z.png'"),
@@ -79,3 +82,38 @@ def test_a_time_that_is_not_read_is_named(tmp_path):
 def test_what_is_unclear_is_not_guessed_at(tmp_path, text, sentence):
     with pytest.raises(InputError, match=sentence):
         read(tmp_path, text)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        # ImageJ 1.53t's Measure of the pixel (10, 20) in slice 5, with the point tool or a square around it.
+        " ,Label,X,Y,XM,YM,Slice\n1,s.tif:5,10.000,20.000,10,20,5",
+        " ,Label,Area,X,Y,Slice\n1,s.tif:5,0,10.000,20.000,5",
+        " ,Label,XM,YM\n1,s.tif:5,10.500,20.500",
+        " ,Label,Area,X,Y\n1,s.tif:0005-0020-0010:e,9,10.500,20.500",
+        # Other labels.
+        " ,Label,X,Y,XM,YM\n1,clip:e.png,10.5,20.5,10.7,20.5",
+        " ,Label,XM,YM\n1,e.png:0020-0010,10.5,20.5",
+        " ,Label,XM,YM\n1,v.avi:0005-0020-0010:0.16 s,10.5,20.5",
+        " ,Label,XM,YM\n1,s.czi:c:1/2 z:2/3 t:5/6 - s.czi #1,10.5,20.5",
+    ],
+)
+def test_each_of_imagejs_measurements_is_the_same_pixel_of_the_same_frame(tmp_path, text):
+    assert [each.tolist() for each in read(tmp_path, text).queries] == [[[10, 20]], [4], [0]]
+
+
+def test_a_label_that_names_no_frame_is_mentioned(tmp_path):
+    assert "'Label' is not read" in read(tmp_path, " ,Label,X,Y\n1,v.avi:0.16 s,1,2").notes[0]
+
+
+def test_deeplabcuts_points_outside_the_frame_do_not_refuse_the_others(tmp_path):
+    queries, _, notes = read(tmp_path, LABELS + "data,clip,a.png,-1.25,2,39.25,31\ndata,clip,b.png,-0.25,5,70,5")
+    assert queries.positions.tolist() == [[0, 2], [39, 29], [-0.25, 5]]
+    assert notes[0].startswith("Moved 2") and notes[1].startswith("Left out 1")
+
+
+def test_deeplabcuts_table_of_a_larger_video_is_refused(tmp_path):
+    queries = read(tmp_path, LABELS + "data,clip,a.png,1,2,80,60\ndata,clip,b.png,90,5,70,5").queries
+    with pytest.raises(InputError, match=r"\(80, 60\) is outside"):
+        queries.require_inside(np.zeros((30, 40)))
