@@ -14,7 +14,7 @@ from mdflow.commands.predictor import (
 from mdflow.commands.speed import add_speed_argument
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample, spread
-from mdflow.deployment.export import Difference, compare, to_onnx, write_model
+from mdflow.deployment.export import Difference, _longest_side, compare, to_onnx, write_model
 from mdflow.deployment.frame import WHITE
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.errors import InputError
@@ -82,15 +82,19 @@ def run(arguments: argparse.Namespace) -> None:
     difference = compare(network, arguments.out, samples)
     scale = max(difference.largest_flow, 1)
     largest, mean = INTEGER_DIFFERENCES if arguments.int8 else DIFFERENCES
-    if difference.largest > largest * scale or difference.mean > mean * scale:
+    if not (difference.largest <= largest * scale and difference.mean <= mean * scale):  # NaN too
         arguments.out.unlink()
         raise InputError(f"The exported '{name}' differs from PyTorch by {in_words(difference)}.")
     takes = "any size" if arguments.dynamic else f"{size[0]}x{size[1]}"
+    if arguments.dynamic and (longest := _longest_side(network)):
+        takes += f" up to {longest}x{longest}"
     print(
         f"Wrote {arguments.out}, {arguments.out.stat().st_size / 2**20:.1f} MiB: two (1,3,H,W) {arguments.images} RGB"
     )
     print(f"images of {takes} in, (1,2,H,W) float32 flow in pixels out. On {len(samples)} pairs of {arguments.data} it")
     print(f"differs from PyTorch by {in_words(difference)}.")
+    if arguments.dynamic and getattr(network, "coarse_passes", 0) is None:
+        print("It has no coarse pass; to find fast pans from 720p on, export it with --option coarse_passes=1.")
 
 
 def _export_preset(arguments: argparse.Namespace) -> None:

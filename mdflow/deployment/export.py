@@ -2,25 +2,30 @@
 
 import logging
 import warnings
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
-from typing import NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 import numpy as np
 import torch
 from torch import Tensor, nn
-from torch.export import Dim
+from torch.export import Dim, ExportedProgram
 
 from mdflow.data.decoding.pixels import write_bytes
 from mdflow.data.sample import Sample
-from mdflow.deployment.frame import CORE_INPUTS, CORE_OUTPUT, put_in_frame
+from mdflow.deployment import _steps
+from mdflow.deployment.frame import _LONGEST_SIDE, CORE_INPUTS, CORE_OUTPUT, put_in_frame
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError, missing
 from mdflow.inference.predictor import Predictor
+from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.quantized import RoundedConvolution
 from mdflow.ops.padding import Size
+
+if TYPE_CHECKING:
+    from onnx import ModelProto
 
 OPSET = 18  # 16 brought GridSample, 18 is the first that torch's exporter writes itself
 FOLDED = 256  # values: larger constants that can be computed, as the places of all pixels, are when a file is loaded
@@ -63,42 +68,68 @@ def to_onnx(network: FlowNetwork, size: Size, dynamic: bool = False, kind: str =
         raise InputError(f"'{network.name}' has no weights to export; choose another network.")
     if any(isinstance(layer, RoundedConvolution) for layer in network.modules()):
         raise InputError(f"'{network.name}' with these weights is quantised; export it with --int8.")
+    longest = _longest_side(network) if dynamic else None
+    if longest and max(size) > longest:
+        raise InputError(
+            f"With --dynamic '{network.name}' takes sides of up to {longest} px, got {size[0]}x{size[1]}; "
+            "leave out --dynamic."
+        )
     model = traced(network, size, dynamic)
     del model.graph.value_info[:]  # runtimes find the shapes themselves
     for node in model.graph.node:
         node.ClearField("metadata_props")
         node.ClearField("doc_string")
-    onnx.helper.set_model_props(model, network.description())
+    onnx.helper.set_model_props(model, network.description() | ({_LONGEST_SIDE: str(longest)} if longest else {}))
     return put_in_frame(model, network.stride, None if dynamic else size, kind)
+
+
+def _longest_side(network: FlowNetwork) -> int | None:
+    """The limit of its file for any size, in pixels, if it has one."""
+    return cast(LadderFlow, network)._longest_side() if hasattr(network, "_longest_side") else None
 
 
 def traced(network: FlowNetwork, size: Size, dynamic: bool):  # onnx is optional: no type
     """The network alone as an onnx.ModelProto, from CORE_INPUTS, padded to its stride, to CORE_OUTPUT."""
-    from onnxscript.optimizer import fold_constants, optimize_ir
-
     rows, columns = (-(-length // network.stride) for length in size)
     rows, columns = (max(rows, 2), max(columns, 2)) if dynamic else (rows, columns)
     # Multiples of the stride by declaration: the sizes of all levels then follow without a case.
     free = {2: network.stride * Dim("rows", min=2), 3: network.stride * Dim("columns", min=2)}
+    whole = LastFlow(network.cpu()).eval()
     try:
         with torch.no_grad(), without_asides():
-            program = torch.onnx.export(
-                LastFlow(network.cpu()).eval(),
-                tuple(torch.zeros(2, 1, 3, rows * network.stride, columns * network.stride)),
-                input_names=CORE_INPUTS,
-                output_names=[CORE_OUTPUT],
-                opset_version=OPSET,
-                dynamo=True,
-                verbose=False,
-                dynamic_shapes=(free, free) if dynamic else None,
-                optimize=False,
-            )
-            # The optimiser's time grows with the square of the nodes, so the many that are constants go first.
-            fold_constants(program.model, onnx_shape_inference=True, output_size_limit=FOLDED)
-            optimize_ir(program.model, num_iterations=0)
-            optimize_ir(program.model, num_iterations=1, output_size_limit=FOLDED)
+            if dynamic and _longest_side(network):
+                return _by_steps(cast(LadderFlow, network))
+            images = _blank(rows * network.stride, columns * network.stride)
+            shapes = (free, free) if dynamic else None
+            return _exported(whole, CORE_INPUTS, [CORE_OUTPUT], args=images, dynamic_shapes=shapes)
     except Exception as error:  # the exporter wraps whatever its many parts raise
         raise InputError(f"'{network.name}' cannot be exported: {obstacle(error, network)}.") from error
+
+
+def _blank(height: int, width: int) -> tuple[Tensor, ...]:
+    return tuple(torch.zeros(1, 3, height, width) for _ in CORE_INPUTS)
+
+
+def _by_steps(network: LadderFlow) -> "ModelProto":
+    """`traced` of LadderFlow for any size."""
+    # At this size no level has a side of 1 or equals the next, which the exporter would take for a rule.
+    images, step = _blank(72 * network.stride, 136 * network.stride), _steps.Step(network)
+    model = _exported(_steps.captured(LastFlow(_steps.without_steps(network)), images), CORE_INPUTS, [CORE_OUTPUT])
+    programs = {width: _steps.captured(step, step.example(width)) for width in _steps.WIDTHS}
+    steps = {width: _exported(program, _steps.INPUTS, _steps.OUTPUTS) for width, program in programs.items()}
+    return _steps.with_steps(model, steps)
+
+
+def _exported(
+    module: nn.Module | ExportedProgram, inputs: Sequence[str], outputs: Sequence[str], **options: Any
+) -> "ModelProto":
+    """A module's optimised graph, with further options of torch.onnx.export."""
+    from mdflow.deployment._optimizer import optimize  # it needs the extra
+
+    options |= {"input_names": inputs, "output_names": outputs, "opset_version": OPSET}
+    program = torch.onnx.export(module, dynamo=True, verbose=False, optimize=False, **options)
+    assert program is not None
+    optimize(program.model, FOLDED)
     return program.model_proto
 
 

@@ -8,6 +8,7 @@ if TYPE_CHECKING:  # a deployment machine has no PyTorch
 INPUTS = ("image1", "image2")
 CORE_INPUTS, CORE_OUTPUT = ("frame_padded1", "frame_padded2"), "frame_flow"
 WHITE = {"uint8": 255.0, "float": 1.0}  # what stands for 1 in images of a type
+_LONGEST_SIDE = "longest_side"  # in the metadata of a file for any size that has a limit
 
 HEAD = """
 <ir_version: 10, opset_import: ["": {opset}]>
@@ -15,9 +16,10 @@ mdflow ({kind}[1, 3, {height}, {width}] image1, {kind}[1, 3, {height}, {width}] 
     => (float[1, 2, {height}, {width}] flow)
 """
 # TensorRT takes bytes at a Cast alone.
+# Constants are tensors: converters to float16 overlook a value_float, and cv2.dnn reads value_ints as int32.
 ENTRANCE = """
 {{
-    frame_unit = Constant <value_float = {unit}> ()
+    frame_unit = Constant <value = float {{{unit}}}> ()
     frame_floats1 = Cast <to = 1> (image1)
     frame_floats2 = Cast <to = 1> (image2)
     frame_image1 = Mul (frame_floats1, frame_unit)
@@ -27,13 +29,13 @@ ENTRANCE = """
 PADDED = """
     frame_size = Shape <start = 2> (image1)
     frame_negative = Neg (frame_size)
-    frame_stride = Constant <value_ints = [{stride}, {stride}]> ()
+    frame_stride = Constant <value = int64[2] {{{stride}, {stride}}}> ()
     frame_missing = Mod (frame_negative, frame_stride)
-    frame_two = Constant <value_int = 2> ()
+    frame_two = Constant <value = int64[2] {{2, 2}}> ()
     frame_before = Div (frame_missing, frame_two)
     frame_after = Sub (frame_missing, frame_before)
     frame_margins = Concat <axis = 0> (frame_before, frame_after)
-    frame_axes = Constant <value_ints = [2, 3]> ()
+    frame_axes = Constant <value = int64[2] {{2, 3}}> ()
     frame_padded1 = Pad <mode = "edge"> (frame_image1, frame_margins, , frame_axes)
     frame_padded2 = Pad <mode = "edge"> (frame_image2, frame_margins, , frame_axes)
     frame_flow = Network (frame_padded1, frame_padded2)

@@ -1,5 +1,6 @@
 """Using an exported network: flow by ONNX Runtime, on a machine that need not have PyTorch."""
 
+import logging
 import os
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -7,13 +8,15 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from mdflow.data.decoding.arrays import rgb_arrays
-from mdflow.deployment.frame import INPUTS, WHITE
+from mdflow.deployment.frame import _LONGEST_SIDE, INPUTS, WHITE
 from mdflow.errors import InputError, missing
 from mdflow.inference.refiner.refinement import refine
 from mdflow.ops.directions import BothDirections, JudgedDirections, checked
 
 if TYPE_CHECKING:
     from torch import Tensor
+
+_FIVE_LEVELS = 1024  # the longest side for which LadderFlow needs no more
 
 
 class OnnxPredictor:
@@ -34,6 +37,9 @@ class OnnxPredictor:
         self.takes_floats = inputs[INPUTS[0]].type == "tensor(float)"
         height, width = inputs[INPUTS[0]].shape[2:]
         self.size = (height, width) if isinstance(height, int) and isinstance(width, int) else None
+        metadata = self.session.get_modelmeta().custom_metadata_map
+        self._longest = int(metadata.get(_LONGEST_SIDE, 0))
+        self._fixed_levels = metadata.get("network") == "ladderflow" and not self.size and not self._longest
 
     def __call__(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None = None) -> np.ndarray:
         """Flow (H,W,2) float32 in pixels from image1 to image2, (H,W,3) uint8 RGB.
@@ -45,6 +51,7 @@ class OnnxPredictor:
         if image1.shape != image2.shape:
             raise InputError(f"Both images must have the same size, got {image1.shape[:2]} and {image2.shape[:2]}.")
         height, width = image1.shape[:2]
+        self._check_levels(height, width)
         margins = self._margins(height, width)
         around = ((0, 0), (0, 0), *margins)
         planes = [np.pad(_planes(image), around, mode="edge") for image in (image1, image2)]
@@ -64,6 +71,19 @@ class OnnxPredictor:
 
         both = _as_tensors(self.both(_from_tensor(image1), _from_tensor(image2)))
         return JudgedDirections.of(both, image_tensor(image1).cpu(), image_tensor(image2).cpu())
+
+    def _check_levels(self, height: int, width: int) -> None:
+        """Refuse frames for which a file says that it has too few levels; of an older file, warn once."""
+        if 0 < self._longest < max(height, width):
+            raise InputError(
+                f"'{self.path}' takes sides of up to {self._longest} px, got {height}x{width}; "
+                "export it with that --size and without --dynamic."
+            )
+        if self._fixed_levels and max(height, width) > _FIVE_LEVELS:
+            self._fixed_levels = False
+            logging.getLogger(__name__).warning(
+                "'%s' is from an older mdflow and may miss fast motion in frames so large; export it again.", self.path
+            )
 
     def _margins(self, height: int, width: int) -> tuple[tuple[int, int], tuple[int, int]]:
         """How many rows above and below, columns left and right bring an image to the file's size."""

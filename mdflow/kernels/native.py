@@ -113,8 +113,11 @@ def panel() -> int | None:
     """Numbers that the kernels sum at once, in two registers of the processor; None where there are no kernels.
 
     The compiler cannot load a library: what it compiles after a first call from elsewhere has the kernels.
+    torch.jit.trace gets none, because its file has to load without mdflow.
     """
     global known_panel, known_unit
+    if torch.jit.is_tracing():
+        return None
     if known_panel is None and not torch.compiler.is_compiling():
         library = native_library()
         known_panel = None if library is None else library.panel()

@@ -16,6 +16,7 @@ take it minutes.
 import torch
 from torch import Tensor
 
+from mdflow.kernels.banded_correlation import banded_correlation
 from mdflow.kernels.native import require_one_shape
 
 TILE = 8  # pixels of a row in one matrix product; 16 and 32 were slower on two cores
@@ -33,6 +34,10 @@ correlate_tiles_backward = torch.ops.mdflow.correlate_tiles_backward.default
 def tiled_correlation(features1: Tensor, features2: Tensor, radius: int) -> Tensor:
     """All (2·radius+1)² displacements, row-major, as mdflow.ops.correlation.local_correlation; in float32 at least."""
     kind = torch.promote_types(features1.dtype, torch.float32)
+    if torch.jit.is_tracing():  # its file has to load without mdflow's operators
+        steps = range(-radius, radius + 1)
+        square = [(dy, dx) for dy in steps for dx in steps]
+        return banded_correlation(features1.to(kind), features2.to(kind), radius, square)
     return correlate_tiles(features1.to(kind), features2.to(kind), radius).movedim(-1, 1)
 
 

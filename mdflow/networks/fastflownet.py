@@ -171,6 +171,8 @@ class FastFlowNet(FlowNetwork):
         """
         if self.coarse_passes is not None:
             return self.coarse_passes
+        if torch.jit.is_tracing():  # which gives sizes as tensors
+            height, width = int(height), int(width)
         known = isinstance(height, int) and isinstance(width, int) and not self.training
         return 1 + int(math.log2(height * width / LARGE) / 2) if known and height * width >= LARGE else 0
 

@@ -30,11 +30,12 @@ from mdflow.networks.layers import (
 from mdflow.networks.network import Features, FlowNetwork, check_images
 from mdflow.networks.upsampling import ConvexUpsampling
 from mdflow.ops.correlation import LocalCorrelation
-from mdflow.ops.geometry import resize_flow, warp
+from mdflow.ops.geometry import _is_any_size, _vector, resize_flow, warp
 
 QUARTER = 4  # the finest level lies at 1/4 of the frame
 LEVELS = 5  # at least so many levels, the coarsest at 1/64
 WIDEST = 16  # cells along the longer side of the coarsest level: larger frames get more levels
+_EXPORTED_LEVELS = 7  # of a file for any size; those that a frame does not ask for have no effect
 FLOW_UNIT = 8.0  # the decoder sees flows in units of so many cells
 _PULL, _PULL_REACH, _PULL_STEP = (
     0.3,
@@ -132,9 +133,14 @@ class LadderFlow(FlowNetwork):
         """Features of centred images, each level at half the size of the one before."""
         levels = [self.finest_features(images)]
         levels.append(chained(levels[0], self.eighth1, self.eighth2, self.eighth3))
-        while len(levels) < levels_for(max(levels[0].shape[-2:])):
+        count = _EXPORTED_LEVELS if _is_any_size(images) else levels_for(max(levels[0].shape[-2:]))
+        while len(levels) < count:
             levels.append(halved(levels[-1]))
         return levels
+
+    def _longest_side(self) -> int:
+        """The longest side, in pixels, for which a file for any size has enough levels."""
+        return self.shrink * QUARTER * WIDEST << (_EXPORTED_LEVELS - 1)
 
     def estimate(self, features1: Features, features2: Features) -> list[Tensor]:
         """Flows of every step, from the coarsest level to the finest, then one at full resolution."""
@@ -171,12 +177,17 @@ class LadderFlow(FlowNetwork):
         levels = [(self.context_finest, steps) for steps in finest]
         levels += [(self.context, self.coarse_steps)] * (len(features1) - len(finest))
         flows = []
-        for feature1, feature2, (layer, steps) in reversed(list(zip(features1, features2, levels, strict=True))):
+        for number, (layer, steps) in reversed(list(enumerate(levels))):
+            feature1, feature2 = features1[number], features2[number]
             flow, state = handed_on(flow, state, feature1.shape[-2:])
             context = chained(feature1, layer)
             for _ in range(steps):
                 flow, state = self.step(feature1, feature2, context, flow, state)
                 flows.append(flow)
+            if _is_any_size(flow) and number - self.has_fine(features1) >= LEVELS:
+                # As levels_for: a further level counts only if the next finer one is too wide.
+                needed = (_vector(features1[number - 1].shape[-2:], flow).max() > WIDEST).float()
+                flow, state = needed * flow, needed * state
         return flows, state
 
     def start(self, coarsest: Tensor) -> tuple[Tensor, Tensor]:
@@ -227,6 +238,6 @@ def handed_on(flow: Tensor, state: Tensor, size: torch.Size) -> tuple[Tensor, Te
 def halved(features: Tensor) -> Tensor:
     """Features at half the size, sides rounded up."""
     height, width = features.shape[-2:]
-    if height % 2 or width % 2:
-        return F.interpolate(features, (-(-height // 2), -(-width // 2)), mode="bilinear", align_corners=False)
+    if _is_any_size(features) or height % 2 or width % 2:
+        return F.interpolate(features, ((height + 1) // 2, (width + 1) // 2), mode="bilinear", align_corners=False)
     return F.avg_pool2d(features, 2)

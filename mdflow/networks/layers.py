@@ -1,6 +1,5 @@
 """Blocks that several networks share."""
 
-import math
 from collections.abc import Iterable, Sequence
 
 import torch
@@ -12,7 +11,7 @@ from mdflow.kernels.cosines import cosines
 from mdflow.kernels.half import convolve_chain
 from mdflow.kernels.native import require_one_shape, runs_native
 from mdflow.networks.convolution import Convolution, link, takes_float, takes_half
-from mdflow.ops.geometry import _resized, enlarge, warp
+from mdflow.ops.geometry import _is_recorded, _resized, enlarge, warp
 
 HALF = (torch.bfloat16, torch.float16)
 LARGEST = 2**23  # pixels of an enlarged frame; the maps of larger ones would take ten gigabytes and more
@@ -82,13 +81,13 @@ def leaky(x: Tensor, slope: float) -> Tensor:
 
 
 def activated_cost(cost: Tensor) -> Tensor:
-    """LeakyReLU of a cost volume, in place but for one with a gradient, which may be a view."""
-    return F.leaky_relu(cost, 0.1, inplace=not cost.requires_grad)
+    """LeakyReLU of a cost volume, in place but for one with a gradient or in an export, which may be a view."""
+    return F.leaky_relu(cost, 0.1, inplace=not cost.requires_grad and not _is_recorded())
 
 
 def halved(images: Tensor, stride: int) -> Tensor:
     """Images (B,C,H,W) at half of their size, sides rounded up to multiples of a network's stride."""
-    size = [math.ceil(side / 2 / stride) * stride for side in images.shape[-2:]]
+    size = [(side + 2 * stride - 1) // (2 * stride) * stride for side in images.shape[-2:]]
     return _resized(images, size)
 
 
@@ -134,7 +133,7 @@ def shuffle_channels(x: Tensor, groups: int) -> Tensor:
     """
     if groups == 1:
         return x
-    if torch.compiler.is_exporting():
+    if _is_recorded():
         return F.channel_shuffle(x, groups)
     if x.dtype not in HALF:
         # Of channels that are last in memory in half of the time.
@@ -160,6 +159,8 @@ def normalize_features(features1: Tensor, features2: Tensor) -> tuple[Tensor, Te
     square1, square2 = mean_square(centred1), mean_square(centred2)
     typical = (square1.mean(dim=PLACES, keepdim=True) + square2.mean(dim=PLACES, keepdim=True)) / 2
     least = FLAT * typical + 1e-8
+    if torch.compiler.is_exporting():  # 1e-8 is 0 to ONNX Script's optimiser and in float16: blank frames would be NaN
+        least = least.clamp(min=1e-7)
     return centred1 * (square1 + least).rsqrt(), centred2 * (square2 + least).rsqrt()
 
 
@@ -181,7 +182,7 @@ def warp_inside(features2: Tensor, flow12: Tensor, align_corners: bool = True) -
     warped, inside = warp(torch.cat([features2, ones], dim=1), flow12, align_corners=align_corners).split(
         [features2.shape[1], 1], dim=1
     )
-    return warped * (inside > 0.9999).to(warped.dtype)
+    return warped * (1 - inside < 1e-4).to(warped.dtype)  # 0.9999 would be 1 in 16 bits
 
 
 def initialize(module: nn.Module) -> None:

@@ -13,6 +13,7 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from mdflow.errors import InputError
+from mdflow.networks._raft_lookup import PortableLookup
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import Head, check_choice, fine_stages, normalize_features, scaled_frames, subtract_mean
 from mdflow.networks.network import Features, FlowNetwork
@@ -20,7 +21,7 @@ from mdflow.networks.raft_correlation import CORRELATIONS, LEVELS, open_correlat
 from mdflow.networks.raft_encoder import BottleneckBlock, ResidualEncoder
 from mdflow.networks.raft_update import MotionEncoder, UpdateBlock
 from mdflow.networks.upsampling import BORDERS, UPSAMPLING, BilinearUpsampling, ConvexUpsampling
-from mdflow.ops.geometry import coordinate_grid, resize_flow
+from mdflow.ops.geometry import _is_recorded, coordinate_grid, resize_flow
 
 FACTOR = 8  # its maps are at 1/8 of the image
 PREPROCESSING = ("symmetric", "centred")
@@ -216,6 +217,8 @@ class RAFT(FlowNetwork):
         if flow is None:
             # In float32 also under autocast: half precision would round 10 px to 0.04 px.
             flow = torch.zeros_like(features1[0][:, :2], dtype=torch.float32)
+            if torch.compiler.is_exporting():  # cv2.dnn cannot convolve a constant
+                flow = 0 * features1[0][:, :2]
         hidden, context = self.context(features1[1]).tensor_split([self.hidden], dim=1)
         refine = Refinement(self, features1[0], features2[0], F.relu(context), self.correlation, iterations)
         hidden = torch.tanh(hidden)
@@ -244,11 +247,16 @@ class Refinement:
     ) -> None:
         self.update, self.terms = network.update, network.update.prepare(context)
         options = network.radius, network.align_corners, lookups
-        self.lookup = open_correlation(correlation, features1, features2, *options)
         self.origin = coordinate_grid(*features1.shape[-2:], features1.device)
+        self._portable = None
+        if _is_recorded() and network.align_corners:
+            self._portable = PortableLookup(features1, features2, network.radius)
+        else:
+            self.lookup = open_correlation(correlation, features1, features2, *options)
 
     def __call__(self, hidden: Tensor, flow: Tensor) -> tuple[Tensor, Tensor]:
-        return self.update(hidden, self.terms, self.lookup(self.origin + flow), flow)
+        cost = self._portable(flow) if self._portable else self.lookup(self.origin + flow)
+        return self.update(hidden, self.terms, cost, flow)
 
 
 class UncertaintyHead(nn.Module):

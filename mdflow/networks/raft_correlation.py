@@ -14,7 +14,7 @@ from torch.utils.checkpoint import checkpoint
 
 from mdflow.kernels.windows import has_windows, pack, windows
 from mdflow.networks.raft_windows import window_costs
-from mdflow.ops.geometry import sample
+from mdflow.ops.geometry import _is_recorded, sample
 
 LEVELS = 4
 CORRELATIONS = ("fastest", "all_pairs", "on_demand")
@@ -70,7 +70,9 @@ def open_correlation(
     choice: str, features1: Tensor, features2: Tensor, radius: int, align_corners: bool, lookups: int
 ) -> AllPairs | OnDemand:
     """The costs of features1 with features2 (B,C,h,w) by one of CORRELATIONS, for about so many lookups."""
-    if choice == "fastest":
+    if _is_recorded():  # the shapes within OnDemand depend on the flow
+        choice = "all_pairs"
+    elif choice == "fastest":
         many = features1.shape[-2] * features1.shape[-1] > ALL_PAIRS * lookups
         choice = "on_demand" if many or has_kernel(features2, radius, align_corners) else "all_pairs"
     return {"all_pairs": AllPairs, "on_demand": OnDemand}[choice](features1, features2, radius, align_corners)

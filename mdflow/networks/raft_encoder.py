@@ -20,8 +20,10 @@ class InstanceNorm(nn.Module):
     """nn.InstanceNorm2d, but a single image's channels stay last: its statistics are those of a batch of one."""
 
     def forward(self, x: Tensor) -> Tensor:
-        # A single pixel, which is its own mean, is refused by PyTorch; an export of any size has no such.
-        if not torch.compiler.is_exporting() and x.shape[-2:].numel() == 1:
+        if torch.compiler.is_exporting():  # one operator, whose sums a runtime keeps in float32
+            return F.instance_norm(x, eps=EPSILON)
+        # A single pixel, which is its own mean, is refused by PyTorch.
+        if x.shape[-2] * x.shape[-1] == 1:
             return torch.zeros_like(x)
         if len(x) == 1:
             return F.batch_norm(x, None, None, training=True, eps=EPSILON)
@@ -147,7 +149,8 @@ class ResidualEncoder(nn.Module):
         self.apply(initialize)
 
     def forward(self, image: Tensor) -> Tensor:
-        if self.by_image and image.device.type == "cpu" and len(image) > 1 and not self.has_kernels(image):
+        by_image = self.by_image and not torch.compiler.is_exporting()
+        if by_image and image.device.type == "cpu" and len(image) > 1 and not self.has_kernels(image):
             return torch.cat([self(one) for one in image.split(1)])
         x = normalized(self.conv1, self.norm1, image)
         return self.conv2(self.layer3(self.layer2(self.layer1(x))))

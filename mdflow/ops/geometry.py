@@ -7,6 +7,7 @@ import torch.nn.functional as F
 from torch import Tensor
 
 FEW_CHANNELS = 16  # up to so many an exported sampling is no faster as a table of rows
+_MARGIN = 2  # pixels around a gathered map: both neighbours of a point far outside are read there
 _CUDA_FACTOR = 16  # CUDA's antialiasing keeps its filter in shared memory, which a factor near 100 exceeds
 
 
@@ -35,7 +36,7 @@ def sample(image: Tensor, points: Tensor, padding: str = "zeros", align_corners:
     height, width = image.shape[-2:]
     scale = _constant([2 / max(width - 1, 1), 2 / max(height - 1, 1)], points).view(1, 2, 1, 1)
     if torch.compiler.is_exporting() and image.shape[1] > FEW_CHANNELS:
-        size = points.new_tensor([width, height]).view(1, 2, 1, 1)
+        size = _vector([width, height], points).view(1, 2, 1, 1)
         return gathered_sampling(image, points if align_corners else (points * scale * size - 1) / 2, padding)
     grid = (points * scale - 1).permute(0, 2, 3, 1)
     return F.grid_sample(image, grid, padding_mode=padding, align_corners=align_corners)
@@ -46,23 +47,7 @@ def gathered_sampling(image: Tensor, points: Tensor, padding: str) -> Tensor:
 
     ONNX Runtime copies rows of 32 or 64 channels in a half or a quarter of the time that its GridSample takes.
     """
-    batch, channels, height, width = image.shape
-    last = points.new_tensor([width - 1, height - 1]).view(1, 2, 1, 1)
-    if padding == "border":
-        points = points.clamp(min=0).minimum(last)
-    table = image.permute(0, 2, 3, 1).reshape(batch * height * width, channels)
-    first = torch.arange(batch, device=image.device).view(batch, 1, 1) * (height * width)
-    corner = points.floor()
-    total = 0
-    for step in ((0, 0), (1, 0), (0, 1), (1, 1)):
-        pixel = corner + points.new_tensor(step).view(1, 2, 1, 1)
-        share = (1 - (points - pixel).abs()).prod(dim=1)
-        nearest = pixel.clamp(min=0).minimum(last)
-        share = share * (pixel == nearest).all(dim=1)
-        x, y = nearest.long().unbind(dim=1)
-        index = (first + y * width + x).flatten()
-        total = total + table.index_select(0, index) * share.reshape(-1, 1)
-    return total.reshape(batch, *points.shape[-2:], channels).permute(0, 3, 1, 2)
+    return _gathered(image, 0, points, padding)
 
 
 def warp(
@@ -77,6 +62,13 @@ def warp(
     `origin` (B,2) is the place of flow12's first pixel in image2, for the full-image warping of crops
     (SMURF, Stone et al. 2021, section 3.3): a crop's loss then looks at the whole second frame.
     """
+    if torch.compiler.is_exporting() and origin is None and padding != "reflection":
+        pixels = coordinate_grid(flow12.shape[2], flow12.shape[3], flow12.device, torch.long)
+        last = _vector([image2.shape[3] - 1, image2.shape[2] - 1], flow12).view(1, 2, 1, 1)
+        if not align_corners:
+            shift = (pixels + flow12) * (last.clamp(max=1) / last.clamp(min=1))
+            return _gathered(image2, pixels, flow12 + shift - 0.5, padding)
+        return _gathered(image2, pixels, flow12 * last.clamp(max=1), padding)  # grid_sample never leaves a side of 1
     return sample(image2, target_points(flow12, origin), padding, align_corners)
 
 
@@ -94,7 +86,7 @@ def resize_flow(flow: Tensor, size: tuple[int, int]) -> Tensor:
         return flow
     scale = _constant([size[1] / width, size[0] / height], flow).view(1, 2, 1, 1)
     factor = size[1] // width
-    if tuple(size) == (height * factor, width * factor):
+    if not _is_any_size(flow) and tuple(size) == (height * factor, width * factor):
         return enlarge(flow * scale, factor)
     shrinks = size[0] < height or size[1] < width
     # With two channels last in memory the interpolation takes four times as long.
@@ -157,12 +149,14 @@ def range_map(flow21: Tensor) -> Tensor:
 def _constant(values: Sequence[float], like: Tensor) -> Tensor:
     """like.new_tensor(values) of a few numbers. A GPU fills them in: a copy from the host waits for all queued work."""
     if like.device.type == "cpu" or torch.compiler.is_compiling():
-        return like.new_tensor(values)
+        return _vector(values, like)
     return torch.stack([like.new_full((), value) for value in values])
 
 
 def _resized(image: Tensor, size: Sequence[int], antialias: bool = True) -> Tensor:
     """F.interpolate's bilinear (B,C,*size) of an image, also by large factors on CUDA and with a gradient on MPS."""
+    if torch.compiler.is_exporting():
+        return _antialiased(image, size) if antialias else F.interpolate(image, size, mode="bilinear")
     factor = max(image.shape[-2] / size[0], image.shape[-1] / size[1])
     if not antialias or image.device.type == "cpu" or (image.is_cuda and factor <= _CUDA_FACTOR):
         return F.interpolate(image, size, mode="bilinear", align_corners=False, antialias=antialias)
@@ -182,3 +176,85 @@ def _triangle_filter(old: int, new: int, like: Tensor) -> Tensor:
     sources, targets = (torch.arange(count, device=like.device, dtype=like.dtype) + 0.5 for count in (old, new))
     shares = (1 - (sources - targets[:, None] * (old / new)).abs() / max(old / new, 1)).clamp(min=0)
     return shares / shares.sum(dim=1, keepdim=True)
+
+
+def _is_recorded() -> bool:
+    """Whether the operations go into a file, by torch.export or torch.jit.trace."""
+    return torch.compiler.is_exporting() or torch.jit.is_tracing()
+
+
+def _is_any_size(maps: Tensor) -> bool:
+    """Whether maps are being exported for frames of any size, so that no branch may depend on theirs."""
+    if not torch.compiler.is_exporting():
+        return False
+    from torch.fx.experimental.symbolic_shapes import has_static_value  # it loads SymPy
+
+    return not has_static_value(maps.shape[-1])
+
+
+def _vector(values: Sequence[float], like: Tensor) -> Tensor:
+    """like.new_tensor(values), which would fix sizes that an export or a trace leaves open."""
+    if any(isinstance(value, torch.SymInt | torch.SymFloat | Tensor) for value in values):
+        return torch.cat([like.new_full((1,), value) for value in values])
+    return like.new_tensor(values)
+
+
+def _quotient(integers: Tensor, divisor: Tensor) -> Tensor:
+    """Rounded towards zero. The exporter's own divisions pass through floats, or booleans that cv2.dnn refuses."""
+    exact = torch.div(integers, divisor, rounding_mode="trunc")
+    if torch.compiler.is_exporting() and torch.onnx.is_in_onnx_export():
+        operator = torch._dynamo.dont_skip_tracing(torch.onnx.ops.symbolic)
+        return operator("Div", (integers, divisor), dtype=exact.dtype, shape=exact.shape)
+    return exact
+
+
+def _gathered(image: Tensor, pixels: Tensor | int, offsets: Tensor, padding: str) -> Tensor:
+    """Bilinear values (B,C,h,w) of image (B,C,H,W) at integer pixels (1,2,h,w) plus offsets (B,2,h,w), both (x, y).
+
+    A runtime may compute all floats in 16 bits. In column 300 float16 has steps of 0.25 px and bfloat16 of 2 px, so
+    an offset is never added to a coordinate: its whole part goes into an index, and only its fraction stays a float.
+    """
+    batch, channels, height, width = image.shape
+    rows, columns = height + 2 * _MARGIN, width + 2 * _MARGIN
+    padded = F.pad(image, (_MARGIN,) * 4, mode="replicate" if padding == "border" else "constant")
+    table = padded.permute(0, 2, 3, 1).reshape(-1, channels)
+    whole = offsets.floor()
+    corner = whole.long() + (pixels + _MARGIN)
+    last = _vector([columns - 2, rows - 2], corner).view(1, 2, 1, 1)
+    corner = corner.maximum(corner.new_tensor([0, 0]).view(1, 2, 1, 1)).minimum(last)  # TensorRT clips floats alone
+    first = torch.arange(batch, device=image.device).view(batch, 1, 1, 1) * (rows * columns)
+    index = (first + corner[:, 1:] * columns + corner[:, :1]).flatten()
+    fraction = offsets - whole
+    right, down = fraction[:, :1].reshape(-1, 1), fraction[:, 1:].reshape(-1, 1)
+    upper, lower = (
+        _lerp(table.index_select(0, left), table.index_select(0, left + 1), right) for left in (index, index + columns)
+    )
+    return _lerp(upper, lower, down).reshape(batch, *offsets.shape[-2:], channels).permute(0, 3, 1, 2)
+
+
+def _lerp(start: Tensor, end: Tensor, weight: Tensor) -> Tensor:
+    """torch.lerp in three operators. Between equal values it is exact in every precision."""
+    return start + weight * (end - start)
+
+
+def _antialiased(image: Tensor, size: Sequence[int]) -> Tensor:
+    """F.interpolate's antialiased bilinear (B,C,*size), without that attribute of Resize, which TensorRT lacks."""
+    for length in size:
+        image = _resized_rows(image, length).transpose(2, 3)
+    return image
+
+
+def _resized_rows(image: Tensor, new: int) -> Tensor:
+    """Image (B,C,H,W) with `new` rows, each the mean of old ones under a triangle."""
+    batch, channels, old, width = image.shape
+    # Lengths are in units of 1 / (2·new) old rows, in which all are integers.
+    reach = 2 * torch.sym_max(old, new)
+    taps = (reach + new - 1) // new
+    centres = (2 * torch.arange(new, device=image.device)[:, None] + 1) * old
+    sources = _quotient(centres - reach + new, _vector([2 * new], centres)) + torch.arange(taps, device=image.device)
+    inside = ((sources >= 0) & (sources < old)).long()
+    distances = ((2 * sources + 1) * new - centres).to(image.dtype).abs()  # cv2.dnn has no Abs of integers
+    shares = (1 - distances / reach).relu() * inside
+    shares = shares / shares.sum(dim=1, keepdim=True)
+    rows = image.index_select(2, (sources * inside).flatten()).reshape(batch * channels, new, taps, width)
+    return (rows * shares[..., None]).sum(dim=2).reshape(batch, channels, new, width)

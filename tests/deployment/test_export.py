@@ -68,6 +68,10 @@ def test_the_file_gives_the_flow_of_pytorch_at_an_odd_size(exported, scenes):
     assert OnnxPredictor(path)(scenes[0].image1, scenes[0].image2).shape == (*SIZE, 2)
 
 
+def test_fastflownet_gives_its_flow_in_every_runtime(exported, check_runtimes):
+    check_runtimes(*exported[:2], SIZE)
+
+
 def test_a_file_needs_nothing_but_standard_operators(exported):
     _, model, _ = exported
     assert {node.domain for node in model.graph.node} == {""}

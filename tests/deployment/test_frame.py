@@ -57,3 +57,13 @@ def test_a_file_for_any_size_takes_every_size(tmp_path):
 def test_a_file_for_one_size_refuses_larger_images(tmp_path):
     with pytest.raises(InputError, match="takes images of up to 16x16"):
         OnnxPredictor(framed(tmp_path / "m.onnx", (16, 16)))(*np.zeros((2, 17, 16, 3), np.uint8))
+
+
+def test_an_older_ladderflow_for_any_size_runs_large_frames_with_one_warning(tmp_path, caplog):
+    model = onnx.load(framed(tmp_path / "m.onnx", None))
+    onnx.helper.set_model_props(model, {"network": "ladderflow"})
+    onnx.save(model, tmp_path / "m.onnx")
+    predictor = OnnxPredictor(tmp_path / "m.onnx")
+    for width, warnings in ((1024, 0), (1920, 1), (1920, 1)):
+        predictor(*np.zeros((2, 8, width, 3), np.uint8))
+        assert caplog.text.count("export it again") == warnings

@@ -1,0 +1,175 @@
+"""A network in each runtime that takes its exported or traced file: time on one core, and distance from its own flow.
+
+python -m benchmarks.runtimes [--network NAME[=FILE]] [--option KEY=VALUE] [--size 448x1024 1080x1920] [--runs 3]
+
+It needs the extra export, OpenVINO and OpenCV 5. The frames are a synthetic scene of seed 0.
+"""
+
+import argparse
+import io
+import statistics
+import sys
+import time
+import warnings
+from collections.abc import Callable, Iterator
+from functools import partial
+
+import cv2
+import numpy as np
+import onnx
+import onnxruntime
+import torch
+from onnxruntime.transformers.float16 import convert_float_to_float16
+
+from benchmarks.timing import machine
+from mdflow.commands.predictor import name_and_checkpoint, open_weights, parse_size
+from mdflow.data.datasets.synthetic import Synthetic
+from mdflow.deployment.export import to_onnx
+from mdflow.networks.network import FlowNetwork
+from mdflow.ops.padding import Size, pad
+from mdflow.reports.tables import text_table
+
+Images = dict[str, np.ndarray]  # a file's two inputs, in bytes
+Run = Callable[[Images], np.ndarray]
+
+
+def by_onnx_runtime(model: onnx.ModelProto, optimize: bool = True) -> Run:
+    """On the CPU."""
+    options = onnxruntime.SessionOptions()
+    options.intra_op_num_threads, options.log_severity_level = 1, 3
+    if not optimize:
+        options.graph_optimization_level = onnxruntime.GraphOptimizationLevel.ORT_DISABLE_ALL
+    session = onnxruntime.InferenceSession(model.SerializeToString(), options, ["CPUExecutionProvider"])
+    return lambda images: session.run(None, images)[0]
+
+
+def converted_to_float16(model: onnx.ModelProto) -> Run:
+    """On a CPU, ONNX Runtime still computes most of such a file in float32."""
+    return by_onnx_runtime(convert_float_to_float16(model, keep_io_types=True))
+
+
+def rounded_to_float16(model: onnx.ModelProto) -> Run:
+    """Every weight and every node's result is rounded, as on a GPU that keeps nothing in float32."""
+    model = onnx.shape_inference.infer_shapes(model)
+    graph, single, half = model.graph, onnx.TensorProto.FLOAT, onnx.TensorProto.FLOAT16
+    floats = {one.name for one in graph.value_info if one.type.tensor_type.elem_type == single}
+    floats |= {one.name for one in graph.initializer if one.data_type == single}
+    nodes, rounded = [], set()
+    for node in graph.node:
+        for name in sorted(floats.intersection(node.input) - rounded):
+            nodes.append(onnx.helper.make_node("Cast", [name], [f"{name}/16"], to=half))
+            nodes.append(onnx.helper.make_node("Cast", [f"{name}/16"], [f"{name}/32"], to=single))
+            rounded.add(name)
+        node.input[:] = [f"{name}/32" if name in floats else name for name in node.input]
+        nodes.append(node)
+    del graph.node[:]
+    graph.node.extend(nodes)
+    return by_onnx_runtime(model, optimize=False)
+
+
+def by_opencv(model: onnx.ModelProto) -> Run:
+    """By cv2.dnn."""
+    net = cv2.dnn.readNetFromONNX(np.frombuffer(model.SerializeToString(), np.uint8))
+
+    def run(images: Images) -> np.ndarray:
+        for name, image in images.items():
+            net.setInput(image, name)
+        return net.forward()
+
+    return run
+
+
+def by_openvino(model: onnx.ModelProto, precision: str = "f32") -> Run:
+    """With AVX-512 but no bfloat16 of its own, a processor emulates it; without AVX-512 it takes float32."""
+    sys.modules.setdefault("openvino_telemetry", None)  # type: ignore[arg-type]  # no usage reports are sent
+    import openvino
+
+    core, settings = openvino.Core(), {"INFERENCE_PRECISION_HINT": precision, "INFERENCE_NUM_THREADS": 1}
+    compiled = core.compile_model(core.read_model(model.SerializeToString()), "CPU", settings)
+    return lambda images: compiled(images)[0]
+
+
+def by_pytorch(module: torch.nn.Module, stride: int) -> Run:
+    """A network or its trace, on images that are padded as an ONNX file pads them."""
+
+    @torch.no_grad()
+    def run(images: Images) -> np.ndarray:
+        fit = pad(images["image1"].shape[2:], stride)
+        return fit.undo(module(*(fit.apply(torch.from_numpy(one) / 255) for one in images.values()))[-1]).numpy()
+
+    return run
+
+
+def trace(network: FlowNetwork, size: Size) -> torch.jit.ScriptModule:
+    """The network traced on noise, saved and loaded again."""
+    example, file = tuple(pad(size, network.stride).apply(torch.rand(1, 3, *size)) for _ in range(2)), io.BytesIO()
+    with warnings.catch_warnings(action="ignore"):
+        torch.jit.save(torch.jit.trace(network, example, strict=False, check_trace=False), file)
+        return torch.jit.load(io.BytesIO(file.getvalue()))
+
+
+FLOAT32: dict[str, Callable[..., Run]] = {
+    "ONNX Runtime": by_onnx_runtime,
+    "cv2.dnn": by_opencv,
+    "OpenVINO": by_openvino,
+}
+HALF: dict[str, Callable[..., Run]] = {
+    "ONNX Runtime, converted to float16": converted_to_float16,
+    "every value rounded to float16": rounded_to_float16,
+    "OpenVINO, bfloat16": partial(by_openvino, precision="bf16"),
+}
+
+
+def inputs(*frames: np.ndarray) -> Images:
+    """Two frames (H,W,3) as a file takes them."""
+    return {f"image{number}": one.transpose(2, 0, 1)[None].copy() for number, one in enumerate(frames, 1)}
+
+
+def distance(flow: np.ndarray, other: np.ndarray | float) -> float:
+    """The mean end-point distance of flows (1,2,H,W)."""
+    return float(np.linalg.norm(flow - other, axis=1).mean())
+
+
+def milliseconds(run: Run, images: Images, runs: int) -> str:
+    """Processor time: the median, the least and the most."""
+    times = []
+    for _ in range(runs):
+        start = time.process_time()
+        run(images)
+        times.append(1000 * (time.process_time() - start))
+    return f"{statistics.median(times):.0f} ({min(times):.0f} to {max(times):.0f})"
+
+
+@torch.no_grad()
+def rows(network: FlowNetwork, size: Size, runs: int) -> Iterator[list[str]]:
+    """Runtime, time and distance. The forms in 16 bits are not timed, because most processors only emulate them."""
+    scene = Synthetic(length=1, size=size, seed=0, texture_count=4)[0]
+    images, own = inputs(scene.image1, scene.image2), by_pytorch(network, network.stride)
+    expected, model = own(images), to_onnx(network, size)
+    yield [f"mdflow, a flow of {distance(expected, 0):.1f} px", milliseconds(own, images, runs), ""]
+    ways = FLOAT32 | {"TorchScript": lambda _: by_pytorch(trace(network, size), network.stride)} | HALF
+    for name, way in ways.items():
+        run = way(model)
+        off = distance(run(images), expected)
+        yield [name, "" if name in HALF else milliseconds(run, images, runs), f"{off:.2g}"]
+
+
+def main() -> None:
+    """Print a table for each size."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--network", default="fastflownet")
+    parser.add_argument("--option", action="append", default=[])
+    parser.add_argument("--size", type=parse_size, nargs="+", default=[(448, 1024), (1080, 1920)])
+    parser.add_argument("--runs", type=int, default=3)
+    arguments = parser.parse_args()
+    torch.set_num_threads(1)
+    cv2.setNumThreads(1)
+    network = open_weights(*name_and_checkpoint(arguments.network, None), arguments.option)
+    print(machine())
+    for height, width in arguments.size:
+        found = list(rows(network, (height, width), arguments.runs))
+        print(text_table([f"{height}x{width}", "ms", "px off"], found, left=1), flush=True)
+
+
+if __name__ == "__main__":
+    main()
