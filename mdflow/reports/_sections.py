@@ -62,7 +62,7 @@ def line_of(turn: str, curve: Curve, begin: int, key: str) -> Line:
 
 def totals(curve: Curve) -> Curve:
     """The sum of the loss terms of each step."""
-    return {step: {"loss": sum(terms.values())} for step, terms in curve.items()}
+    return {step: {"loss": sum(terms.values()) - terms.get("learning_rate", 0)} for step, terms in curve.items()}
 
 
 def pictures(dataset: Dataset, before: FlowNetwork, after: FlowNetwork) -> list[str]:

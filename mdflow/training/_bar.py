@@ -1,17 +1,14 @@
 """How far a training is: a bar in a terminal, plain lines in a log file."""
 
 import sys
-from collections import deque
 from typing import Any
 
 from tqdm import tqdm
 
-from mdflow.training._clock import TIMED
-
 LINE_EVERY = 30.0  # seconds
 
 
-def progress_bar(stage: str, start: int, steps: int | None, shown: bool) -> tqdm:
+def progress_bar(stage: str, start: int, steps: int | None, shown: bool) -> "Bar":
     """The bar of a stage from step `start` on; its `total` may be set later."""
     if not shown or sys.stderr is None or sys.stderr.isatty():
         return Bar(total=steps, initial=start, desc=stage, disable=not shown or sys.stderr is None)
@@ -21,26 +18,12 @@ def progress_bar(stage: str, start: int, steps: int | None, shown: bool) -> tqdm
 class Bar(tqdm):
     """Steps that the clock plans are turned back into time at the clock's own pace, so that they fit the minutes."""
 
-    def __init__(self, total: int | None, **options: Any) -> None:
-        self.is_planned = total is None
-        self.times: deque[float] = deque(maxlen=TIMED)
-        super().__init__(total=total, **options)
-
-    def update(self, n: float | None = 1) -> bool | None:
-        """Count a step. It is timed after it is shown, since the total is still that of the step before."""
-        shown = super().update(n)
-        if self.is_planned and not self.disable:
-            self.times.append(self.format_dict["elapsed"])
-        return shown
-
-    def pace(self) -> float:
-        """The seconds of a planned step; 0 where there is no plan."""
-        return (self.times[-1] - self.times[0]) / (len(self.times) - 1) if len(self.times) > 1 else 0
+    pace = 0.0  # the seconds of a planned step; 0 where there is no plan
 
     @property
     def format_dict(self) -> Any:
         """What tqdm shows."""
-        return {**super().format_dict, "rate": 1 / self.pace()} if self.pace() else super().format_dict
+        return {**super().format_dict, "rate": 1 / self.pace} if self.pace else super().format_dict
 
 
 class Lines(Bar):
@@ -54,7 +37,7 @@ class Lines(Bar):
             self.written, seconds, done = self.n, self.format_dict["elapsed"], self.n - self.initial
             parts = [f"{self.format_interval(seconds)} so far"]
             if self.total and done and self.n < self.total:
-                pace = self.pace() or seconds / done
+                pace = self.pace or seconds / done
                 parts.append(f"{self.format_interval(pace * (self.total - self.n))} left")
             if self.postfix:
                 parts.append(self.postfix)

@@ -3,7 +3,6 @@
 import copy
 import time
 from collections import deque
-from collections.abc import Callable
 
 import torch
 
@@ -18,6 +17,7 @@ from mdflow.training.runs.folder import RunFolder
 UNKNOWN = 10**12  # the steps of a stage before one has been timed: more than any checkpoint has
 TIMED = 100  # the last steps, which say how long the next ones take
 OVERHEAD = 0.2  # the largest share of the minutes that a slow start may take from training, and so may the end
+ASSURED = 0.5  # the share of its planned time that a stage gets, however late those before it have ended
 
 
 class Clock:
@@ -49,34 +49,18 @@ class Clock:
         """Give a stage a share of what is left, unless it has its time; the seconds to go."""
         if stage not in self.ends:
             self._go_on()
+            planned = self.seconds - sum(self.ends[one] - self.starts[one] for one in self.starts)
             self.starts[stage] = now = self.now()
-            self.ends[stage] = now + share * (self.seconds - now)
+            self.ends[stage] = now + share * max(self.seconds - now, ASSURED * planned)
         elif self.added and stage == list(self.ends)[-1]:
             self.ends[stage] = max(self.ends[stage], self.stopped_at or 0) + share * self.added
             self.done.pop(stage, None)
             self.added = 0
         return self.ends[stage] - self.now()
 
-    def plan(self, stage: str) -> tuple[int, Callable[[int], int] | None]:
+    def plan(self, stage: str) -> tuple[int, "Pace | None"]:
         """The `steps` and `replan` of mdflow.training.loop.train for a stage that was allotted its time."""
-        if stage in self.done:
-            return self.done[stage], None
-        times: deque[float] = deque(maxlen=TIMED)
-
-        def replan(finished: int) -> int:
-            self._go_on()  # the first step has made the pseudo-labels again
-            times.append(now := self.now())
-            left = max(self.ends[stage] - now, 0)
-            if len(times) == 1:  # the first step also starts the loader, and says nothing of the pace
-                more = UNKNOWN if left else 0
-            else:
-                more = int(left * (len(times) - 1) / max(now - times[0], 1e-9))
-            steps = ranks.from_first(finished + more)
-            if steps == finished:
-                self.done[stage] = steps
-            return steps
-
-        return UNKNOWN, replan
+        return (self.done[stage], None) if stage in self.done else (UNKNOWN, Pace(self, stage))
 
     def _go_on(self) -> None:
         if self.stopped_at is not None:
@@ -85,6 +69,31 @@ class Clock:
     def _note(self) -> None:
         stages = {"starts": self.starts, "ends": self.ends, "done": self.done}
         write_note(self.path, {"seconds": self.now(), "added": self.added, **stages})
+
+
+class Pace:
+    """Gives a stage's steps anew after each. `elapsed`: the share of its time that is over; `seconds`: of a step."""
+
+    def __init__(self, clock: Clock, stage: str) -> None:
+        self.clock, self.stage, self.seconds = clock, stage, 0.0
+        self.times: deque[float] = deque(maxlen=TIMED)
+        self.start = clock.starts.get(stage, 0) if clock.stopped_at else clock.now()
+        self.elapsed = ranks.from_first(self.share_at(clock.stopped_at or self.start))
+
+    def share_at(self, now: float) -> float:
+        """How much of the stage is over at a time of the clock."""
+        return min(max(now - self.start, 0) / max(self.clock.ends[self.stage] - self.start, 1e-9), 1)
+
+    def __call__(self, finished: int) -> int:
+        self.clock._go_on()  # not before, since the first step also starts the loader
+        self.times.append(now := self.clock.now())
+        left = max(self.clock.ends[self.stage] - now, 0)
+        self.seconds = (now - self.times[0]) / max(len(self.times) - 1, 1)
+        more = int(left / self.seconds) if self.seconds else UNKNOWN if left else 0
+        steps, self.elapsed = ranks.from_first((finished + more, self.share_at(now)))
+        if steps == finished:
+            self.clock.done[self.stage] = steps
+        return steps
 
 
 def compile_kernels() -> None:

@@ -21,14 +21,15 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.stopping import Stopped, stop_signal
 from mdflow.training._bar import progress_bar
-from mdflow.training._clock import UNKNOWN
+from mdflow.training._clock import UNKNOWN, Pace
 from mdflow.training.async_steps import TwinStep, learn_overlapped, overlapping
 from mdflow.training.devices import _training_modes, pick_device, precision, same_bits, to_device
 from mdflow.training.optimiser import (
+    _set_rate_at,
     descend,  # noqa: F401 (imported from here too)
     make_optimiser,
     put_back,
-    set_rate,
+    set_rate,  # noqa: F401
     statistics_of,
     total,
     update,
@@ -38,6 +39,7 @@ from mdflow.training.runs.watch import Watch
 from mdflow.training.unsupervised import _PHOTOMETRIC
 
 LOG_EVERY = 20
+_FIRST_RATE = 0.1  # the share of the rate at which a warm-up by the clock begins
 _SAVE_EVERY = 30.0  # seconds, unless saving would then take more than ...
 _SAVING = 0.05  # ... this share of the time
 
@@ -68,7 +70,7 @@ def train(
     with the same config it ends with the same weights as a run that was never stopped.
     A step whose loss or gradient is not finite changes nothing; many in a row raise InputError. SIGTERM, SIGHUP or
     Ctrl+C saves after the step at hand and raises mdflow.system.stopping.Stopped.
-    replan(finished) gives the number of steps anew after each; the learning rate follows it.
+    replan(finished) gives the number of steps anew after each; the learning rate follows them, or a clock's time.
     With `twin_step`, and where lanes are open, steps overlap (mdflow.training.async_steps); then no two runs are the
     same.
     An `optimiser` takes the place of the config's kind; the rate is still the config's.
@@ -91,14 +93,17 @@ def train(
     ):
         finished = start
         while finished < steps:
-            number = finished
-            set_rate(optimiser, config.optimiser, number, steps)
+            number, progress, done = finished, finished / steps, (finished + 1) / steps
+            if isinstance(replan, Pace):
+                progress, done = replan.elapsed, max(replan.elapsed, _FIRST_RATE * config.optimiser.warm_up)
+                bar.pace = replan.seconds
+            _set_rate_at(optimiser, config.optimiser, done)
             if overlap:
                 batch, terms, learned = learn_overlapped(overlap, optimiser, config.optimiser.clip)
             else:
                 batch = next(batches)  # before the seed: a loader that starts draws a number
                 torch.manual_seed(config.seed * 1_000_003 + number)
-                terms, learned = learn(learner, partial(step, batch, number / steps), optimiser, config, device)
+                terms, learned = learn(learner, partial(step, batch, progress), optimiser, config, device)
             if learned:
                 average.update(learner, number)
             watch.step(number, learned, batch, average.network)
@@ -109,7 +114,7 @@ def train(
                 steps = watch.steps = replan(finished)
                 bar.total = None if steps == finished + UNKNOWN else steps
             if number % LOG_EVERY == 0 or finished == steps:
-                report(bar, folder, stage, number, terms)
+                report(bar, folder, stage, number, terms, learning_rate=optimiser.param_groups[0]["lr"])
             if is_due(config.score_every, finished, steps):
                 figures = state.judge(examine, finished, picture=is_due(config.panel_every, finished, steps))
                 if _warns:
@@ -152,11 +157,11 @@ def learn(
     return terms, moved
 
 
-def report(bar: tqdm, folder: RunFolder, stage: str, number: int, terms: dict[str, Tensor]) -> None:
-    """The terms of a step to the log, their sum to the progress bar."""
+def report(bar: tqdm, folder: RunFolder, stage: str, number: int, terms: dict[str, Tensor], **others: float) -> None:
+    """The terms of a step and `others` to the log, the terms' sum to the progress bar."""
     figures = {name: float(ranks.mean(value.detach())) for name, value in terms.items()}
     bar.set_postfix(loss=f"{sum(figures.values()):.3f}", refresh=False)
-    folder.log(stage, number, figures)
+    folder.log(stage, number, figures | others)
 
 
 class Average:

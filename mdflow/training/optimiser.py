@@ -34,7 +34,10 @@ def set_rate(optimiser: torch.optim.Optimizer, config: OptimiserConfig, number: 
 
     A group of parameters with a "share" gets so much of it.
     """
-    done = (number + 1) / steps
+    _set_rate_at(optimiser, config, (number + 1) / steps)
+
+
+def _set_rate_at(optimiser: torch.optim.Optimizer, config: OptimiserConfig, done: float) -> None:
     factor = 1.0
     if done < config.warm_up:
         factor = done / config.warm_up

@@ -65,6 +65,13 @@ def test_more_minutes_go_to_the_last_stage_of_a_finished_run_once(tmp_path, time
         assert done == expected
 
 
+def test_a_stage_that_begins_after_the_end_gets_half_of_its_time(tmp_path, time):
+    clock = Clock(2, RunFolder(tmp_path))
+    steps_taken(clock, "one", 0.25, time)
+    time.now += 500  # a validation on a busy machine
+    assert steps_taken(clock, "other", 1, time) == 90
+
+
 def test_a_damaged_record_is_named(tmp_path):
     folder = RunFolder(tmp_path)
     (tmp_path / "checkpoints" / "clock.json").write_text("{")

@@ -342,6 +342,25 @@ def test_the_time_left_adds_up_to_the_minutes_at_a_changing_pace(tmp_path, monke
     assert len(ends) > 5 and ends == pytest.approx([300] * len(ends), abs=8)  # two slow steps
 
 
+def test_by_the_clock_the_rate_follows_the_time_that_is_over(tmp_path, monkeypatch):
+    time = SimpleNamespace(now=0, monotonic=lambda: time.now)
+    monkeypatch.setattr("mdflow.training._clock.time", time)
+    course = {"learning_rate": 1, "warm_up": 0.2, "constant": 0.5, "final": 0}
+    network, config, rates = Translation(), settings(tmp_path, optimiser=course), {}
+    clock, optimiser = Clock(1, folder := open_run(config)), torch.optim.SGD(network.parameters())
+    clock.allot("stage", 1)
+    steps, replan = clock.plan("stage")
+
+    def step(batch, progress):
+        assert progress == time.now / 60
+        rates[time.now] = optimiser.param_groups[0]["lr"]
+        time.now += 6 if time.now < 18 else 3
+        return pull(network)(batch, progress)
+
+    loop.train(network, step, stream, examine, config, steps, folder, "stage", replan, optimiser=optimiser)
+    assert [rates[second] for second in (0, 6, 12, 30, 45)] == pytest.approx([0.1, 0.5, 1, 1, 0.5])
+
+
 class Normalised(torch.nn.Module):
     """BatchNorms that learn, are frozen in either way, and follow global pooling."""
 
