@@ -4,10 +4,10 @@ import math
 from dataclasses import dataclass
 
 import torch
-from kornia.geometry.transform import get_affine_matrix2d
 from torch import Tensor
 
 from mdflow.config import AugmentConfig
+from mdflow.data.augment._affine import source_matrix
 from mdflow.ops.geometry import coordinate_grid, sample
 from mdflow.system import ranks
 
@@ -124,12 +124,6 @@ def draw_window(maps: Tensor, config: AugmentConfig) -> Window:
 def crop_inside(frame: Size, config: AugmentConfig) -> Size:
     """The size of crops, no larger than the frame."""
     return min(config.crop[0], frame[0]), min(config.crop[1], frame[1])
-
-
-def source_matrix(center: Tensor, scale: Tensor, angle: Tensor, size: Tensor) -> Tensor:
-    """(B,3,3) that takes the middle of a crop of `size` (width, height) to `center`, scaled and rotated."""
-    middle = ((size - 1) / 2).expand(len(center), 2)
-    return get_affine_matrix2d(center - middle, middle, scale, angle)
 
 
 def flip_matrix(signs: Tensor, size: Tensor) -> Tensor:

@@ -1,13 +1,17 @@
 """Training samples that are harder than the pairs whose pseudo-labels they have."""
 
+from collections.abc import Iterator
+
 import cv2
 import numpy as np
+import torch
 
+from mdflow.data.augment._affine import source_matrix
 from mdflow.data.augment.camera_motion import at_rest
-from mdflow.data.augment.copy_paste import Collages, placed, turned
+from mdflow.data.augment.copy_paste import Collages, halved
 from mdflow.data.augment.distractors import waves
 from mdflow.data.batches import either_way
-from mdflow.data.sample import Sample
+from mdflow.data.sample import Dataset, Sample
 
 EXACT = 0.3  # share of the samples that show one frame twice: their flow is exact, on blank surfaces too
 ZOOM = 0.65  # the smallest view, as a share of the largest that fits into a frame
@@ -20,6 +24,18 @@ class HardViews(Collages):
 
     No photometric loss reaches large motion or what leaves the frame; here both have labels (Stone et al., CVPR 2021).
     """
+
+    def __init__(
+        self, dataset: Dataset, size: tuple[int, int], seed: int, colour: float = 0.5, asymmetric: float = 0
+    ) -> None:
+        from mdflow.data.augment.colour import Colour  # a second, which other commands should not pay
+
+        super().__init__(dataset, size, seed)
+        self.colour = Colour(colour, asymmetric) if colour else None
+
+    def _recoloured(self, images: list[np.ndarray], rng: np.random.Generator) -> Iterator[np.ndarray]:
+        one, two = map(halved, images)
+        return iter(self.colour(one, two, int(rng.integers(2**31))) if self.colour else (one, two))
 
     def sample(self, number: int) -> Sample:
         """The one of that number, in arrays."""
@@ -48,12 +64,15 @@ class HardViews(Collages):
     def _cameras(self, whole: np.ndarray, pace: float, rng: np.random.Generator) -> tuple[np.ndarray, np.ndarray]:
         """For each view the affine map (2,3) to its frame of `whole` (width, height)."""
         scales = min(whole / self.sides) * ZOOM ** rng.random() * rng.uniform(0.85, 1, 2)
-        linear = turned(rng.normal(0, 0.08)) * scales * np.where(rng.random(2) < [0.5, 0.15], -1, 1)
-        middle = whole / 2 + (whole - scales * self.sides) * rng.uniform(-0.5, 0.5, 2)
-        change = turned(rng.normal(0, 0.5 * TURN * pace)) * np.exp(rng.normal(0, TURN * pace))
-        change = change + rng.normal(0, 0.4 * TURN * pace, (2, 2))
-        way = linear @ (rng.normal(0, pace, 2) * self.sides) / 2
-        return placed(linear, self.sides / 2, middle - way), placed(linear @ change, self.sides / 2, middle + way)
+        middle = (whole - 1) / 2 + (whole - scales * self.sides) * rng.uniform(-0.5, 0.5, 2)
+        way = scales * rng.normal(0, pace, 2) * self.sides / 2
+        scales = scales * np.where(rng.random(2) < [0.5, 0.15], -1, 1)
+        second = np.array([[0], [TURN * pace]])  # which alone turns, zooms, stretches and shears against the first
+        scales = scales * np.exp(second * (rng.normal() + rng.normal(0, 0.4, 2)))
+        angles = np.degrees(rng.normal(0, 0.08) + second[:, 0] * rng.normal(0, 0.5))
+        parts = np.array([middle - way, middle + way]), scales, angles, 1.0 * self.sides, second * rng.normal(0, 0.4, 2)
+        maps = source_matrix(*map(torch.from_numpy, parts)).numpy()
+        return maps[0, :2], maps[1, :2]
 
     def _bending(self, pace: float, rng: np.random.Generator) -> np.ndarray:
         """A smooth displacement (H,W,2) of the first view, along one direction as parallax is."""

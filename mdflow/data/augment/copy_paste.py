@@ -102,9 +102,12 @@ class Collages(Things):
             self.paste(images, flow, known, texture, pace, rng)
         if rng.random() < VIGNETTED:
             images = vignetted(images, rng)
-        image1, image2 = (planes(image) for image in recoloured(images, rng))
+        image1, image2 = (planes(image) for image in self._recoloured(images, rng))
         valid = halved(known)[..., None] == 255
         return {"image1": image1, "image2": image2, "flow12": planes(halved(flow) / 2), "valid1": planes(valid)}
+
+    def _recoloured(self, images: list[np.ndarray], rng: np.random.Generator) -> Iterator[np.ndarray]:
+        return recoloured(images, rng)
 
     def ground(self, rng: np.random.Generator) -> tuple[list[np.ndarray], np.ndarray, np.ndarray]:
         """A part of a pair as a shaking camera sees it: the images, their flow, and 255 where that is known."""

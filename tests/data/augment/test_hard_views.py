@@ -24,7 +24,7 @@ def bare(monkeypatch):
     """Nothing is put in front of the views, and they keep their colours."""
     for name in ("WALLED", "SHADOWED", "VIGNETTED", "THINGS"):
         monkeypatch.setattr(copy_paste, name, 0)
-    monkeypatch.setattr(copy_paste, "recoloured", lambda images, _: map(copy_paste.halved, images))
+    monkeypatch.setattr(HardViews, "_recoloured", lambda _, images, rng: map(copy_paste.halved, images))
 
 
 def misfit(sample, flow):
