@@ -19,11 +19,10 @@ from mdflow import Predictor
 from mdflow.reports.tables import text_table
 from teachers import load
 
+STUDENTS = "raft", "pwcnet", "lightflow"
 ROWS = {
-    **{
-        student: f"distill --teacher fastflownet --student {student} --data"
-        for student in ("raft", "pwcnet", "lightflow")
-    },
+    **{student: f"distill --teacher fastflownet --student {student} --data" for student in STUDENTS},
+    "own_labels": "distill --teacher fastflownet --student fastflownet --set student_steps=0 --data",
     "ladderflow": "distill --teacher ladderflow --data",
     "adapt": "adapt",
 }
@@ -34,6 +33,8 @@ def predictors(row: str, run: Path | None) -> Iterator[tuple[str, Predictor]]:
     name = "ladderflow" if row == "ladderflow" else "fastflownet"
     file = run and run / ("network.safetensors" if row == "adapt" else "teacher.safetensors")
     yield name, Predictor(load(name, file))
+    if row in STUDENTS:
+        yield row, Predictor(load(row, run and run / "student.safetensors"))
     for speed in {"ladderflow": ["balanced"], "adapt": ["balanced", "fast"]}.get(row, []):
         yield speed, Predictor(speed=speed, checkpoint=run if row == "adapt" else file)
 

@@ -1,40 +1,60 @@
-"""How fast the loader feeds a distillation whose step only sleeps, as a GPU's does for the CPU.
+"""How fast the loader feeds a distillation whose step only sleeps, as a GPU's does for the CPU, and in how much memory.
 
 python -m benchmarks.feed [--data CLIP] [--workers 0 1 2] [--batch-size 4] [--steps 200]
 """
 
 import argparse
+import multiprocessing
+import re
+import tempfile
 import time
 from collections.abc import Sequence
-from itertools import cycle, islice
+from contextlib import closing
+from itertools import islice
+from pathlib import Path
 
 import cv2
 
 from mdflow.config import DataConfig, DistillConfig
 from mdflow.data import open_dataset
-from mdflow.data.sample import Sample
+from mdflow.data._label_cache import LabelCache
+from mdflow.data.sample import Sample, spread
+from mdflow.evaluation._label_quality import RefinedFlow
 from mdflow.networks import create
 from mdflow.reports.tables import text_table
-from mdflow.training.pseudo_labels._offline import Labeller, RefinedFlow
-from mdflow.training.pseudo_labels._renewal import label_batches
+from mdflow.training._plan import plan_of
+from mdflow.training.pseudo_labels._offline import labelled
+from mdflow.training.pseudo_labels._renewal import Window
 
 STEP = 0.02  # seconds
 WARM_UP = 20  # steps, in which the workers start
 PAIRS = 8
 
 
-def fed(labels: Sequence[Sample], config: DistillConfig) -> tuple[float, float, float]:
-    """Samples a second; and for a batch the milliseconds of this process's CPU, and those that it waits."""
-    batches = label_batches(lambda _: cycle(labels), config, 0, 0, 0)
-    list(islice(batches, WARM_UP))
-    began, cpu, waited = time.monotonic(), time.process_time(), 0.0
-    for _ in range(config.steps):
-        asked = time.monotonic()
-        next(batches)
-        waited += time.monotonic() - asked
-        time.sleep(STEP)
-    rate = config.steps * config.batch_size / (time.monotonic() - began)
-    return rate, 1000 * (time.process_time() - cpu) / config.steps, 1000 * waited / config.steps
+def megabytes() -> float:
+    """The memory of this process and its workers that is no file's, on Linux."""
+    processes = [multiprocessing.current_process(), *multiprocessing.active_children()]
+    texts = [Path(f"/proc/{one.pid}/status").read_text() for one in processes]
+    return sum(map(int, re.findall(r"Rss(?:Anon|Shmem):\s+(\d+)", "".join(texts)))) / 1024
+
+
+def fed(labels: Sequence[Sample], config: DistillConfig, folder: Path) -> list[float]:
+    """Samples a second; a batch's milliseconds of this process's CPU, and of waiting; the memory halfway and at last.
+
+    A new pair enters in every step, so the labels grow as in sixteen times as many steps of a training.
+    """
+    turn = plan_of(config, [])[0].model_copy(update={"pair_every": 1})
+    with closing(Window(config, LabelCache(folder), int, lambda place: labels[place % len(labels)])) as window:
+        list(islice(batches := window.batches(turn, 0), WARM_UP))
+        began, cpu, waited, memory = time.monotonic(), time.process_time(), 0.0, []
+        for _ in range(config.steps):
+            asked = time.monotonic()
+            next(batches)
+            waited += time.monotonic() - asked
+            memory.append(megabytes())
+            time.sleep(STEP)
+    rate, each = config.steps * config.batch_size / (time.monotonic() - began), 1000 / config.steps
+    return [rate, each * (time.process_time() - cpu), each * waited, memory[len(memory) // 2], memory[-1]]
 
 
 def main() -> None:
@@ -47,12 +67,13 @@ def main() -> None:
     arguments = parser.parse_args()
     cv2.setNumThreads(1)  # as in a worker
     video = open_dataset(arguments.data)
-    labeller = Labeller(video, range(len(video)), DistillConfig(device="cpu"))
-    labels, rows = list(islice(labeller(RefinedFlow(create("dis"), refiner=False), 0), PAIRS)), []
+    flow_of = RefinedFlow(create("dis"), refiner=False)
+    labels, rows = [labelled(pair, flow_of, (512, 640)) for pair in spread(video, PAIRS)], []
     for workers in arguments.workers:
         config = DistillConfig(steps=arguments.steps, batch_size=arguments.batch_size, data=DataConfig(workers=workers))
-        rows.append([str(workers), *(f"{figure:.1f}" for figure in fed(labels, config))])
-    print(text_table(["workers", "samples/s", "CPU ms/step", "waits ms/step"], rows, 1))
+        with tempfile.TemporaryDirectory() as folder:
+            rows.append([str(workers), *(f"{figure:.1f}" for figure in fed(labels, config, Path(folder)))])
+    print(text_table(["workers", "samples/s", "CPU ms/step", "waits ms/step", "MB halfway", "MB at the end"], rows, 1))
 
 
 if __name__ == "__main__":

@@ -73,7 +73,7 @@ def train(row: str, words: list[str]) -> None:
         raise SystemExit(
             f"The row {row} is for one process; set OMP_NUM_THREADS=1 for the rows to compare it with too."
         )
-    with patch("mdflow.training.pseudo_labels._renewal.HardViews", Crops) if plain else nullcontext():
+    with patch("mdflow.data.augment._label_samples.HardViews", Crops) if plain else nullcontext():
         if mdflow([*words, "--resume"]):
             raise SystemExit(f"The row {row} did not run.")
 

@@ -20,6 +20,7 @@ from unittest.mock import patch
 from benchmarks.shares import error, from_frames, pairs_at
 from mdflow import Predictor
 from mdflow.adaptation._distilling import Distiller, mirrored_share
+from mdflow.adaptation._plan import turns_of
 from mdflow.adaptation._result import CLEARLY
 from mdflow.adaptation._turns import with_weights
 from mdflow.config import _AdaptPresetsConfig
@@ -66,8 +67,9 @@ def verdicts(camera: Path, seed: int) -> Iterator[tuple[str, str, float, bool]]:
             patch("mdflow.training.pseudo_labels._offline.masked", partial(spoilt, *wrong)),
         ):
             distiller = Distiller(config, video, folder, None)
-            end = distiller.taught(start, preset, 1).state_dict()
-        references = references or distiller.references(preset)
+            turn = next(one.turn for one in turns_of(config) if one.turn)
+            end = distiller.taught(start, preset, turn).state_dict()
+        references = references or distiller.labels(preset)[1]
         before = {REFERENCE: mean_error(Predictor(start), references)}
         for distance in DISTANCES:
             network, name = copy.deepcopy(start), f"{camera.name}, {training}, {distance}"

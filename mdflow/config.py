@@ -1,5 +1,6 @@
 """Every setting of a run, with its default and, below it, its meaning; `make settings` makes docs/settings.md of it."""
 
+from functools import cache
 from pathlib import Path
 from typing import Annotated, Any, Literal
 
@@ -58,7 +59,7 @@ class DataConfig(Settings):
     sources: tuple[str, ...] = ("synthetic",)
     """Videos, folders of frames, data sets or `synthetic`; a weight may follow each (`clips:0.7`)."""
     held_out: tuple[str, ...] = ()
-    """What the run is judged on; if empty, unseen synthetic scenes, or the training pairs of other data."""
+    """What the run is judged on; if empty, unseen synthetic scenes or the training data (`distill`: held-out parts)."""
     frame: Size = (256, 320)
     """Height and width of the part that is cut out of a frame before augmentation; at least `augment.crop`."""
     resize: bool = True
@@ -103,7 +104,7 @@ class OptimiserConfig(Settings):
     """AdamW, gradient clipping and the course of the learning rate: warm-up, constant, linear decay."""
 
     learning_rate: Annotated[float, Field(gt=0)] = 4e-4
-    """The highest learning rate."""
+    """The highest learning rate; `distill` fine-tunes at a share of it, and prints the rate that applies."""
     weight_decay: Weight = 1e-5
     """Weight decay."""
     warm_up: Share = 0.02
@@ -168,7 +169,7 @@ class NetworkConfig(Settings):
     options: dict[str, Any] = Field(default_factory=dict)
     """Options of the network, such as `network.options.iterations=6`; others are those of its weights."""
     init: Path = Path(UNTRAINED)
-    """A file of weights; `shipped`: those of mdflow; `untrained`: new ones; `auto`: shipped ones if there are such."""
+    """A file of weights; `shipped`: mdflow's; `published`: the authors'; `untrained`; `auto`: shipped ones if any."""
 
 
 class PartnerConfig(NetworkConfig):
@@ -391,7 +392,7 @@ class DistillConfig(RunConfig):
     teacher_steps: NonNegativeInt | None = None
     """Steps of a round in which the light network learns; none: `steps`; 0: it does not."""
     student_steps: NonNegativeInt | None = None
-    """Steps of a round in which the strong one learns; none: `steps`; 0: it does not, as where it is ahead already."""
+    """Steps of a round in which the strong one learns; none: `steps`; 0: it does not."""
     loss: UnsupervisedConfig = UnsupervisedConfig(reduced=(), mask_from=0.0, forward_backward_from=0.0)
     unsupervised: Weight = 1.0
     """Weight of the loss without labels while the light network learns."""
@@ -404,11 +405,11 @@ class DistillConfig(RunConfig):
     minutes: _Minutes | None = None
     """How long the run takes by the clock, in place of its steps; such a run cannot be repeated bit for bit."""
     never_worse: bool = False
-    """Whether a network teaches only if validation finds it ahead, and a turn that did harm is taken back."""
+    """Whether validation refuses pseudo-labels that are clearly worse, and takes back a turn that did harm."""
     offline: bool = False
     """Whether pseudo-labels are made once for a pair, refined, and learned many times under augmentation."""
     pairs: Count = 256
-    """Most pairs that get pseudo-labels in such a turn; with `renew`, most that are in memory at once."""
+    """Most pairs that get pseudo-labels in such a turn; with `renew`, most that are kept at once."""
     renew: bool = False
     """Whether new pairs replace the oldest while a turn goes on; the recipe's way, unless you set `pairs`."""
     refiner: bool = False
@@ -440,7 +441,14 @@ def _recipe(verb: str, name: str, ladderflow: bool = False) -> dict[str, Any]:
         raise InputError(f"Unknown recipe '{name}': {hint(name, files)}")
     settings = read_yaml(files[name])
     own = settings.pop("ladderflow", {})
+    settings.pop("turns", None)
     return overlay(settings, own) if ladderflow else settings
+
+
+@cache
+def _recipe_turns(verb: str, name: str) -> dict[str, Any]:
+    """The sections of a recipe for its turns; not to be changed."""
+    return read_yaml(_recipes_of(verb)[name])["turns"]
 
 
 # `adapt --network`: the clock replaces the steps, and the video's shape the crop, unless they are given.
@@ -455,5 +463,10 @@ _ADAPTING: dict[str, Any] = {
 # Over those, for FastFlowNet. Replay alone forgets as little but gains a third as much; without the decay the loss on
 # other scenes grows with the steps; and the finest level would learn the pseudo-labels' own small errors.
 _PRECONDITIONED: dict[str, Any] = {"sparing": 6.0, "fading": 0.005, "slow_pace": 0.3, "detail": 0.0, "trust": 1.0}
-# Settings of `distill` that only the paper's way has, in which the other network labels each batch; not `augment.crop`.
-_ONLINE_ONLY = ("augment", "loss", "unsupervised", "labels", "multi_frame", "confidence.soft", "confidence.deviation")
+# Settings of `distill` that only the paper's way has, in which the other network labels each batch; not those below.
+_ONLINE_ONLY = ("augment", "loss", "multi_frame", "confidence.soft", "confidence.deviation")
+_OFFLINE_TOO = (
+    *(f"augment.{key}" for key in ("crop", "colour", "asymmetric")),
+    *(f"loss.{key}" for key in ("l1", "charbonnier", "ssim", "census", "census_radius", "ternary")),
+    *(f"loss.{key}" for key in ("smooth1", "smooth2", "smooth_at", "smooth_in_pixels", "edge")),
+)

@@ -64,6 +64,7 @@ ALSO_IN_MAKE_TEST = (
     "teachers/test_load.py",
     "training/test_unsupervised.py",
     "training/test_clock.py",
+    "training/test_rounds.py",
     "training/test_augment.py",
     "training/pseudo_labels/test_confidence.py",
     "training/runs/test_folder.py",

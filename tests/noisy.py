@@ -36,6 +36,13 @@ def swirling(seed, count=10, size=128):
     return np.clip(frames, 0, 255).astype(np.uint8)[..., None].repeat(3, 3), flow
 
 
+def banded(seed, count):
+    """A faint texture that moves left by two pixels, behind noise of whole rows and columns as thermal sensors have."""
+    rng, frames = np.random.default_rng(seed), panning(count, 2, 4, seed, (128, 128)) / 2 + 64
+    frames = frames + rng.normal(0, 12, (count, 128, 1, 1)) + rng.normal(0, 12, (count, 1, 128, 1))
+    return frames.clip(0, 255).astype(np.uint8)
+
+
 def written(folder, frames):
     """A new folder of these frames."""
     folder.mkdir(parents=True)

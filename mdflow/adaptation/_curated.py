@@ -4,7 +4,7 @@ import json
 from collections.abc import Sequence
 from pathlib import Path
 
-from mdflow.data._held_out import split
+from mdflow.data._division import ForTraining
 from mdflow.data.curation.curated import PAIRS_FILE
 from mdflow.data.io import write_image
 from mdflow.data.sample import Dataset, evenly
@@ -15,12 +15,11 @@ WRITTEN = 16  # pairs: all of a long video would take more time and room than th
 OWN = "adapt_sample"  # the folder of their frames
 
 
-def write_sample(video: Dataset, folder: Path) -> None:
+def write_sample(video: ForTraining, folder: Path) -> None:
     """Write the pairs, unless the folder has pairs that were curated otherwise: they may be the video itself."""
     if (folder / PAIRS_FILE).exists() and OWN.encode() not in (folder / PAIRS_FILE).read_bytes():
         return
-    places = split(video).training
-    pairs = [video[places[index]] for index in evenly(len(places), WRITTEN)]
+    pairs = [video[video.places[index]] for index in evenly(len(video.places), WRITTEN)]
     names = [[f"{OWN}/{number:02d}_{frame}.png" for frame in (1, 2)] for number in range(len(pairs))]
     make_folder(folder / OWN)
     for pair, (first, second) in zip(pairs, names, strict=True):

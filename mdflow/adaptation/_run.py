@@ -6,11 +6,14 @@ from typing import Any
 
 from mdflow.adaptation._curated import rows_of, write_sample
 from mdflow.adaptation._distilling import Distiller
+from mdflow.adaptation._plan import RECIPE, Planned, plan_lines, turns_of
 from mdflow.adaptation._request import MINUTES, Request, given_steps
-from mdflow.adaptation._result import VIDEO, Adaptation, Candidate, measured, nearest, with_errors
+from mdflow.adaptation._result import START, VIDEO, Adaptation, Candidate, measured, nearest, with_errors
 from mdflow.adaptation._turns import Turns, learn
 from mdflow.adaptation._windows import FRAMES, SMALLEST, Video, read_video
 from mdflow.config import SHIPPED, _AdaptPresetsConfig
+from mdflow.data._division import ForTraining
+from mdflow.data.batches import _Covering
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.evaluation.at_speed import AtSpeed
@@ -21,13 +24,15 @@ from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import SKETCHERS
 from mdflow.kernels.review import has_review
 from mdflow.networks import create
-from mdflow.networks.checkpoint import save_network
+from mdflow.networks.checkpoint import load_network, read_network, save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.lanes import in_lanes
 from mdflow.training._arguments import AnyPath, as_overrides, as_sources, keys_of
 from mdflow.training._clock import Clock
 from mdflow.training._start import open_training_data
 from mdflow.training.devices import _training_modes, pick_device
+from mdflow.training.runs._planned import store_plan, stored_turns
+from mdflow.training.runs._resuming import ended_without_plan
 from mdflow.training.runs.folder import begun, check_run, open_run
 from teachers import load
 
@@ -88,7 +93,18 @@ def adapt(
     check_run(config, resume, overwrite)
     if begun(request.out / "pretrain") and not overwrite:
         raise InputError(f"'{out}' already contains a run; use --resume to continue it, --overwrite, or another -o.")
-    return adapt_presets(request, config)
+    is_finished = resume and ended_without_plan(config, [request.out / RESULT])
+    return as_stored(request, config) if is_finished else adapt_presets(request, config)
+
+
+def as_stored(request: Request, config: _AdaptPresetsConfig) -> Adaptation:
+    """The result of a finished run: its weights are the only candidates."""
+    examine = Examiner(video := _Covering(open_training_data(config), config.data.frame), 1)
+    presets = networks_to_start(config.model_copy(update={"init": request.out}))
+    networks = [load_network(request.out / RESULT), *(AtSpeed(one, speed) for speed, one in presets.items())]
+    plain, *found = ([Candidate(START, one, examine(one).figures)] for one in networks)
+    sentences = [f"'{request.out}' is finished, and stays as it is."]
+    return outcome(request, config, sentences, plain, dict(zip(presets, found, strict=True)), video, video)
 
 
 def by_pseudo_labels(request: Request, reason: str) -> Adaptation:
@@ -109,26 +125,43 @@ def adapt_presets(request: Request, config: _AdaptPresetsConfig) -> Adaptation:
         if request.overwrite:
             for stage in OTHER_STAGES:  # or --resume would go on with a run that this one replaces
                 (request.out / stage / "config.yaml").unlink(missing_ok=True)
-        plain = load("fastflownet", None if str(config.init) == SHIPPED else config.init / RESULT)
+        plan = stored_turns(folder.path, Planned) or turns_of(config)
+        print(plan_lines(plan, config), flush=True)
+        has_own = str(config.init) != SHIPPED and read_network(config.init / RESULT)[0] == "fastflownet"
+        plain = load("fastflownet", config.init / RESULT if has_own else None)
         *kept, plain = folder.keep_start(**networks, network=plain)
         presets = {speed: AtSpeed(network, speed) for speed, network in zip(networks, kept, strict=True)}
-        write_sample(video, request.out / "curated")
         clock = Clock(config.minutes, folder, request.began, RESERVE) if config.minutes else None
         with in_lanes(clock is not None and not config.deterministic):
             on_cpu = config.model_copy(update={"device": "cpu", "precision": "float32"})
-            learn(run := Turns(presets, windows, Distiller(on_cpu, video, folder, clock)))
-            candidates = run.train_plain(plain)
+            distiller = Distiller(on_cpu, video, folder, clock)
+            store_plan(folder, RECIPE, plan, distiller.division)
+            write_sample(ForTraining(video, distiller.division), request.out / "curated")
+            candidates = learn(run := Turns(presets, windows, distiller), plan, plain)
+        print(*distiller.lines, sep="\n")
         make_folder(request.out / SPEEDS)
         for speed in presets:
             save_network(_own_file(request.out, speed), run.kept(speed).network)
         save_network(request.out / RESULT, nearest(candidates).network)
+    return outcome(request, config, sentences, candidates, run.found, video, distiller.held_out)
 
-    judges, pairs, rows = request.judges, run.distiller.held_out, rows_of(config.data.sources, video)
+
+def outcome(
+    request: Request,
+    config: _AdaptPresetsConfig,
+    sentences: list[str],
+    candidates: list[Candidate],
+    presets: Mapping[str, list[Candidate]],
+    video: Dataset,
+    pairs: Dataset,
+) -> Adaptation:
+    """The candidates of FastFlowNet and of the presets, measured on the sets with ground truth."""
+    judges, rows = request.judges, rows_of(config.data.sources, video)
     zero = Candidate("zero flow", create("zero"), Examiner(pairs, 1)(create("zero")).figures)
     judged = {name: measured([zero, *candidates], judge) for name, judge in judges.items()}
-    speeds = {speed: [with_errors(one, judges) for one in found] for speed, found in run.found.items()}
+    speeds = {speed: [with_errors(one, judges) for one in found] for speed, found in presets.items()}
     return Adaptation(
-        request.out, sentences, candidates, [zero], rows, judged, speeds, [folder.path], {VIDEO: pairs, **judges}
+        request.out, sentences, candidates, [zero], rows, judged, speeds, [config.out], {VIDEO: pairs, **judges}
     )
 
 

@@ -6,8 +6,9 @@ from functools import lru_cache, partial
 
 import numpy as np
 
-from mdflow.adaptation._distilling import NETWORK_RATE, Distiller, mirrored_share
+from mdflow.adaptation._distilling import Distiller, mirrored_share
 from mdflow.adaptation._learner import Learner, losses
+from mdflow.adaptation._plan import TURNS, Planned
 from mdflow.adaptation._result import BY_LABELS, START, Candidate, chosen
 from mdflow.adaptation._start_refiners import as_begun
 from mdflow.adaptation._synthetic_pairs import Scene, scene_of, synthetic_pair
@@ -28,28 +29,32 @@ from mdflow.networks._mixing import mixed_weights
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.lanes import side_by_side
 from mdflow.training._clock import Clock
+from mdflow.training._plan import Turn
 from mdflow.training.loop import train
 from mdflow.training.optimiser import make_optimiser
 from mdflow.training.runs.folder import RunFolder
 
-ALIGNER = "balanced"  # the preset whose flow makes synthetic pairs and pseudo-labels, and so the first to learn
+ALIGNER = "balanced"  # the preset whose flow makes synthetic pairs, and so the first to learn
+NETWORK_RATE = TURNS["round1_teacher"]["rate_share"]  # LadderFlow's, also while it learns beside a refiner
 PROMISING = 0.95  # of the start's score: after a first turn that stays above it, the refiner has little to learn
 
 
-def learn(run: "Turns") -> None:
-    """Take the presets' turns, each in a share of the minutes that are left; the rest is FastFlowNet's."""
-    only, found = run.config.speed, run.found[ALIGNER]
-    if run.windows:
-        run.train_refiner(1, ALIGNER, 0.2 if only else 0.12)
-    is_noisy = chosen(found) is not found[0]
-    goes_on = not only and found[-1].figures[SCORE] < PROMISING * found[0].figures[SCORE]
-    share = 0.18 if is_noisy else 0.35 if goes_on else 0.55 if only else 0.7
-    run.train_network([ALIGNER, only] if only else list(run.starts), share)
-    if only and run.windows:
-        run.train_refiner(2, only, 0.7 if is_noisy else 0.4)
-    elif goes_on:
-        for number, (speed, share) in enumerate([(ALIGNER, 0.38), ("fast", 0.3), ("fastest", 0.2), ("best", 0.3)], 2):
-            run.train_refiner(number, speed, share)
+def learn(run: "Turns", plan: Sequence[Planned], plain: FlowNetwork) -> list[Candidate]:
+    """Take the turns that suit the video; the `plain` network before and after its own."""
+    only, found, kind, candidates = run.config.speed, run.found[ALIGNER], "clean", []
+    for one in plan:
+        if kind in one.shares and one.turn:
+            turn = one.turn.model_copy(update={"share": one.shares[kind], "steps": run.config.steps})
+            if turn.network == plain.name:
+                candidates = run.train_plain(plain, turn)
+            else:
+                run.train_network([ALIGNER, only] if only else list(run.starts), turn)
+        elif kind in one.shares and run.windows:
+            number, speed = one.stage.removeprefix("turn").split("_")
+            run.train_refiner(int(number), speed, one.shares[kind])
+        if one is plan[0] and found[-1].figures[SCORE] < PROMISING * found[0].figures[SCORE]:
+            kind = "promising" if chosen(found) is found[0] else "noisy"
+    return candidates
 
 
 class Turns:
@@ -62,7 +67,7 @@ class Turns:
         self.validation = windows.validation() if windows else Validation(pairs, lambda one: figures_on(one, pairs, {}))
         self.anchors = dict(starts)  # with the network that pseudo-labels taught, where that was kept
         self.found: dict[str, list[Candidate]] = {}
-        self.scenes_by, self.references_by = lru_cache(1)(self.scenes), lru_cache(1)(distiller.references)
+        self.scenes_by, self.labels_by = lru_cache(1)(self.scenes), lru_cache(1)(distiller.labels)
         self.candidates(ALIGNER)
 
     def kept(self, speed: str) -> AtSpeed:
@@ -95,31 +100,32 @@ class Turns:
         half = self.validated(f"{whole.name}, halfway", halfway(self.anchors[speed], preset))
         found.append(whole if beats_halfway(whole.figures, half.figures) else half)
 
-    def train_network(self, speeds: Sequence[str], share: float) -> None:
+    def train_network(self, speeds: Sequence[str], turn: Turn) -> None:
         """LadderFlow learns from pseudo-labels, and each of these presets tries it before its own refiner.
 
         `best`, whose validation would take a minute, begins as `balanced` does and follows its verdict.
         """
         ahead = self.kept(ALIGNER)
         start = with_weights(self.starts["fast"], ahead.network).network  # fewer coarse steps, as it was trained
-        network = self.distiller.taught(start, ahead, share)
+        source, references = self.labels_by(ahead)
+        network = self.distiller.taught(start, source, turn)
         for speed in sorted(set(speeds), key=lambda one: (one != ALIGNER, one)):
             new = with_weights(self.kept(speed), network)
             if speed != "best":
-                figure = {MIRRORED: mirrored_share(new, self.kept(speed), self.references_by(ahead))}
+                figure = {MIRRORED: mirrored_share(new, self.kept(speed), references)}
                 self.candidates(speed).append(self.validated(BY_LABELS, new, **figure))
             if chosen(self.found[ALIGNER if speed == "best" else speed]).name == BY_LABELS:
                 self.anchors[speed] = new
 
-    def train_plain(self, start: FlowNetwork) -> list[Candidate]:
-        """FastFlowNet, which ONNX and 8 bits take, before and after the adapted preset has taught it."""
-        references = self.references_by(self.kept(ALIGNER))
+    def train_plain(self, start: FlowNetwork, turn: Turn) -> list[Candidate]:
+        """FastFlowNet, which ONNX and 8 bits take, before and after its turn."""
+        source, references = self.labels_by(self.kept(ALIGNER))
 
         def validated(name: str, network: FlowNetwork) -> Candidate:
             figures = Examiner(self.distiller.held_out, 1)(network).figures
             return Candidate(name, network, figures | {REFERENCE: mean_error(Predictor(network), references)})
 
-        return [validated(START, start), validated("adapted", self.distiller.taught(start, self.kept(ALIGNER), 1))]
+        return [validated(START, start), validated("adapted", self.distiller.taught(start, source, turn))]
 
 
 def with_weights(preset: AtSpeed, network: FlowNetwork) -> AtSpeed:

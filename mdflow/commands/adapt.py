@@ -6,11 +6,13 @@ from pathlib import Path
 from typing import Any
 
 from mdflow.adaptation import Adaptation, adapt
-from mdflow.adaptation._request import LONGEST, MINUTES
+from mdflow.adaptation._plan import plan_lines, turns_of
+from mdflow.adaptation._request import LONGEST, MINUTES, Request, given_steps
 from mdflow.commands import integer_flag
 from mdflow.commands._unlabelled import open_labelled
 from mdflow.commands.predictor import parse_size
 from mdflow.commands.speed import add_speed_argument
+from mdflow.errors import InputError
 from mdflow.legacy import adapt_command as legacy
 from mdflow.legacy._fine_tuning.adapting import _write_outcome
 from mdflow.reports._adaptation import report
@@ -53,6 +55,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument("--resume", action="store_true", help="resume from the last checkpoint in the run folder")
     parser.add_argument("--overwrite", action="store_true", help="replace an existing run")
+    parser.add_argument("--dry-run", action="store_true", help="print the plan, and train nothing")
     older = parser.add_argument_group("superseded by `mdflow pretrain` and `mdflow distill`, as is --init untrained")
     older.add_argument("--rounds", type=integer_flag, default=0, help="rounds of mutual distillation after pretraining")
     older.add_argument("--student", metavar="NAME", help="the second network for --rounds (default raft_small)")
@@ -61,6 +64,9 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def run(arguments: argparse.Namespace) -> None:
     """Adapt, then write the report into the run folder and print its figures."""
+    if getattr(arguments, "dry_run", False):
+        print(_plan(arguments))
+        return
     tests = {root: open_labelled(root) for root in arguments.judge}
     result: Adaptation
     if legacy.is_asked_for(arguments):
@@ -74,6 +80,22 @@ def run(arguments: argparse.Namespace) -> None:
     print(_write_outcome(result, command) if isinstance(result, legacy.Adaptation) else report(result, command))
     clips = [Path(row[0]) for row in result.curated if not legacy.is_set(row[0])]
     print(f"Use it:  {use_of(arguments, clips)}")
+
+
+def _plan(arguments: argparse.Namespace) -> str:
+    """What a run with these flags would print as its plan."""
+    same = ("sources", "out", "minutes", "speed", "network", "size", "resume", "overwrite")
+    request = Request(
+        steps=given_steps(arguments.steps, arguments.set),
+        init=arguments.init and Path(arguments.init),
+        flags={name: getattr(arguments, name) for name in ("batch_size", "seed", "device")},
+        judges={},
+        overrides=arguments.set,
+        **{name: getattr(arguments, name) for name in same},
+    )
+    if legacy.is_asked_for(arguments) or request.asks_for_pseudo_labels():
+        raise InputError("These flags fine-tune a network alone, which has no plan to print; leave out --dry-run.")
+    return plan_lines(turns_of(config := request.config()), config)
 
 
 def __getattr__(name: str) -> Any:

@@ -35,13 +35,14 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         metavar="FOLDER",
         help="flow files, named as the frames, for the network that you name to learn",
     )
+    parser.add_argument("--dry-run", action="store_true", help="print the plan, and train nothing")
     add_training_arguments(parser, DistillConfig, "shipped where there are such")
     _unlabelled.add_unlabelled_arguments(parser)
 
 
 def run(arguments: argparse.Namespace) -> None:
     """Train both, then write teacher.safetensors, student.safetensors and report.html into the run folder."""
-    _distillation.run(_request_of(arguments))
+    (_distillation.dry_run if getattr(arguments, "dry_run", False) else _distillation.run)(_request_of(arguments))
 
 
 def _request_of(arguments: argparse.Namespace) -> Request:

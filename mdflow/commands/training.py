@@ -44,7 +44,10 @@ def add_training_arguments(
     crop = "x".join(map(str, defaults.augment.crop))
     parser.add_argument("-o", "--out", type=Path, metavar="RUN", help=f"the run folder (default {defaults.out})")
     parser.add_argument(
-        "--init", type=Path, metavar="FILE", help=f"initial weights: a file, shipped or untrained (default {start})"
+        "--init",
+        type=Path,
+        metavar="FILE",
+        help=f"initial weights: a file, shipped, published or untrained (default {start})",
     )
     parser.add_argument("--size", type=parse_size, metavar="HxW", help=f"training crop size (default {crop})")
     add_learning_arguments(parser, kind, defaults)

@@ -1,27 +1,15 @@
 """Whole stretches of a video that training does not see: a pair between two trained ones would flatter it."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from mdflow.data.previous import before
-from mdflow.data.sample import Dataset, Sample
+from mdflow.data.sample import Dataset
 
 SHARE = 10  # one in so many pairs is held out
 STRETCHES, LONGEST = 4, 64  # at most, and the pairs of each
 PAIRS_A_STRETCH = 80  # a video gets one for each so many pairs
-
-
-class Part:
-    """The pairs of a video at some places."""
-
-    def __init__(self, video: Dataset, places: Sequence[int]) -> None:
-        self.name, self.video, self.places = video.name, video, places
-
-    def __len__(self) -> int:
-        return len(self.places)
-
-    def __getitem__(self, index: int) -> Sample:
-        return self.video[self.places[index]]
+MIDDLES = 8, 6, 10, 4, 12, 2, 14, 1, 15  # where a stretch is tried, in sixteenths of its part of the video
 
 
 class Split(NamedTuple):
@@ -31,11 +19,17 @@ class Split(NamedTuple):
     held_out: Sequence[int]
 
 
-def split(video: Dataset) -> Split:
-    """Stretches at equal distances, and what shares no frame with them; all pairs twice if they are few."""
+def split(video: Dataset, is_fit: Callable[[int], bool] = lambda _: True, longest: int = LONGEST) -> Split:
+    """Stretches at equal distances, and what shares no frame with them; all pairs twice if they are few.
+
+    A stretch moves aside from places that are not fit to validate on.
+    """
     count = min(max(len(video) // PAIRS_A_STRETCH, 1), STRETCHES)
-    length = min(max(len(video) // (SHARE * count), 1), LONGEST)
-    starts = [((2 * number + 1) * len(video) // count - length) // 2 for number in range(count)]
+    length = min(max(len(video) // (SHARE * count), 1), longest)
+    starts, probes = [], sorted({0, length // 2, length - 1})
+    for number in range(count):
+        tried = [max(((16 * number + middle) * len(video) // (8 * count) - length) // 2, 0) for middle in MIDDLES]
+        starts.append(next((start for start in tried if all(is_fit(start + one) for one in probes)), tried[0]))
     held_out = [start + step for start in starts for step in range(length)]
     training = apart_from(video, held_out)
     return Split(training, held_out) if 2 * len(training) >= len(video) else Split(*[range(len(video))] * 2)

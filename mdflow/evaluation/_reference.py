@@ -9,7 +9,7 @@ import numpy as np
 from mdflow.data.sample import Sample
 from mdflow.evaluation._five_frames import FlowOf
 from mdflow.ops._arrays import length, stays_inside
-from mdflow.system.lanes import side_by_side
+from mdflow.system import ranks
 
 REFERENCE, MIRRORED = "reference", "mirrored"
 # Scale, and the signs of x and y. The frames as they are would favour the preset that makes the reference.
@@ -29,11 +29,15 @@ def flow_in_view(flow_of: FlowOf, pair: Sample, view: tuple[float, int, int]) ->
 
 
 def with_reference(flow_of: FlowOf, pair: Sample) -> Sample:
-    """The pair with the median over the views as its flow, valid where they agree and it stays in the frame."""
-    flows = [flow_in_view(flow_of, pair, view) for view in VIEWS]
-    median = np.sort(flows, 0)[len(VIEWS) // 2].copy()
+    """The pair with the median over the views as its flow."""
+    return with_median(pair, [flow_in_view(flow_of, pair, view) for view in VIEWS])
+
+
+def with_median(pair: Sample, flows: Sequence[np.ndarray]) -> Sample:
+    """The pair with the median of an odd number of flows, valid where most agree and it stays in the frame."""
+    median = np.sort(flows, 0)[len(flows) // 2].copy()
     limit = AGREED + AGREED_SHARE * length(median)
-    valid = stays_inside(median) & (2 * np.sum([length(flow - median) < limit for flow in flows], 0) > len(VIEWS))
+    valid = stays_inside(median) & (2 * np.sum([length(flow - median) < limit for flow in flows], 0) > len(flows))
     return Sample(pair.name, pair.image1, pair.image2, median, valid if valid.any() else None)
 
 
@@ -49,5 +53,9 @@ def error_on(flow_of: FlowOf, pair: Sample, mirrored: bool = False) -> float:
 def mean_error(flow_of: FlowOf, pairs: Sequence[Sample], mirrored: bool = False) -> float:
     """The geometric mean of that over pairs."""
     known = [pair for pair in pairs if pair.known1.any()]
-    errors = list(side_by_side(partial(error_on, flow_of, mirrored=mirrored), known))
+    return geometric_mean(ranks._divided(partial(error_on, flow_of, mirrored=mirrored), known))
+
+
+def geometric_mean(errors: Sequence[float]) -> float:
+    """Of errors in pixels."""
     return float(np.exp(np.log(np.add(errors, FLOOR)).mean()) - FLOOR)

@@ -12,7 +12,7 @@ from mdflow.evaluation._reference import mean_error
 from mdflow.evaluation.examine import image_planes
 from mdflow.evaluation.quality import label_free_scores
 from mdflow.inference.predictor import Predictor, image_tensor
-from mdflow.system.lanes import side_by_side
+from mdflow.system import ranks
 
 SCORE, WARPED, RENDERED = "score", "warped", "rendered"
 SEED = 2_000_003  # of no training
@@ -37,4 +37,4 @@ def figures_on(
         return label_free_scores(*images, *flows)[SCORE]
 
     errors = {name: mean_error(predictor, samples) for name, samples in labelled.items()}
-    return {SCORE: float(np.mean(list(side_by_side(score, pairs)))), **errors}
+    return {SCORE: float(np.mean(ranks._divided(score, pairs))), **errors}

@@ -1,7 +1,9 @@
 """The validator of `pretrain`, `distill` and `adapt`: figures that need no ground truth, and the rule for "better"."""
 
+import copy
 import hashlib
 import math
+import statistics
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
@@ -12,22 +14,25 @@ import numpy as np
 
 from mdflow.config import RunConfig
 from mdflow.data.batches import _Covering, _covering
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset, Sample, _Pairs, spread
 from mdflow.evaluation import _five_frames, _two_frames
-from mdflow.evaluation._five_frames import DRIFT, PHOTOMETRIC, FlowOf
+from mdflow.evaluation._five_frames import DRIFT, PHOTOMETRIC
+from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse, quality_of
 from mdflow.evaluation._reference import FLOOR, REFERENCE, mean_error, with_reference
-from mdflow.evaluation._two_frames import WARPED
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.evaluation.examine import Examiner
 from mdflow.inference.predictor import Predictor
+from mdflow.networks import create
 from mdflow.networks.dis import SMALLEST
 from mdflow.networks.network import FlowNetwork
-from mdflow.system.lanes import side_by_side
+from mdflow.system import ranks
 
 Figures = Mapping[str, float]
 
 SHORTER_SIDE = 544  # pixels: Sintel, KITTI and FlyingThings3D are validated as they are; 4K would take gigabytes
 AS_GOOD = 1.01  # times a figure that must not rise
+WELL_TRAINED = 0.8  # times DIS's error on rendered scenes: below it the full learning rate does more harm than good
 
 
 @dataclass(frozen=True)
@@ -66,24 +71,24 @@ class Validation:
 
     def __init__(self, pairs: Dataset, measure: Callable[[Predictor], dict[str, float]]) -> None:
         self.pairs, self.measure = pairs, measure
-        self.labelled: dict[str, list[Sample]] = {}
-        self.quick = self  # one of few pixels, which is enough to tell that a slow network is far behind
+        self.references: list[Sample] = []
+        self.by_preset: list[Sample] = []  # the references before `improve`
+        self.timed: dict[bytes, tuple[float, float]] = {}
+        self.label_errors: dict[bytes, float] = {}
         self.known: dict[bytes, dict[str, float]] = {}
 
     @classmethod
-    def on_pairs(cls, video: Dataset, count: int, size: tuple[int, int], preset: FlowOf | None = None) -> Self:
-        """REFERENCE, by this or the default preset, on `count` pairs of any data set, at their `labelled_size`.
+    def on_pairs(cls, video: Dataset, count: int, size: tuple[int, int]) -> Self:
+        """REFERENCE, by the default preset, on `count` pairs of any data set, at their `labelled_size`.
 
         Also SCORE, WARPED and RENDERED, at `size` (height, width).
         """
         size = max(size[0], 2 * SMALLEST), max(size[1], 2 * SMALLEST)
         large = spread(_Covering(video, labelled_size(size)), count)
-        references = list(side_by_side(partial(with_reference, preset or Predictor(speed="balanced")), large))
         pairs = _Pairs(_covering(pair, size) for pair in large)
-        labelled = {REFERENCE: references, **_two_frames.with_exact_flow(pairs, count, size)}
+        labelled = _two_frames.with_exact_flow(pairs, count, size)
         whole = cls(pairs, partial(_two_frames.figures_on, pairs=pairs, labelled=labelled))
-        few = [_covering(references[len(references) // 2], size), labelled[WARPED][0]]
-        whole.labelled, whole.quick = labelled, cls(_Pairs(few[1:]), lambda one: {REFERENCE: mean_error(one, few)})
+        whole.references = whole.by_preset = ranks._divided(partial(with_reference, Predictor(speed="balanced")), large)
         return whole
 
     @classmethod
@@ -92,17 +97,44 @@ class Validation:
         pairs = _Pairs(Sample(name, *frames[:2]) for name, frames in zip(names, windows, strict=True))
         return cls(pairs, partial(_five_frames.figures_on, windows=windows))
 
+    def improve(self, networks: Sequence[FlowNetwork], refiner: bool) -> None:
+        """Let the best of these networks' pseudo-labels outvote the preset in the reference, unless they are worse."""
+        found = {digest_of(one): quality_of(RefinedFlow(one, refiner), self.by_preset) for one in networks}
+        self.label_errors |= {digest: quality.error for digest, quality in found.items()}
+        best = min(found.values(), key=lambda quality: quality.error)
+        if not is_clearly_worse(best.error, quality_of(Predictor(speed="balanced"), self.by_preset).error):
+            self.references, self.timed, self.known = best.references, {}, {}
+
+    def label_error(self, network: FlowNetwork, refiner: bool) -> float:
+        """The estimated error of a network's pseudo-labels, in pixels."""
+        if ranks.any_of((digest := digest_of(network)) not in self.label_errors):
+            self.label_errors[digest] = quality_of(RefinedFlow(network, refiner), self.by_preset).error
+        return self.label_errors[digest]
+
+    def deciding(self, network: FlowNetwork) -> dict[str, float]:
+        """REFERENCE alone, in a fraction of the time of all figures."""
+        return {REFERENCE: self.error_and_seconds(network)[0]}
+
+    def error_and_seconds(self, network: FlowNetwork) -> tuple[float, float]:
+        """The EPE to the reference flow, and the median time of a pair."""
+        if ranks.any_of((digest := digest_of(network)) not in self.timed):
+            predict, seconds = Predictor(network), []
+
+            def flow_of(image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
+                began, flow = time.perf_counter(), predict(image1, image2)
+                seconds.append(time.perf_counter() - began)
+                return np.asarray(flow)
+
+            self.timed[digest] = mean_error(flow_of, self.references), statistics.median_low(seconds or [0.0])
+        return self.timed[digest]
+
     def __call__(self, network: FlowNetwork) -> dict[str, float]:
-        """The figures of the weights as they are now; the same weights are measured once."""
-        network, speed = (network.network, network.speed) if isinstance(network, AtSpeed) else (network, None)
-        digest = hashlib.sha256(f"{network.description()}{speed}".encode())
-        for weights in network.state_dict().values():
-            digest.update(weights.float().cpu().numpy().tobytes())
-        for steps in network._refiners.values():
-            digest.update(b"".join(step.tobytes() for step in steps.values()))
-        if digest.digest() not in self.known:
-            self.known[digest.digest()] = self.measure(Predictor(network, speed=speed))
-        return self.known[digest.digest()]
+        """The figures of the weights as they are now; the same weights are measured once, by all ranks together."""
+        if ranks.any_of((digest := digest_of(network)) not in self.known):
+            bare, speed = (network.network, network.speed) if isinstance(network, AtSpeed) else (network, None)
+            deciding = self.deciding(network) if self.references else {}
+            self.known[digest] = self.measure(Predictor(bare, speed=speed)) | deciding
+        return self.known[digest]
 
     def seconds_of(self, networks: Sequence[FlowNetwork]) -> float:
         """How long these take."""
@@ -110,6 +142,24 @@ class Validation:
         for network in networks:
             self(network)
         return time.monotonic() - began
+
+
+def digest_of(network: FlowNetwork) -> bytes:
+    """A hash of all that decides a network's or a preset's flow."""
+    network, speed = (network.network, network.speed) if isinstance(network, AtSpeed) else (network, None)
+    digest = hashlib.sha256(f"{network.description()}{speed}".encode())
+    for weights in network.state_dict().values():
+        digest.update(weights.float().cpu().numpy().tobytes())
+    for steps in network._refiners.values():
+        digest.update(b"".join(step.tobytes() for step in steps.values()))
+    return digest.digest()
+
+
+def is_well_trained(network: FlowNetwork) -> bool:
+    """Whether weights of unknown origin are well ahead of DIS on a few small rendered scenes."""
+    scenes = spread(Synthetic(6, (128, 192), (2.0, 20.0), _two_frames.SEED, hard=0.3, texture_count=6), 6)
+    own, dis = (mean_error(Predictor(one), scenes) for one in (copy.deepcopy(network), create("dis")))
+    return own < WELL_TRAINED * dis
 
 
 def labelled_size(frame: tuple[int, int]) -> tuple[int, int]:

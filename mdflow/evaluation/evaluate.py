@@ -48,7 +48,7 @@ def evaluate_pairs(
     if dataset.name.startswith(getattr(getattr(predictor, "network", None), "_trained_on", ())):
         logging.getLogger(__name__).warning(
             "Warning: by their name, these published weights were trained on the ground truth of %s, so their error "
-            "on it is too low; for a fair figure choose C_T_V2 of torchvision, or things of ptlflow.",
+            "on it is too low; for a fair figure choose published, C_T_V2 of torchvision, or things of ptlflow.",
             dataset.name,
         )
     indices = tqdm(range(len(dataset)), desc=dataset.name, unit="pair", disable=not progress, leave=False)

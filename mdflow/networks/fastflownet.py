@@ -83,7 +83,6 @@ class FastFlowNet(FlowNetwork):
     div_flow = 20.0  # the decoders work in units of 20 pixels of the full image
     windowed = True
     activate_costs, preprocessing = True, "centred"  # of a module that was pickled before it had these options
-    _fine_tuning_share = 0.15
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {
         "coarse": tuple(f"{part}{level}" for part in ("decoder", "rconv", "up") for level in (4, 5, 6)),
         "features": ("pconv", "decoder3", "rconv3", "up3"),

@@ -43,7 +43,6 @@ class FlowNetwork(nn.Module, ABC):
     _refiners: Mapping[str, Mapping[str, np.ndarray]] = {}
     # How the names of the benchmarks begin whose ground truth published weights have learned.
     _trained_on: tuple[str, ...] = ()
-    _fine_tuning_share = 0.1  # of `distill`'s learning rate, for weights that are well trained already
 
     def description(self) -> dict[str, str]:
         """The name and all options in text, as every file of weights has them."""

@@ -27,6 +27,8 @@ MEANING = (
 
 def report(result: Adaptation, command: str) -> str:
     """Write report.html and before_after.png into the folder of an adaptation; its figures for the terminal."""
+    if len(result.candidates) == 1:  # nothing was trained, so its report stays
+        return "\n".join(result.starts)
     columns = [*COLUMNS, *(Column(epe_key(root), epe_key(root), ".3f") for root in result.judged)]
     body = [page.command_line(command), *map(page.note, [*result.starts, MEANING])]
     rows: list[tables.Row] = []

@@ -44,6 +44,8 @@ _RECIPES = """## Recipes
 
 In `pretrain` and `distill` a [recipe](training.md#recipes) changes the defaults of the tables below, and
 [the device](training.md#what-follows-from-the-device) decides `batch_size`, `data.workers` and `pairs`.
+The recipes of `distill` also have sections for roles and networks;
+`--dry-run` prints [what applies](training.md#the-plan).
 """
 _COMMON = {
     "data.sources": ("--data", "to learn from your video"),
@@ -171,7 +173,8 @@ def own_defaults(kind: type[RunConfig]) -> str:
         )
     if kind is DistillConfig:
         online = ", ".join(f"`{key}`" for key in config._ONLINE_ONLY)
-        sentences.append(f"Only the recipe `paper` reads {online}; both read `augment.crop`.")
+        both = ", ".join(f"`{key}`" for key in config._OFFLINE_TOO)
+        sentences.append(f"Only the recipe `paper` reads {online}; but both read {both}.")
     return " ".join(sentences)
 
 

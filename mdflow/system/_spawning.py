@@ -8,15 +8,11 @@ import re
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
-from functools import cached_property
 from types import FunctionType, ModuleType
-from typing import Any
 
 import numpy as np
 import torch
 from torch import Tensor
-
-from mdflow.system.memory import _shareable_bytes
 
 
 class _Trial(pickle.Pickler):
@@ -57,31 +53,6 @@ def spawning(work: object) -> Iterator[None]:
         yield
     finally:
         sys.modules["__main__"] = script
-
-
-class SharedList(list[Any]):
-    """A data set whose arrays all workers read in one piece of shared memory; where that is short, each gets a copy."""
-
-    name = "shared"
-
-    def __reduce__(self) -> tuple[Any, ...]:
-        return self._packed
-
-    @cached_property
-    def _packed(self) -> tuple[Any, ...]:
-        arrays: list[pickle.PickleBuffer] = []
-        rest = pickle.dumps(list(self), 5, buffer_callback=arrays.append)
-        places, end = _places([array.raw().nbytes for array in arrays])
-        if end > _shareable_bytes() // 2:
-            return list, (list(self),)
-        memory = torch.empty(end, dtype=torch.uint8).share_memory_()
-        for place, array in zip(places, arrays, strict=True):
-            memory.numpy()[place] = array.raw()
-        return _unpacked, (rest, memory, places)
-
-
-def _unpacked(rest: bytes, memory: Tensor, places: list[slice]) -> list[Any]:
-    return pickle.loads(rest, buffers=[memory.numpy()[place] for place in places])
 
 
 def in_one_piece(samples: list[dict[str, Tensor]]) -> tuple[Tensor, bytes]:

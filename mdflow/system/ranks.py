@@ -8,7 +8,7 @@ nothing here does anything.
 import os
 import time
 import uuid
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Sequence
 from datetime import timedelta
 from typing import TypeVar
 
@@ -17,6 +17,7 @@ import torch.distributed as dist
 from torch import Tensor, nn
 
 from mdflow.errors import InputError
+from mdflow.system.lanes import Item, side_by_side
 
 PATIENCE = timedelta(minutes=10)  # until a rank that does not answer is taken for dead
 
@@ -146,6 +147,14 @@ def scatter(flat: Tensor, parts: Iterable[Tensor]) -> None:
 def any_of(flag: bool) -> bool:
     """Whether it holds on some rank."""
     return bool(mean(torch.tensor(float(flag))) > 0)
+
+
+def _divided(work: Callable[[Item], Value], items: Sequence[Item]) -> list[Value]:
+    """`map` of items that all ranks have: each works on its share, in its lanes, and gets all results."""
+    shares = [list(side_by_side(work, items[number() :: count()]))] * count()
+    if count() > 1:
+        dist.all_gather_object(shares, shares[0])
+    return [shares[place % count()][place // count()] for place in range(len(items))]
 
 
 def from_first(value: Value) -> Value:

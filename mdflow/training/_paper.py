@@ -5,7 +5,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from mdflow.config import _ONLINE_ONLY, DistillConfig
+from mdflow.config import _OFFLINE_TOO, _ONLINE_ONLY, DistillConfig
 from mdflow.data.batches import Batch
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.occlusion import visible_inside
@@ -64,7 +64,7 @@ def teach_teacher(
 
 def only_in_paper(key: str) -> bool:
     """Whether a setting is one that only these steps read."""
-    return f"{key}.".startswith(tuple(f"{one}." for one in _ONLINE_ONLY)) and key != "augment.crop"
+    return f"{key}.".startswith(tuple(f"{one}." for one in _ONLINE_ONLY)) and key not in _OFFLINE_TOO
 
 
 def without_effect(config: DistillConfig) -> dict[str, Any]:

@@ -1,5 +1,6 @@
 """What a training starts from, by its config: the network and the data."""
 
+import logging
 from collections.abc import Sequence
 
 import torch
@@ -12,6 +13,7 @@ from mdflow.data.tolerant import Tolerant
 from mdflow.errors import InputError
 from mdflow.networks._own import check_crop, is_code
 from mdflow.networks.network import FlowNetwork
+from mdflow.system import ranks
 from mdflow.training.devices import pick_device
 from teachers import _is_published, has_shipped, load, untrained
 
@@ -24,6 +26,11 @@ def make_network(config: NetworkConfig, run: RunConfig) -> FlowNetwork:
     torch.manual_seed(run.seed)
     start = start_of(config)
     if start == UNTRAINED:
+        if config.name.lower() == "lightflow" and pick_device(run.device).type == "cpu" and ranks.number() == 0:
+            logging.getLogger(__name__).warning(
+                "Warning: from nothing, LightFlow stays at zero flow for hours of a CPU. Start it from the shipped "
+                "weights: --init shipped, or for a student --student-init shipped."
+            )
         network = untrained(config.name, **config.options)
     else:
         network = load(config.name, None if start == SHIPPED else start, **config.options)
@@ -46,6 +53,7 @@ def origin_of(config: NetworkConfig) -> str:
     """Where the network's weights come from, for people."""
     start = start_of(config)
     words = {UNTRAINED: "scratch", SHIPPED: "the shipped weights", _FROM_TEACHER: "the teacher's weights"}
+    words["published"] = "the published weights"
     if _is_published(config.name):
         words[SHIPPED] = "the published weights"
     elif is_code(config.name):

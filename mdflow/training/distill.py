@@ -1,66 +1,80 @@
-"""Mutual distillation, MDFlow's stages 2 and 3 (Kong & Yang, TCSVT 2022). `_round` is the whole method.
+"""Mutual distillation, MDFlow's stages 2 and 3 (Kong & Yang, TCSVT 2022). `_take` is the whole method.
 
 The teacher is the light network that is deployed. It teaches a stronger student, which then teaches it back. Either can
 get ahead of the one that taught it, because the labels are refined and masked, and the samples harder than the video.
 """
 
 import copy
+import shutil
 import sys
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing
 from dataclasses import dataclass, field, replace
 from functools import partial
 
 from torch import nn
 
 from mdflow import _AlsoAWorkflow
-from mdflow.config import DistillConfig
-from mdflow.data._held_out import Part, split
+from mdflow.config import _FROM_TEACHER, DistillConfig
+from mdflow.data._division import ForTraining
+from mdflow.data._label_cache import LabelCache
 from mdflow.data.batches import Batch, batches
 from mdflow.data.previous import require_previous
-from mdflow.data.sample import Dataset, _Pairs, spread
+from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
-from mdflow.evaluation._validation import Validation, examiner_of
-from mdflow.evaluation.examine import Examiner
+from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse
+from mdflow.evaluation._reference import REFERENCE
+from mdflow.evaluation._validation import Validation, examiner_of, is_ahead, is_well_trained
+from mdflow.evaluation.examine import Examination
 from mdflow.networks._own import as_flow_network
 from mdflow.networks.network import FlowNetwork
+from mdflow.system import ranks
 from mdflow.training._clock import Clock
 from mdflow.training._paper import teach_student, teach_teacher, without_effect
-from mdflow.training._rounds import Selection, Turn, turns
+from mdflow.training._plan import OTHER, Turn, plan_of, recipe_of
 from mdflow.training.devices import _training_modes, pick_device
 from mdflow.training.loop import Step, train
 from mdflow.training.pseudo_labels._offline import Labeller, label_terms
-from mdflow.training.pseudo_labels._renewal import Labels, entered, label_batches
+from mdflow.training.pseudo_labels._renewal import Window
 from mdflow.training.pseudo_labels.uncertainty import foretelling
+from mdflow.training.runs._planned import division_of, store_plan
+from mdflow.training.runs._resuming import LABELS
 from mdflow.training.runs.folder import RunFolder
 
 
-def _round(run: "_Run", number: int) -> bool:
-    """The student learns, then the teacher, each from the one that is ahead; whether to go on."""
-    config, selection = run.config, run.selection
-    for turn, learner in zip(turns(config, number), (selection.student, selection.teacher), strict=True):
-        gained = False
-        if turn.steps and selection.admits(turn):
-            before, source = copy.deepcopy(learner), selection.source(turn)
-            if selection.shares_weights:
-                learner.load_state_dict(source.state_dict())
-            if config.offline:
-                # Label and mask: its flow through the refiner, without what is occluded or fits the frames worst.
-                labels = run.labels(turn, source)
-                # Augment: added camera motion, pasted objects, shadows and noise; in fine-tuning plain crops too.
-                plain, fine = selection.plain_share(learner), learner._skips_fine_iterations()
-                stream = partial(label_batches, labels, config, turn.shift, plain, fine=fine)
-                step = partial(label_terms, config, learner)
-            else:  # The paper does these three within each step.
-                previous = config.multi_frame > 0 and not turn.backward
-                stream = partial(batches, run.labeller.video, config, labels=False, shift=turn.shift, previous=previous)
-                step = partial(teach_teacher if turn.backward else teach_student, source, learner, config)
-            # Step: towards the labels, for the turn's steps or minutes.
-            run.train(turn, learner, step, stream)
-            # Validate: a turn that gained nothing on the held-out video is rolled back.
-            gained = selection.keeps(turn, learner, before)
-            if not gained:
-                learner.load_state_dict(before.state_dict())
-    return gained or not turn.steps
+def _take(run: "_Run", turn: Turn) -> bool:
+    """One network learns from the other; whether it has gained."""
+    config, learner = turn.config(run.config), run.networks[turn.role]
+    # Who labels: the other network, unless its pseudo-labels are clearly worse than the learner's own.
+    if not (by := run.labelling(turn)):
+        return False
+    source, before = run.networks[by], copy.deepcopy(learner)
+    if run.shares_weights and (turn.role == "student" or run.is_ahead(source, learner)):
+        learner.load_state_dict(source.state_dict())
+    if config.offline:
+        # Label and mask: its flow through the refiner, without what is occluded or fits the frames worst.
+        flow_of = RefinedFlow(source, config.refiner)
+        with closing(run.window(turn, config, flow_of)) as window:
+            # Augment: camera motion, pasted objects, shadows, colour, blur and noise; some crops stay plain.
+            shown = turn if learner._skips_fine_iterations() else turn.model_copy(update={"enlarged": 0})
+            # Step: towards the labels; the teacher also by the photometric and smoothness losses.
+            run.train(turn, before, partial(label_terms, turn, config, learner), partial(window.batches, shown))
+        run.note(turn, by, flow_of.refiner)
+    else:  # The paper does these four within each step.
+        previous = config.multi_frame > 0 and not turn.photometric
+        stream = partial(batches, run.video, config, labels=False, shift=turn.shift, previous=previous)
+        step = partial(teach_teacher if turn.photometric else teach_student, source, learner, config)
+        run.train(turn, before, step, stream)
+    # Validate: a turn that gained nothing on the held-out video is rolled back.
+    if run.is_ahead(learner, before):
+        return True
+    refused = run.folder.save_network(f"checkpoints/refused_{turn.stage}", learner)
+    learner.load_state_dict(before.state_dict())
+    run.remarks.append(
+        f"{turn.stage}: taken back, since validation found no gain on the held-out video; the trained weights are in "
+        f"checkpoints/{refused.name}." + (" Train for longer, or on more varied video." if turn.photometric else "")
+    )
+    return False
 
 
 @_training_modes()
@@ -80,93 +94,133 @@ def run(
     unless given. InputError if config.multi_frame is set and no pair has a frame before it, or
     config.confidence.deviation and the student does not estimate its uncertainty.
     """
-    places, held_out = _divided(config, dataset, held_out)
+    _check(config)
+    networks = {"student": as_flow_network(student), "teacher": as_flow_network(teacher)}
+    given = {role: {"name": one.description()["network"], "init": "given"} for role, one in networks.items()}
+    accurate = [role for role, one in networks.items() if config.offline and is_well_trained(one)]
+    turns, labeller = plan_of(DistillConfig.model_validate(config.model_dump() | given), accurate), None
+    if config.offline:
+        is_other = config.data.held_out or dataset.name == "synthetic" or len(held_out) != len(dataset)
+        division = division_of(config, dataset, held_out if is_other else None, folder.path)
+        store_plan(folder, recipe_of(config), turns, division)
+        labeller, held_out = Labeller(ForTraining(dataset, division), config), division.pairs
     if config.never_worse and not validation:
         validation = Validation.on_pairs(held_out, config.score_pairs, config.data.frame)
+        validation.improve(list(networks.values()), config.refiner)
     clock = clock or (Clock(config.minutes, folder) if config.minutes else None)
-    labeller = Labeller(dataset, places, config)
-    return _rounds(config, teacher, student, labeller, held_out, folder, clock, validation).selection.remarks
-
-
-def _divided(config: DistillConfig, video: Dataset, held_out: Dataset) -> tuple[Sequence[int], Dataset]:
-    """The places of the pairs that get pseudo-labels, and what validates: stretches, if `held_out` is the video too."""
-    if config.data.held_out or not config.offline or video.name == "synthetic" or len(held_out) != len(video):
-        return range(len(video)), held_out
-    places = split(video)
-    return places.training, Part(held_out, places.held_out)
-
-
-def _rounds(
-    config: DistillConfig,
-    teacher: nn.Module,
-    student: nn.Module,
-    labeller: Labeller,
-    held_out: Dataset,
-    folder: RunFolder,
-    clock: Clock | None,
-    validation: Validation | None,
-) -> "_Run":
-    """Take all rounds, until the teacher gains nothing in one."""
-    _check(config)
-    teacher, student = as_flow_network(teacher), as_flow_network(student)
-    if config.multi_frame:
-        require_previous(labeller.video, "multi_frame")
-    if config.confidence.deviation is not None:
-        foretelling(student)
-    selection = Selection(config, teacher, student, validation if config.never_worse else None)
-    pairs = _Pairs(spread(examiner_of(held_out, config).dataset, config.score_pairs))  # before a thread reads the video
-    shared = _Run(config, labeller, selection, Examiner(pairs, len(pairs)), clock, folder)
-    for number in range(1, config.rounds + 1):
-        if not _round(shared, number):
-            break
-    return shared
+    return _Run(config, networks, dataset, labeller, held_out, folder, clock, validation).follow(turns).remarks
 
 
 @dataclass
 class _Run:
-    """What the rounds of a run share. `lines` say for each offline turn what it learned from."""
+    """What the turns of a run share. `remarks` tell what validation refused, `lines` what each turn learned from."""
 
     config: DistillConfig
-    labeller: Labeller
-    selection: Selection
-    examine: Examiner
-    clock: Clock | None
+    networks: dict[str, FlowNetwork]
+    video: Dataset
+    labeller: Labeller | None  # of the recipe offline
+    held_out: Dataset
     folder: RunFolder
-    lines: dict[str, str] = field(default_factory=dict)
+    clock: Clock | None
+    validation: Validation | None
+    remarks: list[str] = field(default_factory=list)
+    lines: list[str] = field(default_factory=list)
+    examples: dict[str, Sample] = field(default_factory=dict)  # a labelled pair of each role, for the report
     labelled: int = 0  # pairs of this rank in the turns so far: the next one goes on behind them
 
-    def labels(self, turn: Turn, source: FlowNetwork) -> Labels:
-        """The stream of pairs with the flow of this network as it is now, or with that of the files."""
-        flow_of, first = self.selection.refined(source), self.labelled
-        role = "teacher" if source is self.selection.teacher else "student"
-        way = "the refiner" if flow_of.refiner else "a plain variational step"
-        maker = f"by the {role}, {source.description()['network']}, through {way}"
-        self.lines[turn.stage] = f"from {self.config.label_folder}" if self.config.label_folder else maker
-        return lambda start: self.labeller(flow_of, first + start)
+    def follow(self, turns: Sequence[Turn]) -> "_Run":
+        """Take the turns, until the teacher gains nothing in one."""
+        if self.config.multi_frame:
+            require_previous(self.video, "multi_frame")
+        if self.config.confidence.deviation is not None:
+            foretelling(self.networks["student"])
+        saved = ranks.from_first([any(self.folder.path.glob(f"checkpoints/last_{one.stage}*")) for one in turns])
+        for place, turn in enumerate(turns):
+            was_left_out = not saved[place] and any(saved[place:])  # before the run was stopped
+            if not was_left_out and not _take(self, turn) and turn.role == "teacher":
+                break
+        return self
 
-    def train(self, turn: Turn, learner: FlowNetwork, step: Step, stream: Callable[[int], Iterator[Batch]]) -> None:
-        """Take the steps of a turn, from its checkpoint if it has one."""
-        config, selection, examine, steps, replan = self.config, self.selection, self.examine, turn.steps, None
-        if self.clock:
-            self.clock.allot(turn.stage, selection.share(turn))
-            steps, replan = self.clock.plan(turn.stage)
-        rate = {"learning_rate": selection.rate_share(learner) * config.optimiser.learning_rate}
-        config = config.model_copy(update={"optimiser": config.optimiser.model_copy(update=rate)})
-        if lost := not turn.backward and selection.student_is_lost():
-            examine = replace(examine, pairs=1)
-        twin_step = partial(label_terms, config) if config.offline else None
-        train(
-            learner, step, stream, examine, config, steps, self.folder, turn.stage, replan, twin_step, _warns=not lost
+    @property
+    def shares_weights(self) -> bool:
+        """Whether both are one architecture, so that each turn can go on from the weights of the one before."""
+        return str(self.config.student.init) == _FROM_TEACHER
+
+    def is_ahead(self, network: FlowNetwork, other: FlowNetwork) -> bool:
+        """Whether it is nearer to the reference flow; always, where validation decides nothing."""
+        by = self.validation
+        return not (by and self.config.never_worse) or is_ahead(by.deciding(network), by.deciding(other))
+
+    def labelling(self, turn: Turn) -> str | None:
+        """The role whose flow is learned. The paper has no refiner, so without a better network it has no turn."""
+        if turn.labels != (other := OTHER[turn.role]):
+            return turn.role
+        if not (self.validation and self.config.never_worse) or (self.shares_weights and other == "teacher"):
+            return other
+        if self.config.offline:
+            own, its = (
+                self.validation.label_error(self.networks[one], self.config.refiner) for one in (turn.role, other)
+            )
+            if not is_clearly_worse(its, own):
+                return other
+            self.remarks.append(
+                f"{turn.stage}: the {other}'s pseudo-labels are clearly worse than the {turn.role}'s own (an estimated "
+                f"{its:.2f} against {own:.2f} px), so it did not teach."
+            )
+            return turn.role
+        if self.is_ahead(self.networks["student"], self.networks["teacher"]) == (other == "student"):
+            return other
+        advice = (
+            "Give it trained weights (--student-init shipped, or --student raft_small), or many more steps on a GPU."
         )
-        if config.offline:
-            self.note(turn, self.clock.done[turn.stage] if self.clock else steps)
+        advice = "Train for longer, or on more varied video." if self.shares_weights else advice
+        advice = advice if turn.stage == "round1_teacher" else "The rounds end here; fewer --rounds may gain more."
+        behind = f"did not get ahead of the teacher, which keeps its weights. {advice}"
+        reason = behind if other == "student" else "is ahead of the teacher already."
+        self.remarks.append(f"{turn.stage}: left out, since the student {reason}")
+        return None
 
-    def note(self, turn: Turn, steps: int) -> None:
-        """Count the pairs that a finished turn has learned from."""
-        self.labelled += entered(steps)
-        seen = f"{self.labeller.different(entered(steps))} of the {len(self.labeller.video)} pairs"
-        taken = "1 step" if steps == 1 else f"{steps} steps"
-        self.lines[turn.stage] = f"{turn.stage}: {taken} on {seen}, with pseudo-labels {self.lines[turn.stage]}."
+    def window(self, turn: Turn, config: DistillConfig, flow_of: RefinedFlow) -> Window:
+        """The pairs of a turn, with this flow or that of the files."""
+        labeller, cache = self.labeller, LabelCache(self.folder.path / LABELS / f"{turn.stage}_{ranks.number()}")
+        assert labeller is not None
+
+        def label(place: int) -> Sample:
+            self.examples[turn.role] = pair = labeller(flow_of, config.confidence, place)
+            return pair
+
+        return Window(config, cache, lambda number: labeller.place_of(self.labelled + number), label)
+
+    def train(self, turn: Turn, before: FlowNetwork, step: Step, stream: Callable[[int], Iterator[Batch]]) -> None:
+        """Take the steps of a turn, from its checkpoint if it has one."""
+        config, steps, replan = turn.config(self.config), turn.steps or 0, None
+        is_brief = config.offline and turn.role == "student" and config.turns()[1] > 0
+        examiner = replace(examiner_of(self.held_out, config), pairs=1 if is_brief else config.score_pairs)
+
+        def examine(network: FlowNetwork) -> Examination:
+            found = examiner(network)
+            for name, one in ((REFERENCE, network), (f"{REFERENCE}_before", before)):
+                found.figures.update({name: self.validation.deciding(one)[REFERENCE]} if self.validation else {})
+            return found
+
+        if self.clock:
+            self.clock.allot(turn.stage, turn.share)
+            steps, replan = self.clock.plan(turn.stage)
+        learner, twin = self.networks[turn.role], partial(label_terms, turn, config) if config.offline else None
+        train(learner, step, stream, examine, config, steps, self.folder, turn.stage, replan, twin, _warns=not is_brief)
+
+    def note(self, turn: Turn, by: str, refiner: bool) -> None:
+        """Count the pairs that a finished turn has learned from, and remove their labels."""
+        assert self.labeller is not None
+        steps = self.clock.done[turn.stage] if self.clock else turn.steps or 0
+        self.labelled += turn.entered(steps)
+        seen = f"{self.labeller.different(turn.entered(steps))} of the {len(self.video)} pairs"
+        way = "the refiner" if refiner else "a plain variational step"
+        maker = f"by the {by}, {self.networks[by].description()['network']}, through {way}"
+        maker = f"from {self.config.label_folder}" if turn.labels == "files" else maker
+        self.lines.append(f"{turn.stage}: {steps} step{'s' * (steps != 1)} on {seen}, with pseudo-labels {maker}.")
+        for cache in list(self.folder.path.glob(f"{LABELS}/{turn.stage}_*")):
+            shutil.rmtree(cache, ignore_errors=True)
 
 
 def _check(config: DistillConfig) -> None:

@@ -138,6 +138,14 @@ def smoothness_terms(flow: Tensor, image: Tensor, config: UnsupervisedConfig) ->
     }
 
 
+def _forward_terms(
+    image1: Tensor, image2: Tensor, flow12: Tensor, visible1: Tensor, config: UnsupervisedConfig
+) -> dict[str, Tensor]:
+    """The photometric and smoothness terms of one direction, where pseudo-labels have said what is visible."""
+    warped, inside = warp(image2, flow12, padding="border"), inside_frame(flow12.detach())
+    return photometric(image1, warped, visible1 * inside, config) | smoothness_terms(flow12, image1, config)
+
+
 def coarse_terms(
     crops: Crops, flows12: list[Tensor], flows21: list[Tensor], visible: Tensor, config: UnsupervisedConfig
 ) -> dict[str, Tensor]:

@@ -3,11 +3,7 @@
 import copy
 from functools import partial
 
-from mdflow.config import (
-    UNTRAINED,
-    PretrainConfig,
-    _recipe,
-)
+from mdflow.config import UNTRAINED, PretrainConfig, _recipe
 from mdflow.evaluation._validation import Validation, is_ahead
 from mdflow.system import ranks
 from mdflow.system.settings import overlay

@@ -7,24 +7,20 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from mdflow.config import (
-    DistillConfig,
-    PretrainConfig,
-    RunConfig,
-)
+from mdflow.config import _FROM_TEACHER, _ONLINE_ONLY, DistillConfig, PretrainConfig, RunConfig
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import _local_ranks, ranks
 from mdflow.system.memory import _shareable_bytes
 from mdflow.system.settings import _typed
-from mdflow.training._paper import only_in_paper
 from mdflow.training.devices import pick_device
 from mdflow.training.runs.folder import Run, begun, flat, run_config
 from teachers import known_name
 
 GIVEN = "the given module"  # as `init`
 MOST_WORKERS = 16  # of a rank
+VALIDATED = 0.4  # pairs for each minute of a core: RAFT takes a quarter of a minute for each
 PAIR_BYTES = 144  # for each pixel of data.frame: two wide frames of twice its sides, with their flows and masks
 
 
@@ -54,14 +50,20 @@ class Request:
         """What was asked for, by keys such as "data.frame"."""
         return flat(_typed(self.file, self.overrides, self.flags))
 
+    def goes_on(self, config: RunConfig) -> bool:
+        """Whether there is a run to resume."""
+        return ranks.from_first((self.resume or ranks.restarted()) and begun(config.out))
+
     def file_has_method(self) -> bool:
         """Whether the file sets losses or augmentation, as published trainings do, which build on the recipe paper."""
-        return any(only_in_paper(key) or key.startswith("self_") for key in flat(_typed(self.file, None, {})))
+        keys = flat(_typed(self.file, None, {})).keys() - {"augment.crop"}
+        return any(key.startswith((*_ONLINE_ONLY, "unsupervised", "labels", "self_")) for key in keys)
 
     def name_of(self, role: str, config: RunConfig) -> str:
         """The name of the network in a role, as mdflow writes it."""
         name = getattr(config, role).name
-        return name if role in self.modules else known_name(name)
+        is_copy = str(getattr(config, role).init) == _FROM_TEACHER and "teacher" in self.modules
+        return name if role in self.modules or is_copy else known_name(name)
 
 
 def for_device(config: PretrainConfig | DistillConfig, one_pair: bool) -> dict[str, Any]:
@@ -69,7 +71,9 @@ def for_device(config: PretrainConfig | DistillConfig, one_pair: bool) -> dict[s
     usual = DistillConfig()
     if pick_device(config.device).type == "cpu":
         if one_pair and ranks.count() == 1:
-            return {"batch_size": _local_ranks.usable() if config.minutes else 1, "data": {"workers": 0}}
+            cores = _local_ranks.usable() if config.minutes else 1
+            affordable = max(round(VALIDATED * cores * config.minutes), 4) if config.minutes else math.inf
+            return {"batch_size": cores, "data": {"workers": 0}, "score_pairs": min(affordable, usual.score_pairs)}
         return {"batch_size": math.lcm(usual.batch_size, ranks.count())}
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
     memory = _shareable_bytes()
@@ -80,21 +84,16 @@ def for_device(config: PretrainConfig | DistillConfig, one_pair: bool) -> dict[s
     return ranks.from_first(derived)
 
 
-def described(recipe: str, request: Request, config: RunConfig) -> str:
+def described(recipe: str, request: Request, config: RunConfig, processes: int = 1) -> str:
     """The recipe of a run, and what followed from its device, in a sentence."""
-    if (request.resume or ranks.restarted()) and begun(config.out):
+    if request.goes_on(config):
         recipe = f"{recipe + ', ' if isinstance(config, DistillConfig) else ''}as in {config.out / 'config.yaml'}"
     elif request.file:
         recipe += f" with {request.file}"
-    pairs = (
-        f", pseudo-labels for up to {config.pairs} pairs{' at a time' if config.renew else ''}"
-        if isinstance(config, DistillConfig) and config.offline
-        else ""
-    )
     memory, advice = _shareable_bytes(), ""
     if pick_device(config.device).type == "cuda" and memory < 2 << 30:
         advice = f" {memory >> 20} MB of shared memory limit the loader; in Docker give --shm-size=16g."
     return (
-        f"Recipe {recipe}; on {pick_device(config.device)}: {ranks.count()} process(es), batch size "
-        f"{config.batch_size}, {config.data.workers} loader worker(s){pairs}.{advice}"
+        f"Recipe {recipe}; on {pick_device(config.device)}: {max(ranks.count(), processes)} process(es), batch size "
+        f"{config.batch_size}, {config.data.workers} loader worker(s).{advice}"
     )

@@ -1,31 +1,25 @@
 """What surrounds a training: its processes, networks and validation data, and what it says and writes."""
 
 import math
+import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from mdflow.config import (
-    SHIPPED,
-    UNTRAINED,
-    DistillConfig,
-    NetworkConfig,
-    PretrainConfig,
-    RunConfig,
-)
+from mdflow.config import SHIPPED, UNTRAINED, DistillConfig, NetworkConfig, PretrainConfig, RunConfig
 from mdflow.data import open_dataset, split_options, split_weight
 from mdflow.data.batches import Cached, _Covering
 from mdflow.data.datasets.labelled import labelled_places
-from mdflow.data.sample import Dataset
+from mdflow.data.sample import Dataset, Sample
 from mdflow.data.tolerant import left_out_of
 from mdflow.errors import InputError
 from mdflow.evaluation._validation import Validation, labelled_size, validated_size
 from mdflow.networks import create
 from mdflow.networks._own import check_crop
 from mdflow.networks.network import FlowNetwork
-from mdflow.reports._training import report
+from mdflow.reports._training import figures_of, report
 from mdflow.system import _local_ranks, ranks
 from mdflow.system._spawning import is_portable
 from mdflow.system.storage import write_whole
@@ -34,6 +28,7 @@ from mdflow.training._start import make_network, open_sources, origin_of, start_
 from mdflow.training.devices import pick_device
 from mdflow.training.runs.folder import RunFolder, begun
 from mdflow.workflows._request import Request
+from teachers import _published, load
 
 HELD_OUT_SEED = 1_000_000  # added to the synthetic seed: scenes that no training sees
 FEW = 20  # steps, which are over before an estimate of their time would help
@@ -55,12 +50,18 @@ class Trained:
 
 def on_cores(config: PretrainConfig | DistillConfig, request: Request, work: Callable[[float], Trained]) -> Trained:
     """Call work(time of the start); by the clock on a CPU in a process for each part of the batch."""
-    count = 1
     if config.minutes:
         compile_kernels()
-        if pick_device(config.device).type == "cpu" and not request.modules and is_portable(request):
-            count = math.gcd(config.batch_size, _local_ranks.usable())
-    return _local_ranks.run_on(count, partial(work, time.monotonic()))
+    for _, own in () if request.goes_on(config) else config:  # once, and before the minutes count
+        if isinstance(own, NetworkConfig) and _published.is_asked_for(own.init):
+            load(own.name, own.init)
+    return _local_ranks.run_on(processes_of(config, request), partial(work, time.monotonic()))
+
+
+def processes_of(config: PretrainConfig | DistillConfig, request: Request) -> int:
+    """How many processes `on_cores` takes."""
+    can_divide = config.minutes and pick_device(config.device).type == "cpu" and not request.modules
+    return math.gcd(config.batch_size, _local_ranks.usable()) if can_divide and is_portable(request) else 1
 
 
 def network_of(role: str, config: RunConfig, request: Request) -> FlowNetwork:
@@ -83,6 +84,12 @@ def say(sentence: str) -> None:
     """Print it once, however many ranks there are."""
     if ranks.number() == 0:
         print(sentence, flush=True)
+
+
+def warn(sentence: str) -> None:
+    """Print it once, among the errors."""
+    if ranks.number() == 0:
+        print(f"Warning: {sentence}", file=sys.stderr, flush=True)
 
 
 def announce(folder: RunFolder, config: RunConfig, learners: Sequence[tuple[NetworkConfig, int]]) -> str:
@@ -183,8 +190,10 @@ def conclude(
     networks: Mapping[str, FlowNetwork],
     validation: Validation,
     judges: Mapping[str, Dataset],
+    examples: Sequence[tuple[str, Sample]] = (),
 ) -> None:
-    """Print the table and the remarks, and write the report."""
+    """Print the table and the remarks, and write the report. `examples`: who has learned from which labelled pair."""
+    figures = figures_of(networks, validation, judges)
     if folder.writes:
-        print(f"\n{report(folder.path, lead, remarks, networks, validation, judges)}\n")
+        print(f"\n{report(folder.path, lead, remarks, networks, figures, validation, judges, examples)}\n")
         print(*remarks, f"Wrote {folder.path / 'report.html'}.", sep="\n")

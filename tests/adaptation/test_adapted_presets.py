@@ -1,9 +1,12 @@
 """`adapt` as a user calls it, and the ways in which its weights are used."""
 
+import shutil
+from itertools import pairwise
+
 import numpy as np
 import pytest
 import yaml
-from noisy import panning, swirling, written
+from noisy import banded, panning, swirling, written
 
 from mdflow import DenseFlow, Predictor
 from mdflow.adaptation import _result, _turns, adapt
@@ -106,6 +109,20 @@ def test_on_a_clip_too_short_for_the_refiner_fastflownet_keeps_a_gain_and_all_re
     assert stored == returned and (stored < 0.95 * before if gains else stored == before)
     before, after = (epe(flow(one)) for one in (None, run))
     assert after < 1.02 * before if gains else after == before
+    start, taught = (epe(Predictor(one.network.network)(*PAIR)) for one in result.speeds["balanced"])
+    assert (taught < 0.85 * start) == gains
+
+
+def test_the_default_preset_keeps_a_refiner_that_has_learned_the_noise(tmp_path):
+    adapt(written(tmp_path / "clip", banded(0, 16)), tmp_path / "run", steps=20, speed="balanced")
+    frames, adapted = banded(99, 5), Predictor(speed="balanced", checkpoint=tmp_path / "run")
+
+    def error(predict):
+        return np.mean([epe(predict(*pair), [-2, 0]) for pair in pairwise(frames)])
+
+    kept = error(adapted)
+    adapted.network._refiners = {}
+    assert kept < 0.95 * min(error(adapted), error(Predictor(speed="balanced")))
 
 
 def test_a_run_that_stopped_between_turns_ends_with_the_same_weights(command, tmp_path, monkeypatch, capsys):
@@ -120,6 +137,20 @@ def test_a_run_that_stopped_between_turns_ends_with_the_same_weights(command, tm
     assert main([*command, "--resume"]) == 0
     assert np.array_equal(flow(tmp_path / "run", "fast"), flow(tmp_path / "whole", "fast"))
     assert epe(flow(tmp_path / "run", "fast"), flow(None, "fast")) > 0
+
+
+def test_a_finished_run_without_a_plan_stays_as_it_is(run, tmp_path):
+    older = shutil.copytree(run, tmp_path / "older", ignore=shutil.ignore_patterns("plan.yaml", "*_round*"))
+    before = {file: file.read_bytes() for file in older.rglob("*") if file.is_file()}
+    assert main(["adapt", *map(str, sorted(run.parent.glob("clip*"))), "-o", str(older), "--resume"]) == 0
+    assert before == {file: file.read_bytes() for file in older.rglob("*") if file.is_file()}
+
+
+def test_the_presets_start_from_a_pretrained_ladderflow(command, tmp_path):
+    (tmp_path / "first").mkdir()
+    save_network(tmp_path / "first/network.safetensors", load("ladderflow"))
+    assert main([*command, *QUICK, "--init", str(tmp_path / "first"), "--set", "optimiser.learning_rate=1e-9"]) == 0
+    assert epe(flow(tmp_path / "run"), flow(tmp_path / "first")) < 0.01 < epe(flow(tmp_path / "run"), flow())
 
 
 def test_another_run_in_the_folder_is_ended_only_by_overwrite(command, tmp_path):

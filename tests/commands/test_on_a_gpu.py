@@ -100,7 +100,7 @@ def test_the_demo(monkeypatch):
 
 
 def test_quickstart_takes_the_gpu_that_it_finds(monkeypatch):
-    for name in ("PRETRAIN_STEPS", "STUDENT_STEPS", "TEACHER_STEPS", "TEST_PAIRS"):
+    for name in ("PRETRAIN_STEPS", "STUDENT_STEPS", "TEACHER_STEPS", "ADAPT_STEPS", "TEST_PAIRS"):
         monkeypatch.setattr(quickstart, name, 1)
     data = quickstart.SHARED["data"] | {"workers": 0, "frame": [64, 64]}
     data["synthetic"] = data["synthetic"] | {"length": 2, "size": [64, 64], "texture_count": 2}

@@ -16,11 +16,11 @@ KEPT = {
 
 
 def test_every_stage_is_measured_and_its_weights_are_kept(tmp_path, monkeypatch, capsys):
-    for name, steps in {"PRETRAIN": 3, "STUDENT": 1, "TEACHER": 1, "ADAPT": 1}.items():
+    for name, steps in {"PRETRAIN": 3, "STUDENT": 40, "TEACHER": 40, "ADAPT": 1}.items():
         monkeypatch.setattr(quickstart, f"{name}_STEPS", steps)
-    monkeypatch.setattr(quickstart, "TEST_PAIRS", 1)
+    monkeypatch.setattr(quickstart, "TEST_PAIRS", 4)
     data = quickstart.SHARED["data"] | {"workers": 0, "frame": SIZE}
-    data["synthetic"] = data["synthetic"] | {"length": 2, "size": SIZE, "texture_count": 4}
+    data["synthetic"] = data["synthetic"] | {"length": 16, "size": SIZE, "texture_count": 4}
     small = {"data": data, "score_pairs": 1, "augment": quickstart.SHARED["augment"] | {"crop": SIZE}}
     monkeypatch.setattr(quickstart, "SHARED", quickstart.SHARED | small)
     judged_on, open_held_out = [], quickstart.open_held_out
@@ -38,6 +38,7 @@ def test_every_stage_is_measured_and_its_weights_are_kept(tmp_path, monkeypatch,
     errors = {name: float(epe) for name, epe, *_ in rows}
     assert len(errors) == 7
     assert errors["the same, adapted without labels"] < 0.5 * errors["zero flow"]
+    assert errors[KEPT["teacher"]] < 0.9 * min(errors[KEPT["first/network"]], errors["zero flow"])
     for name, row in KEPT.items():
         kept = load("fastflownet" if name == "adapted" else "ladderflow", run / f"{name}.safetensors")
         assert evaluate(kept, judged_on[0])["epe"] == pytest.approx(errors[row], abs=0.006)

@@ -30,7 +30,7 @@ def call(tmp_path):
 @pytest.fixture
 def settings(call, tmp_path, monkeypatch):
     """The config that flags give a distillation."""
-    monkeypatch.setattr("mdflow.training.distill._round", lambda *_: False)
+    monkeypatch.setattr("mdflow.training.distill._take", lambda *_: False)
     monkeypatch.setattr("mdflow.workflows._run.conclude", lambda *_: None)
 
     def of(*flags):
@@ -53,7 +53,11 @@ def test_beside_a_student_that_knows_nothing_a_gain_is_kept_and_harm_refused(tmp
     other, truth = swirling(99, 2)
     before, trained, after = (
         np.linalg.norm(Predictor(load("ladderflow", file))(*other) - truth, axis=2).mean()
-        for file in (None, run / "checkpoints/best_round1_teacher.safetensors", run / "teacher.safetensors")
+        for file in (
+            None,
+            run / f"checkpoints/{'best' if gains else 'refused'}_round1_teacher.safetensors",
+            run / "teacher.safetensors",
+        )
     )
     assert after < 0.9 * before if gains else after == before < 0.9 * trained
     told = capsys.readouterr().out

@@ -25,7 +25,7 @@ def test_neither_a_file_nor_torchrun_changes_the_method(tmp_path, monkeypatch):
     monkeypatch.setattr("mdflow.system.ranks.count", lambda: 8)
     monkeypatch.setattr("mdflow.system.ranks.from_first", lambda value: value)
     assert method() == usual
-    assert _distillation.config_of(Request({}))[1].batch_size == 8
+    assert _distillation.config_of(Request({}))[1].batch_size == 2 * 8
 
 
 @pytest.mark.parametrize("setting", ["augment.relative=4", "multi_frame=1", "confidence.soft=10"])
@@ -67,21 +67,21 @@ def test_a_gpu_gets_workers_by_the_cores_and_pairs_by_the_memory(monkeypatch):
     assert (config.offline, config.batch_size, config.data.workers) == (True, 4, 7) and config.pairs == 728
 
 
-@pytest.mark.parametrize(("student", "soap"), [("raft_small", True), ("raft", False)])
-def test_a_new_ladderflow_has_its_options_and_beside_a_trained_student_its_optimiser(student, soap):
-    flags = {"teacher__name": "ladderflow", "teacher__init": "untrained", "student__name": student}
+@pytest.mark.parametrize("start", ["shipped", "untrained"])
+def test_a_new_ladderflow_has_its_options_and_beside_any_student_its_optimiser(start):
+    flags = {"teacher__name": "ladderflow", "teacher__init": "untrained", "student__init": start}
     _, config = _distillation.config_of(Request(flags))
-    assert (config.optimiser.soap, config.teacher.options) == (soap, {"coarse_steps": 2})
+    assert (config.optimiser.soap, config.teacher.options) == (True, {"coarse_steps": 2})
 
 
 def test_only_a_new_raft_on_a_cpu_has_few_iterations_and_typed_options_win():
-    def options(init="auto", **asked):
+    def options(init="untrained", **asked):
         flags = {"student__name": "raft", "student__init": init}
         return _distillation.config_of(Request(flags, **asked))[1].student.options
 
     assert options()["iterations"] == 3 and options()["normalize"]
     assert options(overrides=["student.options.iterations=8"]) == options() | {"iterations": 8}
-    assert options(recipe="paper") == options("mine.safetensors") == {}
+    assert options(recipe="paper") == options("auto") == options("mine.safetensors") == {}
     with pretended_gpus():
         assert options() == {}
 
@@ -89,15 +89,15 @@ def test_only_a_new_raft_on_a_cpu_has_few_iterations_and_typed_options_win():
 @pytest.mark.parametrize(
     ("settings", "quantile", "exponent"),
     [
-        ([], None, 0.7),
+        ([], 0.9, 0.7),
         (["confidence.quantile=0.8"], 0.8, 0.7),
         (["teacher.init=untrained"], 0.9, 0.4),
         (["teacher.name=ladderflow"], 0.9, 0.4),
         (["teacher_steps=0"], 0.9, 0.4),
-        (["label_folder=flow"], 0.9, 0.4),
+        (["label_folder=flow"], 0.9, 0.7),
     ],
 )
-def test_only_a_trained_fastflownet_learns_without_the_census_mask(settings, quantile, exponent):
+def test_all_learn_with_the_census_mask_and_a_trained_fastflownet_with_a_higher_exponent(settings, quantile, exponent):
     recipe, config = _distillation.config_of(Request({}, overrides=settings))
     assert (recipe, config.confidence.occlusion, config.confidence.quantile) == ("offline", True, quantile)
     assert (config.supervised.exponent, config.supervised.gamma) == (exponent, 0.55)

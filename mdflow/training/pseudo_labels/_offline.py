@@ -1,104 +1,83 @@
 """Pseudo-labels that are made once for a pair, better than one pass of their network gives them."""
 
-import copy
+import threading
 from collections.abc import Iterator, Sequence
+from contextlib import nullcontext
 from dataclasses import replace
-from itertools import chain, cycle, islice
+from itertools import chain, islice
 
 import numpy as np
 import torch
 from torch import Tensor
 
 from mdflow.config import ConfidenceConfig, DistillConfig
+from mdflow.data._division import ForTraining
 from mdflow.data._flow_files import FlowFiles
 from mdflow.data.batches import Batch, _covering
-from mdflow.data.sample import Dataset, Sample, _spread_order
+from mdflow.data.sample import Sample
 from mdflow.errors import InputError
+from mdflow.evaluation._label_quality import RefinedFlow
 from mdflow.evaluation._validation import labelled_size
-from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.evaluation.examine import image_planes
-from mdflow.inference.predictor import Predictor, image_tensor
+from mdflow.inference.predictor import image_tensor
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame
 from mdflow.system import ranks
+from mdflow.training._plan import Turn
 from mdflow.training._spread import own_places
 from mdflow.training.devices import pick_device
 from mdflow.training.pseudo_labels.confidence import reliable_mask
-from mdflow.training.pseudo_labels.uncertainty import judged_loss
-
-HALVED_FROM = 352  # pixels of the shorter side, from which a network sees half of the size before the refiner
-
-
-class RefinedFlow:
-    """The flow of a network's present weights after the `refiner`, or else after a plain variational step."""
-
-    def __init__(self, network: FlowNetwork, refiner: bool) -> None:
-        self.refiner, network = refiner, copy.deepcopy(network)
-        if isinstance(network, AtSpeed):
-            self.small = self.large = Predictor(network.network, speed=network.speed)
-        elif refiner:
-            network.coarsen()
-            self.small, self.large = (Predictor(network, fit, speed="balanced", review=True) for fit in ("pad", "half"))
-        else:
-            self.small = self.large = Predictor(network, refine=2)
-
-    def __call__(self, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
-        """(H,W,2), of two frames (H,W,3)."""
-        return np.asarray(self.predictor(image1)(image1, image2))
-
-    def predictor(self, image: np.ndarray) -> Predictor:
-        """The one for frames of this size."""
-        return self.large if min(image.shape[:2]) >= HALVED_FROM else self.small
+from mdflow.training.pseudo_labels.uncertainty import _judged
+from mdflow.training.supervise import freeze_batch_norm
+from mdflow.training.unsupervised import _forward_terms, add_terms
 
 
 class Labeller:
-    """Goes round the pairs of a video at `places`, in an order that is spread over it, and labels them.
+    """Goes round the training pairs of a video, in an order that is spread over it, and labels them.
 
     Of several ranks each labels its share of the pairs, and learns from that. Without config.renew the round has only
     config.pairs of them.
     """
 
-    def __init__(self, video: Dataset, places: Sequence[int], config: DistillConfig) -> None:
+    def __init__(self, video: ForTraining, config: DistillConfig) -> None:
         self.files = files = FlowFiles(config.label_folder) if config.label_folder else None
-        self.video, self.config, self.usable = video, config, len(places)
+        self.video, self.frame, self.reading = video, config.data.frame, threading.Lock()
         self.device = torch.empty(0, device=pick_device(config.device)).device  # with its number, for other threads
-        self.in_memory = -(-config.pairs // ranks.count())
-        most = len(places) if config.renew or files else config.pairs
-        self.places = [places[index] for index in own_places(len(places), most)]
-        self.length = None if files else len(self.places)  # of files it is known after one round
+        most = len(video.places) if config.renew or files else config.pairs
+        own = [video.places[index] for index in own_places(len(video.places), most)]
+        share = None if config.renew else -(-config.pairs // ranks.count())
+        self.unseen = islice(self.with_files(files, own), share) if files else iter(own)
+        self.places: list[int] = []
 
-    def __call__(self, flow_of: RefinedFlow, start: int) -> Iterator[Sample]:
-        """Masked pairs without end, from the one of this number on; those of a short video are labelled once."""
-        if self.length is None and start:
-            self.length = sum(1 for _ in self.from_files())
-        kept: list[Sample] = []
-        while True:
-            for number, pair in enumerate(self.once(flow_of, start % (self.length or 1))):
-                yield (pair := masked(pair, self.config.confidence, self.device))
-                kept = [*kept, pair] if number < self.in_memory else []
-            self.length = number + 1
-            yield from cycle(kept)
+    def with_files(self, files: FlowFiles, own: Sequence[int]) -> Iterator[int]:
+        """The places of the pairs that have a file; if none of this rank's has, those of the others."""
+        files.check(self.video.video)
+        for places in (own, self.video.places):
+            found = (one for one in places if (pair := self.video.own(one)) and files.file_of(pair.name, False))
+            if (first := next(found, None)) is not None:
+                return chain([first], found)
+        raise InputError(
+            f"No flow file in '{files.folder}' fits a pair that is not held out; give more, each named as its pair's "
+            "first frame, or validate on other video by --set 'data.held_out=[PATH]'."
+        )
+
+    def place_of(self, number: int) -> int:
+        """Where in the video the pair of this number is."""
+        with self.reading if self.files else nullcontext():
+            self.places += islice(self.unseen, max(number + 1 - len(self.places), 0))
+        return self.places[number % len(self.places)]
+
+    def __call__(self, flow_of: RefinedFlow, confidence: ConfidenceConfig, place: int) -> Sample:
+        """The pair at a place with its flow and mask; several threads may ask at once."""
+        size = labelled_size(self.frame) if flow_of.refiner or self.files else self.frame
+        with self.reading:
+            pair = next(self.files.labelled(self.video, [place], size)) if self.files else self.video[place]
+        return masked(pair if self.files else labelled(pair, flow_of, size), confidence, self.device)
 
     def different(self, taken: int) -> int:
         """How many different pairs all ranks have had, when each has taken so many."""
-        own = min(taken, self.length or taken)
-        return min(round(float(ranks.mean(torch.tensor(float(own)))) * ranks.count()), self.usable)
-
-    def once(self, flow_of: RefinedFlow, start: int) -> Iterator[Sample]:
-        """One round of pairs with their flow."""
-        if self.files:
-            return chain(islice(self.from_files(), start, None), islice(self.from_files(), start))
-        size = labelled_size(self.config.data.frame) if flow_of.refiner else self.config.data.frame
-        return (labelled(self.video[place], flow_of, size) for place in self.places[start:] + self.places[:start])
-
-    def from_files(self) -> Iterator[Sample]:
-        """The pairs that have a file; if none of this rank's has, those of the whole video."""
-        assert self.files is not None
-        for places in (self.places, _spread_order(len(self.video), len(self.video))):
-            pairs = self.files.labelled(self.video, places, labelled_size(self.config.data.frame))
-            if first := next(pairs, None):
-                return islice(chain([first], pairs), None if self.config.renew else self.in_memory)
-        raise InputError(f"No flow file in '{self.files.folder}' fits a pair; name each as its pair's first frame.")
+        own = len(set(map(self.place_of, range(taken))))
+        return min(round(float(ranks.mean(torch.tensor(float(own)))) * ranks.count()), len(self.video.places))
 
 
 def labelled(pair: Sample, flow_of: RefinedFlow, size: tuple[int, int]) -> Sample:
@@ -126,7 +105,16 @@ def masked(pair: Sample, confidence: ConfidenceConfig, device: torch.device) -> 
     return replace(pair, valid1=valid1, valid2=valid2)
 
 
-def label_terms(config: DistillConfig, network: FlowNetwork, batch: Batch, progress: float = 0) -> dict[str, Tensor]:
-    """The loss of a step: the distance from the pseudo-labels, where the mask keeps them."""
-    images, weight = (batch["image1"], batch["image2"]), batch["valid1"].float()
-    return {"supervised": judged_loss(network, *images, batch["flow12"], weight, config.supervised)}
+def label_terms(
+    turn: Turn, config: DistillConfig, network: FlowNetwork, batch: Batch, _: float = 0
+) -> dict[str, Tensor]:
+    """The loss of a step: the distance from the masked pseudo-labels, and the teacher's terms on its plain crops."""
+    if turn.frozen_norm:
+        freeze_batch_norm(network)
+    image1, image2, weight, plain = batch["image1"], batch["image2"], batch["valid1"].float(), batch["plain"]
+    distance, flow = _judged(network, image1, image2, batch["flow12"], weight, config.supervised)
+    terms = {"supervised": config.labels * distance if turn.photometric else distance}
+    if turn.photometric and config.unsupervised and plain.any():
+        own = _forward_terms(image1[plain], image2[plain], flow[plain], weight[plain], config.loss)
+        add_terms(terms, own, config.unsupervised * float(plain.float().mean()))
+    return terms

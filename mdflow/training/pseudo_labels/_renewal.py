@@ -3,102 +3,70 @@
 Which pairs a step draws from depends on its number alone: not on the clock, the workers, or where a run was resumed.
 """
 
-from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import ThreadPoolExecutor
-from itertools import count, islice, takewhile
-from threading import Event, main_thread
+import math
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
+from itertools import count
 
 import numpy as np
-from torch.utils.data import default_collate
 
 from mdflow.config import DistillConfig
-from mdflow.data.augment._hard_views import HardViews
-from mdflow.data.augment._plain_crops import enlarged_crop, plain_crop
+from mdflow.data._label_cache import LabelCache
+from mdflow.data.augment._label_samples import LabelSamples
 from mdflow.data.batches import Batch, _loaded
-from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.sample import Sample
+from mdflow.evaluation._label_quality import HALVED_FROM
 from mdflow.system import ranks
-from mdflow.system._spawning import SharedList
+from mdflow.training._plan import Turn
 
-FIRST, EVERY = 24, 16  # so many pairs enter the window one a step, then one in so many steps
-SHORTEST, LONGEST = 256, 2048  # steps for which workers get their pairs: they take seconds to start
-
-# The endless stream of labelled pairs, from the one of that number on.
-Labels = Callable[[int], Iterator[Sample]]
-
-
-def entered(steps: int) -> int:
-    """How many pairs a rank has learned from after so many steps."""
-    return min(steps, FIRST + steps // EVERY)
+AHEAD = 4  # batches that each worker prepares
 
 
 class Window:
-    """Training samples by step and place in the batch. `pairs` are those of the stream from the number `first` on."""
+    """The latest pairs of a turn, in a `cache`. place_of(number) says where each is, and label(place) labels it.
 
-    def __init__(self, config: DistillConfig, shift: int, plain: float, fine: bool) -> None:
-        self.views = HardViews(_Pairs(), config.augment.crop, config.seed)
-        self.size, self.batch_size, self.shift = -(-config.pairs // ranks.count()), config.batch_size, shift
-        self.own, self.crop, self.plain = ranks.share(config.batch_size), config.augment.crop, plain
-        self.enlarged = plain / 2 if fine else 0
-        self.pairs: list[Sample] = []
-        self.first = 0
-
-    def oldest(self, step: int) -> int:
-        """The number of the first pair that a step draws from."""
-        return max(entered(step + 1) - self.size, 0)
-
-    def move(self, step: int, new: Sequence[Sample]) -> None:
-        """Take in the next pairs, and let go of those that no step from this one on draws from."""
-        self.pairs, self.first = SharedList([*self.pairs, *new][self.oldest(step) - self.first :]), self.oldest(step)
-
-    def lacks(self, steps: int) -> int:
-        """How many more pairs it needs until so many steps are done."""
-        return entered(steps) - self.first - len(self.pairs)
-
-    def __getitem__(self, key: tuple[int, int]) -> Batch:
-        step, item = key
-        end = entered(step + 1)
-        is_new = item == self.own[0] and end > entered(step)  # so that no pair is labelled in vain
-        start = end - 1 if is_new else self.oldest(step)
-        number = (self.shift << 32) + step * self.batch_size + item
-        rng = np.random.default_rng([self.views.seed, number])
-        pair = self.pairs[rng.integers(start, end) - self.first]
-        self.views.dataset = _Pairs([pair])
-        if (drawn := rng.random()) >= self.plain:
-            return self.views[number]
-        return (enlarged_crop if drawn < self.enlarged else plain_crop)(pair, self.crop, rng)
-
-
-def label_batches(
-    labels: Labels, config: DistillConfig, shift: int, plain: float, start: int, fine: bool = False
-) -> Iterator[Batch]:
-    """The endless stream of batches from step `start` on; each `shift` gives other ones.
-
-    The share `plain` of their samples are crops as they are, the others hard views. With `fine`, half of those crops
-    are enlarged.
+    For each loader worker a thread labels ahead; not on Apple's GPUs, which only one thread may use (pytorch#197805).
     """
-    window = Window(config, shift, plain, fine)
-    window.move(start, [])
-    pairs = labels(window.first)
-    if config.data.workers:
-        yield from by_workers(window, pairs, start, config.data.workers)
-    for step in count(start):
-        window.move(step, list(islice(pairs, window.lacks(step + 1))))
-        yield default_collate([window[step, item] for item in window.own])
 
+    def __init__(
+        self, config: DistillConfig, cache: LabelCache, place_of: Callable[[int], int], label: Callable[[int], Sample]
+    ) -> None:
+        self.config, self.cache, self.place_of, self.label = config, cache, place_of, label
+        self.threads = 0 if config.device.lower().startswith("mps") else config.data.workers
+        self.pool = ThreadPoolExecutor(max(self.threads, 1), "pseudo-labels")
+        self.coming: dict[int, Future[None]] = {}
 
-def by_workers(window: Window, pairs: Iterator[Sample], start: int, workers: int) -> Iterator[Batch]:
-    """The same batches. While workers make those of some steps, a thread reads and labels the pairs of the next."""
-    ended, end = Event(), start + SHORTEST
-    pairs = takewhile(lambda _: not ended.is_set() and main_thread().is_alive(), pairs)
-    new = list(islice(pairs, window.lacks(end)))
-    with ThreadPoolExecutor(1, "pseudo-labels") as thread:
-        try:
-            while True:
-                window.move(start, new)
-                keys = [[(step, item) for item in window.own] for step in range(start, end)]
-                start, end = end, end + min(2 * (end - start), LONGEST)
-                coming = thread.submit(list[Sample], islice(pairs, window.lacks(end)))
-                yield from _loaded(window, keys, workers)
-                new = coming.result()
-        finally:
-            ended.set()
+    def batches(self, turn: Turn, start: int) -> Iterator[Batch]:
+        """The endless stream from step `start` on."""
+        halved_from = HALVED_FROM if turn.halved and self.config.refiner else math.inf
+        samples = LabelSamples(self.cache, self.config.augment, self.config.seed, turn.enlarged, halved_from)
+        return _loaded(samples, self.keys(turn, start), self.config.data.workers, AHEAD)
+
+    def keys(self, turn: Turn, start: int) -> Iterator[list[tuple[int, int, bool]]]:
+        """For each step this rank's samples, once their pairs are labelled. All ranks have as many plain crops."""
+        config, size = self.config, -(-self.config.pairs // ranks.count())
+        for step in count(start):
+            end, own, keys = turn.entered(step + 1), ranks.share(config.batch_size), []
+            if is_new := end > turn.entered(step):
+                oldest = max(turn.entered(step - AHEAD * config.data.workers + 1) - size, 0)  # that a worker may need
+                self.cache.keep_only(set(map(self.place_of, range(oldest, end + self.threads))))
+                for place in set(map(self.place_of, range(end, end + self.threads))) - self.coming.keys():
+                    self.coming[place] = self.pool.submit(self.store, place)
+            for counted, item in enumerate(own, step * len(own)):
+                number = (turn.shift << 32) + step * config.batch_size + item
+                first = end - 1 if is_new and item == own[0] else max(end - size, 0)  # no pair is labelled in vain
+                place = self.place_of(int(np.random.default_rng([config.seed, number]).integers(first, end)))
+                if place in self.coming:
+                    self.coming.pop(place).result()
+                self.store(place)
+                keys.append((number, place, math.ceil((counted + 1) * turn.plain) > math.ceil(counted * turn.plain)))
+            yield keys
+
+    def store(self, place: int) -> None:
+        """Label a pair, unless that is done."""
+        if place not in self.cache:
+            self.cache[place] = self.label(place)
+
+    def close(self) -> None:
+        """End the threads."""
+        self.pool.shutdown(cancel_futures=True)

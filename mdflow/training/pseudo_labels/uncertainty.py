@@ -19,8 +19,16 @@ def judged_loss(
 
     images (B,3,H,W), target (B,2,H,W), weight (B,1,H,W). InputError if the network has nothing to foretell with.
     """
+    return _judged(network, image1, image2, target, weight, config)[0]
+
+
+def _judged(
+    network: FlowNetwork, image1: Tensor, image2: Tensor, target: Tensor, weight: Tensor, config: SupervisedConfig
+) -> tuple[Tensor, Tensor]:
+    """That loss, and the last flow."""
     if not config.uncertainty:
-        return supervised_loss([flow.float() for flow in network(image1, image2)], target, weight, config)
+        flows = [flow.float() for flow in network(image1, image2)]
+        return supervised_loss(flows, target, weight, config), flows[-1]
     flows, variances = foretelling(network).estimate_with_uncertainty(*network.encode_pair(image1, image2))
     flows = [flow.float() for flow in flows]
     seen = judged(target, weight, config)
@@ -28,7 +36,7 @@ def judged_loss(
         factor * uncertainty_loss(flow, variance.float(), target, seen)
         for factor, flow, variance in zip(output_weights(len(flows), config), flows, variances, strict=True)
     )
-    return supervised_loss(flows, target, weight, config) + config.uncertainty * own
+    return supervised_loss(flows, target, weight, config) + config.uncertainty * own, flows[-1]
 
 
 def uncertainty_loss(flow: Tensor, log_variance: Tensor, target: Tensor, weight: Tensor) -> Tensor:

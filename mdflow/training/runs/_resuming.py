@@ -2,20 +2,25 @@
 
 import hashlib
 import json
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from itertools import islice
 from pathlib import Path
 from typing import Any
 
+from mdflow.config import RunConfig
 from mdflow.data import DATASETS
 from mdflow.data.datasets.sources import read_source, split_weight
 from mdflow.errors import InputError
+from mdflow.system.settings import read_yaml
 from mdflow.system.storage import write_whole
+from mdflow.training.runs.history import read_metrics
 
 CLOCK, FINGERPRINTS = "checkpoints/clock.json", ".fingerprints.json"
+PLAN, DIVISION, LABELS = "plan.yaml", "checkpoints/start_held_out.npz", "label_cache"
 MACHINE = ("out", "device", "data.workers", "checkpoint_every")
 STEPS = ("steps", "student_steps", "teacher_steps")
 PATHS = ("sources", "held_out", "textures", "init", "label_folder")  # how the keys of such settings end
+WORDS = "", "auto", "shipped", "published", "teacher", "untrained"  # where else a path stands
 FILES, BYTES = 16, 1 << 16  # of a folder, and of each file, in a fingerprint
 
 
@@ -30,6 +35,21 @@ def may_change(key: str, before: dict[str, Any], now: dict[str, Any], run: Path)
         # Of an older run whose files are gone, nothing is known.
         return len(known) == len(found) and all(one in (other, None) for one, other in zip(known, found, strict=True))
     return key in MACHINE
+
+
+def ended_without_plan(config: RunConfig, results: Iterable[Path]) -> bool:
+    """Whether a release that stored no plan has finished this run: today's turns would train it again."""
+    run, now = config.out, config.model_dump()
+    if (run / PLAN).exists() or not all(path.exists() for path in (run / "config.yaml", *results)):
+        return False
+    before, done = read_yaml(run / "config.yaml"), read_note(run / CLOCK).get("done", {})
+    if any(before.get(key) != now.get(key) for key in ("minutes", "rounds", *STEPS)):
+        return False
+    for stage in {file.stem.removeprefix("last_") for file in run.glob("checkpoints/last_*")} - done.keys():
+        steps = now.get(f"{stage.partition('_')[2]}_steps") or config.steps
+        if now["minutes"] or steps not in read_metrics(run).get(f"{stage}/held-out", {}):
+            return False  # the results are of a run that this one has replaced
+    return True
 
 
 def note_changes(before: dict[str, Any], now: dict[str, Any], run: Path) -> None:
@@ -47,7 +67,7 @@ def fingerprints(sources: list[str] | str | None, run: Path) -> list[str | None]
         try:
             plain, weight = split_weight(source)
             name, place, options = read_source(plain, frozenset(DATASETS))
-            is_word = place in ("", "auto", "shipped", "teacher", "untrained") and not (place and Path(place).exists())
+            is_word = place.partition(":")[0] in WORDS and not (place and Path(place).exists())
             digest = hashlib.sha256(repr((name, options, weight, is_word and place)).encode())
             for path in [] if is_word else islice(files_in(Path(place).expanduser(), run.resolve()), FILES):
                 with path.open("rb") as file:

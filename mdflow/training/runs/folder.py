@@ -24,7 +24,7 @@ from mdflow.system._lock import Lock, locked
 from mdflow.system.pickled import read_pickled
 from mdflow.system.settings import _typed, build, dump, read_yaml
 from mdflow.system.storage import write_whole, writing
-from mdflow.training.runs._resuming import FINGERPRINTS, may_change, note_changes
+from mdflow.training.runs._resuming import FINGERPRINTS, LABELS, PLAN, may_change, note_changes
 
 Run = TypeVar("Run", bound=RunConfig)
 
@@ -279,7 +279,9 @@ def check_run(config: RunConfig, resume: bool = False, overwrite: bool = False) 
 def clear(path: Path) -> None:
     """Remove what a run wrote, but for its results; what is somebody else's stays."""
     patterns = ("checkpoints/*", "panels/*", "bad_batches/*", "events.*", "metrics.jsonl", "left_out.txt", FINGERPRINTS)
-    for old in [file for pattern in patterns for file in path.glob(pattern) if file.is_file()]:
+    for old in [
+        file for pattern in (*patterns, PLAN, f"{LABELS}/*/*") for file in path.glob(pattern) if file.is_file()
+    ]:
         old.unlink(missing_ok=True)
 
 

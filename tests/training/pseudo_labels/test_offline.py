@@ -1,6 +1,6 @@
 import pickle
 from dataclasses import replace
-from itertools import islice, repeat
+from itertools import islice
 
 import numpy as np
 import pytest
@@ -10,16 +10,24 @@ from toy import Pairs, Translation
 
 from mdflow import write_flow
 from mdflow.config import DistillConfig
-from mdflow.system._spawning import SharedList
+from mdflow.data._division import Division, ForTraining
+from mdflow.data._label_cache import LabelCache
+from mdflow.training._plan import plan_of
 from mdflow.training.pseudo_labels._offline import Labeller, RefinedFlow, label_terms, masked
-from mdflow.training.pseudo_labels._renewal import label_batches
+from mdflow.training.pseudo_labels._renewal import Window
 
 CONFIG = DistillConfig(offline=True, batch_size=1, data={"frame": (64, 64), "workers": 0}, augment={"crop": (32, 32)})
 
 
 def labels(video, network, count, refiner=False, start=0, **settings):
-    labeller = Labeller(video, range(len(video)), CONFIG.model_copy(update=settings))
-    return list(islice(labeller(RefinedFlow(network, refiner), start), count))
+    whole = Division([], frozenset(), range(len(video)), len(video))
+    labeller, flow_of = (
+        Labeller(ForTraining(video, whole), CONFIG.model_copy(update=settings)),
+        RefinedFlow(network, refiner),
+    )
+    places = [labeller.place_of(number) for number in range(start, start + count)]
+    found = {place: labeller(flow_of, CONFIG.confidence, place) for place in set(places)}
+    return [found[place] for place in places]
 
 
 @pytest.mark.parametrize(("refiner", "guess"), [(False, (2.4, 0.3)), (True, (-5, 4))])
@@ -52,16 +60,19 @@ def test_renewed_pairs_go_round_the_whole_video_from_any_start(tmp_path, files):
     assert len(set(whole[:6])) == 6 and whole[6:12] == whole[:6] and whole[8:] == late
 
 
-def test_a_batch_depends_on_step_and_turn_alone_and_teaches():
+def test_a_batch_depends_on_step_and_turn_alone_and_teaches(tmp_path):
+    turn = plan_of(CONFIG, [])[0]
+
     def stream(shift, start):
-        return label_batches(lambda _: repeat(Pairs()[0]), CONFIG, shift, 0, start)
+        window = Window(CONFIG, LabelCache(tmp_path), lambda _: 0, Pairs().__getitem__)
+        return window.batches(turn.model_copy(update={"shift": shift}), start)
 
     _, second = islice(stream(2000, 0), 2)
     assert torch.equal(next(stream(2000, 1))["image1"], second["image1"])
     assert not torch.equal(next(stream(3000, 1))["image1"], second["image1"])
     second["flow12"][:] = 3
-    assert label_terms(CONFIG, Translation(3, 3), second)["supervised"] < 1e-4
-    assert label_terms(CONFIG, Translation(0, 3), second)["supervised"].item() > 2.99
+    assert label_terms(turn, CONFIG, Translation(3, 3), second)["supervised"] < 1e-4
+    assert label_terms(turn, CONFIG, Translation(0, 3), second)["supervised"].item() > 2.99
 
 
 def test_a_gpu_labels_as_a_cpu_does():
@@ -78,11 +89,12 @@ def test_without_a_backward_flow_the_mask_drops_what_does_not_fit_or_is_unknown(
     assert valid.mean() > 0.6 and not valid[20:30, 20:30].any() and not valid[40:45].any()
 
 
-def test_workers_get_the_labels_in_shared_memory_or_as_a_copy(monkeypatch):
-    pair = Pairs()[0]
-    unpack, (rest, memory, places) = SharedList([pair]).__reduce__()
-    (shared,) = unpack(rest, memory, places)
-    assert memory.is_shared() and np.shares_memory(shared.flow21, memory.numpy())
-    monkeypatch.setattr("mdflow.system._spawning._shareable_bytes", lambda: 0)
-    for got in (shared, *pickle.loads(pickle.dumps(SharedList([pair])))):
-        assert np.array_equal(got.flow21, pair.flow21) and np.array_equal(got.image2, pair.image2)
+def test_workers_map_the_labels_and_get_no_copy(tmp_path):
+    pair, cache = Pairs()[0], LabelCache(tmp_path)
+    cache[7] = pair
+    sent = pickle.dumps(cache)
+    assert len(sent) < 1000
+    got = base = pickle.loads(sent)[7].flow21
+    while not isinstance(base, np.memmap):
+        base = base.base
+    assert np.array_equal(got, pair.flow21) and np.array_equal(cache[7].image2, pair.image2)

@@ -1,6 +1,7 @@
+import multiprocessing
 import threading
-import weakref
-from itertools import count, islice, repeat
+from contextlib import closing
+from itertools import islice
 
 import numpy as np
 import pytest
@@ -8,46 +9,74 @@ import torch
 from toy import Pairs
 
 from mdflow.config import DistillConfig
+from mdflow.data._label_cache import LabelCache
 from mdflow.data.augment._plain_crops import enlarged_crop, plain_crop
 from mdflow.data.sample import Sample
 from mdflow.networks import create
+from mdflow.training._plan import plan_of
 from mdflow.training.pseudo_labels import _renewal
+
+TURN = plan_of(DistillConfig(), [])[0].model_copy(update={"plain": 1})
 
 
 class Numbered:
-    """A stream of pairs whose gray level is their number."""
+    """A video of pairs whose gray level is their place."""
 
-    def __init__(self):
-        self.alive, self.most, self.threads = weakref.WeakValueDictionary(), 0, set()
+    def __init__(self, folder, length=256):
+        self.folder, self.length, self.most, self.threads, self.labelled = folder, length, 0, set(), []
 
-    def __call__(self, start):
-        for number in count(start):
-            self.alive[number] = image = np.full((8, 8, 3), number, np.uint8)
-            self.most = max(self.most, len(self.alive))
-            self.threads.add(threading.current_thread())
-            yield Sample("", image, image, np.zeros((8, 8, 2), np.float32))
+    def __call__(self, place):
+        image = np.full((8, 8, 3), place, np.uint8)
+        self.most = max(self.most, len(list(self.folder.glob("*"))) + 1)
+        self.threads.add(threading.current_thread())
+        self.labelled.append(place)
+        return Sample("", image, image, np.zeros((8, 8, 2), np.float32))
+
+    def window(self, workers=0, device="cpu"):
+        config = DistillConfig(
+            pairs=6, batch_size=2, augment={"crop": (8, 8)}, data={"workers": workers}, device=device
+        )
+        return closing(_renewal.Window(config, LabelCache(self.folder), lambda number: number % self.length, self))
 
     def drawn(self, start, end, workers=0):
-        config = DistillConfig(pairs=6, batch_size=2, augment={"crop": (8, 8)}, data={"workers": workers})
-        batches = _renewal.label_batches(self, config, 0, 1, start)
-        return [batch["image1"][:, 0, 0, 0].tolist() for batch in islice(batches, end - start)]
+        found, self.processes = [], set()
+        with self.window(workers) as window:
+            for batch in islice(window.batches(TURN, start), end - start):
+                found.append(batch["image1"][:, 0, 0, 0].tolist())
+                self.processes |= set(multiprocessing.active_children())
+        return found
 
 
-def test_a_long_run_learns_from_every_pair_in_constant_memory():
-    labels = Numbered()
-    assert set(np.ravel(labels.drawn(0, 1216))) == set(range(100)) and _renewal.entered(1216) == 100
-    assert labels.most <= 7
+def test_a_long_run_learns_from_every_pair_in_constant_room(tmp_path):
+    labels = Numbered(tmp_path)
+    assert set(np.ravel(labels.drawn(0, 1216))) == set(range(100)) and TURN.entered(1216) == 100
+    assert labels.most <= 7 and labels.labelled == list(range(100))
 
 
-def test_a_resumed_run_draws_the_same_pairs():
-    assert Numbered().drawn(137, 200) == Numbered().drawn(0, 200)[137:]
+def test_a_short_video_is_labelled_once(tmp_path):
+    (labels := Numbered(tmp_path, 6)).drawn(0, 100)
+    assert labels.labelled == list(range(6))
+
+
+def test_a_resumed_run_draws_the_same_pairs_and_labels_none_again(tmp_path):
+    stopped, whole = Numbered(tmp_path / "stopped"), Numbered(tmp_path / "whole")
+    assert stopped.drawn(0, 137) + stopped.drawn(137, 200) == (wanted := whole.drawn(0, 200))
+    assert stopped.labelled == whole.labelled
+    assert Numbered(tmp_path / "lost").drawn(137, 200) == wanted[137:]
 
 
 @pytest.mark.slow
-def test_workers_draw_the_same_pairs_while_a_thread_labels_the_next():
-    labels = Numbered()
-    assert labels.drawn(10, 320, workers=1) == Numbered().drawn(10, 320)
-    assert len(labels.threads) == 2
+def test_a_worker_stays_and_draws_the_same_pairs_while_a_thread_labels_the_next(tmp_path):
+    labels, others = Numbered(tmp_path / "one"), set(multiprocessing.active_children())
+    assert labels.drawn(10, 2100, workers=1) == Numbered(tmp_path / "other").drawn(10, 2100)
+    assert len(labels.threads) == 2 and len(labels.processes - others) == 1
+
+
+@pytest.mark.parametrize("device", ["cuda", "mps"])
+def test_several_threads_label_but_not_on_apples_gpus(tmp_path, device):
+    with (labels := Numbered(tmp_path)).window(3, device) as window:
+        list(islice(window.keys(TURN, 0), 24))
+    assert len(labels.threads) > 2 if device == "cuda" else labels.threads == {threading.current_thread()}
 
 
 @pytest.mark.parametrize("seed", range(12))
@@ -69,10 +98,12 @@ def test_the_flow_of_an_enlarged_crop_leads_to_the_same_pixels_and_unknown_flow_
 
 
 @pytest.mark.parametrize(("iterations", "share"), [(0, 0), (1, 0.5)])
-def test_half_of_the_plain_crops_are_enlarged_for_a_fine_iteration(iterations, share):
+def test_half_of_the_plain_crops_are_enlarged_for_a_fine_iteration(iterations, share, tmp_path):
     image = np.zeros((8, 8, 3), np.uint8)
     pair = Sample("", image, image, np.full((8, 8, 2), 100, np.float32))
     config = DistillConfig(batch_size=200, augment={"crop": (8, 8)}, data={"workers": 0})
     fine = create("fastflownet", fine_iterations=iterations)._skips_fine_iterations()
-    batch = next(_renewal.label_batches(lambda _: repeat(pair), config, 0, 1, 0, fine))
+    window = _renewal.Window(config, LabelCache(tmp_path), lambda _: 0, lambda _: pair)
+    enlarged = plan_of(DistillConfig(offline=True), ["teacher"])[1].enlarged
+    batch = next(window.batches(TURN.model_copy(update={"enlarged": fine * enlarged}), 0))
     assert (batch["flow12"].abs() > 150).float().mean() == pytest.approx(share, abs=0.1)

@@ -1,0 +1,161 @@
+"""A run's data in two parts, one to validate on and one to learn from, which share no frame.
+
+Held-out frames are known by their pixels as well as by their places. So they stay out of training where a video is
+given twice, where an unreadable pair is replaced by the next, and after clips were added to a stopped run.
+"""
+
+import io
+import zipfile
+import zlib
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from itertools import accumulate
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+
+from mdflow.data._held_out import LONGEST, split
+from mdflow.data._screening import has_flow
+from mdflow.data.batches import _covering
+from mdflow.data.order import runs_of
+from mdflow.data.previous import before
+from mdflow.data.sample import Dataset, Sample, _Pairs, _spread_order, evenly
+from mdflow.errors import InputError
+from mdflow.system.storage import write_whole
+
+SOURCES = 8  # at most so many give held-out stretches, all of whose frames are read
+TRIES = 64  # pairs that are looked at for one that can be used
+
+
+@dataclass(frozen=True)
+class Division:
+    """The `pairs` that validate, checksums of all held-out `frames`, and the places for `training` out of `length`.
+
+    `screened`: whether blank frames and cuts can be told from the rest, which they cannot in very faint video.
+    """
+
+    pairs: _Pairs
+    frames: frozenset[int]
+    training: Sequence[int]
+    length: int
+    screened: bool = True
+
+    def save(self, path: Path) -> None:
+        """Write it as one file of arrays."""
+        parts = (
+            (f"{number}_{name}", part) for number, one in enumerate(self.pairs) for name, part in vars(one).items()
+        )
+        arrays = {name: np.asarray(part) for name, part in parts if part is not None}
+        arrays |= {"frames": np.array(sorted(self.frames))}
+        arrays |= {name: np.array(getattr(self, name)) for name in ("training", "length", "screened")}
+        np.savez(content := io.BytesIO(), **arrays)  # type: ignore[arg-type]
+        write_whole(path, content.getvalue())
+
+
+def read_division(path: Path, video: Dataset) -> Division:
+    """The stored division, for the video as it is now."""
+    try:
+        with np.load(path) as file:
+            parts: dict[str, dict[str, Any]] = {}
+            for number, name in (key.split("_") for key in file if "_" in key):
+                parts.setdefault(number, {})[name] = file[f"{number}_{name}"]
+            pairs = _Pairs(Sample(str(one.pop("name")), **one) for one in parts.values())
+            training = file["training"].tolist() if file["length"] == len(video) else range(len(video))
+            return Division(pairs, frozenset(file["frames"].tolist()), training, len(video), bool(file["screened"]))
+    except (OSError, EOFError, ValueError, KeyError, TypeError, zipfile.BadZipFile) as error:
+        raise InputError(f"'{path}' is damaged; remove it, and resume again.") from error
+
+
+def divide(video: Dataset, count: int, size: tuple[int, int], other: Dataset | None = None) -> Division:
+    """Hold out stretches of each source, and take `count` of their pairs, shrunk to cover `size`.
+
+    With `other` video that validates instead. If all sources are too short to be split, their pairs serve both ends.
+    """
+    training, held_out = split_sources(video) if other is None else (range(len(video)), [])
+    frames = {one for place in held_out for one in checksums(video[place])}
+    source = video if other is None else other
+    places, found = held_out or range(len(source)), dict[int, Sample]()
+    for index in dict.fromkeys([*evenly(len(places), count), *_spread_order(len(places), TRIES)]):
+        if len(found) < count and has_flow(pair := source[places[index]], source, places[index], moving=True):
+            found[index] = _covering(pair, size)
+            frames |= set() if other is None else checksums(pair)
+    chosen = found or {index: _covering(source[places[index]], size) for index in evenly(len(places), count)}
+    return Division(
+        _Pairs(map(chosen.__getitem__, sorted(chosen))), frozenset(frames), training, len(video), bool(found)
+    )
+
+
+def sources_of(video: Dataset) -> list[tuple[Dataset, range]]:
+    """Each source of a mixture with its places there, in which its pairs may repeat."""
+    whole = video
+    while hasattr(video, "dataset") and len(video.dataset) == len(whole):
+        video = video.dataset
+    sources, shares = getattr(video, "datasets", [video]), getattr(video, "shares", [len(video)])
+    return [(one, range(end - share, end)) for one, share, end in zip(sources, shares, accumulate(shares), strict=True)]
+
+
+def split_sources(video: Dataset) -> tuple[list[int], list[int]]:
+    """The places to learn from and the held-out ones. Synthetic scenes beside a video are only learned from."""
+    sources = sources_of(video)
+    filmed = [one for one in sources if one[0].name != "synthetic"] or sources
+    longest = sorted(filmed, key=lambda one: -len(one[0]))[:SOURCES]
+    training, held_out = np.ones(len(video), bool), []
+    for source, places in longest:
+
+        def is_fit(own: int, first: int = places.start) -> bool:
+            return has_flow(video[first + own], video, first + own, moving=True)
+
+        found = split(source, is_fit, LONGEST // len(longest))
+        if len(found.held_out) < len(source):
+            training[places] = np.isin(np.arange(len(places)) % len(source), found.training)
+            held_out += [places[own] for own in found.held_out]
+    return np.flatnonzero(training).tolist(), sorted(held_out)
+
+
+def checksums(pair: Sample) -> set[int]:
+    """Of its two frames."""
+    return {zlib.crc32(image.tobytes()) for image in (pair.image1, pair.image2)}
+
+
+class ForTraining:
+    """A video that gives another pair in place of one with a held-out frame, a blank frame or a cut."""
+
+    def __init__(self, video: Dataset, division: Division) -> None:
+        self.name, self.video, self.places = video.name, video, division.training
+        self.frames, self.screened = division.frames, division.screened
+        self.usable: dict[int, bool] = {}
+
+    def __len__(self) -> int:
+        return len(self.video)
+
+    def __getitem__(self, index: int) -> Sample:
+        for place in self.candidates(index):
+            if pair := self.own(place):
+                return pair
+        pairs = map(self.video.__getitem__, self.candidates(index))
+        return next((pair for pair in pairs if self.frames.isdisjoint(checksums(pair))), self.video[index])
+
+    def candidates(self, index: int) -> Iterator[int]:
+        """A place, and then others that depend on it alone."""
+        yield index
+        yield from (self.places[drawn] for drawn in np.random.default_rng(index).integers(len(self.places), size=TRIES))
+
+    def own(self, place: int) -> Sample | None:
+        """The pair at a place, if it may be learned from."""
+        if not self.usable.get(place, True):
+            return None
+        pair = self.video[place]
+        if place not in self.usable:
+            is_apart = self.frames.isdisjoint(checksums(pair))
+            self.usable[place] = is_apart and (not self.screened or has_flow(pair, self.video, place))
+        return pair if self.usable[place] else None
+
+    def before(self, index: int) -> int | None:
+        """The pair whose second frame is the first of this pair, unless one of them was replaced."""
+        found = before(self.video, index)
+        return found if found is not None and self.usable.get(index, True) and self.usable.get(found, True) else None
+
+    def runs(self) -> list[range]:
+        """The stretches of indices that lie near one another in a file."""
+        return runs_of(self.video)

@@ -1,0 +1,73 @@
+"""Whose pseudo-labels are better, without ground truth.
+
+A reference flow cannot rank labels that are better than it is. But a wrong flow differs on mirrored frames.
+Only a network that finds no motion at all agrees with itself there, and any reference shows that.
+"""
+
+import copy
+import math
+from collections.abc import Sequence
+from typing import NamedTuple
+
+import numpy as np
+
+from mdflow.data.sample import Sample
+from mdflow.evaluation._five_frames import FlowOf
+from mdflow.evaluation._reference import VIEWS, flow_in_view, geometric_mean, with_median
+from mdflow.evaluation.at_speed import AtSpeed
+from mdflow.inference.predictor import Predictor
+from mdflow.kernels.review import has_review
+from mdflow.networks.network import FlowNetwork
+from mdflow.ops._arrays import length, stays_inside
+from mdflow.system import ranks
+
+HALVED_FROM = 352  # pixels of the shorter side, from which a network sees half of the size before the refiner
+CLEARLY, MARGIN = 1.15, 0.075  # labels are clearly worse than others with so many times their error, plus these pixels
+
+
+class RefinedFlow:
+    """The flow of a network's present weights after the `refiner`, or else after a plain variational step."""
+
+    def __init__(self, network: FlowNetwork, refiner: bool) -> None:
+        self.refiner, network = refiner and has_review(), copy.deepcopy(network)
+        if isinstance(network, AtSpeed):
+            self.small = self.large = Predictor(network.network, speed=network.speed)
+        elif self.refiner:
+            network.coarsen()
+            self.small, self.large = (Predictor(network, fit, speed="balanced", review=True) for fit in ("pad", "half"))
+        else:
+            self.small = self.large = Predictor(network, refine=2)
+
+    def __call__(self, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
+        """(H,W,2), of two frames (H,W,3)."""
+        return np.asarray(self.predictor(image1)(image1, image2))
+
+    def predictor(self, image: np.ndarray) -> Predictor:
+        """The one for frames of this size."""
+        return self.large if min(image.shape[:2]) >= HALVED_FROM else self.small
+
+
+class Quality(NamedTuple):
+    """The estimated `error` of labels in pixels, and `references` that are the median of them and the given ones."""
+
+    error: float
+    references: list[Sample]
+
+
+def quality_of(flow_of: FlowOf, references: Sequence[Sample]) -> Quality:
+    """The distance of a flow from that on mirrored frames, or half of that from the reference if this is more."""
+
+    def measured(pair: Sample) -> tuple[float, float, Sample]:
+        assert pair.flow12 is not None  # it is the reference flow
+        flow, mirrored = flow_of(pair.image1, pair.image2), flow_in_view(flow_of, pair, VIEWS[0])
+        apart = length(flow - mirrored)[stays_inside(pair.flow12) | pair.known1].mean()
+        return apart, length(flow - pair.flow12)[pair.known1].mean(), with_median(pair, [flow, mirrored, pair.flow12])
+
+    apart, distances, medians = zip(*ranks._divided(measured, references), strict=True)
+    error = max(geometric_mean(apart), geometric_mean(distances) / 2)
+    return Quality(error if math.isfinite(error) else math.inf, list(medians))
+
+
+def is_clearly_worse(error: float, other: float) -> bool:
+    """Of the estimated errors of two kinds of labels."""
+    return error > CLEARLY * other + MARGIN

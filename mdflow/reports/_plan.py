@@ -1,0 +1,40 @@
+"""The plan of a training in a few lines."""
+
+from collections.abc import Sequence
+
+from mdflow.config import DistillConfig
+from mdflow.training._plan import Turn
+from mdflow.training.unsupervised import _PHOTOMETRIC
+
+
+def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
+    """The turns of the first round, and what validation decides."""
+    lines, left = ["Plan:" if run.rounds == 1 else f"Plan, for each of up to {run.rounds} rounds:"], 1.0
+    for turn in turns[: len(turns) // run.rounds]:
+        length = f"{turn.steps} steps" if turn.steps else f"{100 * left * turn.share:.0f} % of the time"
+        whose = {"files": "the files'", turn.role: "its own"}.get(turn.labels, f"the {turn.labels}'s")
+        lines += [f"  The {turn.role}, {turn.network}, learns {whose} pseudo-labels for {length}."]
+        lines += [f"    {line}" for line in method_lines(turn, turn.config(run))]
+        left *= 1 - turn.share
+    decides = "refuses worse pseudo-labels, and takes back a turn without gain" if run.never_worse else "only reports"
+    return "\n".join([*lines, f"  Validation {decides}."])
+
+
+def method_lines(turn: Turn, config: DistillConfig) -> list[str]:
+    """Mask and losses; samples and optimiser."""
+    mask, optimiser = config.confidence, config.optimiser
+    masks = ["occlusion"] * mask.occlusion
+    masks += [] if mask.quantile is None else [f"the best {100 * mask.quantile:g} % by census"]
+    masks += [] if mask.threshold is None else [f"census up to {mask.threshold:g}"]
+    masks = ["its own occlusion"] if turn.photometric and not config.offline else masks
+    losses = [f"pseudo-labels (exponent {config.supervised.exponent:g})"]
+    if turn.photometric and config.unsupervised:
+        losses += [name for name in sorted(_PHOTOMETRIC) if getattr(config.loss, name)]
+        losses += ["smoothness"] * bool(config.loss.smooth1 or config.loss.smooth2)
+    kind = "Muon" if optimiser.orthogonal else "SOAP" if optimiser.soap else "AdamW" if optimiser.decoupled else "Adam"
+    share = f" ({turn.rate_share:g} of optimiser.learning_rate)" if turn.rate_share < 1 else ""
+    crops = f"{config.batch_size} crop(s) of {config.augment.crop[0]}x{config.augment.crop[1]} a step"
+    return [
+        f"Mask: {', '.join(masks) or 'none'}. Losses: {', '.join(losses)}.",
+        f"{crops}, {100 * (1 - turn.plain):.0f} % augmented. {kind} at a rate of {optimiser.learning_rate:g}{share}.",
+    ]

@@ -1,0 +1,30 @@
+from dataclasses import replace
+
+import numpy as np
+import pytest
+from toy import Pairs
+
+from mdflow.evaluation._label_quality import is_clearly_worse, quality_of
+
+PAIR = Pairs()[0]
+
+
+def flow_with(noise=0.0, factor=1.0):
+    rng = np.random.default_rng(0)
+
+    def flow_of(image1, _):
+        sign = 1 if np.array_equal(image1, PAIR.image1) else -1
+        return sign * factor * PAIR.flow12 + noise * rng.standard_normal(PAIR.flow12.shape, np.float32)
+
+    return flow_of
+
+
+@pytest.mark.parametrize("wrong", [flow_with(noise=0.5), flow_with(factor=0), flow_with(factor=np.nan)])
+def test_labels_that_scatter_stand_still_or_are_not_finite_are_clearly_worse(wrong):
+    good, alike, bad = (quality_of(one, [PAIR]).error for one in (flow_with(0.1), flow_with(0.11), wrong))
+    assert is_clearly_worse(bad, good) and not is_clearly_worse(good, bad) and not is_clearly_worse(alike, good)
+
+
+def test_right_labels_outvote_a_wrong_reference():
+    (reference,) = quality_of(flow_with(), [replace(PAIR, flow12=PAIR.flow12 + 3)]).references
+    assert np.array_equal(reference.flow12, PAIR.flow12)
