@@ -114,9 +114,52 @@ ladderflow:
     sintel_final: 19.1602
   sha256:
     teachers/weights/ladderflow.safetensors: 05a6f88aac4b42e13a537446ad6fd9c49f1d1179f84a2cd4c3cb273a3ec70c13
+lightflow:
+  epe:
+    chairs: 5.8304
+    eth3d: 5.0032
+    kitti2015: 15.8845
+    kitti_stereo: 25.7559
+    middlebury: 1.5388
+    middlebury2014: 33.4711
+    oxford: 64.74
+    piv: 0.761
+    room_test: 2.3867
+    sintel_alley_1: 0.8541
+    sintel_clean: 12.4179
+    sintel_final: 33.7959
+  sha256:
+    teachers/weights/lightflow.safetensors: 7d5f3dcf2f5008db1259b902a65b16979eef997c60b389c24b70a8898d83db7c
+pwcnet:
+  epe:
+    chairs: 2.3326
+    eth3d: 0.9735
+    kitti2015: 3.6346
+    kitti_stereo: 1.7267
+    middlebury: 0.3596
+    middlebury2014: 6.7803
+    oxford: 7.2964
+    piv: 0.6661
+    room_test: 0.6054
+    sintel_alley_1: 0.2818
+    sintel_clean: 8.3756
+    sintel_final: 21.4355
+  sha256:
+    teachers/weights/pwcnet.safetensors: 812b031153b9cca92a97cd0b7ad1119741584a069305b010505df5880da5b63b
 raft:
   epe:
+    chairs: 2.794
+    eth3d: 0.9484
+    kitti2015: 3.6121
+    kitti_stereo: 1.6445
+    middlebury: 0.4745
+    middlebury2014: 5.7225
+    oxford: 14.4508
+    piv: 0.8363
     room_test: 0.6162
+    sintel_alley_1: 0.3237
+    sintel_clean: 5.5266
+    sintel_final: 20.1222
   sha256:
     teachers/weights/raft.safetensors: e053ddf2e98efc759792d965a0bfb9d7947034c72300e7f35eadeb68bf6192f2
 raft_small:

@@ -18,8 +18,9 @@ METHODS = {
 class Stage(Settings):
     """The settings of a method.
 
-    minutes: of processor time, for a training. pairs: how many a least-squares fit sees. size: (height, width).
-    motion: the range of typical displacements in pixels. level: the last pyramid level that runs.
+    minutes: of processor time, for a training. pairs: how many a least-squares fit sees, or how many synthetic scenes
+    a training keeps. size: (height, width). motion: the range of typical displacements in pixels. level: the last
+    pyramid level that runs.
     For LightFlow, noise: the share of textures that are smooth noise; fixed_statistics: of its BatchNorms.
     """
 

@@ -1,7 +1,7 @@
 """LightFlow from nothing, level by level.
 
-It has no cost volume, and as a whole it stays at zero flow for hours. Its finest levels alone learn small motion of
-smooth textures within seconds, and the coarser ones can then join them.
+It has no cost volume, and as a whole it stays at zero flow for thousands of pairs. Its finest levels alone learn small
+motion of smooth textures within seconds, and the coarser ones can then join them.
 """
 
 from collections.abc import Iterator
