@@ -40,8 +40,8 @@ class Distiller:
         references = list(side_by_side(partial(with_reference, predict), self.held_out))
         raft = load(TURNS["labels"], fine_iterations=0, finest_iterations=0)
         raft._refiners = preset.network._refiners
-        its, own = (quality_of(one, references) for one in (RefinedFlow(raft, True), predict))
-        return (preset, references) if is_clearly_worse(its.error, own.error) else (raft, its.references)
+        its, own = quality_of(RefinedFlow(raft, True), references), mean_error(predict, references)
+        return (preset, references) if is_clearly_worse(its.error, own) else (raft, its.references)
 
     def taught(self, start: FlowNetwork, source: FlowNetwork, turn: Turn) -> FlowNetwork:
         """A copy of LadderFlow or FastFlowNet that has learned the pseudo-labels of a source."""

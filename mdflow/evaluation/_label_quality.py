@@ -1,7 +1,7 @@
 """Whose pseudo-labels are better, without ground truth.
 
-A reference flow cannot rank labels that are better than it is. But a wrong flow differs on mirrored frames.
-Only a network that finds no motion at all agrees with itself there, and any reference shows that.
+The preset's reference flow judges them only where most of its views agree, since elsewhere it is often worse than they
+are. That finds poor labels, but does not rank good ones. Good ones then outvote it in the reference for networks.
 """
 
 import copy
@@ -18,11 +18,11 @@ from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
 from mdflow.kernels.review import has_review
 from mdflow.networks.network import FlowNetwork
-from mdflow.ops._arrays import length, stays_inside
+from mdflow.ops._arrays import length
 from mdflow.system import ranks
 
 HALVED_FROM = 352  # pixels of the shorter side, from which a network sees half of the size before the refiner
-CLEARLY, MARGIN = 1.15, 0.075  # labels are clearly worse than others with so many times their error, plus these pixels
+CLEARLY, MARGIN = 1.5, 0.02  # labels are clearly worse than others with so many times their error, plus these pixels
 
 
 class RefinedFlow:
@@ -55,19 +55,18 @@ class Quality(NamedTuple):
 
 
 def quality_of(flow_of: FlowOf, references: Sequence[Sample]) -> Quality:
-    """The distance of a flow from that on mirrored frames, or half of that from the reference if this is more."""
+    """The distance of a flow from the references, and their median with it and with the flow on mirrored frames."""
 
-    def measured(pair: Sample) -> tuple[float, float, Sample]:
+    def measured(pair: Sample) -> tuple[float, Sample]:
         assert pair.flow12 is not None  # it is the reference flow
         flow, mirrored = flow_of(pair.image1, pair.image2), flow_in_view(flow_of, pair, VIEWS[0])
-        apart = length(flow - mirrored)[stays_inside(pair.flow12) | pair.known1].mean()
-        return apart, length(flow - pair.flow12)[pair.known1].mean(), with_median(pair, [flow, mirrored, pair.flow12])
+        return length(flow - pair.flow12)[pair.known1].mean(), with_median(pair, [flow, mirrored, pair.flow12])
 
-    apart, distances, medians = zip(*ranks._divided(measured, references), strict=True)
-    error = max(geometric_mean(apart), geometric_mean(distances) / 2)
+    distances, medians = zip(*ranks._divided(measured, references), strict=True)
+    error = geometric_mean(distances)
     return Quality(error if math.isfinite(error) else math.inf, list(medians))
 
 
 def is_clearly_worse(error: float, other: float) -> bool:
     """Of the estimated errors of two kinds of labels."""
-    return error > CLEARLY * other + MARGIN
+    return math.isnan(error) or error > CLEARLY * other + MARGIN

@@ -98,17 +98,17 @@ class Validation:
         return cls(pairs, partial(_five_frames.figures_on, windows=windows))
 
     def improve(self, networks: Sequence[FlowNetwork], refiner: bool) -> None:
-        """Let the best of these networks' pseudo-labels outvote the preset in the reference, unless they are worse."""
+        """In the reference, let the first network outvote the preset whose labels are not clearly worse than any."""
         found = {digest_of(one): quality_of(RefinedFlow(one, refiner), self.by_preset) for one in networks}
         self.label_errors |= {digest: quality.error for digest, quality in found.items()}
-        best = min(found.values(), key=lambda quality: quality.error)
-        if not is_clearly_worse(best.error, quality_of(Predictor(speed="balanced"), self.by_preset).error):
-            self.references, self.timed, self.known = best.references, {}, {}
+        least = min(*self.label_errors.values(), mean_error(Predictor(speed="balanced"), self.by_preset))
+        if good := [quality for quality in found.values() if not is_clearly_worse(quality.error, least)]:
+            self.references, self.timed, self.known = good[0].references, {}, {}
 
     def label_error(self, network: FlowNetwork, refiner: bool) -> float:
         """The estimated error of a network's pseudo-labels, in pixels."""
         if ranks.any_of((digest := digest_of(network)) not in self.label_errors):
-            self.label_errors[digest] = quality_of(RefinedFlow(network, refiner), self.by_preset).error
+            self.label_errors[digest] = mean_error(RefinedFlow(network, refiner), self.by_preset)
         return self.label_errors[digest]
 
     def deciding(self, network: FlowNetwork) -> dict[str, float]:

@@ -30,7 +30,7 @@ COLUMNS = (
 )
 MEANING = (
     "Lower is better. The first column decides: its reference is the median of the default preset's flows on five "
-    "mirrored and shrunk copies of your frames, which in a distillation the better pseudo-labels can outvote. "
+    "mirrored and shrunk copies of your frames, which in a distillation good pseudo-labels can outvote. "
     "The score and the warped frames are of your video too; the synthetic "
     "scenes stand for other video. "
     "Ground truth, where there is a column for it, was used neither for training nor for any choice."

@@ -51,7 +51,7 @@ def test_a_student_that_gets_ahead_teaches_the_teacher():
 
 
 @pytest.mark.parametrize("init", ["shipped", "teacher"])
-@pytest.mark.parametrize(("student", "backward"), [(3, STUDENT), (4.25, STUDENT), (5, TEACHER)])
+@pytest.mark.parametrize(("student", "backward"), [(3, STUDENT), (5, STUDENT), (8.5, TEACHER)])
 def test_the_teacher_learns_the_students_labels_unless_they_are_clearly_worse(init, student, backward):
     errors, turns, remarks = run(4, 9, [student, 2], student={"init": init})
     assert errors == [2, student] and [turn.labelled_by for turn, _ in turns] == [TEACHER, backward]
@@ -88,7 +88,7 @@ def test_a_student_that_has_trained_weights_is_not_told_to_get_some(init, ends, 
 
 
 def test_a_student_with_clearly_better_labels_learns_its_own_and_teaches():
-    errors, turns, remarks = run(4, 2, [1, 3])
+    errors, turns, remarks = run(5, 2, [1, 3])
     assert errors == [3, 1] and [turn.labelled_by for turn, _ in turns] == [STUDENT, STUDENT]
     assert "the teacher's pseudo-labels are clearly worse" in remarks
 

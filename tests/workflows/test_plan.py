@@ -19,7 +19,7 @@ NEW, ALONE = ("untrained", "teacher", 1e-3, SMALL, 0.4, 0), ("shipped", "teacher
 TABLE = {
     "": [STUDENT, TEACHER],
     "student.name=RAFT": [STUDENT, TEACHER],
-    "student.name=pwcnet": [STUDENT, TEACHER],
+    "student.name=pwcnet": [(*STUDENT[:2], 3e-5, *STUDENT[3:]), TEACHER],
     "student.name=lightflow": [STUDENT, TEACHER],
     "student.name=raft student.options.iterations=8": [STUDENT, TEACHER],
     "student.name=raft student.init=published": [("published", *STUDENT[1:]), TEACHER],

@@ -52,4 +52,5 @@ turns:
     options: {iterations: 3, normalize: true, context_norm: instance, border: replicate}
   shipped raft_small student:  # fine iterations take twenty times as long, and the refiner does their job
     options: {fine_iterations: 0, finest_iterations: 0, fine_training: false}
+  accurate pwcnet: {rate_share: 0.03}  # at a tenth of the rate a short turn made it worse
   trained lightflow: {frozen_norm: true}
