@@ -15,7 +15,6 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from _students import Stage, check_method
 from pydantic import Field
 
 from mdflow.commands import main as mdflow
@@ -149,6 +148,8 @@ def training(settings: dict[str, Any], folder: Path, results: dict[str, Path]) -
 
 def student(network: str, settings: dict[str, Any], results: dict[str, Path]) -> list[str]:
     """The command of a method of train_student.py, without its result."""
+    from _students import Stage, check_method  # here, so that runpy can load this script without its folder
+
     method, init = settings.pop("method"), weights(settings.pop("network.init"), results)
     check_method(network, method)
     return ["python", "scripts/train_student.py", network, method, "--init", init, *checked_flags(Stage, settings)]
