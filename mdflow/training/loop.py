@@ -114,7 +114,8 @@ def train(
                 steps = watch.steps = replan(finished)
                 bar.total = None if steps == finished + UNKNOWN else steps
             if number % LOG_EVERY == 0 or finished == steps:
-                report(bar, folder, stage, number, terms, learning_rate=optimiser.param_groups[0]["lr"])
+                rate = torch.tensor(float(optimiser.param_groups[0]["lr"]), dtype=torch.float64)
+                report(bar, folder, stage, number, terms | {"learning_rate": rate})
             if is_due(config.score_every, finished, steps):
                 figures = state.judge(examine, finished, picture=is_due(config.panel_every, finished, steps))
                 if _warns:
@@ -157,11 +158,11 @@ def learn(
     return terms, moved
 
 
-def report(bar: tqdm, folder: RunFolder, stage: str, number: int, terms: dict[str, Tensor], **others: float) -> None:
-    """The terms of a step and `others` to the log, the terms' sum to the progress bar."""
+def report(bar: tqdm, folder: RunFolder, stage: str, number: int, terms: dict[str, Tensor]) -> None:
+    """The terms of a step and its rate to the log, the terms' sum to the progress bar."""
     figures = {name: float(ranks.mean(value.detach())) for name, value in terms.items()}
-    bar.set_postfix(loss=f"{sum(figures.values()):.3f}", refresh=False)
-    folder.log(stage, number, figures | others)
+    bar.set_postfix(loss=f"{sum(figures.values()) - figures.get('learning_rate', 0):.3f}", refresh=False)
+    folder.log(stage, number, figures)
 
 
 class Average:

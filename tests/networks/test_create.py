@@ -16,7 +16,7 @@ def test_names_and_numbers_are_taken_as_people_write_them():
     network = create("RAFT-Small", iterations="3e0")
     assert (network.name, network.iterations) == ("raft_small", 3)
     assert create("PWC-Net").name == "pwcnet"
-    assert create("LightFlow", width="1.25e-1").options == {"width": 0.125}
+    assert create("LightFlow", width="1.25e-1").options == {"width": 0.125, "div_flow": 20.0}
 
 
 def test_an_unknown_name_is_answered_with_the_known_ones():

@@ -64,7 +64,7 @@ def test_a_resumed_network_has_the_options_it_began_with(tmp_path):
     folder.keep_start(network=began)
     folder.save({})
     (network,) = open_run(config(tmp_path), resume=True).keep_start(network=now)
-    assert network.options == {"width": 0.125}
+    assert network.options == {"width": 0.125, "div_flow": 20.0}
     assert all(torch.equal(value, began.state_dict()[key]) for key, value in network.state_dict().items())
 
 
