@@ -13,7 +13,6 @@ from mdflow.evaluation.evaluate import evaluate
 from mdflow.evaluation.examine import shrunk
 from mdflow.inference.outputs.visualize import flow_to_colour, panel, typical_speed
 from mdflow.networks import create
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports import _sections, page, tables
 from mdflow.reports.tables import Column
@@ -43,11 +42,12 @@ def figures_of(
     """Those of DIS and the networks, by all ranks together. Of a student, which is slow, only the one that decides."""
     *_, last = networks
     rows, figures = {DIS: create("dis"), **networks}, dict[str, Figures]()
-    if isinstance(fast := copy.deepcopy(networks[last]), FastFlowNet):
+    if networks[last]._skips_fine_iterations():
+        fast = copy.deepcopy(networks[last])
         off = {name: 0 for name in ("fine_iterations", "finest_iterations") if getattr(fast, name)}
         fast.coarsen()
         fast.options = getattr(fast, "options", {}) | off
-        rows |= {f"{last}, {' '.join(f'--option {name}=0' for name in off)}": fast} if off else {}
+        rows[f"{last}, {' '.join(f'--option {name}=0' for name in off)}"] = fast
     for name, network in rows.items():
         found = validation(network) if name == DIS or name.startswith((last, "start")) else validation.deciding(network)
         own, dis = (validation.error_and_seconds(one)[1] for one in (network, rows[DIS]))
