@@ -8,7 +8,7 @@ from mdflow.data.sample import Dataset
 
 SHARE = 10  # one in so many pairs is held out
 STRETCHES, LONGEST = 4, 64  # at most, and the pairs of each
-PAIRS_A_STRETCH = 80  # a video gets one for each so many pairs
+PAIRS_A_STRETCH = 25  # a video gets one for each so many pairs: a single one may hold only its calmest second
 MIDDLES = 8, 6, 10, 4, 12, 2, 14, 1, 15  # where a stretch is tried, in sixteenths of its part of the video
 
 

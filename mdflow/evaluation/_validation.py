@@ -98,7 +98,7 @@ class Validation:
         return cls(pairs, partial(_five_frames.figures_on, windows=windows))
 
     def improve(self, networks: Sequence[FlowNetwork], refiner: bool) -> None:
-        """In the reference, let the first network outvote the preset whose labels are not clearly worse than any."""
+        """Let pseudo-labels outvote the preset in the reference: the first that are not clearly worse than the best."""
         found = {digest_of(one): quality_of(RefinedFlow(one, refiner), self.by_preset) for one in networks}
         self.label_errors |= {digest: quality.error for digest, quality in found.items()}
         least = min(*self.label_errors.values(), mean_error(Predictor(speed="balanced"), self.by_preset))
