@@ -10,7 +10,7 @@ optimiser: {learning_rate: 5.0e-3, orthogonal: true, weight_decay: 0, clip: 0.1,
 turns:
   all:
     - {stage: turn1_balanced, shares: {clean: 0.12}}
-    - {stage: round1_teacher, shares: {noisy: 0.18, promising: 0.35, clean: 0.7}}
+    - {stage: round1_teacher, shares: {noisy: 0.3, promising: 0.35, clean: 0.7}}
     - {stage: turn2_balanced, shares: {noisy: 0.38, promising: 0.38}}
     - {stage: turn3_fast, shares: {noisy: 0.3, promising: 0.3}}
     - {stage: turn4_fastest, shares: {noisy: 0.2, promising: 0.2}}
@@ -18,7 +18,7 @@ turns:
     - {stage: round2_teacher, shares: {noisy: 1, promising: 1, clean: 1}}
   one:  # with --speed
     - {stage: turn1_balanced, shares: {clean: 0.2}}
-    - {stage: round1_teacher, shares: {noisy: 0.18, promising: 0.55, clean: 0.55}}
+    - {stage: round1_teacher, shares: {noisy: 0.3, promising: 0.55, clean: 0.55}}
     - {stage: turn2_SPEED, shares: {noisy: 0.7, promising: 0.4, clean: 0.4}}
     - {stage: round2_teacher, shares: {noisy: 1, promising: 1, clean: 1}}
   labels: raft_small
