@@ -1,4 +1,4 @@
-"""The layers that stay in evaluation mode while their network trains."""
+"""How a network runs while it trains: which layers stay in evaluation mode, and how often it iterates."""
 
 import logging
 from collections.abc import Iterator
@@ -41,6 +41,16 @@ def evaluating(network: nn.Module) -> Iterator[None]:
         network.train(modes[0][1])  # the user's method may switch more than modes
         for layer, mode in modes:
             layer.training = mode
+
+
+@contextmanager
+def fewer_iterations(network: nn.Module, most: int | None) -> Iterator[None]:
+    """Within, a recurrent network takes at most so many iterations."""
+    with ExitStack() as undo:
+        if most and (usual := getattr(network, "iterations", 0)) > most:
+            undo.callback(setattr, network, "iterations", usual)
+            vars(network)["iterations"] = most
+        yield
 
 
 @contextmanager

@@ -37,6 +37,7 @@ class Turn(Settings):
     halved: bool = False  # whether they have the size at which the network labels
     photometric: bool = False  # whether they also have the photometric and smoothness losses
     frozen_norm: bool = False  # whether BatchNorm keeps its statistics
+    iterations: Count | None = None  # the most that a RAFT takes in a step; it labels and is stored with all of its own
     first_pairs: Count = 24  # that each process labels, one a step; then one in ...
     pair_every: Count = 16  # ... so many steps
     settings: dict[str, Any]  # those that it reads, with the rate that applies

@@ -19,14 +19,15 @@ from teachers import load
 @pytest.mark.slow
 def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_path, monkeypatch, capsys):
     clip, run = written(tmp_path / "clip", panning(10, step=8, noise=2)), tmp_path / "run"
-    labels, steps, masked, terms_of = [], [], _offline.masked, distill.label_terms
+    labels, steps, outputs, masked, terms_of = [], [], {}, _offline.masked, distill.label_terms
 
     def mask(*arguments):
         labels.append(masked(*arguments))
         return labels[-1]
 
     def step(turn, config, network, batch, progress):
-        terms, first = terms_of(turn, config, network, batch, progress), next(network.parameters())
+        with network.register_forward_hook(lambda _, __, flows: outputs.update({network.name: len(flows)})):
+            terms, first = terms_of(turn, config, network, batch, progress), next(network.parameters())
         acting = {name for name, one in terms.items() if torch.autograd.grad(one, first, retain_graph=True)[0].any()}
         steps.append((network.name, acting, copy.deepcopy(network.state_dict())))
         spoilt = batch | {"flow12": batch["flow12"] + 50 * ~batch["valid1"]}
@@ -35,7 +36,7 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
 
     monkeypatch.setattr(_offline, "masked", mask)
     monkeypatch.setattr(distill, "label_terms", step)
-    compose, flags = colour.albumentations.Compose, "--size 64x64 --set data.frame=64x64 --set score_pairs=1 --steps 2"
+    compose, flags = colour.albumentations.Compose, "--size 64x64 --set data.frame=64x64 --set score_pairs=1 --steps 4"
     with (
         patch.object(distill, "RefinedFlow", wraps=distill.RefinedFlow) as labelling,
         patch.object(_affine, "get_affine_matrix2d", wraps=_affine.get_affine_matrix2d) as kornia,
@@ -44,22 +45,25 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
         assert main(f"distill --teacher fastflownet --student raft --data {clip} -o {run} {flags}".split()) == 0
 
     assert [call.args[0].name for call in labelling.call_args_list] == ["fastflownet", "raft"]
-    assert [one[:2] for one in steps] == 2 * [("raft", {"supervised"})] + 2 * [
-        ("fastflownet", {"supervised", "census", "smooth1"})
+    assert [one[:2] for one in steps] == 4 * [("raft", {"supervised"})] + 2 * [
+        ("fastflownet", {"supervised", "census", "smooth1"}),  # one of its four samples is a plain crop
+        ("fastflownet", {"supervised"}),
     ]
-    for (name, _, start), (_, _, later) in (steps[:2], steps[2:]):
+    stored = load("raft", run / "student.safetensors")
+    assert (outputs["raft"], labelling.call_args.args[0].iterations, stored.iterations) == (4, 12, 12)
+    for (name, _, start), (_, _, later) in (steps[:2], steps[4:6]):
         assert all(torch.equal(value, start[key]) for key, value in load(name).state_dict().items())
         changed = [key for key in start if not torch.equal(start[key], later[key])]
         assert changed and not [key for key in changed if "running" in key]
     for pair in labels:  # what leaves the frame is dropped, and a tenth of the rest
         assert not pair.valid1[:, :7].any() and 0.85 < pair.valid1[3:-3, 12:-3].mean() < 0.99
         assert np.median(pair.flow12, (0, 1)) == pytest.approx([-8, 0], abs=0.2)
-    views = 1 + 3  # validation's, and the augmented half of six samples
+    views = 1 + 1 + 6  # validation's, one of the student's four samples, and six of the teacher's eight
     assert kornia.call_count == views and albumentations.call_count == 4 * views
 
     metrics, page, told = read_metrics(run), (run / "report.html").read_text(encoding="utf-8"), capsys.readouterr().out
     assert 1e-5 < metrics["round1_teacher"][0]["learning_rate"] < 5e-4
-    figures = metrics["round1_teacher/held-out"][2]
+    figures = metrics["round1_teacher/held-out"][4]
     assert (figures["reference"] >= figures["reference_before"]) == ("round1_teacher: taken back" in told)
     assert page.count("the mask keeps") == 4 and "The student, before and after" in page
     assert all(row in told for row in ("student at the start", "teacher, --option fine_iterations=0", "time, DIS = 1"))

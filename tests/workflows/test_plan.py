@@ -14,14 +14,15 @@ from teachers import load
 
 SMALL, LARGE = (192, 256), (256, 320)
 # Start, whose labels, rate, crop, exponent, share of plain crops.
-STUDENT, TEACHER = ("shipped", "teacher", 1e-4, SMALL, 0.4, 0.5), ("shipped", "student", 1.5e-4, LARGE, 0.7, 0.5)
+STUDENT, TEACHER = ("shipped", "teacher", 1e-4, SMALL, 0.4, 0.5), ("shipped", "student", 3e-4, LARGE, 0.7, 0.25)
+RAFT = (*STUDENT[:2], 7e-5, SMALL, 0.4, 0.75)
 NEW, ALONE = ("untrained", "teacher", 1e-3, SMALL, 0.4, 0), ("shipped", "teacher", *TEACHER[2:])
 TABLE = {
     "": [STUDENT, TEACHER],
-    "student.name=RAFT": [STUDENT, TEACHER],
+    "student.name=RAFT": [RAFT, TEACHER],
     "student.name=pwcnet": [(*STUDENT[:2], 3e-5, *STUDENT[3:]), TEACHER],
     "student.name=lightflow": [STUDENT, TEACHER],
-    "student.name=raft student.options.iterations=8": [STUDENT, TEACHER],
+    "student.name=raft student.options.iterations=8": [RAFT, TEACHER],
     "student.name=raft student.init=published": [("published", *STUDENT[1:]), TEACHER],
     "never_worse=false": [STUDENT, TEACHER],
     "data.frame=[256,320]": [STUDENT, TEACHER],
@@ -32,7 +33,7 @@ TABLE = {
     "student.name=raft student.init=untrained never_worse=false": [NEW, ALONE],
     "student.name=raft student.options.context_norm=instance": [NEW, ALONE],
     "supervised.exponent=0.7": [(*STUDENT[:4], 0.7, 0.5), TEACHER],
-    "augment.crop=192x256": [STUDENT, (*TEACHER[:3], SMALL, 0.7, 0.5)],
+    "augment.crop=192x256": [STUDENT, (*TEACHER[:3], SMALL, 0.7, 0.25)],
     "teacher.name=ladderflow": [STUDENT, ("shipped", "student", 3e-4, SMALL, 0.4, 0.125)],
     "teacher.init=untrained": [("shipped", "student", *STUDENT[2:]), ("untrained", "student", 1e-3, SMALL, 0.4, 0.125)],
     "label_folder=flow": [("shipped", "files", *TEACHER[2:])],

@@ -35,10 +35,11 @@ turns:
   files: {settings: {unsupervised: 0.0}}
 
   # It errs mostly along motion boundaries, which a low exponent neglects, and unlearns blank surfaces on small crops.
+  # Those surfaces, and large motion, are up to its coarse levels, which therefore count almost as much as the finest.
   trained fastflownet:
-    settings: {augment: {crop: [256, 320]}, supervised: {exponent: 0.7}}
+    settings: {augment: {crop: [256, 320]}, supervised: {exponent: 0.7, gamma: 0.9}}
   # Half of the plain crops are enlarged as its fine iteration will see them. Two samples take 1.4 times as long as one.
-  accurate fastflownet: {rate_share: 0.15, enlarged: 0.5}
+  accurate fastflownet: {rate_share: 0.3, plain: 0.25, enlarged: 0.5}
   trained fastflownet cpu: {batch_factor: 2, pair_every: 8}
 
   ladderflow:
@@ -46,8 +47,10 @@ turns:
   accurate ladderflow: {plain: 0.125}  # with one decoder for all scales, it needs them only for the photometric loss
   new ladderflow: {options: {coarse_steps: 2}}
 
-  beside-raft teacher cpu: {first_pairs: 12, pair_every: 24}  # its labels take four times as long as FastFlowNet's
+  beside-raft teacher cpu: {first_pairs: 12, pair_every: 32}  # its labels take four times as long as FastFlowNet's
   trained raft: {frozen_norm: true}
+  # Four iterations give it twice the steps. So few steps are best spent on frames as they are.
+  shipped mutual raft student cpu: {share: 0.15, iterations: 4, rate_share: 0.07, plain: 0.75, first_pairs: 8}
   new raft student cpu:  # there is time for a few thousand steps, on one pair each
     options: {iterations: 3, normalize: true, context_norm: instance, border: replicate}
   shipped raft_small student:  # fine iterations take twenty times as long, and the refiner does their job

@@ -20,6 +20,7 @@ from mdflow.evaluation._label_quality import RefinedFlow
 from mdflow.evaluation._validation import labelled_size
 from mdflow.evaluation.examine import image_planes
 from mdflow.inference.predictor import image_tensor
+from mdflow.networks._modes import fewer_iterations
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame
 from mdflow.system import ranks
@@ -112,7 +113,8 @@ def label_terms(
     if turn.frozen_norm:
         freeze_batch_norm(network)
     image1, image2, weight, plain = batch["image1"], batch["image2"], batch["valid1"].float(), batch["plain"]
-    distance, flow = _judged(network, image1, image2, batch["flow12"], weight, config.supervised)
+    with fewer_iterations(network, None if config.supervised.level_weights else turn.iterations):
+        distance, flow = _judged(network, image1, image2, batch["flow12"], weight, config.supervised)
     terms = {"supervised": config.labels * distance if turn.photometric else distance}
     if turn.photometric and config.unsupervised and plain.any():
         own = _forward_terms(image1[plain], image2[plain], flow[plain], weight[plain], config.loss)
