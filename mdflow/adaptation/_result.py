@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from mdflow.data.sample import Dataset
-from mdflow.evaluation._five_frames import SCORE
+from mdflow.evaluation._five_frames import PHOTOMETRIC, SCORE
 from mdflow.evaluation._reference import MIRRORED, REFERENCE
 from mdflow.evaluation._validation import is_ahead, is_clear_gain
 from mdflow.evaluation.evaluate import evaluate
@@ -62,15 +62,21 @@ def chosen(candidates: Sequence[Candidate]) -> Candidate:
     """The weights that a preset keeps, of its start and what its turns gave, in their order.
 
     A refiner must be clearly ahead of the one that was not trained. A network must lower MIRRORED, and must not undo
-    what a refiner has gained: on noisy video two frames alone can mislead.
+    what a refiner has gained: on noisy video two frames alone can mislead. But the drift is also low where a blank
+    wall wrongly stands still, so it may rise somewhat if distant frames fit better; later turns start from there.
     """
     kept = start = candidates[0]
     for one in candidates[1:]:
         is_lower = one.figures[SCORE] < kept.figures[SCORE]
         if MIRRORED not in one.figures:
             kept = one if is_lower and is_clear_gain(one.figures, start.figures) else kept
-        elif one.figures[MIRRORED] < CLEARLY and (is_lower or kept is start):
-            kept, start = one, one if kept is start else start
+        elif one.figures[MIRRORED] < CLEARLY:
+            if kept is start:
+                kept = start = one
+            elif is_lower:
+                kept = one
+            elif one.figures[PHOTOMETRIC] < kept.figures[PHOTOMETRIC] and is_clear_gain(one.figures, start.figures):
+                kept = start = one
     return kept
 
 

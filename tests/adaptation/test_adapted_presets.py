@@ -201,6 +201,17 @@ def test_a_network_must_agree_with_mirrored_frames_and_not_undo_a_refiners_gain(
     assert _result.chosen(found) is found[kept]
 
 
+@pytest.mark.parametrize(("network", "kept"), [((18.1, 3.25), 2), ((18.1, 3.7), 3), ((20, 3.25), 3)])
+def test_the_drift_alone_does_not_refuse_a_network_that_fits_distant_frames_better(network, kept):
+    # The first case is a flight past blank walls, where the network had 5.8 px in truth and the last refiner 8.3.
+    found = [
+        _result.Candidate("", None, {"score": drift * photometric, "drift": drift, "photometric": photometric})
+        for drift, photometric in ((19.2, 4.25), (15.2, 3.61), network, (14.6, 3.69))
+    ]
+    found[2].figures["mirrored"] = 0.93
+    assert _result.chosen(found) is found[kept]
+
+
 def test_a_kept_network_does_not_raise_the_bar_for_a_refiner_that_has_gained_clearly():
     found = [
         _result.Candidate("", None, {"score": one, "drift": one, "photometric": 1}) for one in (1, 0.8, 0.78, 0.75)
