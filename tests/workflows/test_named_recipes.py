@@ -87,17 +87,17 @@ def test_only_a_new_raft_on_a_cpu_has_few_iterations_and_typed_options_win():
 
 
 @pytest.mark.parametrize(
-    ("settings", "quantile", "exponent"),
+    ("settings", "quantile", "loss"),
     [
-        ([], 0.9, 0.7),
-        (["confidence.quantile=0.8"], 0.8, 0.7),
-        (["teacher.init=untrained"], 0.9, 0.4),
-        (["teacher.name=ladderflow"], 0.9, 0.4),
-        (["teacher_steps=0"], 0.9, 0.4),
-        (["label_folder=flow"], 0.9, 0.7),
+        ([], 0.9, (0.7, 0.9)),
+        (["confidence.quantile=0.8"], 0.8, (0.7, 0.9)),
+        (["teacher.init=untrained"], 0.9, (0.4, 0.55)),
+        (["teacher.name=ladderflow"], 0.9, (0.4, 0.55)),
+        (["teacher_steps=0"], 0.9, (0.4, 0.55)),
+        (["label_folder=flow"], 0.9, (0.7, 0.9)),
     ],
 )
-def test_all_learn_with_the_census_mask_and_a_trained_fastflownet_with_a_higher_exponent(settings, quantile, exponent):
+def test_all_learn_with_the_census_mask_and_a_trained_fastflownet_with_its_own_loss(settings, quantile, loss):
     recipe, config = _distillation.config_of(Request({}, overrides=settings))
     assert (recipe, config.confidence.occlusion, config.confidence.quantile) == ("offline", True, quantile)
-    assert (config.supervised.exponent, config.supervised.gamma) == (exponent, 0.55)
+    assert (config.supervised.exponent, config.supervised.gamma) == loss
