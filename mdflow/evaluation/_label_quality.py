@@ -60,7 +60,9 @@ def quality_of(flow_of: FlowOf, references: Sequence[Sample]) -> Quality:
     def measured(pair: Sample) -> tuple[float, Sample]:
         assert pair.flow12 is not None  # it is the reference flow
         flow, mirrored = flow_of(pair.image1, pair.image2), flow_in_view(flow_of, pair, VIEWS[0])
-        return length(flow - pair.flow12)[pair.known1].mean(), with_median(pair, [flow, mirrored, pair.flow12])
+        # Before a camera that moves forward, the fastest pixels leave the frame, and training gains most on them.
+        median = with_median(pair, [flow, mirrored, pair.flow12], leaving=True)
+        return length(flow - pair.flow12)[pair.known1].mean(), median
 
     distances, medians = zip(*ranks._divided(measured, references), strict=True)
     error = geometric_mean(distances)

@@ -33,11 +33,12 @@ def with_reference(flow_of: FlowOf, pair: Sample) -> Sample:
     return with_median(pair, [flow_in_view(flow_of, pair, view) for view in VIEWS])
 
 
-def with_median(pair: Sample, flows: Sequence[np.ndarray]) -> Sample:
-    """The pair with the median of an odd number of flows, valid where most agree and it stays in the frame."""
+def with_median(pair: Sample, flows: Sequence[np.ndarray], leaving: bool = False) -> Sample:
+    """The pair with the median of an odd number of flows, valid where most agree; `leaving`: also out of the frame."""
     median = np.sort(flows, 0)[len(flows) // 2].copy()
     limit = AGREED + AGREED_SHARE * length(median)
-    valid = stays_inside(median) & (2 * np.sum([length(flow - median) < limit for flow in flows], 0) > len(flows))
+    agreed = 2 * np.sum([length(flow - median) < limit for flow in flows], 0) > len(flows)
+    valid = agreed if leaving else agreed & stays_inside(median)
     return Sample(pair.name, pair.image1, pair.image2, median, valid if valid.any() else None)
 
 

@@ -5,6 +5,7 @@ import pytest
 from toy import Pairs
 
 from mdflow.evaluation._label_quality import is_clearly_worse, quality_of
+from mdflow.ops._arrays import stays_inside
 
 PAIR = Pairs()[0]
 
@@ -28,3 +29,10 @@ def test_labels_that_scatter_stand_still_or_are_not_finite_are_clearly_worse(wro
 def test_right_labels_outvote_a_wrong_reference():
     (reference,) = quality_of(flow_with(), [replace(PAIR, flow12=PAIR.flow12 + 3)]).references
     assert np.array_equal(reference.flow12, PAIR.flow12)
+
+
+def test_pixels_that_leave_the_frame_count_where_the_flows_agree():
+    leaving = ~stays_inside(PAIR.flow12)
+    agreed, scattered = (quality_of(flow_with(noise), [PAIR]).references[0].known1 for noise in (0, 20))
+    assert leaving.any() and agreed[leaving].all()
+    assert scattered[leaving].mean() < 0.5
