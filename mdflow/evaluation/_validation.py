@@ -3,7 +3,6 @@
 import copy
 import hashlib
 import math
-import statistics
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
@@ -73,7 +72,7 @@ class Validation:
         self.pairs, self.measure = pairs, measure
         self.references: list[Sample] = []
         self.by_preset: list[Sample] = []  # the references before `improve`
-        self.timed: dict[bytes, tuple[float, float]] = {}
+        self.errors: dict[bytes, float] = {}
         self.label_errors: dict[bytes, float] = {}
         self.known: dict[bytes, dict[str, float]] = {}
 
@@ -103,7 +102,7 @@ class Validation:
         self.label_errors |= {digest: quality.error for digest, quality in found.items()}
         least = min(*self.label_errors.values(), mean_error(Predictor(speed="balanced"), self.by_preset))
         if good := [quality for quality in found.values() if not is_clearly_worse(quality.error, least)]:
-            self.references, self.timed, self.known = good[0].references, {}, {}
+            self.references, self.errors, self.known = good[0].references, {}, {}
 
     def label_error(self, network: FlowNetwork, refiner: bool) -> float:
         """The estimated error of a network's pseudo-labels, in pixels."""
@@ -113,20 +112,9 @@ class Validation:
 
     def deciding(self, network: FlowNetwork) -> dict[str, float]:
         """REFERENCE alone, in a fraction of the time of all figures."""
-        return {REFERENCE: self.error_and_seconds(network)[0]}
-
-    def error_and_seconds(self, network: FlowNetwork) -> tuple[float, float]:
-        """The EPE to the reference flow, and the median time of a pair."""
-        if ranks.any_of((digest := digest_of(network)) not in self.timed):
-            predict, seconds = Predictor(network), []
-
-            def flow_of(image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
-                began, flow = time.perf_counter(), predict(image1, image2)
-                seconds.append(time.perf_counter() - began)
-                return np.asarray(flow)
-
-            self.timed[digest] = mean_error(flow_of, self.references), statistics.median_low(seconds or [0.0])
-        return self.timed[digest]
+        if ranks.any_of((digest := digest_of(network)) not in self.errors):
+            self.errors[digest] = mean_error(Predictor(network), self.references)
+        return {REFERENCE: self.errors[digest]}
 
     def __call__(self, network: FlowNetwork) -> dict[str, float]:
         """The figures of the weights as they are now; the same weights are measured once, by all ranks together."""

@@ -1,7 +1,9 @@
 """What a training without labels gave: a table for the terminal, and a page with curves and pictures."""
 
 import copy
+import timeit
 from collections.abc import Mapping, Sequence
+from functools import partial
 from pathlib import Path
 
 from mdflow.data.io import write_image
@@ -12,6 +14,7 @@ from mdflow.evaluation._validation import Figures, Validation
 from mdflow.evaluation.evaluate import evaluate
 from mdflow.evaluation.examine import shrunk
 from mdflow.inference.outputs.visualize import flow_to_colour, panel, typical_speed
+from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports import _sections, page, tables
@@ -48,12 +51,20 @@ def figures_of(
         fast.coarsen()
         fast.options = getattr(fast, "options", {}) | off
         rows[f"{last}, {' '.join(f'--option {name}=0' for name in off)}"] = fast
+    seconds = seconds_of(rows, validation.references[0])
     for name, network in rows.items():
         found = validation(network) if name == DIS or name.startswith((last, "start")) else validation.deciding(network)
-        own, dis = (validation.error_and_seconds(one)[1] for one in (network, rows[DIS]))
         true = {f"EPE, {root}": evaluate(network, one)["epe"] for root, one in judges.items() if ranks.number() == 0}
-        figures[name] = found | {TIME: own / max(dis, 1e-9)} | true
+        figures[name] = found | {TIME: seconds[name] / seconds[DIS]} | true
     return figures
+
+
+def seconds_of(networks: Mapping[str, FlowNetwork], pair: Sample) -> dict[str, float]:
+    """The time of each for a pair, side by side. Networks that differ only in their weights get the same."""
+    kinds = {name: f"{network.description()}{network}" for name, network in networks.items()}
+    calls = {kinds[name]: partial(Predictor(network), pair.image1, pair.image2) for name, network in networks.items()}
+    rounds = [{kind: timeit.timeit(call, number=1) for kind, call in calls.items()} for _ in range(2)]
+    return {name: min(times[kind] for times in rounds) for name, kind in kinds.items()}
 
 
 def mask_picture(role: str, pair: Sample) -> str:

@@ -67,4 +67,6 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
     assert (figures["reference"] >= figures["reference_before"]) == ("round1_teacher: taken back" in told)
     assert page.count("the mask keeps") == 4 and "The student, before and after" in page
     assert all(row in told for row in ("student at the start", "teacher, --option fine_iterations=0", "time, DIS = 1"))
+    times = {row.split("  ")[0]: row.split()[-4] for row in told.splitlines() if row.startswith(("student", "teacher"))}
+    assert times["teacher"] == times["teacher at the start"] != times["student"] == times["student at the start"]
     assert not list(run.rglob("*.pair"))
