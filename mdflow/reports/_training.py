@@ -1,13 +1,13 @@
 """What a training without labels gave: a table for the terminal, and a page with curves and pictures."""
 
 import copy
-import timeit
 from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
 from mdflow.data.io import write_image
 from mdflow.data.sample import Dataset, Sample
+from mdflow.deployment.latency import measure_latency
 from mdflow.evaluation._reference import REFERENCE
 from mdflow.evaluation._two_frames import RENDERED, SCORE, WARPED
 from mdflow.evaluation._validation import Figures, Validation
@@ -51,20 +51,20 @@ def figures_of(
         fast.coarsen()
         fast.options = getattr(fast, "options", {}) | off
         rows[f"{last}, {' '.join(f'--option {name}=0' for name in off)}"] = fast
-    seconds = seconds_of(rows, validation.references[0])
+    times = milliseconds_of(rows, validation.references[0])
     for name, network in rows.items():
         found = validation(network) if name == DIS or name.startswith((last, "start")) else validation.deciding(network)
         true = {f"EPE, {root}": evaluate(network, one)["epe"] for root, one in judges.items() if ranks.number() == 0}
-        figures[name] = found | {TIME: seconds[name] / seconds[DIS]} | true
+        figures[name] = found | {TIME: times[name] / times[DIS]} | true
     return figures
 
 
-def seconds_of(networks: Mapping[str, FlowNetwork], pair: Sample) -> dict[str, float]:
+def milliseconds_of(networks: Mapping[str, FlowNetwork], pair: Sample) -> dict[str, float]:
     """The time of each for a pair, side by side. Networks that differ only in their weights get the same."""
     kinds = {name: f"{network.description()}{network}" for name, network in networks.items()}
     calls = {kinds[name]: partial(Predictor(network), pair.image1, pair.image2) for name, network in networks.items()}
-    rounds = [{kind: timeit.timeit(call, number=1) for kind, call in calls.items()} for _ in range(2)]
-    return {name: min(times[kind] for times in rounds) for name, kind in kinds.items()}
+    found = measure_latency(calls, rounds=1, warm_up=1)
+    return {name: found[kind].median for name, kind in kinds.items()}
 
 
 def mask_picture(role: str, pair: Sample) -> str:
