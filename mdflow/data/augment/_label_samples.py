@@ -28,10 +28,17 @@ class LabelSamples:
     enlarged: float = 0
     halved_from: float = math.inf
 
+    @property
+    def flips(self) -> tuple[float, float]:
+        """The probabilities of a horizontal and of a vertical flip."""
+        return self.augment.flip_horizontal, self.augment.flip_vertical
+
     @cached_property
     def views(self) -> HardViews:
         """Made in the worker that needs them."""
-        return HardViews(_Pairs(), self.augment.crop, self.seed, self.augment.colour, self.augment.asymmetric)
+        return HardViews(
+            _Pairs(), self.augment.crop, self.seed, self.augment.colour, self.augment.asymmetric, self.flips
+        )
 
     def __getitem__(self, key: tuple[int, int, bool]) -> Batch:
         """The sample of a number, from the pair at a place, plain or not."""
@@ -43,4 +50,4 @@ class LabelSamples:
         height, width = pair.image1.shape[:2]
         pair = scaled(pair, height // 2, width // 2) if min(height, width) >= self.halved_from else pair
         crop = enlarged_crop if rng.random() < self.enlarged else plain_crop
-        return crop(pair, self.augment.crop, rng) | {"plain": torch.tensor(True)}
+        return crop(pair, self.augment.crop, rng, self.flips) | {"plain": torch.tensor(True)}

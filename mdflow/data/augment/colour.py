@@ -1,6 +1,7 @@
 """Photometric augmentation of a pair, in the loader's workers."""
 
 import os
+import random
 
 os.environ.setdefault("NO_ALBUMENTATIONS_UPDATE", "1")  # it asks the package index for updates on import
 
@@ -42,7 +43,13 @@ class Colour:
         shared = np.random.default_rng(seed).random() >= self.asymmetric
         frames = []
         for number, image in enumerate((image1, image2)):
-            self.tone.set_random_seed(seed if shared else seed + number)
-            self.lens.set_random_seed(seed + number)
+            _seed(self.tone, [seed, 0 if shared else number, 1])
+            _seed(self.lens, [seed, number, 2])
             frames.append(self.lens(image=self.tone(image=image)["image"])["image"])
         return frames[0], frames[1]
+
+
+def _seed(transforms: albumentations.Compose, seed: list[int]) -> None:
+    """Let the transforms draw from one stream; after set_random_seed each would draw the same numbers."""
+    rng = np.random.default_rng(seed)
+    transforms.set_random_state(rng, random.Random(int(rng.integers(2**63))))

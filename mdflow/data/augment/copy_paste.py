@@ -127,9 +127,11 @@ class Collages(Things):
             cv2.warpAffine(image, source, size, flags=BACKWARDS, borderMode=cv2.BORDER_REPLICATE)
             for image, source in ((pair.image1, first), (pair.image2, second))
         ]
-        known = cv2.warpAffine(pair.known1.view(np.uint8) * 255, first, size, flags=BACKWARDS)
-        ends = cv2.transform(self.places, first) + cv2.warpAffine(pair.flow12, first, size, flags=BACKWARDS)
-        cv2.patchNaNs(ends)
+        valid = pair.known1.view(np.uint8)
+        # Even with a weight that rounds to none, an unknown vector would spoil its neighbours.
+        known = (cv2.warpAffine(valid.astype(np.float32), first, size, flags=BACKWARDS) > 0.9999).view(np.uint8) * 255
+        flow = cv2.warpAffine(cv2.copyTo(pair.flow12, valid), first, size, flags=BACKWARDS)
+        ends = cv2.transform(self.places, first) + flow
         return images, cv2.transform(ends, cv2.invertAffineTransform(second)) - self.places, known
 
 

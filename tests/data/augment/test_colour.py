@@ -49,3 +49,12 @@ def test_the_input_stays_as_it_is():
     before = IMAGE.copy()
     Colour(1.0, 1.0)(IMAGE, IMAGE, 3)
     assert np.array_equal(IMAGE, before)
+
+
+def test_jitter_gamma_blur_and_noise_occur_in_every_combination(monkeypatch):
+    colour = Colour(1.0, 0.0)
+    for bit, transform in enumerate([*colour.tone, *colour.lens]):
+        monkeypatch.setattr(type(transform), "apply", lambda _, image, bit=bit, **__: image + 2**bit)
+    colour = Colour(1.0, 0.0)  # a transform binds `apply` when it is made
+    black = np.zeros((4, 4, 3), np.uint8)
+    assert {frame.max() for seed in range(1000) for frame in colour(black, black, seed)} == set(range(16))
