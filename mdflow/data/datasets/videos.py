@@ -47,6 +47,7 @@ class Videos:
     """
 
     name = "video"
+    _most_open: int | None = None  # in place of OPEN_AT_ONCE
 
     def __init__(self, root: Path | str, step: int = 1, curate: bool = False, frames: bool = False):
         self.root = at_home(root)
@@ -123,7 +124,7 @@ class Videos:
         """The clip of that place, open; the one used longest ago is closed when there are too many."""
         self.opened[place] = None
         self.opened.move_to_end(place)
-        if len(self.opened) > OPEN_AT_ONCE:
+        if len(self.opened) > (self._most_open or OPEN_AT_ONCE):
             self.clips[self.opened.popitem(last=False)[0]].video.close()
         return self.clips[place]
 

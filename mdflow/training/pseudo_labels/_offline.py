@@ -3,6 +3,7 @@
 import threading
 from collections.abc import Iterator, Sequence
 from contextlib import nullcontext
+from copy import copy
 from dataclasses import replace
 from itertools import chain, islice
 
@@ -13,6 +14,7 @@ from torch import Tensor
 from mdflow.config import ConfidenceConfig, DistillConfig
 from mdflow.data._division import ForTraining
 from mdflow.data._flow_files import FlowFiles
+from mdflow.data._for_threads import for_thread
 from mdflow.data.batches import Batch, _covering
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError
@@ -43,6 +45,7 @@ class Labeller:
     def __init__(self, video: ForTraining, config: DistillConfig) -> None:
         self.files = files = FlowFiles(config.label_folder) if config.label_folder else None
         self.video, self.frame, self.reading = video, config.data.frame, threading.Lock()
+        self.local = threading.local()
         self.device = torch.empty(0, device=pick_device(config.device)).device  # with its number, for other threads
         most = len(video.places) if config.renew or files else config.pairs
         own = [video.places[index] for index in own_places(len(video.places), most)]
@@ -71,9 +74,17 @@ class Labeller:
     def __call__(self, flow_of: RefinedFlow, confidence: ConfidenceConfig, place: int) -> Sample:
         """The pair at a place with its flow and mask; several threads may ask at once."""
         size = labelled_size(self.frame) if flow_of.refiner or self.files else self.frame
-        with self.reading:
-            pair = next(self.files.labelled(self.video, [place], size)) if self.files else self.video[place]
+        video = self.own_video()
+        pair = next(self.files.labelled(video, [place], size)) if self.files else video[place]
         return masked(pair if self.files else labelled(pair, flow_of, size), confidence, self.device)
+
+    def own_video(self) -> ForTraining:
+        """The video with this thread's decoders: reaching a pair can take longer than a GPU needs to label it."""
+        if not hasattr(self.local, "video"):
+            self.local.video = copy(self.video)
+            self.local.video.video = for_thread(self.video.video, self.reading)
+        video: ForTraining = self.local.video
+        return video
 
     def different(self, taken: int) -> int:
         """How many different pairs all ranks have had, when each has taken so many."""
