@@ -29,11 +29,16 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         server = self.server
         server.asked.append(self.path)
+        if server.faults:
+            server.fault = server.faults.pop(0)
+        server.ended.wait(server.delay)
+        if server.fault == "dropped":
+            return
         if server.fault == "silent":
             server.ended.wait()
             return
         content = b"<html>Log in</html>" if server.fault == "portal" else server.content
-        self.send_response(404 if server.fault == "gone" else 200)
+        self.send_response({"gone": 404, "busy": 503}.get(server.fault, 200))
         self.send_header("Content-Length", str(len(content)))
         self.end_headers()
         self.wfile.write(content[:1000] if server.fault else content)
@@ -55,10 +60,12 @@ def server(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("TORCH_HOME", str(tmp_path))
     monkeypatch.setenv("no_proxy", "127.0.0.1")
+    monkeypatch.setattr(_download, "PAUSES", (0, 0))
     torch.manual_seed(0)
     torch.save(dict(create("fastflownet").state_dict()), file := io.BytesIO())
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         server.content, server.asked, server.fault, server.ended = file.getvalue(), [], None, threading.Event()
+        server.faults, server.delay = [], 0
         server.cache = tmp_path / "hub" / "checkpoints"
         publish(monkeypatch, server.server_port, server.content)
         threading.Thread(target=server.serve_forever, args=[0.01]).start()
@@ -118,6 +125,30 @@ def test_a_failed_download_names_address_and_place_and_leaves_nothing(server, mo
     with pytest.raises(InputError, match=rf"http://\S+gtav\.pth .*{said}.*save it as .*checkpoints.fastflownet_gtav"):
         load("fastflownet", "published")
     assert not list(server.cache.iterdir())
+    assert len(server.asked) == (1 if fault in ("gone", "portal") else 3)
+
+
+@pytest.mark.parametrize("fault", ["busy", "cut", "dropped"])
+def test_a_fault_that_passes_costs_another_try(server, fault):
+    server.faults = [fault, fault, None]
+    assert _published.weights_of("fastflownet", "published").fetch().read_bytes() == server.content
+
+
+def test_a_slow_host_is_waited_for_and_an_unreachable_one_is_not(server, monkeypatch):
+    monkeypatch.setattr(_download, "CONNECT_SECONDS", 1)
+    server.delay, weights, tries = 1.5, _published.weights_of("fastflownet", "published"), []
+    weights.fetch().unlink()
+    assert len(server.asked) == 1
+
+    def never(*address):
+        tries.append(address)
+        server.ended.wait()
+        raise TimeoutError
+
+    monkeypatch.setattr(socket, "create_connection", never)
+    with pytest.raises(InputError, match="no connection in 1 seconds"):
+        weights.fetch()
+    assert len(tries) == 1
 
 
 def test_offline_it_ends_at_once_and_takes_a_file_that_was_put_there(server, monkeypatch):
