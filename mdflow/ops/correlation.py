@@ -58,6 +58,9 @@ def local_correlation(
     chosen = [(dy + radius) * (2 * radius + 1) + dx + radius for dy, dx in displacements]
     if chosen == list(range(everything.shape[1])):
         return everything
+    if torch.jit.is_tracing():  # which would record the device of a list of indices
+        indices = torch.stack([everything.new_full((), index, dtype=torch.long) for index in chosen])
+        return everything.movedim(1, -1).index_select(-1, indices).movedim(-1, 1)
     return everything.movedim(1, -1)[..., chosen].movedim(-1, 1)  # the channels stay last in memory
 
 

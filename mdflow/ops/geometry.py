@@ -23,7 +23,11 @@ def coordinate_grid(height: int, width: int, device: torch.device, dtype: torch.
 
 def target_points(flow12: Tensor, origin: Tensor | None = None) -> Tensor:
     """Where each pixel goes, x + flow12(x), (B,2,h,w); `origin` (B,2) is the first pixel's place in the frame."""
-    points = coordinate_grid(*flow12.shape[-2:], flow12.device, flow12.dtype) + flow12
+    if torch.jit.is_tracing():  # which would record the device of an arange
+        ones = torch.ones_like(flow12[:1, :1])
+        points = torch.cat([ones.cumsum(3), ones.cumsum(2)], dim=1) - 1 + flow12
+    else:
+        points = coordinate_grid(*flow12.shape[-2:], flow12.device, flow12.dtype) + flow12
     return points if origin is None else points + origin[:, :, None, None]
 
 

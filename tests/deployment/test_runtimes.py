@@ -50,3 +50,13 @@ def test_a_trace_of_large_frames_has_the_coarse_pass():
     with pytest.warns(torch.jit.TracerWarning):
         torch.jit.trace(count, torch.zeros(768, 1280), check_trace=False)
     assert passes == [1]
+
+
+@pytest.mark.filterwarnings("ignore::torch.jit.TracerWarning")
+@pytest.mark.parametrize("fine_iterations", [0, 1])
+def test_a_traced_fastflownet_names_no_device(fine_iterations):
+    torch.manual_seed(0)
+    network, pair = load("fastflownet", fine_iterations=fine_iterations), tuple(torch.rand(2, 1, 3, 64, 128))
+    traced = torch.jit.trace(network, pair, strict=False, check_trace=False)
+    assert "Device = prim::Constant" not in str(traced.inlined_graph)
+    assert torch.allclose(traced(*pair)[-1], network(*pair)[-1], atol=1e-3)
