@@ -101,6 +101,6 @@ def flow_at(pair: Sample, columns: np.ndarray, rows: np.ndarray) -> tuple[np.nda
     bits = np.ascontiguousarray(pair.flow12, np.float32).view(np.uint16)
     flow = cv2.remap(bits, columns, rows, cv2.INTER_NEAREST).view(np.float32)
     if not -UNKNOWN_FLOW <= flow.min() <= flow.max() <= UNKNOWN_FLOW:  # rare, and slow to look for in whole frames
-        known &= known_pixels(flow)
+        known[~known_pixels(flow)] = 0
         flow[known == 0] = 0
     return flow, known * 255
