@@ -26,8 +26,8 @@ from mdflow.commands.predictor import (
 )
 from mdflow.commands.speed import add_speed_argument, options_at  # noqa: F401 (imported from here too)
 from mdflow.commands.training import HELD_OUT_SEED
-from mdflow.data import DATASETS, for_source, open_dataset, recognise, split_options
-from mdflow.data.datasets.known import place_of
+from mdflow.data import DATASETS, for_source, open_dataset, split_options
+from mdflow.data.datasets.known import _found_with, place_of
 from mdflow.data.decoding.pixels import write_bytes
 from mdflow.data.io import write_image
 from mdflow.data.packing.packed import Packed
@@ -186,7 +186,7 @@ def recognise_source(source: str) -> str:
     path = source.partition("?")[0]
     if not Path(path).exists():
         raise InputError(f"'{path}' does not exist; expected a data set's root, a video, or a folder of frames.")
-    return recognise(Path(path))
+    return _found_with(Path(path), split_options(source)[1])[0]
 
 
 def sets_at(name: str, root: str) -> Iterator[tuple[str, str, Dataset]]:
@@ -204,7 +204,8 @@ def sets_at(name: str, root: str) -> Iterator[tuple[str, str, Dataset]]:
 def passes_at(path: Path) -> list[str]:
     """The passes of Sintel that are there."""
     place = {"split": "training"} | place_of("sintel", path)
-    return [render for render in ("clean", "final") if (place["root"] / place["split"] / render).is_dir()]
+    passes = [str(place["render"])] if "render" in place else ["clean", "final"]
+    return [render for render in passes if (place["root"] / place["split"] / render).is_dir()]
 
 
 def chosen_networks(arguments: argparse.Namespace) -> Iterator[Chosen]:

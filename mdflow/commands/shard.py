@@ -8,6 +8,7 @@ import re
 from pathlib import Path
 
 from mdflow.data import open_datasets
+from mdflow.data._training_sets import without_labels
 from mdflow.data.mixture import Mixture
 from mdflow.data.packing.ranges import is_url
 from mdflow.data.packing.shards import Shards, index_of, write_shards
@@ -30,7 +31,7 @@ def run(arguments: argparse.Namespace) -> None:
         raise InputError(f"--pairs must be 1 or more, got {arguments.pairs}.")
     if list(arguments.out.glob("*.tar")) and not arguments.overwrite:
         raise InputError(f"'{arguments.out}' already contains shards; use --overwrite, or choose another -o.")
-    dataset = open_datasets(arguments.data)
+    dataset = open_datasets([without_labels(source) for source in arguments.data])
     refuse_own_sources(dataset, arguments.out)
     written = write_shards(dataset, arguments.out, arguments.pairs, f".{arguments.images}")
     remove_older(arguments.out, written)

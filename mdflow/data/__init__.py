@@ -3,7 +3,9 @@
 from collections.abc import Sequence
 from pathlib import Path
 
+from mdflow.data.datasets._inner_folders import keep_under
 from mdflow.data.datasets._left_out import say_left_out
+from mdflow.data.datasets.files import FileDataset
 from mdflow.data.datasets.frames import Frames
 from mdflow.data.datasets.known import (
     DATASETS,
@@ -11,7 +13,9 @@ from mdflow.data.datasets.known import (
     LABELLED,
     ON_DISK,
     UNLABELLED,
-    found_at,
+    _found_with,
+    _inner_folder,
+    found_at,  # noqa: F401 (imported from here too)
     known_layout,
     place_of,
     recognise,
@@ -58,15 +62,23 @@ def open_dataset(source: Path | str, **options) -> Dataset:
     options = given | options
     path = Path(place)
     if name:
-        return build(name, (place_of(name, path) if place else {}) | options)
+        return _built_at(path, name, (place_of(name, path) if place else {}) | options)
     if not path.exists():
         raise InputError(
             f"{path} does not exist; expected a video, a folder of frames or videos, or a data set's root."
         )
-    name, found = found_at(path)
-    dataset = build(name, found | ({"frames": True} if name == "video" and path.is_dir() else {}) | options)
+    name, found = _found_with(path, options)
+    dataset = _built_at(path, name, found | ({"frames": True} if name == "video" and path.is_dir() else {}) | options)
     if isinstance(dataset, Frames):
         say_left_out(path, [path, *dataset.sequences])
+    return dataset
+
+
+def _built_at(path: Path, name: str, options: dict[str, object]) -> Dataset:
+    """The dataset, without its pairs outside of the path."""
+    dataset = build(name, options)
+    if isinstance(dataset, FileDataset) and (folder := _inner_folder(name, path)):
+        keep_under(dataset, folder)
     return dataset
 
 

@@ -1,5 +1,6 @@
 """Results on the test sets in the layouts that the benchmarks' servers take."""
 
+import logging
 import zipfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -7,12 +8,15 @@ from pathlib import Path
 import numpy as np
 from tqdm import tqdm
 
-from mdflow.data.datasets.kitti import Kitti2012, Kitti2015
-from mdflow.data.datasets.sintel import Sintel
+from mdflow.data import _built_at
+from mdflow.data.datasets.kitti import _RIGHT
+from mdflow.data.datasets.known import place_of
 from mdflow.data.io import write_flow
 from mdflow.data.sample import Dataset
+from mdflow.errors import InputError
 from mdflow.inference.outputs.results import make_folder
 from mdflow.inference.predictor import Predictor
+from mdflow.system.paths import at_home
 
 KITTI_LARGEST = 511.0
 """The largest displacement in pixels that KITTI's 16-bit PNG holds, rounded down (its development kit)."""
@@ -22,18 +26,31 @@ Part = tuple[Dataset, str]
 
 def sintel_parts(root: Path) -> Iterator[Part]:
     """clean/SCENE/frame_0001.flo and final/...: the two folders that Sintel's bundler takes."""
-    for render in ("clean", "final"):
-        yield Sintel(root, render, split="test"), f"{render}/{{}}.flo"
+    only = place_of("sintel", at_home(root)).get("render")
+    if only:
+        logging.getLogger(__name__).warning("Warning: %s is in one pass, but Sintel's bundler needs all of both.", root)
+    for render in (only,) if only else ("clean", "final"):
+        yield _test_set("sintel", root, "test", render=render), f"{render}/{{}}.flo"
 
 
 def kitti2015_parts(root: Path) -> Iterator[Part]:
     """flow/000000_10.png."""
-    yield Kitti2015(root, split="testing"), "flow/{}.png"
+    yield _test_set("kitti2015", root, "testing"), "flow/{}.png"
 
 
 def kitti2012_parts(root: Path) -> Iterator[Part]:
     """000000_10.png at the top."""
-    yield Kitti2012(root, split="testing"), "{}.png"
+    yield _test_set("kitti2012", root, "testing"), "{}.png"
+
+
+def _test_set(name: str, path: Path, split: str, **options: object) -> Dataset:
+    """The test split of a root, or what lies under a folder of it; InputError for frames that no server scores."""
+    place = {"split": split} | place_of(name, at_home(path))
+    if place["split"] == "training" or place.get("camera") in _RIGHT:
+        raise InputError(
+            f"The server of {name} does not score the frames in {path}; give {Path(str(place['root']), split)}."
+        )
+    return _built_at(at_home(path), name, place | options)
 
 
 SUBMISSIONS: dict[str, Callable[[Path], Iterator[Part]]] = {

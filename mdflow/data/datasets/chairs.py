@@ -53,6 +53,7 @@ class FlyingChairs(FileDataset):
             if kept is None or (pair.name.isdecimal() and int(pair.name) in kept)
         ]
         super().__init__(root, pairs)
+        self._split = split
 
     @staticmethod
     def recognises(root: Path) -> bool:

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import numpy as np
 
+from mdflow.data.datasets._written import is_written_folder, is_written_image
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES, VIDEO_SUFFIXES
 from mdflow.data.decoding.gif import is_still
 from mdflow.data.io import read_flow, read_images, read_mask
@@ -165,7 +166,7 @@ def natural(path: Path) -> list:
 
 def list_images(folder: Path) -> list[Path]:
     """The images of a folder, in natural order."""
-    return sorted(filter(is_image, entries(folder)), key=natural)
+    return sorted((path for path in entries(folder) if is_image(path) and not is_written_image(path)), key=natural)
 
 
 def is_image(path: Path) -> bool:
@@ -194,13 +195,13 @@ def successive(images: list[Path]) -> list[tuple[Path, Path]]:
 
 
 def list_folders(folder: Path) -> list[Path]:
-    """The folders in a folder, in natural order; empty when it does not exist or is not ours to look into."""
+    """The folders in a folder, in natural order, but for mdflow's results; none if it cannot be looked into."""
     try:
         with os.scandir(folder) as found:  # which knows what is a folder without asking for each of many frames
             folders = [folder / entry.name for entry in found if entry.is_dir()]
     except (FileNotFoundError, NotADirectoryError, PermissionError):
         return []
-    return sorted((path for path in folders if not of_system(path)), key=natural)
+    return sorted((path for path in folders if not of_system(path) and not is_written_folder(path)), key=natural)
 
 
 def folders_below(folder: Path, deepest: int) -> Iterator[Path]:

@@ -2,6 +2,7 @@
 
 import re
 from pathlib import Path
+from typing import Any
 
 from mdflow.data.datasets.files import (
     FileDataset,
@@ -22,21 +23,26 @@ from mdflow.system.paths import at_home
 SPLITS = ("training", "testing")
 LABELLED_FRAMES = range(9, 13)
 """Frames of a multi-view scene around its labelled pair (10, 11): unsupervised training leaves them out."""
+_RIGHT = ("image_3", "colored_1", "image_1")  # the cameras that the ground truth is not of
+_ANY_FRAME = "000*_[0-2][0-9].*"
 
 
 class Kitti2015(FileDataset):
     """The labelled pairs; valid1 from flow_occ, visible1 from flow_noc, foreground1 from obj_map.
 
     ROOT/{training,testing}/image_2/000000_10.png and _11.png,
-    training/{flow_occ,flow_noc,obj_map}/000000_10.png. visible1 is known where valid1 is.
+    training/{flow_occ,flow_noc,obj_map}/000000_10.png. visible1 is known where valid1 is. camera: another folder of
+    frames, such as image_3; the right cameras have no labels.
     """
 
     name = "kitti2015"
     images = ("image_2",)
+    _cameras: tuple[str, ...] = ("image_2", "image_3")
     expected = "ROOT/training/image_2/000000_10.png and 000000_11.png (or testing/...) with training/flow_occ beside"
 
-    def __init__(self, root: Path | str, split: str | None = None):
-        folder = image_folder(at_home(root), split, self.images, self.expected)
+    def __init__(self, root: Path | str, split: str | None = None, camera: str | None = None):
+        require_cameras([camera] if camera else [], self._cameras, self.name)
+        folder = image_folder(at_home(root), split, (camera,) if camera else self.images, self.expected)
         pairs = [kitti_pair(image1) for image1 in list_images(folder) if image1.stem.endswith("_10")]
         super().__init__(at_home(root), pairs)
 
@@ -56,6 +62,7 @@ class Kitti2012(Kitti2015):
 
     name = "kitti2012"
     images = ("colored_0", "image_0")
+    _cameras = ("colored_0", "image_2", "image_0", *_RIGHT)  # the multi-view extension has its colour in image_2
     expected = "ROOT/training/colored_0/000000_10.png and 000000_11.png (or testing/...) with training/flow_occ beside"
 
 
@@ -67,11 +74,17 @@ class Kitti2015Multiview(FileDataset):
     """
 
     name = "kitti2015_multiview"
+    _cameras = Kitti2015._cameras
     images = ("image_2",)
     expected = "ROOT/training/image_2/000000_00.png to 000000_20.png"
 
-    def __init__(self, root: Path | str, split: str | None = None, leave_out: range = LABELLED_FRAMES):
-        folder = image_folder(at_home(root), split, self.images, self.expected)
+    def __init__(
+        self, root: Path | str, split: str | None = None, leave_out: range = LABELLED_FRAMES, camera: str | None = None
+    ):
+        require_cameras([camera] if camera else [], self._cameras, self.name)
+        folder = image_folder(at_home(root), split, (camera,) if camera else (*self.images, "image_2"), self.expected)
+        if not camera:  # unpacked over the set, the extension may lie in other folders than the labelled pairs
+            folder = _extended(folder.parent, (folder.name, *self._cameras)) or folder
         images = (image for image in list_images(folder) if re.fullmatch(r"\d+_\d+", image.stem))
         frames = {image.stem: image for image in images}
         pairs = [
@@ -93,17 +106,18 @@ class Kitti2015Multiview(FileDataset):
 
 
 class Kitti2012Multiview(Kitti2015Multiview):
-    """As the multi-view extension of 2015, in colored_0, or gray in image_0."""
+    """As the multi-view extension of 2015: gray in image_0, and colour in image_2."""
 
     name = "kitti2012_multiview"
+    _cameras = Kitti2012._cameras
     images = ("colored_0", "image_0")
-    expected = "ROOT/training/colored_0/000000_00.png to 000000_20.png"
+    expected = "ROOT/training/image_0/000000_00.png to 000000_20.png"
 
 
 class KittiRaw(FileDataset):
     """Consecutive frames of the raw drives, unlabelled: ROOT/DATE/DRIVE_sync/image_02/data/0000000000.png.
 
-    cameras: 02 and 03 are colour, 00 and 01 gray.
+    cameras: 02 and 03 are colour, 00 and 01 gray. The root may also be a date or a drive.
     """
 
     name = "kitti_raw"
@@ -113,7 +127,8 @@ class KittiRaw(FileDataset):
         cameras = [str(camera).zfill(2) for camera in cameras]  # YAML reads 02 as a number
         require_cameras(cameras, ("00", "01", "02", "03"), self.name)
         pairs = []
-        for drive in raw_drives(require_folder(at_home(root), self.expected)):
+        folder = require_folder(at_home(root), self.expected)
+        for drive in raw_drives(folder) or filter(_is_drive, (folder, *list_folders(folder))):
             for camera in cameras:
                 images = list_images(drive / f"image_{camera}" / "data")
                 name = f"{drive.name}/{camera}"
@@ -134,6 +149,29 @@ def raw_drives(root: Path) -> list[Path]:
         for drive in list_folders(date)
         if drive.name.startswith(f"{date.name}_drive_") and any(drive.glob("image_0?"))
     ]
+
+
+def _is_drive(folder: Path) -> bool:
+    """Whether a folder is a raw drive, wherever it lies."""
+    return bool(re.match(r"\d+_\d+_\d+_drive_", folder.name)) and any(folder.glob("image_0?"))
+
+
+def _extended(split: Path, cameras: tuple[str, ...]) -> Path | None:
+    """The folder of the first of these cameras that has frames of the multi-view extension."""
+    frames = "000*_0[0-7].*", "000*_1[4-9].*"
+    return next((split / one for one in cameras if any(split_has_frames(split, (one,), name) for name in frames)), None)
+
+
+def _name_of(options: dict[str, Any], labelled: bool = True) -> str:
+    """Which of the four sets lies where the options say; `labelled`: ground truth comes before the extension."""
+    split = options["root"] / str(options.get("split") or first_there(options["root"], SPLITS))
+    camera = options.get("camera")
+    cameras = (str(camera),) if camera else Kitti2012._cameras
+    is_2012 = any((split / name).is_dir() for name in Kitti2012._cameras if name not in Kitti2015._cameras)
+    if "image_2" in cameras and (split / "image_2").is_dir() and not _extended(split, ("image_2",)):
+        is_2012 = False  # both years in one folder
+    has_truth = labelled and camera not in _RIGHT and "leave_out" not in options and (split / "flow_occ").is_dir()
+    return f"kitti{2012 if is_2012 else 2015}{'_multiview' if not has_truth and _extended(split, cameras) else ''}"
 
 
 def image_folder(root: Path, split: str | None, names: tuple[str, ...], expected: str) -> Path:
@@ -159,6 +197,8 @@ def kitti_pair(image1: Path) -> PairFiles:
     image2 = image_at(image1.parent, image1.stem.removesuffix("_10") + "_11")
     if not image2.exists():
         raise InputError(f"{image2} is missing: {image1} has no second frame; complete the data set.")
+    if image1.parent.name in _RIGHT:
+        return PairFiles(image1.stem, image1, image2)
     split = image1.parent.parent
     return PairFiles(
         name=image1.stem,

@@ -5,11 +5,13 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from mdflow.data.curation.curated import Curated
+from mdflow.data.datasets._inner_folders import part_at
+from mdflow.data.datasets._written import is_curated
 from mdflow.data.datasets.chairs import FlyingChairs
 from mdflow.data.datasets.files import entries, list_folders
 from mdflow.data.datasets.frames import Frames
 from mdflow.data.datasets.hd1k import Hd1k
-from mdflow.data.datasets.kitti import Kitti2012, Kitti2012Multiview, Kitti2015, Kitti2015Multiview, KittiRaw
+from mdflow.data.datasets.kitti import Kitti2012, Kitti2012Multiview, Kitti2015, Kitti2015Multiview, KittiRaw, _name_of
 from mdflow.data.datasets.middlebury import Middlebury
 from mdflow.data.datasets.own_pairs import OwnPairs
 from mdflow.data.datasets.sintel import Sintel
@@ -17,6 +19,7 @@ from mdflow.data.datasets.spring import Spring
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.datasets.things import SceneFlow, ThingsSubset
 from mdflow.data.datasets.videos import Videos
+from mdflow.data.decoding.levels import say_once
 from mdflow.data.packing.packed import Packed
 from mdflow.data.packing.shards import Shards
 from mdflow.data.sample import Dataset
@@ -64,26 +67,42 @@ def recognise(path: Path) -> str:
 def found_at(path: Path) -> tuple[str, dict[str, object]]:
     """The name of the dataset at the path, and its constructor's options that say where it lies.
 
-    A split's folder under another name is that split; the folder around the root of one dataset is that dataset.
+    A folder inside a dataset gives its split, pass and camera; the folder around one dataset is that dataset.
     Raises InputError where nothing is known, with the path to give instead if there is one.
     """
+    return _found_with(path, {})
+
+
+def _found_with(path: Path, given: dict[str, object]) -> tuple[str, dict[str, object]]:
+    """As `found_at`, for a source with options, which may tell what is meant."""
+    name, found = _layout_at(path)
+    if name in PUBLISHED and "step" in given and _inner_folder(name, path):  # only plain frames have a step
+        return "frames", {"root": path}
+    return _name_of(found | given) if name.startswith("kitti20") else name, found
+
+
+def _layout_at(path: Path) -> tuple[str, dict[str, object]]:
+    """As `found_at`, before KITTI's sets are told apart."""
     name = known_layout(path)
     if name not in (None, "pairs", "frames"):
         return name, {"root": path}
-    refuse_part(path, name)
+    if part := part_at(path):
+        return part.name, part.options
     split = split_at(path, PUBLISHED)
     if split is not None:
         return split, place_of(split, path)
     inside = roots_below(path, PUBLISHED, 1 if name == "frames" else DEEPEST)
     if len(inside) == 1 and (name != "frames" or len(list_folders(path)) == 1):
         ((root, inner),) = inside.items()
-        log.warning("%s: using the data set %s inside it.", path, root)
+        say_once(f"{path}: using the data set {root} inside it.")
         return inner, place_of(inner, root)
     if inside:
         given = ", ".join(f"{root} ({inner})" for root, inner in inside.items())
         raise InputError(f"{path} holds data sets among its folders: {given}; give one of them, or several.")
     if name is None:
         name = next((one for one in ("video", "frames") if DATASETS[one].lies_below(path)), None)
+    if name is None and (curated := sorted(filter(is_curated, entries(path)))):
+        raise InputError(f"{path} holds only curated folders, such as {curated[0]}; give one of them, or several.")
     if name is None:
         found = ", ".join(sorted(entry.name for entry in entries(path))[:8]) or "nothing"
         raise InputError(
@@ -97,12 +116,19 @@ def place_of(name: str, path: Path) -> dict[str, object]:
     """The options that say where the dataset of that name lies, from its root, a folder around it or one in it."""
     if name not in PUBLISHED or not path.is_dir() or DATASETS[name].recognises(path):
         return {"root": path}
+    if part := part_at(path, name):
+        return part.options
     if is_split(path, name):
         whole = path if path.name not in ("", "..") else path.resolve()  # "." has no name to be a split's
         return {"root": whole.parent, "split": whole.name}
-    around = [root for root in path.absolute().parents[:2] if DATASETS[name].recognises(root)]
-    inside = around or list(roots_below(path, [name], DEEPEST))
+    inside = list(roots_below(path, [name], DEEPEST))
     return place_of(name, inside[0]) if len(inside) == 1 else {"root": path}
+
+
+def _inner_folder(name: str, path: Path) -> Path | None:
+    """The path as the dataset of that name spells it, if it is a folder inside that dataset."""
+    part = None if name not in PUBLISHED or known_layout(path, [name]) else part_at(path, name)
+    return part.folder if part else None
 
 
 def is_split(path: Path, name: str) -> bool:

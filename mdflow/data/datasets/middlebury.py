@@ -37,4 +37,4 @@ class Middlebury(FileDataset):
     @staticmethod
     def recognises(root: Path) -> bool:
         """Whether the folder looks like this dataset."""
-        return any((root / images).is_dir() for images, _ in FOLDERS.values())
+        return any(any(root.glob(f"{images}/*/frame10.*")) for images, _ in FOLDERS.values())

@@ -8,6 +8,7 @@ from typing import Any, Protocol
 from mdflow.data import DATASETS, known_layout, recognise
 from mdflow.data.curation.curate import Rules, curate_all
 from mdflow.data.curation.curated import PAIRS_FILE, extract, require_apart
+from mdflow.data.datasets._inner_folders import part_at
 from mdflow.data.decoding.pixels import write_bytes
 from mdflow.data.reading.clips import clips_of
 from mdflow.errors import InputError
@@ -37,6 +38,8 @@ def is_set(source: str) -> bool:
     path = Path(source)
     if not path.exists():
         return "?" in source or source.partition("=")[0] in DATASETS
+    if known_layout(path) == "frames" and part_at(path) and not recognise(path).startswith("kitti20"):
+        return False  # stored runs have curated a set's scene as any other frames
     return (recognise(path) if path.is_dir() else known_layout(path)) not in FOOTAGE
 
 

@@ -208,14 +208,6 @@ def test_frames_are_as_far_apart_as_asked(tmp_path, put):
     assert (sample.image1[0, 0, 0], sample.image2[0, 0, 0]) == (10, 40)
 
 
-PARTS = {
-    "a part": (kitti("image_2"), "training"),
-    "a part further down": (kitti("image_2"), "training/image_2"),
-    "a part without frames": (sintel, "training"),
-    "a part of frames": (sintel, "training/clean"),
-}
-
-
 def broken(name, put, tmp_path):
     """Make one of the bad inputs below tmp_path; returns the source to open."""
     if name == "nowhere":
@@ -227,10 +219,6 @@ def broken(name, put, tmp_path):
         return tmp_path
     if name == "one image":
         put("only.png")
-    if name in PARTS:
-        write, part = PARTS[name]
-        write(put)
-        return tmp_path / part
     if name == "second frame gone":
         kitti("image_2")(put)
         (tmp_path / "training/image_2/000001_11.png").unlink()
@@ -259,10 +247,6 @@ BAD_SOURCES = [
     ("empty", "holds nothing: no data set is recognised"),
     ("text", r"holds notes\.txt: no data set is recognised"),
     ("one image", "has no pair of frames"),
-    ("a part", r"looks like the root of kitti2015; give that\.$"),
-    ("a part further down", r"looks like the root of kitti2015; give that\.$"),
-    ("a part without frames", r"looks like the root of sintel; give that\.$"),
-    ("a part of frames", "looks like the root of sintel; give that, or frames=.*clean for its frames without labels"),
     ("second frame gone", r"000001_11\.png is missing"),
     ("flow folder gone", r"train/flow is not a folder; expected ROOT/train/image_clean"),
     ("split file gone", r"has no FlyingChairs_train_val\.txt"),
