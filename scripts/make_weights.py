@@ -109,8 +109,8 @@ def steps_of(recipe: Recipe, arguments: argparse.Namespace) -> Iterator[Step]:
     """All stages in order. Settings are checked here, not after days of training; InputError if one is wrong."""
     out = arguments.out or Path("runs") / arguments.recipe.stem
     shared = {"network.name": recipe.network} | recipe.shared
-    if recipe.textures:
-        clips = [arguments.videos / name for name in recipe.textures]
+    clips = [arguments.videos / name for name in recipe.textures]
+    if clips:
         missing = [str(clip) for clip in clips if not clip.exists()]
         if missing and not arguments.dry_run:
             raise InputError(f"The videos {', '.join(missing)} do not exist; give their folder as --videos.")
@@ -127,7 +127,8 @@ def steps_of(recipe: Recipe, arguments: argparse.Namespace) -> Iterator[Step]:
             result = out / f"{stage}.safetensors"
             command = ["python", "scripts/borrow_encoder.py", weights(before, results), "-o", str(result)]
         elif "method" in own:
-            settings = {"network.init": before, "textures": str(out / "textures")} | recipe.shared | own | given
+            sources = {"textures": str(out / "textures"), "videos": list(map(str, clips))}
+            settings = {"network.init": before} | sources | recipe.shared | own | given
             result = out / f"{stage}.safetensors"
             command = [*student(recipe.network, settings, results), "-o", str(result)]
         else:

@@ -9,7 +9,7 @@ from mdflow.system.settings import Settings
 
 # Functions of (network, stage) in the module of that name.
 METHODS = {
-    "raft": ("solve_encoders", "train_features", "solve_update", "train_update"),
+    "raft": ("solve_encoders", "train_features", "solve_update", "train_update", "train_whole"),
     "pwcnet": ("solve", "train_levels"),
     "lightflow": ("initialize", "train_levels"),
 }
@@ -20,14 +20,17 @@ class Stage(Settings):
 
     minutes: of processor time, for a training. pairs: how many a least-squares fit sees, or how many synthetic scenes
     a training keeps. size: (height, width). motion: the range of typical displacements in pixels. level: the last
-    pyramid level that runs.
+    pyramid level that runs. decay: the last share of the minutes, in which the rate falls to zero. videos: those that
+    get pseudo-labels.
     For LightFlow, noise: the share of textures that are smooth noise; fixed_statistics: of its BatchNorms.
     """
 
     textures: Path = Path("textures")
+    videos: tuple[Path, ...] = ()
     seed: int = 0
     minutes: float = Field(default=1, gt=0)
     learning_rate: float = Field(default=1e-4, gt=0)
+    decay: float = Field(default=0.7, gt=0, le=1)
     batch_size: int = Field(default=1, gt=0)
     pairs: int = Field(default=64, gt=0)
     size: tuple[int, int] = (256, 320)

@@ -12,7 +12,6 @@ from mdflow.training._soap import Soap
 
 Losses = dict[str, Tensor]
 WARM_UP = 20  # steps
-DECAY = 0.7  # the last share of the time, in which the rate falls to zero
 REPORTS = 8
 
 
@@ -27,7 +26,7 @@ def descend(losses: Callable[[], Losses], optimisers: Sequence[torch.optim.Optim
         torch.stack(list(terms.values())).sum().backward()
         torch.nn.utils.clip_grad_norm_(weights, 1, error_if_nonfinite=True)
         for group in groups:
-            group["lr"] = stage.learning_rate * min(1, step / WARM_UP, (1 - spent) / DECAY)
+            group["lr"] = stage.learning_rate * min(1, step / WARM_UP, (1 - spent) / stage.decay)
         for optimiser in optimisers:
             optimiser.step()
             optimiser.zero_grad()

@@ -1,7 +1,7 @@
 """The full RAFT from the shipped small one.
 
 What fits is copied, and the rest is found layer by layer, by least squares. Then it is trained on the small one's
-inner maps (Romero et al., FitNets, ICLR 2015) and flow.
+inner maps (Romero et al., FitNets, ICLR 2015) and flow, and last as a whole, on synthetic scenes and on video.
 """
 
 from typing import Any
@@ -12,6 +12,7 @@ from torch import Tensor
 from _students import Stage
 from _students.descent import Losses, descend, distance, soap, unexplained
 from _students.layers import embed, fit
+from _students.mixed import mixed_batches
 from _students.pairs import batches
 from _students.raft_encoders import measure_statistics, solve_blocks
 from _students.raft_update import HIDDEN, WIDE, solve_grus, solve_motion
@@ -21,6 +22,7 @@ from teachers import load
 
 CONTEXT = [*range(HIDDEN), *range(WIDE, WIDE + 64)]  # where the small context encoder's outputs lie
 UNROLLED = 2  # iterations with a gradient
+FIRST, LATER, SKIPPED = 2, 2, 6  # of the whole network: so many learn, and between them up to so many only run
 
 
 def teacher() -> Any:
@@ -103,3 +105,25 @@ def update_losses(network: Any, small: Any, batch: Batch) -> Losses:
     hints, imitation = (torch.stack(term).mean() for term in zip(*terms[skipped:], strict=True))
     truth = distance(small.upsampling(flow, hidden[:, :HIDDEN]), batch["flow12"], valid=batch["valid1"])
     return {"hints": hints, "imitation": imitation / 2, "truth": truth}
+
+
+def train_whole(network: Any, stage: Stage) -> None:
+    """All weights, with BatchNorm's statistics fixed."""
+    source = mixed_batches(stage)
+    descend(lambda: whole_losses(network, next(source)), [soap(network)], stage)
+
+
+def whole_losses(network: Any, batch: Batch) -> Losses:
+    """The errors of the first iterations, which find large motion, and of later ones, which must settle."""
+    (features1, image1), (features2, _) = network.encode_pair(batch["image1"], batch["image2"])
+    learns = [True] * FIRST + [False] * int(torch.randint(SKIPPED + 1, ())) + [True] * LATER
+    hidden, context = network.context(image1).chunk(2, 1)
+    refine = Refinement(network, features1, features2, context.relu(), "fastest", len(learns))
+    hidden, flow, errors = hidden.tanh(), torch.zeros_like(features1[:, :2]), []
+    for has_gradient in learns:
+        with torch.set_grad_enabled(has_gradient):
+            hidden, increment = refine(hidden, flow.detach())
+            flow = flow.detach() + increment
+        if has_gradient:
+            errors.append(distance(network.upsampling(flow, hidden), batch["flow12"], valid=batch["valid1"]))
+    return {"first": torch.stack(errors[:FIRST]).mean() / 2, "later": torch.stack(errors[FIRST:]).mean()}
