@@ -4,13 +4,11 @@ import logging
 from pathlib import Path
 from types import ModuleType
 
-import torch
-
 from mdflow.config import SHIPPED
 from mdflow.errors import InputError, hint
 from mdflow.networks import NETWORKS, create, options_of
 from mdflow.networks._own import is_code, refuse_own
-from mdflow.networks.checkpoint import described_in, load_weights, read_network, restore
+from mdflow.networks.checkpoint import _says_fine_tuned, described_in, load_weights, read_network, restore
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.unnamed import all_options
 from mdflow.system.values import named
@@ -49,6 +47,7 @@ RELEASES: dict[str, Release] = {
 }
 KNOWN = [*dict.fromkeys([*NETWORKS, *RELEASES])]
 WEIGHTS = Path(__file__).parent / "weights"
+_HARMLESS = "iterations", "fine_training", "correlation", "uncertainty", "border"  # how such options end
 _PUBLISHERS = {"torchvision": _torchvision, "ptlflow": _ptlflow}
 
 
@@ -64,7 +63,7 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     `file.py:callable` and `package.module:callable` run that code: never pass a name that a stranger chose.
     """
     name = known_name(name)
-    if _published.is_asked_for(checkpoint):
+    if is_published := _published.is_asked_for(checkpoint):
         weights = _published_weights(name, str(checkpoint))
         checkpoint = weights.fetch() if weights else None
     elif str(checkpoint) == SHIPPED and not Path(SHIPPED).is_file():
@@ -83,6 +82,7 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     else:
         network = load_release(name, Path(checkpoint), options)
     network._trained_on = network._trained_on or benchmarks
+    network._fine_tuned = is_published or (_says_fine_tuned(Path(checkpoint)) if checkpoint else has_shipped(name))
     return network.eval()
 
 
@@ -163,15 +163,23 @@ def has_shipped(name: str) -> bool:
 
 
 def _fits_shipped(name: str, options: dict[str, object]) -> bool:
-    """Whether the network has shipped weights, and they load under these options."""
-    if not options or not has_shipped(name):
+    """Whether the network has shipped weights, and they still give good flow under these options."""
+    changed = {key: value for key, value in options.items() if not key.endswith(_HARMLESS)}
+    if not changed or not has_shipped(name):
         return has_shipped(name)
-    try:
-        with torch.random.fork_rng(devices=[]):
-            load_shipped(known_name(name), options)
-    except InputError:
+    usual = usual_options(known_name(name)) | {"upsampling": "convex"}
+    return all(usual.get(key) == value for key, value in changed.items())
+
+
+def _is_near_shipped(network: FlowNetwork) -> bool:
+    """Whether its weights differ from the shipped ones by as little as fine-tuning moves them."""
+    if not has_shipped(name := network.description()["network"]):
         return False
-    return True
+    shipped = read_network(WEIGHTS / f"{known_name(name)}.safetensors")[2]
+    both = [(one.detach().cpu(), shipped[key].float()) for key, one in network.named_parameters() if key in shipped]
+    both = [(own, its) for own, its in both if own.dim() > 1]  # a bias may be zero in any network
+    near = [own.shape == its.shape and bool((own - its).norm() <= 0.3 * its.norm()) for own, its in both]
+    return sum(near) > len(near) / 2
 
 
 def load_shipped(name: str, options: dict[str, object]) -> FlowNetwork:

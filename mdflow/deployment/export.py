@@ -19,6 +19,7 @@ from mdflow.deployment.frame import _LONGEST_SIDE, CORE_INPUTS, CORE_OUTPUT, put
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError, missing
 from mdflow.inference.predictor import Predictor
+from mdflow.networks._sizes import size_of
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.quantized import RoundedConvolution
@@ -92,6 +93,8 @@ def traced(network: FlowNetwork, size: Size, dynamic: bool):  # onnx is optional
     """The network alone as an onnx.ModelProto, from CORE_INPUTS, padded to its stride, to CORE_OUTPUT."""
     rows, columns = (-(-length // network.stride) for length in size)
     rows, columns = (max(rows, 2), max(columns, 2)) if dynamic else (rows, columns)
+    if dynamic and size_of(network).get("shrink", 1) > 1:
+        rows, columns = 11, 19  # no odd level then has a side of 1, which the exporter would take for a rule
     # Multiples of the stride by declaration: the sizes of all levels then follow without a case.
     free = {2: network.stride * Dim("rows", min=2), 3: network.stride * Dim("columns", min=2)}
     whole = LastFlow(network.cpu()).eval()

@@ -16,7 +16,7 @@ from mdflow.errors import InputError
 from mdflow.inference._core_preset import CorePreset, recipe
 from mdflow.inference._host import float32_by_default, in_float32, processor_by_default
 from mdflow.inference._resolve import resolve
-from mdflow.inference._setup import Setup
+from mdflow.inference._setup import SHRUNK_TO, Setup
 from mdflow.inference._stretching import stretch
 from mdflow.inference.compiled import compiled
 from mdflow.inference.refiner._lighting import evenly_lit
@@ -26,6 +26,7 @@ from mdflow.inference.refiner.refinement import gray_levels, refine_planes
 from mdflow.kernels._core import binding
 from mdflow.kernels.review import has_review
 from mdflow.networks._own import as_flow_network
+from mdflow.networks._sizes import at_size
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.directions import BothDirections, JudgedDirections
 from mdflow.ops.occlusion import forward_backward
@@ -124,6 +125,8 @@ class Predictor:
         if isinstance(network, torch.nn.Module) and not hasattr(network, "both_directions"):
             network = as_flow_network(network)
         self.network: FlowNetwork = network.to(device).eval()
+        if fit in SHRUNK_TO:  # which takes the place of a FastFlowNet's own `shrink`
+            self.network = at_size(self.network, {"shrink": 1})
         if precision == "bfloat16":
             require_bfloat16(self._device())
         self._setup, self.refine, self.review = setup, setup.refine, setup.refiner

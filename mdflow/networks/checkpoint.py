@@ -20,6 +20,7 @@ from mdflow.networks.quantized import quantized_like
 from mdflow.networks.unnamed import all_options
 from mdflow.system.storage import write_whole
 
+_FINE_TUNED = {"training": "fine-tuned"}
 _REFINER = re.compile(r"refiner/(\w+)/(\d+|plan)")  # of a preset: a step's weights by their place, or the plan
 
 
@@ -28,6 +29,13 @@ def save_network(path: Path, network: FlowNetwork, half: bool = False) -> None:
 
     `half` stores the weights in half precision, as shipped ones are; they load as float32 all the same.
     """
+    state = _tensors_of(network, half)
+    training = _FINE_TUNED if getattr(network, "_fine_tuned", False) else {}
+    write_whole(path, save(state, metadata=network.description() | training | {"sha256": digest(state)}))
+
+
+def _tensors_of(network: FlowNetwork, half: bool = False) -> dict[str, Tensor]:
+    """What its file holds."""
     weights = holder_of_weights(network).state_dict()
     # Copies: safetensors refuses a tensor that two layers share.
     state = {key: value.detach().cpu().contiguous().clone() for key, value in weights.items()}
@@ -35,7 +43,15 @@ def save_network(path: Path, network: FlowNetwork, half: bool = False) -> None:
         state = {key: value.half() if value.is_floating_point() else value for key, value in state.items()}
     for speed, steps in getattr(network, "_refiners", {}).items():
         state |= {f"refiner/{speed}/{place}": torch.tensor(packed) for place, packed in steps.items()}
-    write_whole(path, save(state, metadata=network.description() | {"sha256": digest(state)}))
+    return state
+
+
+def _says_fine_tuned(path: Path) -> bool:
+    """Whether a file that could be loaded was written of a network that is `_fine_tuned`."""
+    if path.suffix != ".safetensors" or not path.is_file():
+        return False
+    with safe_open(path, framework="pt") as file:
+        return _FINE_TUNED.items() <= (file.metadata() or {}).items()
 
 
 def load_network(path: Path, **options: object) -> FlowNetwork:

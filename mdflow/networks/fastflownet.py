@@ -10,6 +10,7 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from mdflow.errors import InputError
+from mdflow.networks._pooling import on_grid, pooled
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import (
     PLACES,
@@ -29,8 +30,9 @@ from mdflow.networks.layers import (
     subtract_mean,
 )
 from mdflow.networks.network import Features, FlowNetwork
+from mdflow.networks.upsampling import BORDERS
 from mdflow.ops.correlation import LocalCorrelation
-from mdflow.ops.geometry import resize_flow, warp
+from mdflow.ops.geometry import enlarge, resize_flow, warp
 
 RADIUS = 4
 FINEST, COARSEST = 2, 6  # pyramid levels, at 1/4 and 1/64 of the image
@@ -77,12 +79,17 @@ class FastFlowNet(FlowNetwork):
     In evaluation alone, since it learns as much without, and only if the enlarged frames have up to 8 million pixels.
     `activate_costs`: a LeakyReLU follows the cost volume; off in the released weights. `preprocessing`: "centred" is
     RGB minus one mean of the pair, as in MDFlow; "bgr" is BGR minus each channel's, as in FastFlowNet's own repository.
+    `shrink`: in evaluation it looks at frames of 1/shrink of the size, and fine iterations at twice that, which are
+    then real pixels. `border`: "constant" upsamples flows by the published transposed convolutions, whose zero padding
+    takes a quarter off each border cell; "replicate" interpolates.
     """
 
     stride = 64
     div_flow = 20.0  # the decoders work in units of 20 pixels of the full image
     windowed = True
+    _strides: ClassVar[dict[int, int]] = {1: 64, 2: 32, 4: 64}  # so the coarse levels of shrunk frames may be odd
     activate_costs, preprocessing = True, "centred"  # of a module that was pickled before it had these options
+    shrink, border = 1, "constant"
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {
         "coarse": tuple(f"{part}{level}" for part in ("decoder", "rconv", "up") for level in (4, 5, 6)),
         "features": ("pconv", "decoder3", "rconv3", "up3"),
@@ -98,8 +105,14 @@ class FastFlowNet(FlowNetwork):
         finest_iterations: int = 0,
         activate_costs: bool = True,
         preprocessing: str = "centred",
+        shrink: int = 1,
+        border: str = "constant",
     ) -> None:
         super().__init__()
+        check_choice("border", border, BORDERS)
+        if shrink not in self._strides:
+            raise InputError(f"FastFlowNet needs a shrink of 1, 2 or 4, got {shrink}.")
+        self.shrink, self.stride, self.border = shrink, self._strides[shrink], border
         check_choice("preprocessing", preprocessing, ("centred", "bgr"))
         if min(coarse_passes or 0, fine_iterations, finest_iterations) < 0:
             raise InputError(
@@ -139,15 +152,23 @@ class FastFlowNet(FlowNetwork):
         For coarse passes those of the smaller images too, the smallest last, and for fine iterations behind them all
         level 2 of the enlarged images.
         """
-        images = torch.cat(self._centred(image1, image2))
+        images, real = torch.cat(self._centred(image1, image2)), {}
+        for size in (size for size in (4, 2) if size <= self._shrunk_by()):
+            real[size], images = images, F.interpolate(images, scale_factor=0.5, mode="bilinear")
         levels, smaller = self.pyramid(images), images
         for _ in range(self.passes_for(*images.shape[-2:])):
-            smaller = scaled(smaller, 0.5, self.stride)
+            smaller = scaled(smaller, 0.5, 2**COARSEST)
             levels += self.pyramid(smaller)
-        frames = scaled_frames(images, [size for size, _ in self.fine_stages()], self.stride)
-        levels += [self.finest_features(enlarged) for enlarged in frames]
+        for size, _ in self.fine_stages():
+            nearest = min(size, self._shrunk_by())
+            levels += map(
+                self.finest_features, scaled_frames(real.get(nearest, images), [size // nearest], self.stride)
+            )
         halves = [level.chunk(2) for level in levels]
         return [half[0] for half in halves], [half[1] for half in halves]
+
+    def _shrunk_by(self) -> int:
+        return 1 if self.training else self.shrink
 
     def _centred(self, image1: Tensor, image2: Tensor) -> tuple[Tensor, Tensor]:
         if self.preprocessing == "bgr":
@@ -159,8 +180,11 @@ class FastFlowNet(FlowNetwork):
         levels = [self.finest_features(images)]
         levels.append(chained(levels[0], self.pconv3_1, self.pconv3_2, self.pconv3_3))
         while len(levels) < LEVELS:
-            levels.append(F.avg_pool2d(levels[-1], 2))
+            levels.append(pooled(levels[-1]) if self._may_be_odd(len(levels) + 1) else F.avg_pool2d(levels[-1], 2))
         return levels
+
+    def _may_be_odd(self, level: int) -> bool:
+        return self.shrink > 1 and level >= COARSEST - 2
 
     def passes_for(self, height: int, width: int) -> int:
         """How often smaller frames are looked at first: once from LARGE on, then once more for each doubled size.
@@ -201,8 +225,8 @@ class FastFlowNet(FlowNetwork):
         found = list(self.decode_passes(pyramids1, pyramids2))
         found += [(FINEST, finer) for finer in self.refine(enlarged1, enlarged2, found[-1][1])]
         flows = [flow * (self.div_flow / 2**level) for level, flow in found]
-        height, width = features1[0].shape[-2:]
-        flows.append(resize_flow(flows[-1], (height * 2**FINEST, width * 2**FINEST)))
+        height, width = (side * 2**FINEST * self._shrunk_by() for side in features1[0].shape[-2:])
+        flows.append(resize_flow(flows[-1], (height, width)))
         return flows
 
     def sketch(self, image1: Tensor, image2: Tensor) -> Tensor:
@@ -210,7 +234,8 @@ class FastFlowNet(FlowNetwork):
         if self.fine_stages():
             return super().sketch(image1, image2)
         pyramids1, pyramids2 = (self.by_frame_size(features)[0] for features in self.encode_pair(image1, image2))
-        *_, (level, flow) = islice(self.decode_passes(pyramids1, pyramids2), LEVELS * len(pyramids1) - 1)
+        count = LEVELS * len(pyramids1) - (self._shrunk_by() == 1)
+        *_, (level, flow) = islice(self.decode_passes(pyramids1, pyramids2), count)
         return flow * (self.div_flow / 2**level)
 
     def decode_passes(self, pyramids1: list[Features], pyramids2: list[Features]) -> Iterator[tuple[int, Tensor]]:
@@ -234,6 +259,8 @@ class FastFlowNet(FlowNetwork):
             yield level, flow
             if level > FINEST:
                 start = self.upsampled(level - 1, flow)
+                if self._may_be_odd(level - 1):
+                    start = on_grid(flow.detach() if self.stepwise else flow, start, features1[level - 1 - FINEST])
 
     def refine(self, enlarged1: Features, enlarged2: Features, flow: Tensor) -> Iterator[Tensor]:
         """The flow of each fine iteration, in units of div_flow; frames too large to be enlarged have no maps here."""
@@ -248,6 +275,8 @@ class FastFlowNet(FlowNetwork):
 
     def upsampled(self, level: int, coarser: Tensor) -> Tensor:
         """The flow of the next coarser level at this one's size."""
+        if self.border == "replicate":
+            return enlarge(coarser, 2)
         # Flows stay in float32 under autocast: half precision would round 10 px to 0.04 px.
         with torch.autocast(coarser.device.type, enabled=False):
             return getattr(self, f"up{level + 1}")(coarser)

@@ -37,12 +37,15 @@ class FlowNetwork(nn.Module, ABC):
     stepwise: bool = False
     windowed: bool = False
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {}
+    _strides: ClassVar[dict[int, int]] = {}  # for each `shrink`, if a run may choose one
     name: str
     options: dict[str, object]
     # The refiner's weights that `adapt` trained behind this network, by preset and step. They are saved in its file.
     _refiners: Mapping[str, Mapping[str, np.ndarray]] = {}
     # How the names of the benchmarks begin whose ground truth published weights have learned.
     _trained_on: tuple[str, ...] = ()
+    # Whether its weights are shipped or published ones, or were fine-tuned from well-trained ones. Its file says so.
+    _fine_tuned = False
 
     def description(self) -> dict[str, str]:
         """The name and all options in text, as every file of weights has them."""

@@ -48,6 +48,8 @@ UNNAMED: dict[str, dict[str, object]] = {
         "finest_iterations": 0,
         "activate_costs": True,
         "preprocessing": "centred",
+        "shrink": 1,
+        "border": "constant",
     },
     "raft": RAFT,
     "raft_small": RAFT | {"size": "small", "context_norm": "none"},

@@ -1,0 +1,55 @@
+"""FastFlowNet on shrunk frames."""
+
+import numpy as np
+import pytest
+import torch
+import torch.nn.functional as F
+from noisy import panning
+
+from mdflow import Predictor
+from mdflow.deployment.export import to_onnx, write_model
+from mdflow.deployment.runtime import OnnxPredictor
+from mdflow.networks._pooling import pooled, pooled_rows
+from mdflow.networks._sizes import SIZES, at_size
+from mdflow.networks.checkpoint import save_network
+from teachers import load
+
+PAIR = panning(2, step=12, size=(224, 288))
+
+
+@pytest.mark.parametrize("size", SIZES, ids=str)
+def test_each_size_finds_a_pan_and_stays_with_the_file(size, tmp_path):
+    save_network(file := tmp_path / "net.safetensors", resized := at_size(shipped := load("fastflownet"), size))
+    flow = Predictor(load("fastflownet", file))(*PAIR)
+    assert np.median(flow, (0, 1)) == pytest.approx([-12, 0], abs=0.3)
+    assert np.array_equal(flow, Predictor(resized)(*PAIR)) and shipped.shrink == shipped.options["shrink"] == 1
+
+
+def test_the_pyramid_sees_halved_frames_and_the_fine_iteration_the_real_ones():
+    images, whole = torch.rand(2, 1, 3, 128, 128), load("fastflownet", fine_iterations=0)
+    *pyramid, fine = load("fastflownet", shrink=2).encode(*images)[0]
+    torch.testing.assert_close(pyramid, whole.encode(*(F.avg_pool2d(one, 2) for one in images))[0], atol=1e-3, rtol=0)
+    torch.testing.assert_close(fine, whole.encode(*images)[0][0])
+
+
+@pytest.mark.parametrize("asked", [{"fit": "half"}, {"speed": "fast"}, {"speed": "fastest"}])
+def test_nothing_shrinks_twice(asked):
+    one, other = (Predictor(load("fastflownet", shrink=shrink), **asked)(*PAIR) for shrink in (1, 2))
+    assert np.array_equal(one, other)
+
+
+@pytest.mark.parametrize("size", [(1, 2), (7, 4), (6, 9), (3, 3)])
+def test_both_forms_of_pooling_are_the_adaptive_one(size):
+    maps = torch.rand(1, 2, *size)
+    wanted = F.adaptive_avg_pool2d(maps, [(side + 1) // 2 for side in size])
+    torch.testing.assert_close([pooled(maps), pooled_rows(pooled_rows(maps).mT).mT], [wanted, wanted])
+
+
+@pytest.mark.slow
+def test_a_file_for_any_size_has_the_flow_at_even_and_odd_levels(tmp_path):
+    network = load("fastflownet", shrink=2)
+    write_model(to_onnx(network, (64, 64), dynamic=True), tmp_path / "net.onnx")
+    exported = OnnxPredictor(tmp_path / "net.onnx")
+    for height, width in ((128, 256), (224, 288), (190, 250), (40, 96)):
+        pair = PAIR[:, :height, :width].copy()
+        assert np.abs(exported(*pair) - Predictor(network)(*pair)).mean() < 1e-3
