@@ -55,6 +55,15 @@ def chosen_rows(arguments: argparse.Namespace, compare: bool = True) -> list[Row
     return rows + preset_rows(of_presets)
 
 
+def renamed(rows: list[Row], names: list[str] | None) -> list[Row]:
+    """The rows under the user's names, if there are any."""
+    if names and len(names) != len(rows):
+        raise InputError(
+            f"--brief has {len(names)} names; give none, or one for each of {', '.join(row.name for row in rows)}."
+        )
+    return [row._replace(name=name) for row, name in zip(rows, names, strict=True)] if names else rows
+
+
 def network_rows(arguments: argparse.Namespace, speed: str | None) -> Iterator[Row]:
     """Every --network, with those of the options that it has."""
     if arguments.checkpoint and len(arguments.network) > 1:

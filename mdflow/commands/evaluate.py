@@ -13,6 +13,7 @@ from mdflow.commands._rows import (
     chosen_rows,
     data_name,
     own_options,  # noqa: F401 (imported from here too)
+    renamed,
 )
 from mdflow.commands.predictor import (
     STAGES,
@@ -116,6 +117,9 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         help='any other data, with or without ground truth: PATH, NAME=PATH or "synthetic"',
     )
     parser.add_argument("--label-free", action="store_true", help="add label-free scores for labelled datasets")
+    parser.add_argument(
+        "--brief", nargs="*", metavar="NAME", help="print one short table; names replace those of its rows, in order"
+    )
     parser.add_argument("--per-pair", action="store_true", help="show figures for each pair")
     parser.add_argument("--json", type=Path, metavar="FILE", help="also write the figures to this JSON file")
     parser.add_argument("--picture", type=Path, metavar="FILE", help="also draw flows and error maps, as .png or .jpg")
@@ -153,7 +157,8 @@ def run(arguments: argparse.Namespace) -> None:
         raise InputError(f"No dataset was given; use {flags} ROOT, --synthetic, or --data PATH.")
     panels: list[np.ndarray] = []
     measured = list(measure(arguments, sets, panels if picture else None))
-    print(report(measured, arguments.per_pair))
+    is_brief = getattr(arguments, "brief", None) is not None and not arguments.per_pair
+    print(_brief_report(measured) if is_brief else report(measured, arguments.per_pair))
     if arguments.json:
         write_bytes(arguments.json, json.dumps(as_json(measured, arguments.per_pair), indent=2).encode() + b"\n")
     if picture:
@@ -223,7 +228,7 @@ def measure(
     arguments: argparse.Namespace, sets: list[tuple[str, str, Dataset]], panels: list[np.ndarray] | None = None
 ) -> Iterator[Measured]:
     """Every network on every set, with error maps into `panels`; all are opened before the first is measured."""
-    networks = [(row, _open(row.setup)) for row in chosen_rows(arguments)]
+    networks = [(row, _open(row.setup)) for row in renamed(chosen_rows(arguments), getattr(arguments, "brief", None))]
     sources = [source for _, source, _ in sets]
     for set_name, source, dataset in sets:
         usual = FITS_OF_SETS.get(set_name, "pad")
@@ -232,9 +237,10 @@ def measure(
             predictor = _predictor_of(setup, network, arguments.device, usual)
             results = list(evaluate_pairs(predictor, dataset, arguments.label_free, progress=True))
             fit = shown_fit(predictor, setup.fit or usual, arguments.size)
-            methods.append(Method(name, predictor, results))
+            if setup.network != "zero" or len(networks) == 1:  # its picture is blank
+                methods.append(Method(name, predictor, results))
             yield Measured(set_name, source, label, fit, results, name, setup.describe(), data_name(source, sources))
-        if panels is not None:
+        if panels is not None and methods:
             panels += error_maps(
                 set_name if sources.count(source) > 1 else data_name(source, sources), dataset, methods
             )
@@ -257,6 +263,13 @@ def report(measured: list[Measured], per_pair: bool) -> str:
         pairs = [((*one.labels, pair.name), figures_of([pair])) for one in measured for pair in one.results]
         tables += [figure_table((*heads, "pair"), pairs, columns[1:]) for columns in (ERRORS, LABEL_FREE)]
     return "\n\n".join([protocol(measured, bool(labelled), bool(label_free)), *filter(None, tables)])
+
+
+def _brief_report(measured: list[Measured]) -> str:
+    """The main figures. Data is called as the user calls it, not by its layout; Sintel's passes are told apart."""
+    names = [(" ".join([one.labels[1], *one.set_name.split()[1:]]), one.labels[2]) for one in measured]
+    rows = [(name, figures_of(one.results)) for name, one in zip(names, measured, strict=True)]
+    return figure_table(("data", "network"), rows, [*ERRORS[:4], LABEL_FREE[1]])
 
 
 def protocol(measured: list[Measured], labelled: bool, label_free: bool) -> str:

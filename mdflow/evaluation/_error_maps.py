@@ -9,7 +9,7 @@ from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation.evaluate import AnyPredictor, PairResult, figures_of
 from mdflow.evaluation.examine import shrunk
 from mdflow.evaluation.metrics import endpoint_error
-from mdflow.inference.outputs.visualize import error_image, flow_to_colour, panel, typical_speed
+from mdflow.inference.outputs.visualize import SMALLEST_CAPTION, error_image, flow_to_colour, panel, typical_speed
 
 
 class Method(NamedTuple):
@@ -41,7 +41,11 @@ def compared(title: str, pair: Sample, methods: Sequence[Method]) -> np.ndarray:
     below = [pair.image1, *(error_image(error, known, white) for error in errors)]
     names = [f"ground truth, full colour {speed:.0f} px", *(one.name for one in methods)]
     figures = [f"EPE {error[known].mean():.2f} px, white {white:.0f} px" for error in errors]
-    return panel([above, below], [names, [f"{title}: {pair.name}", *figures]])
+    return panel(
+        [above, below],
+        [names, [f"{title}: {pair.name}", *figures]],
+        _caption=max(above[0].shape[1] // 12, SMALLEST_CAPTION),
+    )
 
 
 def stacked(panels: Sequence[np.ndarray]) -> np.ndarray:

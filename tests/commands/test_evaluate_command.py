@@ -115,6 +115,15 @@ def test_folders_of_one_name_are_told_apart(sintel, tmp_path, capsys):
     assert data_name("cameras/car/test", []) == "car/test"
 
 
+def test_a_brief_table_has_the_users_names(sintel, capsys):
+    words = ["evaluate", "--data", str(sintel), "--network", "zero", "--network", "dis", "--brief", "no flow"]
+    assert main(words) == 2 and "one for each of zero, dis" in capsys.readouterr().err
+    assert main([*words, "OpenCV"]) == 0
+    lines = capsys.readouterr().out.splitlines()
+    assert len(lines) == 6 and max(map(len, lines)) < 80
+    assert lines[2].split()[:6] == ["Sintel", "clean", "no", "flow", "1", "5.000"]
+
+
 def test_pairs_are_listed_on_request(sintel, capsys):
     main(["evaluate", "--network", "zero", "--sintel", str(sintel), "--per-pair"])
     assert "scene/frame_0001" in capsys.readouterr().out

@@ -73,7 +73,9 @@ def error_image(error: np.ndarray, valid: np.ndarray | None = None, largest: flo
     return picture
 
 
-def panel(rows: Sequence[Sequence[np.ndarray]], labels: Sequence[Sequence[str]] = ()) -> np.ndarray:
+def panel(
+    rows: Sequence[Sequence[np.ndarray]], labels: Sequence[Sequence[str]] = (), *, _caption: int = SMALLEST_CAPTION
+) -> np.ndarray:
     """One picture from rows of pictures (h,w,3) or (h,w), each cell resized to the first one's size.
 
     `labels` has the cells' captions in the same layout; rows or ends of rows may be missing. Rows of
@@ -83,7 +85,7 @@ def panel(rows: Sequence[Sequence[np.ndarray]], labels: Sequence[Sequence[str]] 
         raise InputError("A panel needs at least one row with one picture.")
     height, width = rows[0][0].shape[:2]
     columns = max(len(row) for row in rows)
-    caption = max(SMALLEST_CAPTION, height // 25, width // 40) if any(text for row in labels for text in row) else 0
+    caption = max(_caption, height // 25, width // 40) if any(text for row in labels for text in row) else 0
     canvas = np.full((len(rows) * (height + caption + GAP) - GAP, columns * (width + GAP) - GAP, 3), 255, np.uint8)
     for i, row in enumerate(rows):
         for j, picture in enumerate(row):
