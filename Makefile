@@ -15,12 +15,14 @@ RUN_TESTS = $(BIN)/python -m compileall -q mdflow teachers benchmarks && OMP_NUM
 help:  ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
 
-demo: $(READY)  ## Train on the sample camera for five minutes, and measure the true error before and after
-	$(BIN)/python scripts/distill.py --teacher fastflownet --student raft --data data/room.mp4 --minutes 5 \
-	  -o runs/demo --overwrite
-	$(BIN)/python scripts/eval_sintel_kitti.py --data data/room_test --network dis \
-	  --network fastflownet --network fastflownet=runs/demo/teacher.safetensors \
-	  --network raft --network raft=runs/demo/student.safetensors --picture runs/demo/errors.png --overwrite
+demo: $(READY)  ## Train from random weights on the sample camera for eight minutes, and measure the true error
+	$(BIN)/python scripts/pretrain_unsup.py --data data/room.mp4 --minutes 3 -o runs/demo/first --overwrite
+	$(BIN)/python scripts/distill.py --teacher fastflownet --student raft --init runs/demo/first/network.safetensors \
+	  --data data/room.mp4 --minutes 5 -o runs/demo/second --overwrite
+	$(BIN)/python scripts/eval_sintel_kitti.py --data data/room_test --network zero \
+	  --network fastflownet=runs/demo/first/network.safetensors \
+	  --network fastflownet=runs/demo/second/teacher.safetensors --network dis \
+	  --brief "zero flow" "after pretrain" "after distill" DIS --picture runs/demo/errors.png --overwrite
 
 test: $(READY)  ## Run the quick tests: some of every package, and the three scripts
 	$(RUN_TESTS) -n 2 -m quick --durations=10

@@ -45,7 +45,7 @@ def fed(labels: Sequence[Sample], config: DistillConfig, folder: Path) -> list[f
     """
     turn = plan_of(config, [])[0].model_copy(update={"pair_every": 1})
     with closing(Window(config, LabelCache(folder), int, lambda place: labels[place % len(labels)])) as window:
-        list(islice(batches := window.batches(turn, 0), WARM_UP))
+        list(islice(batches := window.batches(turn, create("zero"), 0), WARM_UP))
         began, cpu, waited, memory = time.monotonic(), time.process_time(), 0.0, []
         for _ in range(config.steps):
             asked = time.monotonic()

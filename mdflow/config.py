@@ -59,7 +59,7 @@ class DataConfig(Settings):
     sources: tuple[str, ...] = ("synthetic",)
     """Videos, folders of frames, data sets or `synthetic`; a weight may follow each (`clips:0.7`)."""
     held_out: tuple[str, ...] = ()
-    """What the run is judged on; if empty, unseen synthetic scenes or the training data (`distill`: held-out parts)."""
+    """What the run is judged on; if empty, unseen synthetic scenes, or held-out parts (`supervise`: the data)."""
     frame: Size = (256, 320)
     """Height and width of the part that is cut out of a frame before augmentation; at least `augment.crop`."""
     resize: bool = True
@@ -378,6 +378,8 @@ class PretrainConfig(RunConfig):
     """Weight of staying near the flow of the starting weights where the other frame shows nothing."""
     labels: Weight = 0.0
     """Weight of staying near it where the other frame shows the pixel."""
+    one_decoder: bool = False
+    """Whether a new FastFlowNet learns with one decoder for all levels, and then gets the size that suits the video."""
     minutes: _Minutes | None = None
     """How long the run takes by the clock, in place of its steps; such a run cannot be repeated bit for bit."""
 
@@ -416,6 +418,10 @@ class DistillConfig(RunConfig):
     """Whether pseudo-labels may go through the refiner, which learned from synthetic truth; false: a plain step."""
     label_folder: Path | None = None
     """Folder of flow files, named as the frames, that are the pseudo-labels in place of a network's flow."""
+    student_turn: dict[str, Any] = Field(default_factory=dict)
+    """Values of the student's turns alone, named as in `plan.yaml`: `student_turn.iterations=8`."""
+    teacher_turn: dict[str, Any] = Field(default_factory=dict)
+    """The same for the teacher. `teacher_turn.optimiser.learning_rate` is the rate that applies."""
 
     def turns(self) -> tuple[int, int]:
         """The steps of a round in which the student learns, and the teacher."""
@@ -434,20 +440,20 @@ def _recipes_of(verb: str) -> dict[str, Path]:
     return {path.stem: path for path in sorted((_RECIPES / verb).glob("*.yaml"))}
 
 
-def _recipe(verb: str, name: str, ladderflow: bool = False) -> dict[str, Any]:
-    """The settings of a recipe, with those for `ladderflow` if only that learns; InputError for an unknown name."""
+def _recipe(verb: str, name: str, network: str = "") -> dict[str, Any]:
+    """The settings of a recipe, with those that it has for a network; InputError for an unknown name."""
     files = _recipes_of(verb)
     if name not in files:
         raise InputError(f"Unknown recipe '{name}': {hint(name, files)}")
     settings = read_yaml(files[name])
-    own = settings.pop("ladderflow", {})
+    own = settings.pop("networks", {}).get(network, {})
     settings.pop("turns", None)
-    return overlay(settings, own) if ladderflow else settings
+    return overlay(settings, own)
 
 
 @cache
 def _recipe_turns(verb: str, name: str) -> dict[str, Any]:
-    """The sections of a recipe for its turns; not to be changed."""
+    """The table of a recipe for its turns; not to be changed."""
     return read_yaml(_recipes_of(verb)[name])["turns"]
 
 
@@ -466,7 +472,7 @@ _PRECONDITIONED: dict[str, Any] = {"sparing": 6.0, "fading": 0.005, "slow_pace":
 # Settings of `distill` that only the paper's way has, in which the other network labels each batch; not those below.
 _ONLINE_ONLY = ("augment", "loss", "multi_frame", "confidence.soft", "confidence.deviation")
 _OFFLINE_TOO = (
-    *(f"augment.{key}" for key in ("crop", "colour", "asymmetric")),
+    *(f"augment.{key}" for key in ("crop", "colour", "asymmetric", "flip_horizontal", "flip_vertical")),
     *(f"loss.{key}" for key in ("l1", "charbonnier", "ssim", "census", "census_radius", "ternary")),
     *(f"loss.{key}" for key in ("smooth1", "smooth2", "smooth_at", "smooth_in_pixels", "edge")),
 )

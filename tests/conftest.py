@@ -68,6 +68,9 @@ ALSO_IN_MAKE_TEST = (
     "training/test_augment.py",
     "training/pseudo_labels/test_confidence.py",
     "training/runs/test_folder.py",
+    "networks/test_one_decoder.py",
+    "networks/test_sizes.py",
+    "workflows/test_method.py",
 )
 LONG = (
     "applications/test_track.py",

@@ -6,19 +6,18 @@ from functools import partial
 
 from mdflow.adaptation._plan import TURNS, distillation
 from mdflow.config import _AdaptPresetsConfig
-from mdflow.data._division import ForTraining
 from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse, quality_of
 from mdflow.evaluation._reference import FLOOR, mean_error, with_reference
+from mdflow.evaluation._validation import labelled_size
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.lanes import side_by_side
 from mdflow.training._clock import Clock
-from mdflow.training._plan import Turn
+from mdflow.training._material import set_up
+from mdflow.training._turn import Turn
 from mdflow.training.distill import _Run
-from mdflow.training.pseudo_labels._offline import Labeller
-from mdflow.training.runs._planned import division_of
 from mdflow.training.runs.folder import RunFolder
 from teachers import load
 
@@ -29,9 +28,12 @@ class Distiller:
     """Teaches networks on a video, of which the stretches of the pairs `held_out` get no pseudo-labels."""
 
     def __init__(self, config: _AdaptPresetsConfig, video: Dataset, folder: RunFolder, clock: Clock | None) -> None:
-        self.config, self.video, self.folder, self.clock = config, video, folder, clock
-        few = config.model_copy(update={"score_pairs": min(config.score_pairs, MOST_HELD_OUT)})
-        self.division = division_of(few, video, None, folder.path)
+        self.config, self.folder, self.clock = config, folder, clock
+        few = distillation(config, "ladderflow").model_copy(
+            update={"score_pairs": min(config.score_pairs, MOST_HELD_OUT)}
+        )
+        self.material = set_up(few, video, None, folder.path, labelled_size(config.data.frame))
+        self.division = self.material.division
         self.held_out, self.lines = self.division.pairs, list[str]()
 
     def labels(self, preset: AtSpeed) -> tuple[FlowNetwork, list[Sample]]:
@@ -46,9 +48,7 @@ class Distiller:
     def taught(self, start: FlowNetwork, source: FlowNetwork, turn: Turn) -> FlowNetwork:
         """A copy of LadderFlow or FastFlowNet that has learned the pseudo-labels of a source."""
         networks = {"student": source, "teacher": copy.deepcopy(start).requires_grad_(True)}
-        config = distillation(self.config, turn.network)
-        labeller = Labeller(ForTraining(self.video, self.division), config)
-        run = _Run(config, networks, self.video, labeller, self.held_out, self.folder, self.clock, None)
+        run = _Run(distillation(self.config, turn.network), networks, self.material, self.folder, self.clock)
         self.lines += run.follow([turn]).lines
         return networks["teacher"]
 

@@ -7,7 +7,8 @@ import numpy as np
 from mdflow.adaptation._windows import SMALLEST
 from mdflow.config import AugmentConfig, DistillConfig, Share, _AdaptPresetsConfig, _recipe_turns
 from mdflow.system.settings import Settings, build
-from mdflow.training._plan import Turn, defaults_of, plan_of
+from mdflow.training._plan import plan_of, row_of
+from mdflow.training._turn import Size, Turn
 
 RECIPE = "synthetic_pairs"
 TURNS = _recipe_turns("adapt", RECIPE)
@@ -30,7 +31,7 @@ def turns_of(config: _AdaptPresetsConfig) -> tuple[Planned, ...]:
         stage, rate, turn = one["stage"].replace("SPEED", str(config.speed)), config.optimiser.learning_rate, None
         if own := TURNS.get(stage):
             turns = plan_of(distillation(config, own["network"]), ["teacher"])
-            turn = next(turn for turn in turns if turn.stage == stage).model_copy(update=own)
+            turn = next(turn for turn in turns if turn.stage == stage).model_copy(update=own | {"size": Size()})
             turn.settings["optimiser"]["learning_rate"] = rate = float(f"{turn.rate_share * rate:g}")
         found.append(Planned(stage=stage, shares=one["shares"], rate=rate, turn=turn))
     return tuple(found)
@@ -43,7 +44,7 @@ def distillation(config: _AdaptPresetsConfig, network: str) -> DistillConfig:
     own |= {"offline": True, "rounds": 2, "student_steps": 0, "device": "cpu"}
     own |= {"batch_size": 1, "score_pairs": 1, "data__workers": 0, "data__frame": config.data.frame}
     own |= {"augment__crop": (crop // SMALLEST * SMALLEST).tolist(), "teacher__name": network}
-    return build(DistillConfig, base=defaults_of(build(DistillConfig, **own), "teacher", 1), **own)
+    return build(DistillConfig, base=row_of(build(DistillConfig, **own), "teacher", True)["settings"], **own)
 
 
 def plan_lines(turns: Sequence[Planned], config: _AdaptPresetsConfig) -> str:

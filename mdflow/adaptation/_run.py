@@ -12,7 +12,7 @@ from mdflow.adaptation._result import START, VIDEO, Adaptation, Candidate, measu
 from mdflow.adaptation._turns import Turns, learn
 from mdflow.adaptation._windows import FRAMES, SMALLEST, Video, read_video
 from mdflow.config import SHIPPED, _AdaptPresetsConfig
-from mdflow.data._division import ForTraining
+from mdflow.data._training_sets import what_is_read
 from mdflow.data.batches import _Covering
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
@@ -31,6 +31,7 @@ from mdflow.training._arguments import AnyPath, as_overrides, as_sources, keys_o
 from mdflow.training._clock import Clock
 from mdflow.training._start import open_training_data
 from mdflow.training.devices import _training_modes, pick_device
+from mdflow.training.runs._kept import set_aside
 from mdflow.training.runs._planned import store_plan, stored_turns
 from mdflow.training.runs._resuming import ended_without_plan
 from mdflow.training.runs.folder import begun, check_run, open_run
@@ -120,7 +121,7 @@ def adapt_presets(request: Request, config: _AdaptPresetsConfig) -> Adaptation:
     video = open_training_data(config)
     networks, windows = networks_to_start(config), read_video(config, video)
     sentences = opening(request, config, windows)
-    print("\n".join(sentences), flush=True)
+    print(*sentences, *what_is_read(video), sep="\n", flush=True)
     with open_run(config, request.resume, request.overwrite) as folder:
         if request.overwrite:
             for stage in OTHER_STAGES:  # or --resume would go on with a run that this one replaces
@@ -136,13 +137,15 @@ def adapt_presets(request: Request, config: _AdaptPresetsConfig) -> Adaptation:
             on_cpu = config.model_copy(update={"device": "cpu", "precision": "float32"})
             distiller = Distiller(on_cpu, video, folder, clock)
             store_plan(folder, RECIPE, plan, distiller.division)
-            write_sample(ForTraining(video, distiller.division), request.out / "curated")
+            write_sample(distiller.material.labeller.video, request.out / "curated")
             candidates = learn(run := Turns(presets, windows, distiller), plan, plain)
         print(*distiller.lines, sep="\n")
         make_folder(request.out / SPEEDS)
-        for speed in presets:
-            save_network(_own_file(request.out, speed), run.kept(speed).network)
-        save_network(request.out / RESULT, nearest(candidates).network)
+        results = {_own_file(request.out, speed): run.kept(speed).network for speed in presets}
+        for file, network in (results | {request.out / RESULT: nearest(candidates).network}).items():
+            if request.resume:
+                set_aside(folder, file, network)
+            save_network(file, network)
     return outcome(request, config, sentences, candidates, run.found, video, distiller.held_out)
 
 

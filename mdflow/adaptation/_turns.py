@@ -29,7 +29,7 @@ from mdflow.networks._mixing import mixed_weights
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.lanes import side_by_side
 from mdflow.training._clock import Clock
-from mdflow.training._plan import Turn
+from mdflow.training._turn import Turn
 from mdflow.training.loop import train
 from mdflow.training.optimiser import make_optimiser
 from mdflow.training.runs.folder import RunFolder
@@ -64,7 +64,7 @@ class Turns:
         starts = {speed: as_begun(start, distiller.folder) for speed, start in starts.items()}
         self.config, self.starts, self.windows, self.distiller = distiller.config, starts, windows, distiller
         pairs = distiller.held_out
-        self.validation = windows.validation() if windows else Validation(pairs, lambda one: figures_on(one, pairs, {}))
+        self.validation = windows.validation() if windows else Validation(pairs, lambda one: figures_on(one, pairs))
         self.anchors = dict(starts)  # with the network that pseudo-labels taught, where that was kept
         self.found: dict[str, list[Candidate]] = {}
         self.scenes_by, self.labels_by = lru_cache(1)(self.scenes), lru_cache(1)(distiller.labels)

@@ -35,7 +35,11 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         metavar="FOLDER",
         help="flow files, named as the frames, for the network that you name to learn",
     )
-    parser.add_argument("--dry-run", action="store_true", help="print the plan, and train nothing")
+    parser.add_argument(
+        "--dry-run",
+        action="store_true",
+        help="print the plan, and train nothing; --set student_turn.KEY=VALUE or teacher_turn.KEY=VALUE changes it",
+    )
     add_training_arguments(parser, DistillConfig, "shipped where there are such")
     _unlabelled.add_unlabelled_arguments(parser)
 

@@ -8,6 +8,7 @@ from typing import Any
 from mdflow.commands.predictor import parse_size
 from mdflow.config import (
     UNTRAINED,
+    DistillConfig,
     PretrainConfig,
     RunConfig,
     SuperviseConfig,
@@ -15,6 +16,7 @@ from mdflow.config import (
 from mdflow.data.sample import Dataset
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
+from mdflow.training._plan import row_of
 from mdflow.training._start import make_network as make_network
 from mdflow.training._start import open_sources as open_sources
 from mdflow.training._start import open_training_data, start_of
@@ -29,6 +31,7 @@ from mdflow.workflows._run import (
     list_left_out,
     network_of,
     open_held_out,
+    say_data,
     write_result,
 )
 from mdflow.workflows._run import (
@@ -42,6 +45,9 @@ def add_training_arguments(
     """The flags of all training verbs; their help says `defaults`, else those of `kind`; `start` is that of --init."""
     defaults = defaults or kind()
     crop = "x".join(map(str, defaults.augment.crop))
+    if kind is DistillConfig:
+        own = row_of(DistillConfig(offline=True, device="cpu"), "teacher", trained=True)["settings"]["augment"]["crop"]
+        crop += f"; {own[0]}x{own[1]} for a trained fastflownet"
     parser.add_argument("-o", "--out", type=Path, metavar="RUN", help=f"the run folder (default {defaults.out})")
     parser.add_argument(
         "--init",
@@ -62,12 +68,21 @@ def add_learning_arguments(
     parser.add_argument(
         "--data", nargs="+", metavar="PATH", help=f"videos, folders, dataset roots, or synthetic (default {sources})"
     )
-    parser.add_argument("--config", type=Path, metavar="FILE", help="YAML file with settings")
+    parser.add_argument(
+        "--config",
+        type=Path,
+        metavar="FILE",
+        help="YAML file with settings" + ", or a run's plan.yaml" * (kind is DistillConfig),
+    )
     parser.add_argument(
         "--set", action="append", default=[], metavar="KEY.SUB=VALUE", help="a setting, see docs/settings.md"
     )
-    parser.add_argument("--steps", type=int, help=f"training steps (default {defaults.steps})")
-    batch = "by the device" if "minutes" in kind.model_fields else defaults.batch_size
+    steps, batch = str(defaults.steps), "by the device" if "minutes" in kind.model_fields else defaults.batch_size
+    if kind is DistillConfig:
+        student = row_of(DistillConfig(offline=True, device="cpu"), "student", trained=True)
+        steps += f" a turn; {student['default_steps']} for a trained student on a CPU"
+        batch = f"{defaults.batch_size} for each GPU; on a CPU 1 for each process, 2 for fastflownet"
+    parser.add_argument("--steps", type=int, help=f"training steps (default {steps})")
     parser.add_argument("--batch-size", type=int, help=f"image pairs per step (default {batch})")
     parser.add_argument("--seed", type=int, help=f"random seed (default {defaults.seed})")
     parser.add_argument("--device", help=f"cpu, cuda, or auto (default {defaults.device})")
@@ -118,6 +133,7 @@ def train_one(
     dataset, held_out = open_training_data(config), open_held_out(config)
     with open_run(config, arguments.resume, arguments.overwrite) as folder:
         announce(folder, config, [(config.network, config.steps)])
+        say_data(dataset)
         (network,) = folder.keep_start(network=network)
         try:
             train(config, network, dataset, held_out, folder)

@@ -17,7 +17,7 @@ import numpy as np
 
 from mdflow.data._held_out import LONGEST, split
 from mdflow.data._screening import has_flow
-from mdflow.data.batches import _covering
+from mdflow.data.batches import _covering, cut, scaled
 from mdflow.data.order import runs_of
 from mdflow.data.previous import before
 from mdflow.data.sample import Dataset, Sample, _Pairs, _spread_order, evenly
@@ -25,6 +25,8 @@ from mdflow.errors import InputError
 from mdflow.system.storage import write_whole
 
 SOURCES = 8  # at most so many give held-out stretches, all of whose frames are read
+AS_IT_IS = 1 << 20, 1 << 20  # a size that no frame is shrunk to cover
+LARGEST = 1088 * 1920  # pixels that are labelled or validated at once
 TRIES = 64  # pairs that are looked at for one that can be used
 
 
@@ -78,12 +80,31 @@ def divide(video: Dataset, count: int, size: tuple[int, int], other: Dataset | N
     places, found = held_out or range(len(source)), dict[int, Sample]()
     for index in dict.fromkeys([*evenly(len(places), count), *_spread_order(len(places), TRIES)]):
         if len(found) < count and has_flow(pair := source[places[index]], source, places[index], moving=True):
-            found[index] = _covering(pair, size)
+            found[index] = bounded(pair, size)
             frames |= set() if other is None else checksums(pair)
-    chosen = found or {index: _covering(source[places[index]], size) for index in evenly(len(places), count)}
+    chosen = found or {index: bounded(source[places[index]], size) for index in evenly(len(places), count)}
     return Division(
         _Pairs(map(chosen.__getitem__, sorted(chosen))), frozenset(frames), training, len(video), bool(found)
     )
+
+
+def bounded(pair: Sample, size: tuple[int, int]) -> Sample:
+    """The pair, shrunk to cover a size. Of one that is still too large a part, at a place that its pixels decide."""
+    pair = _covering(pair, size)
+    height, width = pair.image1.shape[:2]
+    if (share := (LARGEST / (height * width)) ** 0.5) >= 1:
+        return pair
+    return cut(pair, (int(share * height), int(share * width)), False, np.random.default_rng(min(checksums(pair))))
+
+
+def is_same(video: Dataset, other: Dataset) -> bool:
+    """Whether the other has the video's pairs, perhaps shrunk, as far as a few of them tell."""
+
+    def is_alike(place: int) -> bool:
+        one, two = video[place], other[place]
+        return checksums(scaled(one, *two.image1.shape[:2])) == checksums(two)
+
+    return len(video) == len(other) and all(map(is_alike, evenly(len(video), 3)))
 
 
 def sources_of(video: Dataset) -> list[tuple[Dataset, range]]:

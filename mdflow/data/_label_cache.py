@@ -1,6 +1,7 @@
 """Labelled pairs as files that are mapped into memory: all loader workers share one copy, and it outlives a stop."""
 
 import io
+import shutil
 from collections.abc import Container
 from contextlib import suppress
 from dataclasses import dataclass
@@ -13,6 +14,14 @@ from mdflow.errors import InputError
 from mdflow.system.storage import write_whole, writing
 
 PARTS = "flow12", "flow21", "image1", "image2", "valid1", "valid2"  # floats first, which keeps them aligned
+PIXEL_BYTES = 24  # of all parts
+MOST_BYTES = 16 << 30  # of a cache by default
+
+
+def room_at(path: Path) -> int:
+    """The bytes that labels may take in a folder: half of what is free there without them."""
+    there = next(one for one in (path.absolute(), *path.absolute().parents) if one.exists())
+    return (shutil.disk_usage(there).free + sum(file.stat().st_size for file in path.glob("*/*.pair"))) // 2
 
 
 @dataclass(frozen=True)

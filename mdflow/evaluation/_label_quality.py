@@ -11,17 +11,19 @@ from typing import NamedTuple
 
 import numpy as np
 
+from mdflow.data.augment._label_samples import labelling_shrink
 from mdflow.data.sample import Sample
 from mdflow.evaluation._five_frames import FlowOf
 from mdflow.evaluation._reference import VIEWS, flow_in_view, geometric_mean, with_median
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
 from mdflow.kernels.review import has_review
+from mdflow.networks._sizes import set_size
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops._arrays import length
 from mdflow.system import ranks
 
-HALVED_FROM = 352  # pixels of the shorter side, from which a network sees half of the size before the refiner
+FITS = {1: "pad", 2: "half", 4: "quarter"}  # by how much the frames are shrunk
 CLEARLY, MARGIN = 1.5, 0.02  # labels are clearly worse than others with so many times their error, plus these pixels
 
 
@@ -30,13 +32,14 @@ class RefinedFlow:
 
     def __init__(self, network: FlowNetwork, refiner: bool) -> None:
         self.refiner, network = refiner and has_review(), copy.deepcopy(network)
+        set_size(network, {"shrink": 1})
         if isinstance(network, AtSpeed):
-            self.small = self.large = Predictor(network.network, speed=network.speed)
+            self.predictors = dict.fromkeys(FITS, Predictor(network.network, speed=network.speed))
         elif self.refiner:
             network.coarsen()
-            self.small, self.large = (Predictor(network, fit, speed="balanced", review=True) for fit in ("pad", "half"))
+            self.predictors = {by: Predictor(network, fit, speed="balanced", review=True) for by, fit in FITS.items()}
         else:
-            self.small = self.large = Predictor(network, refine=2)
+            self.predictors = {by: Predictor(network, FITS[max(by // 2, 1)], refine=2) for by in FITS}
 
     def __call__(self, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
         """(H,W,2), of two frames (H,W,3)."""
@@ -44,7 +47,7 @@ class RefinedFlow:
 
     def predictor(self, image: np.ndarray) -> Predictor:
         """The one for frames of this size."""
-        return self.large if min(image.shape[:2]) >= HALVED_FROM else self.small
+        return self.predictors[labelling_shrink(image)]
 
 
 class Quality(NamedTuple):

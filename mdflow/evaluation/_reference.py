@@ -57,6 +57,6 @@ def mean_error(flow_of: FlowOf, pairs: Sequence[Sample], mirrored: bool = False)
     return geometric_mean(ranks._divided(partial(error_on, flow_of, mirrored=mirrored), known))
 
 
-def geometric_mean(errors: Sequence[float]) -> float:
+def geometric_mean(errors: Sequence[float] | np.ndarray) -> float:
     """Of errors in pixels."""
     return float(np.exp(np.log(np.add(errors, FLOOR)).mean()) - FLOOR)

@@ -1,9 +1,8 @@
-"""The validator of `pretrain`, `distill` and `adapt`: figures that need no ground truth, and the rule for "better"."""
+"""Validation without ground truth: the rules for "better", the figures of presets, and the curves of a training."""
 
 import copy
 import hashlib
 import math
-import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -12,17 +11,17 @@ from typing import Self
 import numpy as np
 
 from mdflow.config import RunConfig
-from mdflow.data.batches import _Covering, _covering
+from mdflow.data.batches import _Covering
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset, Sample, _Pairs, spread
-from mdflow.evaluation import _five_frames, _two_frames
+from mdflow.evaluation import _five_frames
 from mdflow.evaluation._five_frames import DRIFT, PHOTOMETRIC
-from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse, quality_of
-from mdflow.evaluation._reference import FLOOR, REFERENCE, mean_error, with_reference
+from mdflow.evaluation._reference import FLOOR, REFERENCE, mean_error
 from mdflow.evaluation.at_speed import AtSpeed
-from mdflow.evaluation.examine import Examiner
+from mdflow.evaluation.examine import PANEL_ROWS, Examination, Examiner
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
+from mdflow.networks._sizes import at_size
 from mdflow.networks.dis import SMALLEST
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
@@ -30,6 +29,7 @@ from mdflow.system import ranks
 Figures = Mapping[str, float]
 
 SHORTER_SIDE = 544  # pixels: Sintel, KITTI and FlyingThings3D are validated as they are; 4K would take gigabytes
+SEED = 2_000_003  # of no training
 AS_GOOD = 1.01  # times a figure that must not rise
 WELL_TRAINED = 0.8  # times DIS's error on rendered scenes: below it the full learning rate does more harm than good
 
@@ -57,7 +57,7 @@ class Better:
         return product if math.isfinite(product) else math.inf
 
 
-# Of networks. The other figures on pairs are only reported: they often rise while the true error falls.
+# Of networks. The label-free score decides nothing: it often rises while the true error falls.
 is_ahead = Better((REFERENCE,), FLOOR)
 # Of refiners: weights that gain less are often worse in truth, and bad flow can be very good at one of the two figures.
 is_clear_gain = Better((DRIFT, PHOTOMETRIC), share=0.9, guarded=(DRIFT, PHOTOMETRIC))
@@ -70,25 +70,7 @@ class Validation:
 
     def __init__(self, pairs: Dataset, measure: Callable[[Predictor], dict[str, float]]) -> None:
         self.pairs, self.measure = pairs, measure
-        self.references: list[Sample] = []
-        self.by_preset: list[Sample] = []  # the references before `improve`
-        self.errors: dict[bytes, float] = {}
-        self.label_errors: dict[bytes, float] = {}
         self.known: dict[bytes, dict[str, float]] = {}
-
-    @classmethod
-    def on_pairs(cls, video: Dataset, count: int, size: tuple[int, int]) -> Self:
-        """REFERENCE, by the default preset, on `count` pairs of any data set, at their `labelled_size`.
-
-        Also SCORE, WARPED and RENDERED, at `size` (height, width).
-        """
-        size = max(size[0], 2 * SMALLEST), max(size[1], 2 * SMALLEST)
-        large = spread(_Covering(video, labelled_size(size)), count)
-        pairs = _Pairs(_covering(pair, size) for pair in large)
-        labelled = _two_frames.with_exact_flow(pairs, count, size)
-        whole = cls(pairs, partial(_two_frames.figures_on, pairs=pairs, labelled=labelled))
-        whole.references = whole.by_preset = ranks._divided(partial(with_reference, Predictor(speed="balanced")), large)
-        return whole
 
     @classmethod
     def on_windows(cls, names: Sequence[str], windows: Sequence[np.ndarray]) -> Self:
@@ -96,40 +78,12 @@ class Validation:
         pairs = _Pairs(Sample(name, *frames[:2]) for name, frames in zip(names, windows, strict=True))
         return cls(pairs, partial(_five_frames.figures_on, windows=windows))
 
-    def improve(self, networks: Sequence[FlowNetwork], refiner: bool) -> None:
-        """Let pseudo-labels outvote the preset in the reference: the first that are not clearly worse than the best."""
-        found = {digest_of(one): quality_of(RefinedFlow(one, refiner), self.by_preset) for one in networks}
-        self.label_errors |= {digest: quality.error for digest, quality in found.items()}
-        least = min(*self.label_errors.values(), mean_error(Predictor(speed="balanced"), self.by_preset))
-        if good := [quality for quality in found.values() if not is_clearly_worse(quality.error, least)]:
-            self.references, self.errors, self.known = good[0].references, {}, {}
-
-    def label_error(self, network: FlowNetwork, refiner: bool) -> float:
-        """The estimated error of a network's pseudo-labels, in pixels."""
-        if ranks.any_of((digest := digest_of(network)) not in self.label_errors):
-            self.label_errors[digest] = mean_error(RefinedFlow(network, refiner), self.by_preset)
-        return self.label_errors[digest]
-
-    def deciding(self, network: FlowNetwork) -> dict[str, float]:
-        """REFERENCE alone, in a fraction of the time of all figures."""
-        if ranks.any_of((digest := digest_of(network)) not in self.errors):
-            self.errors[digest] = mean_error(Predictor(network), self.references)
-        return {REFERENCE: self.errors[digest]}
-
     def __call__(self, network: FlowNetwork) -> dict[str, float]:
         """The figures of the weights as they are now; the same weights are measured once, by all ranks together."""
         if ranks.any_of((digest := digest_of(network)) not in self.known):
             bare, speed = (network.network, network.speed) if isinstance(network, AtSpeed) else (network, None)
-            deciding = self.deciding(network) if self.references else {}
-            self.known[digest] = self.measure(Predictor(bare, speed=speed)) | deciding
+            self.known[digest] = self.measure(Predictor(bare, speed=speed))
         return self.known[digest]
-
-    def seconds_of(self, networks: Sequence[FlowNetwork]) -> float:
-        """How long these take."""
-        began = time.monotonic()
-        for network in networks:
-            self(network)
-        return time.monotonic() - began
 
 
 def digest_of(network: FlowNetwork) -> bytes:
@@ -145,13 +99,15 @@ def digest_of(network: FlowNetwork) -> bytes:
 
 def is_well_trained(network: FlowNetwork) -> bool:
     """Whether weights of unknown origin are well ahead of DIS on a few small rendered scenes."""
-    scenes = spread(Synthetic(6, (128, 192), (2.0, 20.0), _two_frames.SEED, hard=0.3, texture_count=6), 6)
-    own, dis = (mean_error(Predictor(one), scenes) for one in (copy.deepcopy(network), create("dis")))
+    scenes = spread(Synthetic(6, (128, 192), (2.0, 20.0), SEED, hard=0.3, texture_count=6), 6)
+    own, dis = (
+        mean_error(Predictor(one), scenes) for one in (at_size(copy.deepcopy(network), {"shrink": 1}), create("dis"))
+    )
     return own < WELL_TRAINED * dis
 
 
 def labelled_size(frame: tuple[int, int]) -> tuple[int, int]:
-    """What larger frames are shrunk to cover for pseudo-labels and reference flow: the refiner's network sees half."""
+    """What frames are shrunk to cover where they are not labelled as they are: the refiner's network sees half."""
     return 2 * frame[0], 2 * frame[1]
 
 
@@ -161,6 +117,14 @@ def validated_size(config: RunConfig) -> tuple[int, int]:
     return max(config.data.frame[0], least), max(config.data.frame[1], least)
 
 
+class OnShrunkFrames(Examiner):
+    """For frames that may be smaller than the video's, which a network must not shrink again."""
+
+    def __call__(self, network: FlowNetwork) -> Examination:
+        return super().__call__(at_size(network, {"shrink": 1}))
+
+
 def examiner_of(held_out: Dataset, config: RunConfig, by_labels: bool = False) -> Examiner:
-    """What gives the curves and panels of a training while it runs."""
-    return Examiner(_Covering(held_out, validated_size(config)), config.score_pairs, by_labels)
+    """What gives the curves and panels of a training while it runs; by the clock, of the panel's pairs alone."""
+    pairs = min(config.score_pairs, PANEL_ROWS) if getattr(config, "minutes", None) else config.score_pairs
+    return OnShrunkFrames(_Covering(held_out, validated_size(config)), pairs, by_labels)

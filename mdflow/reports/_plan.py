@@ -3,14 +3,14 @@
 from collections.abc import Sequence
 
 from mdflow.config import DistillConfig
-from mdflow.training._plan import Turn
+from mdflow.training._turn import Turn
 from mdflow.training.unsupervised import _PHOTOMETRIC
 
 
 def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
     """The turns of the first round, and what validation decides."""
     lines, left = ["Plan:" if run.rounds == 1 else f"Plan, for each of up to {run.rounds} rounds:"], 1.0
-    for turn in turns[: len(turns) // run.rounds]:
+    for turn in (turn for turn in turns if turn.round == turns[0].round):
         length = f"{turn.steps} steps" if turn.steps else f"{100 * left * turn.share:.0f} % of the time"
         whose = {"files": "the files'", turn.role: "its own"}.get(turn.labels, f"the {turn.labels}'s")
         lines += [f"  The {turn.role}, {turn.network}, learns {whose} pseudo-labels for {length}."]
@@ -32,10 +32,9 @@ def method_lines(turn: Turn, config: DistillConfig) -> list[str]:
         losses += [name for name in sorted(_PHOTOMETRIC) if getattr(config.loss, name)]
         losses += ["smoothness"] * bool(config.loss.smooth1 or config.loss.smooth2)
     kind = "Muon" if optimiser.orthogonal else "SOAP" if optimiser.soap else "AdamW" if optimiser.decoupled else "Adam"
-    share = f" ({turn.rate_share:g} of optimiser.learning_rate)" if turn.rate_share < 1 else ""
     crops = f"{config.batch_size} crop(s) of {config.augment.crop[0]}x{config.augment.crop[1]} a step"
-    crops += f", {turn.iterations} iterations at most" if turn.iterations else ""
+    crops += f", {turn.most_iterations()} iterations at most" if turn.iterations else ""
     return [
         f"Mask: {', '.join(masks) or 'none'}. Losses: {', '.join(losses)}.",
-        f"{crops}, {100 * (1 - turn.plain):.0f} % augmented. {kind} at a rate of {optimiser.learning_rate:g}{share}.",
+        f"{crops}, {100 * (1 - turn.plain):.0f} % augmented. {kind} at a rate of {optimiser.learning_rate:g}.",
     ]

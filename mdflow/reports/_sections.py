@@ -72,9 +72,9 @@ def pictures(dataset: Dataset, before: FlowNetwork, after: FlowNetwork) -> list[
     return [page.picture(*comparison(dataset[int(place)], before, after)) for place in inner]
 
 
-def comparison(sample: Sample, before: FlowNetwork, after: FlowNetwork) -> tuple[np.ndarray, str]:
+def comparison(sample: Sample, before: FlowNetwork, after: FlowNetwork, fit: str = "pad") -> tuple[np.ndarray, str]:
     """A panel of one pair, two rows of three, and its caption: with truth the errors, else what stays unexplained."""
-    flows = [np.asarray(Predictor(network)(sample.image1, sample.image2)) for network in (before, after)]
+    flows = [np.asarray(Predictor(network, fit)(sample.image1, sample.image2)) for network in (before, after)]
     truth = sample.flow12
     scale = typical_speed(flows[1] if truth is None else truth)
     colours = [flow_to_colour(flow, scale) for flow in flows]

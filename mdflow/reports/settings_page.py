@@ -44,8 +44,8 @@ _RECIPES = """## Recipes
 
 In `pretrain` and `distill` a [recipe](training.md#recipes) changes the defaults of the tables below, and
 [the device](training.md#what-follows-from-the-device) decides `batch_size`, `data.workers` and `pairs`.
-The recipes of `distill` also have sections for roles and networks;
-`--dry-run` prints [what applies](training.md#the-plan).
+[The recipes](../configs/recipes) also have values for single roles and networks;
+`distill --dry-run` prints [what applies](training.md#the-plan).
 """
 _COMMON = {
     "data.sources": ("--data", "to learn from your video"),
@@ -67,7 +67,7 @@ _COMMON = {
     "data.workers": ("", "up if a GPU waits for batches"),
     "data.held_out": ("", "to validate on other video"),
     "data.unreadable": ("", "up for a collection with many broken files"),
-    "pairs": ("", "up for long distillations of varied video, down to save memory"),
+    "pairs": ("", "down to save disk space, with `renew=true`: alone it ends the labelling after so many"),
     "optimiser.learning_rate": ("", "down if the loss is not finite"),
     "loss.smooth1": ("", "down if pretraining stays at zero flow, up if its flow is noisy"),
     "precision": ("", "to bfloat16 on processors with AMX"),
@@ -94,10 +94,9 @@ def _recipes() -> str:
     rows = []
     for verb in ("pretrain", "distill"):
         for name in config._recipes_of(verb):
-            usual, ladder = (flat(config._recipe(verb, name, own)) for own in (False, True))
-            own = {key: value for key, value in ladder.items() if usual.get(key) != value}
-            rows.append(f"| `{verb} --recipe {name}` | {listed(usual) or 'nothing'} | {listed(own)} |")
-    return "\n".join([_RECIPES, "| recipe | changes | and for LadderFlow |", "|---|---|---|", *rows, ""])
+            usual = flat(config._recipe(verb, name))
+            rows.append(f"| `{verb} --recipe {name}` | {listed(usual) or 'nothing'} |")
+    return "\n".join([_RECIPES, "| recipe | changes |", "|---|---|", *rows, ""])
 
 
 def section(title: str, kind: type[Settings], after: str = "", above: str = "") -> str:

@@ -52,26 +52,29 @@ Config = TypeVar("Config", bound=Settings)
 
 def build(
     kind: type[Config],
-    file: Path | None = None,
+    file: Path | dict[str, Any] | None = None,
     overrides: list[str] | None = None,
     base: dict[str, Any] | None = None,
     **flags: Any,
 ) -> Config:
-    """A config of `kind` from its defaults, then a YAML file, then flags that are not None, then "key.sub=value".
+    """A config of `kind` from its defaults, a YAML file or its values, flags that are not None, then "key.sub=value".
 
     `base`: values in place of some of the defaults. A flag's double underscore is a dot. Raises InputError naming
     every wrong key (with the nearest right one) and every value out of range.
     """
-    values = _typed(file, overrides, flags)
+    return _validated(kind, overlay(overlay(kind().model_dump(), base or {}), _typed(file, overrides, flags)))
+
+
+def _validated(kind: type[Config], values: Any) -> Config:
     try:
-        return kind.model_validate(overlay(overlay(kind().model_dump(), base or {}), values))
+        return kind.model_validate(values)
     except ValidationError as error:
         raise InputError("; ".join(explain(kind, problem) for problem in error.errors())) from error
 
 
-def _typed(file: Path | None, overrides: list[str] | None, flags: Mapping[str, Any]) -> dict[str, Any]:
+def _typed(file: Path | dict[str, Any] | None, overrides: list[str] | None, flags: Mapping[str, Any]) -> dict[str, Any]:
     """What was asked for, without any default."""
-    values = with_plain_keys(read_yaml(file)) if file else {}
+    values = with_plain_keys(file if isinstance(file, dict) else read_yaml(file)) if file else {}
     for key, value in flags.items():
         if value is not None:
             put(values, key.split("__"), value)
@@ -178,7 +181,7 @@ def explain(kind: type[BaseModel], problem: Mapping[str, Any]) -> str:
     if problem["type"] != "extra_forbidden":
         return f"'{name}' is {problem['input']!r}: {problem['msg'][0].lower()}{problem['msg'][1:]}"
     for part in place[:-1]:
-        annotation = kind.model_fields[part].annotation
+        annotation = kind.model_fields[part].annotation if part in kind.model_fields else None
         if isinstance(annotation, type) and issubclass(annotation, BaseModel):
             kind = annotation
     return f"Unknown setting '{name}': {hint(place[-1], kind.model_fields)}"

@@ -7,15 +7,30 @@ from torch import Tensor
 
 from mdflow.config import _OFFLINE_TOO, _ONLINE_ONLY, DistillConfig
 from mdflow.data.batches import Batch
+from mdflow.networks._modes import fewer_iterations
+from mdflow.networks._sizes import at_size
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.occlusion import visible_inside
+from mdflow.training._turn import Turn
 from mdflow.training.pretrain import cut_coloured, cut_crops
 from mdflow.training.pseudo_labels.confidence import reliable_mask
 from mdflow.training.pseudo_labels.imitation import imitation_loss, pseudo_labels
 from mdflow.training.pseudo_labels.multi_frame import hidden_labels
 from mdflow.training.pseudo_labels.uncertainty import sureness
 from mdflow.training.runs.folder import flat
+from mdflow.training.supervise import freeze_batch_norm
 from mdflow.training.unsupervised import unsupervised_loss
+
+
+def paper_step(
+    turn: Turn, source: FlowNetwork, learner: FlowNetwork, config: DistillConfig, batch: Batch, progress: float
+) -> dict[str, Tensor]:
+    """The step of a turn. The batch's frames are shrunk already."""
+    if turn.frozen_norm:
+        freeze_batch_norm(learner)
+    teach = teach_teacher if turn.photometric else teach_student
+    with fewer_iterations(learner, turn.most_iterations()):
+        return teach(at_size(source, {"shrink": 1}) if config.data.resize else source, learner, config, batch, progress)
 
 
 def teach_student(

@@ -7,15 +7,20 @@ import torch
 
 from mdflow.config import _FROM_TEACHER, AUTO, SHIPPED, UNTRAINED, NetworkConfig, RunConfig, SuperviseConfig
 from mdflow.data import open_datasets
+from mdflow.data._training_sets import without_labels
 from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset
 from mdflow.data.tolerant import Tolerant
 from mdflow.errors import InputError
+from mdflow.evaluation._validation import is_well_trained
+from mdflow.networks._one_decoder import has_one_decoder
 from mdflow.networks._own import check_crop, is_code
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training.devices import pick_device
-from teachers import _is_published, has_shipped, load, untrained
+from teachers import _is_near_shipped, _is_published, has_shipped, load, untrained
+
+GIVEN = "the given module"  # as `init`
 
 
 def make_network(config: NetworkConfig, run: RunConfig) -> FlowNetwork:
@@ -39,6 +44,13 @@ def make_network(config: NetworkConfig, run: RunConfig) -> FlowNetwork:
         raise InputError(f"'{config.name}' has no weights to train; choose another network.")
     check_crop(network.to(pick_device(run.device)), run.augment.crop)
     return network
+
+
+def is_trained(network: FlowNetwork) -> bool:
+    """Whether weights are only fine-tuned. Those whose file does not say how they were trained are tried."""
+    if has_one_decoder(network):
+        return False
+    return network._fine_tuned or _is_near_shipped(network) or is_well_trained(network)
 
 
 def start_of(config: NetworkConfig) -> str:
@@ -70,4 +82,6 @@ def open_training_data(config: RunConfig) -> Dataset:
 def open_sources(config: RunConfig, sources: Sequence[str], **synthetic: object) -> Dataset:
     """The sources, of which a supervised run takes the labelled pairs; `synthetic` replaces settings of that set."""
     settings = config.data.synthetic.model_dump() | synthetic
+    if not isinstance(config, SuperviseConfig) and sources is not config.data.held_out:
+        sources = [without_labels(one) for one in sources]
     return open_datasets(sources, labelled=isinstance(config, SuperviseConfig), **settings)

@@ -16,28 +16,39 @@ from torch import nn
 
 from mdflow import _AlsoAWorkflow
 from mdflow.config import _FROM_TEACHER, DistillConfig
-from mdflow.data._division import ForTraining
+from mdflow.data._division import AS_IT_IS, is_same
 from mdflow.data._label_cache import LabelCache
 from mdflow.data.batches import Batch, batches
 from mdflow.data.previous import require_previous
 from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
+from mdflow.evaluation._by_reference import ByReference
 from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse
 from mdflow.evaluation._reference import REFERENCE
-from mdflow.evaluation._validation import Validation, examiner_of, is_ahead, is_well_trained
+from mdflow.evaluation._validation import examiner_of
 from mdflow.evaluation.examine import Examination
+from mdflow.networks._one_decoder import one_decoder
 from mdflow.networks._own import as_flow_network
+from mdflow.networks._sizes import set_size
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training._clock import Clock
-from mdflow.training._paper import teach_student, teach_teacher, without_effect
-from mdflow.training._plan import OTHER, Turn, plan_of, recipe_of
+from mdflow.training._level_weights import with_fitting_weights
+from mdflow.training._material import Material, set_up
+from mdflow.training._paper import paper_step, without_effect
+from mdflow.training._paper import teach_student as teach_student
+from mdflow.training._paper import teach_teacher as teach_teacher
+from mdflow.training._plan import OTHER, plan_of, recipe_of
+from mdflow.training._start import GIVEN, is_trained
+from mdflow.training._turn import Size, Turn
+from mdflow.training._verdict import settle
 from mdflow.training.devices import _training_modes, pick_device
 from mdflow.training.loop import Step, train
-from mdflow.training.pseudo_labels._offline import Labeller, label_terms
+from mdflow.training.pseudo_labels._offline import label_terms
 from mdflow.training.pseudo_labels._renewal import Window
 from mdflow.training.pseudo_labels.uncertainty import foretelling
-from mdflow.training.runs._planned import division_of, store_plan
+from mdflow.training.runs._kept import kept
+from mdflow.training.runs._planned import beside_turns, resumed_turns, store_plan
 from mdflow.training.runs._resuming import LABELS
 from mdflow.training.runs.folder import RunFolder
 
@@ -49,6 +60,7 @@ def _take(run: "_Run", turn: Turn) -> bool:
     if not (by := run.labelling(turn)):
         return False
     source, before = run.networks[by], copy.deepcopy(learner)
+    earlier = kept(run.folder, turn.stage, turn.role, learner) if run.decides else None
     if run.shares_weights and (turn.role == "student" or run.is_ahead(source, learner)):
         learner.load_state_dict(source.state_dict())
     if config.offline:
@@ -56,25 +68,19 @@ def _take(run: "_Run", turn: Turn) -> bool:
         flow_of = RefinedFlow(source, config.refiner)
         with closing(run.window(turn, config, flow_of)) as window:
             # Augment: camera motion, pasted objects, shadows, colour, blur and noise; some crops stay plain.
-            shown = turn if learner._skips_fine_iterations() else turn.model_copy(update={"enlarged": 0})
+            stream = partial(window.batches, turn, learner)
             # Step: towards the labels; the teacher also by the photometric and smoothness losses.
-            run.train(turn, before, partial(label_terms, turn, config, learner), partial(window.batches, shown))
+            run.train(turn, before, partial(label_terms, turn, config, learner), stream)
         run.note(turn, by, flow_of.refiner)
     else:  # The paper does these four within each step.
         previous = config.multi_frame > 0 and not turn.photometric
-        stream = partial(batches, run.video, config, labels=False, shift=turn.shift, previous=previous)
-        step = partial(teach_teacher if turn.photometric else teach_student, source, learner, config)
-        run.train(turn, before, step, stream)
+        stream = partial(batches, run.material.video, config, labels=False, shift=turn.shift, previous=previous)
+        run.train(turn, before, partial(paper_step, turn, source, learner, config), stream)
     # Validate: a turn that gained nothing on the held-out video is rolled back.
-    if run.is_ahead(learner, before):
+    if not run.decides:
         return True
-    refused = run.folder.save_network(f"checkpoints/refused_{turn.stage}", learner)
-    learner.load_state_dict(before.state_dict())
-    run.remarks.append(
-        f"{turn.stage}: taken back, since validation found no gain on the held-out video; the trained weights are in "
-        f"checkpoints/{refused.name}." + (" Train for longer, or on more varied video." if turn.photometric else "")
-    )
-    return False
+    run.remarks += settle(turn, learner, before, earlier, partial(run.ratio, turn), run.folder)
+    return run.ratio(turn, learner, before) < 1
 
 
 @_training_modes()
@@ -86,7 +92,7 @@ def run(
     held_out: Dataset,
     folder: RunFolder,
     clock: Clock | None = None,
-    validation: Validation | None = None,
+    validation: ByReference | None = None,
 ) -> list[str]:
     """Let both networks learn in place, in turn, for up to `config.rounds` rounds; judged by label-free scores.
 
@@ -96,19 +102,20 @@ def run(
     """
     _check(config)
     networks = {"student": as_flow_network(student), "teacher": as_flow_network(teacher)}
-    given = {role: {"name": one.description()["network"], "init": "given"} for role, one in networks.items()}
-    accurate = [role for role, one in networks.items() if config.offline and is_well_trained(one)]
-    turns, labeller = plan_of(DistillConfig.model_validate(config.model_dump() | given), accurate), None
-    if config.offline:
-        is_other = config.data.held_out or dataset.name == "synthetic" or len(held_out) != len(dataset)
-        division = division_of(config, dataset, held_out if is_other else None, folder.path)
-        store_plan(folder, recipe_of(config), turns, division)
-        labeller, held_out = Labeller(ForTraining(dataset, division), config), division.pairs
-    if config.never_worse and not validation:
-        validation = Validation.on_pairs(held_out, config.score_pairs, config.data.frame)
-        validation.improve(list(networks.values()), config.refiner)
-    clock = clock or (Clock(config.minutes, folder) if config.minutes else None)
-    return _Run(config, networks, dataset, labeller, held_out, folder, clock, validation).follow(turns).remarks
+    given = {role: {"name": one.description()["network"], "init": GIVEN} for role, one in networks.items()}
+    trained = [role for role, one in networks.items() if (is_trained(one) if config.offline else one._fine_tuned)]
+    turns = resumed_turns(folder.path, plan_of(DistillConfig.model_validate(config.model_dump() | given), trained))
+    # The paper's recipe learns from all that its caller gives it.
+    is_other = (
+        not config.offline or config.data.held_out or dataset.name == "synthetic" or not is_same(dataset, held_out)
+    )
+    material = set_up(config, dataset, held_out if is_other else None, folder.path)
+    material.video = material.video if config.offline else dataset
+    done = _Run(
+        config, networks, material, folder, clock or (Clock(config.minutes, folder) if config.minutes else None)
+    )
+    done.validation = validation or (material.validation(networks.values()) if config.never_worse else None)
+    return done.follow(done.begin(turns)).remarks
 
 
 @dataclass
@@ -117,25 +124,36 @@ class _Run:
 
     config: DistillConfig
     networks: dict[str, FlowNetwork]
-    video: Dataset
-    labeller: Labeller | None  # of the recipe offline
-    held_out: Dataset
+    material: Material
     folder: RunFolder
-    clock: Clock | None
-    validation: Validation | None
+    clock: Clock | None = None
+    validation: ByReference | None = None
     remarks: list[str] = field(default_factory=list)
     lines: list[str] = field(default_factory=list)
     examples: dict[str, Sample] = field(default_factory=dict)  # a labelled pair of each role, for the report
     labelled: int = 0  # pairs of this rank in the turns so far: the next one goes on behind them
 
+    def begin(self, turns: Sequence[Turn]) -> list[Turn]:
+        """Settle what depends on the networks and the video, and store the plan."""
+        turns, sizes = with_fitting_weights(turns, self.networks, self.config), dict[str, Size]()
+        for role in {turn.role: None for turn in turns if turn.size == "auto"}:
+            network, typed = self.networks[role], getattr(self.config, role).options
+            by = self.validation if self.material.size == AS_IT_IS else None
+            sizes[role] = Size.model_validate(by.best_size(network, typed) if by else {})
+        turns = [turn.model_copy(update={"size": sizes[turn.role]}) if turn.size == "auto" else turn for turn in turns]
+        others = beside_turns(self.config.model_dump(mode="json"), turns)
+        store_plan(self.folder, recipe_of(self.config), turns, self.material.division, others)
+        return turns
+
     def follow(self, turns: Sequence[Turn]) -> "_Run":
         """Take the turns, until the teacher gains nothing in one."""
         if self.config.multi_frame:
-            require_previous(self.video, "multi_frame")
+            require_previous(self.material.video, "multi_frame")
         if self.config.confidence.deviation is not None:
             foretelling(self.networks["student"])
         saved = ranks.from_first([any(self.folder.path.glob(f"checkpoints/last_{one.stage}*")) for one in turns])
         for place, turn in enumerate(turns):
+            set_size(self.networks[turn.role], turn.options())
             was_left_out = not saved[place] and any(saved[place:])  # before the run was stopped
             if not was_left_out and not _take(self, turn) and turn.role == "teacher":
                 break
@@ -146,21 +164,34 @@ class _Run:
         """Whether both are one architecture, so that each turn can go on from the weights of the one before."""
         return str(self.config.student.init) == _FROM_TEACHER
 
+    @property
+    def decides(self) -> bool:
+        """Whether validation does."""
+        return bool(self.validation and self.config.never_worse)
+
     def is_ahead(self, network: FlowNetwork, other: FlowNetwork) -> bool:
         """Whether it is nearer to the reference flow; always, where validation decides nothing."""
         by = self.validation
-        return not (by and self.config.never_worse) or is_ahead(by.deciding(network), by.deciding(other))
+        return not (by and self.decides) or by.error(network) < by.error(other)
+
+    def compared(self, turn: Turn, network: FlowNetwork, other: FlowNetwork) -> tuple[float, float]:
+        """Validation's figures of two sets of weights, at the size at which they learn in a turn."""
+        assert self.validation is not None
+        return self.validation.compared(network, other, self.validation.fit(turn.halved))
+
+    def ratio(self, turn: Turn, network: FlowNetwork, other: FlowNetwork) -> float:
+        """The first of these as a share of the second."""
+        own, its = self.compared(turn, network, other)
+        return 1 if own == its else own / max(its, 1e-9)
 
     def labelling(self, turn: Turn) -> str | None:
         """The role whose flow is learned. The paper has no refiner, so without a better network it has no turn."""
         if turn.labels != (other := OTHER[turn.role]):
             return turn.role
-        if not (self.validation and self.config.never_worse) or (self.shares_weights and other == "teacher"):
+        if not (self.validation and self.decides) or (self.shares_weights and other == "teacher"):
             return other
         if self.config.offline:
-            own, its = (
-                self.validation.label_error(self.networks[one], self.config.refiner) for one in (turn.role, other)
-            )
+            own, its = (self.validation.label_error(self.networks[one]) for one in (turn.role, other))
             if not is_clearly_worse(its, own):
                 return other
             self.remarks.append(
@@ -182,39 +213,45 @@ class _Run:
 
     def window(self, turn: Turn, config: DistillConfig, flow_of: RefinedFlow) -> Window:
         """The pairs of a turn, with this flow or that of the files."""
-        labeller, cache = self.labeller, LabelCache(self.folder.path / LABELS / f"{turn.stage}_{ranks.number()}")
-        assert labeller is not None
+        labeller, cache = (
+            self.material.labeller,
+            LabelCache(self.folder.path / LABELS / f"{turn.stage}_{ranks.number()}"),
+        )
+        config = config.model_copy(update={"pairs": self.material.pairs_that_fit(config.pairs, cache.folder.parent)})
 
         def label(place: int) -> Sample:
             self.examples[turn.role] = pair = labeller(flow_of, config.confidence, place)
             return pair
 
-        return Window(config, cache, lambda number: labeller.place_of(self.labelled + number), label)
+        is_whole = labeller.size_for(flow_of) != config.data.frame
+        return Window(config, cache, lambda number: labeller.place_of(self.labelled + number), label, is_whole)
 
     def train(self, turn: Turn, before: FlowNetwork, step: Step, stream: Callable[[int], Iterator[Batch]]) -> None:
         """Take the steps of a turn, from its checkpoint if it has one."""
         config, steps, replan = turn.config(self.config), turn.steps or 0, None
         is_brief = config.offline and turn.role == "student" and config.turns()[1] > 0
-        examiner = replace(examiner_of(self.held_out, config), pairs=1 if is_brief else config.score_pairs)
+        examiner = examiner_of(self.material.division.pairs, config)
+        examiner = replace(examiner, pairs=1) if is_brief else examiner
 
         def examine(network: FlowNetwork) -> Examination:
             found = examiner(network)
-            for name, one in ((REFERENCE, network), (f"{REFERENCE}_before", before)):
-                found.figures.update({name: self.validation.deciding(one)[REFERENCE]} if self.validation else {})
+            if self.validation:
+                found.figures[REFERENCE], found.figures[f"{REFERENCE}_before"] = self.compared(turn, network, before)
             return found
 
-        if self.clock:
+        if self.clock and not steps:
             self.clock.allot(turn.stage, turn.share)
             steps, replan = self.clock.plan(turn.stage)
         learner, twin = self.networks[turn.role], partial(label_terms, turn, config) if config.offline else None
-        train(learner, step, stream, examine, config, steps, self.folder, turn.stage, replan, twin, _warns=not is_brief)
+        loop = partial(train, _warns=not is_brief, _warm_up_steps=turn.warm_up_steps)
+        with one_decoder(learner, turn.one_decoder):
+            loop(learner, step, stream, examine, config, steps, self.folder, turn.stage, replan, twin)
 
     def note(self, turn: Turn, by: str, refiner: bool) -> None:
         """Count the pairs that a finished turn has learned from, and remove their labels."""
-        assert self.labeller is not None
-        steps = self.clock.done[turn.stage] if self.clock else turn.steps or 0
+        steps = self.clock.done[turn.stage] if self.clock and not turn.steps else turn.steps or 0
         self.labelled += turn.entered(steps)
-        seen = f"{self.labeller.different(turn.entered(steps))} of the {len(self.video)} pairs"
+        seen = f"{self.material.labeller.different(turn.entered(steps))} of the {len(self.material.video)} pairs"
         way = "the refiner" if refiner else "a plain variational step"
         maker = f"by the {by}, {self.networks[by].description()['network']}, through {way}"
         maker = f"from {self.config.label_folder}" if turn.labels == "files" else maker

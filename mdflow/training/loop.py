@@ -63,6 +63,7 @@ def train(
     optimiser: torch.optim.Optimizer | None = None,
     *,
     _warns: bool = True,  # of collapsed flow, which is no news of a new network that gets only a few steps
+    _warm_up_steps: int = 1,  # the fewest in which the rate rises, unless the config has no warm-up
 ) -> None:
     """Train `learner` for `steps` steps; it leaves with the averaged weights (EMA).
 
@@ -97,7 +98,8 @@ def train(
             if isinstance(replan, Pace):
                 progress, done = replan.elapsed, max(replan.elapsed, _FIRST_RATE * config.optimiser.warm_up)
                 bar.pace = replan.seconds
-            _set_rate_at(optimiser, config.optimiser, done)
+            most = (number + 1) / _warm_up_steps if config.optimiser.warm_up else 1
+            _set_rate_at(optimiser, config.optimiser, done, most)
             if overlap:
                 batch, terms, learned = learn_overlapped(overlap, optimiser, config.optimiser.clip)
             else:

@@ -37,13 +37,13 @@ def set_rate(optimiser: torch.optim.Optimizer, config: OptimiserConfig, number: 
     _set_rate_at(optimiser, config, (number + 1) / steps)
 
 
-def _set_rate_at(optimiser: torch.optim.Optimizer, config: OptimiserConfig, done: float) -> None:
+def _set_rate_at(optimiser: torch.optim.Optimizer, config: OptimiserConfig, done: float, most: float = 1) -> None:
     factor = 1.0
     if done < config.warm_up:
         factor = done / config.warm_up
     elif done > config.constant:
         factor = 1 - (1 - config.final) * (done - config.constant) / max(1 - config.constant, 1e-9)
-    factor *= 0.5 ** sum(done > share for share in config.halve_at)
+    factor = min(factor, most) * 0.5 ** sum(done > share for share in config.halve_at)
     for group in optimiser.param_groups:
         group["lr"] = config.learning_rate * factor * group.get("share", 1)
 

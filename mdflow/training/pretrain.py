@@ -14,7 +14,9 @@ from mdflow.config import AugmentConfig, PretrainConfig, _recipe
 from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset
 from mdflow.evaluation._validation import examiner_of
+from mdflow.networks._one_decoder import one_decoder
 from mdflow.networks._own import as_flow_network
+from mdflow.networks._sizes import set_size
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame, resize_flow
 from mdflow.ops.losses import endpoint_error, masked_mean
@@ -135,6 +137,8 @@ def run(
     """
     network = as_flow_network(network)
     start = copy.deepcopy(network).eval() if config.anchor or config.labels else None
+    if start is not None and config.data.resize:
+        set_size(start, {"shrink": 1})
     steps, replan = config.steps, None
     if config.minutes:
         clock = clock or Clock(config.minutes, folder)
@@ -142,17 +146,18 @@ def run(
         steps, replan = clock.plan("pretrain")
         if config.minutes <= _SHORT and config.data.resize and pick_device(config.device).type == "cpu":
             dataset = Spread(dataset, math.ceil(_PAIRS_A_MINUTE * config.minutes), config.data.frame)
-    train(
-        learner=network,
-        step=lambda batch, progress: pretrain_step(network, config, batch, progress, start),
-        stream=partial(batches, dataset, config, labels=False, coloured_from=sees_itself_from(config)),
-        examine=examiner_of(held_out, config),
-        config=config,
-        steps=steps,
-        folder=folder,
-        stage="pretrain",
-        replan=replan,
-    )
+    with one_decoder(network, config.one_decoder):
+        train(
+            learner=network,
+            step=lambda batch, progress: pretrain_step(network, config, batch, progress, start),
+            stream=partial(batches, dataset, config, labels=False, coloured_from=sees_itself_from(config)),
+            examine=examiner_of(held_out, config),
+            config=config,
+            steps=steps,
+            folder=folder,
+            stage="pretrain",
+            replan=replan,
+        )
 
 
 sys.modules[__name__].__class__ = _AlsoAWorkflow

@@ -4,26 +4,25 @@ import copy
 from functools import partial
 from typing import Any
 
-from mdflow.config import _FROM_TEACHER, DistillConfig, PartnerConfig
-from mdflow.data._division import ForTraining, sources_of
+from mdflow.config import _FROM_TEACHER, UNTRAINED, DistillConfig, PartnerConfig
 from mdflow.errors import InputError
-from mdflow.evaluation._validation import Validation
 from mdflow.networks import NETWORKS, create
+from mdflow.networks._one_decoder import start_with_one_decoder
+from mdflow.networks._sizes import as_flags, set_size
 from mdflow.networks.checkpoint import load_weights, read_network
 from mdflow.networks.network import FlowNetwork
+from mdflow.reports._last_table import Learned, table_of, true_errors
 from mdflow.reports._plan import plan_lines
-from mdflow.reports._training import START
 from mdflow.system import ranks
 from mdflow.training import distill
-from mdflow.training._plan import OTHER, Turn, is_outmatched, recipe_of, steps_of
+from mdflow.training._plan import OTHER, is_outmatched, recipe_of, steps_of
 from mdflow.training._start import open_training_data, origin_of, start_of
+from mdflow.training._turn import Turn
 from mdflow.training.devices import _training_modes
-from mdflow.training.pseudo_labels._offline import Labeller
-from mdflow.training.runs._planned import division_of, store_plan
 from mdflow.training.runs._resuming import ended_without_plan
 from mdflow.training.runs.folder import check_run, open_run
 from mdflow.workflows import _run
-from mdflow.workflows._planning import config_of, resolved, turns_of
+from mdflow.workflows._planning import planned, resolved
 from mdflow.workflows._request import Request, described
 
 PASSES = {True: 1.3, False: 3.0}  # offline: samples and labels; online: both directions, and the other network
@@ -34,8 +33,8 @@ DEEPER = {"coarse_steps": 1, "finest_steps": 1, "coarse_passes": 1, "iterations"
 def run(request: Request) -> _run.Trained:
     """Train, then write teacher.safetensors, student.safetensors and report.html into the run folder."""
     ranks.join()
-    _, config = config_of(request)
-    if not config.offline and is_outmatched(resolved(config, request), "student"):
+    config, turns = planned(request)
+    if not config.offline and is_outmatched(resolved(config, request)):
         _run.warn(
             f"the student {config.student.name} starts from scratch and will not get ahead of a trained teacher in "
             "this budget, so by the recipe paper the teacher will gain nothing. To train the student alone, give --set "
@@ -49,14 +48,16 @@ def run(request: Request) -> _run.Trained:
         for role, file in results.items() if ranks.number() == 0 else ():
             load_weights(networks[role].eval(), read_network(file)[2], file)
         _run.say(f"'{config.out}' is finished, and stays as it is.")
+        if request.judges and ranks.number() == 0:
+            print(table_of({role: true_errors(request.judges, one) for role, one in networks.items()}))
         return _run.Trained(config.out, list(networks.values())[-1], [], networks.get("student"))
-    return _run.on_cores(config, request, partial(train, config, turns_of(config, request), request))
+    return _run.on_cores(config, request, partial(train, config, turns, request))
 
 
 def dry_run(request: Request) -> None:
     """Print the plan, without reading the video or writing anything."""
-    recipe, config = config_of(request)
-    turns, starts = turns_of(config, request), resolved(config, request)
+    config, turns = planned(request)
+    recipe, starts = recipe_of(config), resolved(config, request)
     print(*(f"The {role} starts {origin_of(getattr(starts, role))}." for role in roles_of(config)))
     print(described(recipe, request, config, _run.processes_of(config, request)), plan_lines(turns, config), sep="\n")
 
@@ -70,11 +71,10 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
     """What each rank does."""
     config = resolved(asked, request)
     networks, dataset = networks_of(config, request), open_training_data(config)
-    is_other = config.data.held_out or all(source.name == "synthetic" for source, _ in sources_of(dataset))
-    other = _run.open_held_out(config) if is_other else None
-    division = division_of(config, dataset, other, config.out if request.goes_on(config) else None)
-    labeller = Labeller(video := ForTraining(dataset, division), config)
-    labeller.place_of(0)  # flow files are refused before an earlier run is replaced
+    for new in {turn.role for turn in turns if turn.one_decoder and turn.start == UNTRAINED}:
+        start_with_one_decoder(networks[new])
+    material = _run.material_of(config, dataset, request)
+    material.labeller.place_of(0)  # flow files are refused before an earlier run is replaced
     learners = {role: one for role, one in zip(OTHER, learners_of(config), strict=True) if role in networks}
     with open_run(asked, request.resume, request.overwrite) as folder:
         lead = _run.announce(folder, config, list(learners.values()))
@@ -82,26 +82,27 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         networks = dict(zip(networks, folder.keep_start(**networks), strict=True))
         work = [(networks[role], steps) for role, (_, steps) in learners.items()]
         _run.say_time(folder, config, work, PASSES[config.offline])
+        _run.say_data(dataset, material)
         _run.say(plan_lines(turns, config))
-        store_plan(folder, recipe_of(config), turns, division)
-        if not division.frames and not is_other:
-            _run.say("The video is too short to hold pairs out, so validation sees pairs that are trained on.")
-        shown, result = dict[str, FlowNetwork](), work[-1][0]
+        validation = material.validation(networks.values())
+        done = distill._Run(config, networks, material, folder, validation=validation)
+        turns, learned = tuple(done.begin(turns)), dict[str, Learned]()
         for role, network in networks.items():
-            shown |= {role + START: copy.deepcopy(network), role: network}
-        validation = Validation.on_pairs(division.pairs, config.score_pairs, config.data.frame)
-        validation.improve(list(networks.values()), config.refiner)
-        clock = _run.clock_of(config, folder, began, validation, result)
-        done = distill._Run(config, networks, video, labeller, division.pairs, folder, clock, validation)
+            own = [turn for turn in turns if turn.role == role]
+            is_halved = own[-1].halved if own else role == "student"
+            learned[role] = Learned(copy.deepcopy(network), network, validation.fit(is_halved))
+            if own and own[0].options():
+                set_size(network, own[0].options())
+                _run.say(f"The {role} learns at the size {as_flags(own[0].options())}; its file will carry that.")
+        done.clock = _run.clock_of(config, folder, began, validation, learned)
         try:
             done.follow(turns)
         finally:
             _run.list_left_out(folder, dataset)
-        for role, network in reversed(networks.items()):
-            _run.write_result(folder, role, network)
+        _run.write_results(folder, networks, request)
         remarks = [*done.remarks, *done.lines]
-        _run.conclude(folder, lead, remarks, shown, validation, request.judges, list(done.examples.items()))
-    return _run.Trained(config.out, result, done.remarks, networks.get("student"))
+        _run.conclude(folder, config, lead, remarks, learned, validation, request.judges, list(done.examples.items()))
+    return _run.Trained(config.out, work[-1][0], done.remarks, networks.get("student"))
 
 
 def learners_of(config: DistillConfig) -> list[tuple[PartnerConfig, int]]:

@@ -11,8 +11,9 @@ from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.networks._own import as_flow_network
 from mdflow.training._arguments import AnyPath, as_overrides, as_sources, require_ground_truth
+from mdflow.training._start import GIVEN
 from mdflow.workflows import _distillation, _pretraining
-from mdflow.workflows._request import GIVEN, Request
+from mdflow.workflows._request import Request
 from mdflow.workflows._run import Trained
 
 AnyNetwork = str | nn.Module | None

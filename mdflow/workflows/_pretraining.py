@@ -4,15 +4,19 @@ import copy
 from functools import partial
 
 from mdflow.config import UNTRAINED, PretrainConfig, _recipe
-from mdflow.evaluation._validation import Validation, is_ahead
+from mdflow.data._division import AS_IT_IS
+from mdflow.networks._one_decoder import start_with_one_decoder
+from mdflow.networks._sizes import set_size
+from mdflow.reports._last_table import Learned
 from mdflow.system import ranks
 from mdflow.system.settings import overlay
 from mdflow.training import pretrain
-from mdflow.training._start import open_training_data, start_of
+from mdflow.training._start import GIVEN, open_training_data, start_of
 from mdflow.training.devices import _training_modes
+from mdflow.training.runs._resuming import DIVISION
 from mdflow.training.runs.folder import open_run
 from mdflow.workflows import _run
-from mdflow.workflows._request import GIVEN, Request, described, for_device
+from mdflow.workflows._request import Request, described, for_device
 
 PASSES = 2.2  # both directions, and the photometric loss
 NO_GAIN = (
@@ -34,7 +38,7 @@ def config_of(request: Request) -> tuple[str, PretrainConfig]:
     asked = request.config(PretrainConfig)
     is_trained = start_of(asked.network) not in (UNTRAINED, GIVEN)
     recipe = request.recipe or ("finetune" if is_trained else "paper" if request.file_has_method() else "scratch")
-    base = _recipe("pretrain", recipe, request.name_of("network", asked) == "ladderflow")
+    base = _recipe("pretrain", recipe, request.name_of("network", asked))
     if start_of(asked.network) != UNTRAINED:
         base.pop("network", None)  # weights bring their options
     return recipe, request.config(PretrainConfig, overlay(base, for_device(asked, recipe == "scratch")))
@@ -43,20 +47,31 @@ def config_of(request: Request) -> tuple[str, PretrainConfig]:
 def train(recipe: str, config: PretrainConfig, request: Request, began: float) -> _run.Trained:
     """What each rank does."""
     network = _run.network_of("network", config, request)
-    dataset, held_out = open_training_data(config), _run.open_held_out(config)
+    if config.one_decoder and start_of(config.network) == UNTRAINED:
+        start_with_one_decoder(network)
+    dataset = open_training_data(config)
+    # A run that began without a split goes on with the same batches.
+    is_older = request.goes_on(config) and ranks.from_first(not (config.out / DIVISION).exists())
+    material = _run.material_of(config, dataset, request)
     with open_run(config, request.resume, request.overwrite) as folder:
         lead = _run.announce(folder, config, [(config.network, config.steps)])
         _run.say(described(recipe, request, config))
         (network,) = folder.keep_start(network=network)
         _run.say_time(folder, config, [(network, config.steps)], PASSES)
-        start = copy.deepcopy(network)
-        validation = Validation.on_pairs(held_out, config.score_pairs, config.data.frame)
-        clock = _run.clock_of(config, folder, began, validation, start)
+        _run.say_data(dataset, material)
+        if folder.writes and not is_older:
+            material.division.save(folder.path / DIVISION)
+        learned, validation = Learned(copy.deepcopy(network), network), material.validation()
+        clock = _run.clock_of(config, folder, began, validation, {"network": learned})
+        video = dataset if is_older or dataset.name == "synthetic" else material.video
         try:
-            pretrain.run(config, network, dataset, held_out, folder, clock)
+            pretrain.run(config, network, video, material.division.pairs, folder, clock)
         finally:
             _run.list_left_out(folder, dataset)
-        _run.write_result(folder, "network", network)
-        remarks = [] if is_ahead(validation(network), validation(start)) else [NO_GAIN]
-        _run.conclude(folder, lead, remarks, {"start": start, "trained": network}, validation, request.judges)
+        if config.one_decoder and material.size == AS_IT_IS:  # random weights could not have chosen
+            set_size(network, validation.best_size(network, config.network.options))
+        _run.write_results(folder, {"network": network}, request)
+        after, before = validation.compared(network, learned.resized)
+        remarks = [] if after < before else [NO_GAIN]
+        _run.conclude(folder, config, lead, remarks, {"network": learned}, validation, request.judges)
     return _run.Trained(config.out, network, remarks)

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from mdflow.config import _FROM_TEACHER, _ONLINE_ONLY, DistillConfig, PretrainConfig, RunConfig
+from mdflow.data._label_cache import MOST_BYTES, room_at
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.networks.network import FlowNetwork
@@ -18,9 +19,7 @@ from mdflow.training.devices import pick_device
 from mdflow.training.runs.folder import Run, begun, flat, run_config
 from teachers import known_name
 
-GIVEN = "the given module"  # as `init`
 MOST_WORKERS = 16  # of a rank
-VALIDATED = 0.4  # pairs for each minute of a core: RAFT takes a quarter of a minute for each
 PAIR_BYTES = 144  # for each pixel of data.frame: two wide frames of twice its sides, with their flows and masks
 
 
@@ -36,19 +35,26 @@ class Request:
     overwrite: bool = False
     judges: Mapping[str, Dataset] = field(default_factory=dict)
     modules: Mapping[str, FlowNetwork] = field(default_factory=dict)
+    values: dict[str, Any] | None = None  # of the file, once they are translated
 
     def __post_init__(self) -> None:
         typed = _typed(None, self.overrides, self.flags)
         if typed.get("minutes") is not None and "steps" in typed:
             raise InputError("Both minutes and steps were given for the length of the run; leave out one of them.")
 
+    def file_values(self) -> dict[str, Any]:
+        """The settings in the file; not its minutes, if steps are typed."""
+        values = _typed(self.file and (self.values or self.file), None, {})
+        by_steps = values.get("minutes") and "steps" in _typed(None, self.overrides, self.flags)
+        return values | {"minutes": None} if by_steps else values
+
     def config(self, kind: type[Run], base: dict[str, Any] | None = None) -> Run:
         """What was asked for over `base`, or over the settings of the run that is resumed."""
-        return run_config(kind, self.resume, self.file, self.overrides, base, **self.flags)
+        return run_config(kind, self.resume, self.file_values(), self.overrides, base, **self.flags)
 
     def typed(self) -> dict[str, Any]:
         """What was asked for, by keys such as "data.frame"."""
-        return flat(_typed(self.file, self.overrides, self.flags))
+        return flat(_typed(self.file_values(), self.overrides, self.flags))
 
     def goes_on(self, config: RunConfig) -> bool:
         """Whether there is a run to resume."""
@@ -56,7 +62,7 @@ class Request:
 
     def file_has_method(self) -> bool:
         """Whether the file sets losses or augmentation, as published trainings do, which build on the recipe paper."""
-        keys = flat(_typed(self.file, None, {})).keys() - {"augment.crop"}
+        keys = flat(self.file_values()).keys() - {"augment.crop", "augment.flip_horizontal", "augment.flip_vertical"}
         return any(key.startswith((*_ONLINE_ONLY, "unsupervised", "labels", "self_")) for key in keys)
 
     def name_of(self, role: str, config: RunConfig) -> str:
@@ -72,15 +78,17 @@ def for_device(config: PretrainConfig | DistillConfig, one_pair: bool) -> dict[s
     if pick_device(config.device).type == "cpu":
         if one_pair and ranks.count() == 1:
             cores = _local_ranks.usable() if config.minutes else 1
-            affordable = max(round(VALIDATED * cores * config.minutes), 4) if config.minutes else math.inf
-            return {"batch_size": cores, "data": {"workers": 0}, "score_pairs": min(affordable, usual.score_pairs)}
+            return {"batch_size": cores, "data": {"workers": 0}}
         return {"batch_size": math.lcm(usual.batch_size, ranks.count())}
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
     memory = _shareable_bytes()
     workers = min(cores - 1, memory >> 30) // int(os.environ.get("LOCAL_WORLD_SIZE", 1))  # a gigabyte for each
     derived = {"batch_size": usual.batch_size * ranks.count(), "data": {"workers": min(max(workers, 1), MOST_WORKERS)}}
     if isinstance(config, DistillConfig):
-        derived["pairs"] = max(memory // 4 // (PAIR_BYTES * math.prod(config.data.frame)), usual.pairs)
+        each = PAIR_BYTES * math.prod(config.data.frame)
+        derived["pairs"] = max(
+            min(max(memory // 4 // each, usual.pairs), min(room_at(config.out), MOST_BYTES) // each), 1
+        )
     return ranks.from_first(derived)
 
 

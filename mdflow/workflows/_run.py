@@ -10,29 +10,34 @@ from pathlib import Path
 
 from mdflow.config import SHIPPED, UNTRAINED, DistillConfig, NetworkConfig, PretrainConfig, RunConfig
 from mdflow.data import open_dataset, split_options, split_weight
+from mdflow.data._division import AS_IT_IS, sources_of
+from mdflow.data._training_sets import what_is_read
 from mdflow.data.batches import Cached, _Covering
 from mdflow.data.datasets.labelled import labelled_places
-from mdflow.data.sample import Dataset, Sample
+from mdflow.data.sample import Dataset, Sample, _Pairs
 from mdflow.data.tolerant import left_out_of
 from mdflow.errors import InputError
-from mdflow.evaluation._validation import Validation, labelled_size, validated_size
-from mdflow.networks import create
+from mdflow.evaluation._by_reference import ByReference
+from mdflow.evaluation._validation import examiner_of, labelled_size, validated_size
 from mdflow.networks._own import check_crop
 from mdflow.networks.network import FlowNetwork
-from mdflow.reports._training import figures_of, report
+from mdflow.reports._last_table import Learned, figures_of, seconds_to_conclude, table_of
+from mdflow.reports._training import write_report
 from mdflow.system import _local_ranks, ranks
 from mdflow.system._spawning import is_portable
 from mdflow.system.storage import write_whole
 from mdflow.training._clock import Clock, compile_kernels, seconds_of_step
+from mdflow.training._material import Material, set_up
 from mdflow.training._start import make_network, open_sources, origin_of, start_of
 from mdflow.training.devices import pick_device
+from mdflow.training.runs._kept import set_aside
 from mdflow.training.runs.folder import RunFolder, begun
 from mdflow.workflows._request import Request
 from teachers import _published, load
 
 HELD_OUT_SEED = 1_000_000  # added to the synthetic seed: scenes that no training sees
 FEW = 20  # steps, which are over before an estimate of their time would help
-CONCLUDING = 3  # validations: as long takes what follows the last step, the report included
+UNTIMED = 6  # seconds for Python's start and end, and for writing the results
 
 
 @dataclass(frozen=True)
@@ -120,14 +125,36 @@ def write_result(folder: RunFolder, name: str, network: FlowNetwork) -> None:
         print(f"Wrote {path}.")
 
 
-def open_held_out(config: RunConfig) -> Dataset:
+def write_results(folder: RunFolder, networks: Mapping[str, FlowNetwork], request: Request) -> None:
+    """The same of each network. A run that was resumed for longer does not lose its earlier results."""
+    for name, network in reversed(list(networks.items())):
+        if request.resume:
+            set_aside(folder, folder.path / f"{name}.safetensors", network)
+        write_result(folder, name, network)
+
+
+def material_of(config: RunConfig, dataset: Dataset, request: Request) -> Material:
+    """The split of a run's data, or that which it has stored."""
+    is_other = config.data.held_out or all(source.name == "synthetic" for source, _ in sources_of(dataset))
+    other = open_held_out(config, AS_IT_IS) if is_other else None
+    return set_up(config, dataset, other, config.out if request.goes_on(config) else None)
+
+
+def say_data(dataset: Dataset, material: Material | None = None) -> None:
+    """Say what is read, and if nothing of it can be held out."""
+    say("\n".join(what_is_read(dataset)))
+    if material and not material.division.frames and not material.config.data.held_out:
+        say("The video is too short to hold pairs out, so validation sees pairs that are trained on.")
+
+
+def open_held_out(config: RunConfig, _size: tuple[int, int] | None = None) -> Dataset:
     """What a training is judged on: data.held_out, or synthetic scenes that it does not see, or its own pairs.
 
     Label-free scores over-fit little, so for a user's own material the training pairs may serve.
     """
     unseen = {"length": config.score_pairs, "seed": config.data.synthetic.seed + HELD_OUT_SEED}
     sources = config.data.held_out or [without_seed(source) for source in config.data.sources]
-    size = max(validated_size(config), labelled_size(config.data.frame))
+    size = _size or max(validated_size(config), labelled_size(config.data.frame))
     try:
         return Cached(_Covering(open_sources(config, sources, **unseen), size))
     except InputError as error:
@@ -173,27 +200,28 @@ def clock_of(
     config: PretrainConfig | DistillConfig,
     folder: RunFolder,
     began: float,
-    validation: Validation,
-    network: FlowNetwork,
+    validation: ByReference,
+    networks: Mapping[str, Learned],
 ) -> Clock | None:
-    """The clock of a run by minutes; it leaves time to `conclude`, by how long the network takes to validate."""
+    """The clock of a run by minutes; it leaves time to `conclude`."""
     if not config.minutes:
         return None
-    each = validation.seconds_of([network, create("dis")]) / 2
-    return Clock(config.minutes, folder, began, reserve=CONCLUDING * each)
+    return Clock(config.minutes, folder, began, reserve=UNTIMED + seconds_to_conclude(networks, validation))
 
 
 def conclude(
     folder: RunFolder,
+    config: RunConfig,
     lead: str,
     remarks: Sequence[str],
-    networks: Mapping[str, FlowNetwork],
-    validation: Validation,
+    networks: Mapping[str, Learned],
+    validation: ByReference,
     judges: Mapping[str, Dataset],
     examples: Sequence[tuple[str, Sample]] = (),
 ) -> None:
     """Print the table and the remarks, and write the report. `examples`: who has learned from which labelled pair."""
     figures = figures_of(networks, validation, judges)
     if folder.writes:
-        print(f"\n{report(folder.path, lead, remarks, networks, figures, validation, judges, examples)}\n")
-        print(*remarks, f"Wrote {folder.path / 'report.html'}.", sep="\n")
+        examiner = examiner_of(pairs := _Pairs(validation.pairs), config)
+        write_report(folder.path, lead, remarks, networks, figures, examiner, {"your video": pairs, **judges}, examples)
+        print(f"\n{table_of(figures)}\n", *remarks, f"Wrote {folder.path / 'report.html'}.", sep="\n")

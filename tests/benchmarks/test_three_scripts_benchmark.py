@@ -6,18 +6,19 @@ import pytest
 from toy import Pairs, Translation
 
 from benchmarks.three_scripts import ROWS, command_of, errors
-from mdflow.workflows import _distillation, _pretraining
+from mdflow.workflows import _planning, _pretraining
 
 
 @pytest.mark.parametrize("row", ROWS)
-def test_each_row_is_a_command_that_goes_by_the_clock(row):
+def test_each_row_is_a_command_that_goes_by_the_clock(row, monkeypatch):
     verb, *words = command_of(row, Path("my runs"), "clips", 2)
     command, parser = importlib.import_module(f"mdflow.commands.{verb}"), argparse.ArgumentParser()
     command.add_arguments(parser)
-    workflow = _pretraining if verb == "pretrain" else _distillation
-    _, config = workflow.config_of(command._request_of(parser.parse_args(words)))
+    request = command._request_of(parser.parse_args(words))
+    monkeypatch.setattr(_planning, "starts_trained", lambda *_: False)  # the earlier stages' files are not there
+    config = _pretraining.config_of(request)[1] if verb == "pretrain" else _planning.planned(request)[0]
     assert config.minutes and (config.seed, config.out) == (2, Path("my runs", row))
-    assert (config.optimiser.soap, config.optimiser.orthogonal) == (not row.startswith("fast"), row.startswith("fast"))
+    assert (config.optimiser.soap, config.optimiser.orthogonal) == (True, False)
 
 
 def test_errors_are_those_of_each_set():

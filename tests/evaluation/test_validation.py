@@ -1,4 +1,5 @@
 import math
+from itertools import permutations
 
 import numpy as np
 import pytest
@@ -8,44 +9,71 @@ from toy import Pairs, Translation
 
 from mdflow import Predictor
 from mdflow.data.sample import Sample
+from mdflow.evaluation._by_reference import ByReference, with_median
 from mdflow.evaluation._reference import VIEWS, flow_in_view
 from mdflow.evaluation._validation import Validation, is_ahead, is_clear_gain
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference.refiner._stored import with_plan
 from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.networks import create
+from mdflow.networks._sizes import SIZES, size_of
 from teachers import load
 
 
 @pytest.fixture(scope="module")
 def validation():
-    return Validation.on_pairs(Pairs(size=96), 2, (64, 96))
+    return ByReference([Pairs(size=96)[number] for number in range(2)])
 
 
 def test_a_trained_network_is_ahead_of_no_flow_and_of_an_untrained_one(validation):
     torch.manual_seed(0)
-    trained = validation(load("ladderflow"))
-    for other in (create("zero"), create("ladderflow")):
-        assert all(trained[name] < validation(other)[name] for name in ("score", "warped"))
-        assert is_ahead(trained, validation(other)) and not is_ahead(validation(other), trained)
-    assert not is_ahead(trained, trained)
+    assert all(validation.error(load("ladderflow")) < validation.error(create(one)) for one in ("zero", "ladderflow"))
 
 
 def test_weights_that_changed_in_place_are_measured_anew(validation):
     network = Translation(0, 0)
-    before = validation(network)
-    assert validation(Translation(0, 0)) is before
+    before = validation.error(network)
+    assert validation.knows(Translation(0, 0))
     network.motion.data[0] = 30
-    assert validation(network)["warped"] > before["warped"]
-
-
-def test_other_scenes_veto_nothing():
-    assert is_ahead({"reference": 0.9, "rendered": 9.0}, {"reference": 1.0, "rendered": 2.0})
+    assert validation.error(network) > before
 
 
 def test_the_distance_from_the_reference_flow_is_the_true_error(validation):
     for dx, dy in ((2, 0), (2.5, 0), (-1, 4)):
-        assert validation(Translation(dx, dy))["reference"] == pytest.approx(math.hypot(dx - 2, dy), abs=0.05)
+        assert validation.error(Translation(dx, dy)) == pytest.approx(math.hypot(dx - 2, dy), abs=0.05)
+    assert validation.error(Translation(math.nan, 0)) == math.inf
+
+
+def test_mirrored_frames_decide_a_close_case_alone(validation):
+    """A constant flow does not turn with the frames, so it is twice its length from its mirrored self."""
+    assert validation.compared(Translation(1, 0), Translation(3, 0)) == pytest.approx((1 + 2, 1 + 6), abs=0.1)
+    assert validation.compared(Translation(0, 0), Translation(3, 0)) == pytest.approx((2, 1), abs=0.1)
+
+
+@pytest.mark.parametrize("order", list(permutations([-20, 3, 40])))
+def test_the_reference_counts_where_its_flows_disagree_but_not_where_it_leaves_the_frame(order):
+    found = with_median(Pairs()[0], *(np.full((64, 64, 2), [one, 0], np.float32) for one in order))
+    assert (found.flow12 == [3, 0]).all() and found.known1[:, :60].all() and not found.known1[:, 61:].any()
+
+
+@pytest.mark.parametrize(
+    ("errors", "start", "typed", "side", "chosen"),
+    [
+        ([0, 1.2, 1.04, 1.1, 1], (1, 1), [], 480, (2, 1)),
+        ([0, 1.2, 1.1, 1.1, 1], (1, 0), [], 480, (1, 1)),
+        ([1, 1, 1, 1, 1], (1, 1), [], 720, (4, 1)),
+        ([1, 1, 1, 1, 2], (1, 1), [], 240, (1, 1)),
+        ([1, 1, 1, 2, 3], (1, 1), ["shrink"], 480, (1, 0)),
+        ([1, 3, 1, 2, 1], (1, 0), ["fine_iterations"], 480, (1, 0)),
+        ([1, 1, 1, 1, 1], (2, 1), [], 720, (2, 1)),
+        ([2, 2, 2, 2, 1], (2, 1), [], 720, (1, 1)),
+    ],
+)
+def test_the_fastest_size_near_the_least_error_is_chosen(validation, monkeypatch, errors, start, typed, side, chosen):
+    monkeypatch.setattr(validation, "pairs", [Sample("", np.zeros((side, 999, 3)), None)])
+    monkeypatch.setattr(validation, "error", lambda one: errors[SIZES.index(size_of(one))])
+    network = create("fastflownet", shrink=start[0], fine_iterations=start[1])
+    assert tuple(validation.best_size(network, dict.fromkeys(typed)).values()) == chosen
 
 
 @pytest.mark.parametrize("view", VIEWS)

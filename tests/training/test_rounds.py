@@ -7,6 +7,7 @@ import pytest
 from toy import Translation
 
 from mdflow.config import DistillConfig
+from mdflow.evaluation._by_reference import finite
 from mdflow.training._plan import plan_of
 from mdflow.training.distill import _Run
 from mdflow.training.runs.folder import Onlooker
@@ -19,7 +20,9 @@ def error(network):
     return network.motion[0].item()
 
 
-validation = SimpleNamespace(deciding=lambda one: {"reference": error(one)}, label_error=lambda one, _: error(one))
+validation = SimpleNamespace(
+    error=error, compared=lambda one, other, _: (finite(error(one)), error(other)), label_error=error, fit=str
+)
 
 
 def run(teacher, student, ends, /, judge=validation, **settings):
@@ -38,7 +41,7 @@ def run(teacher, student, ends, /, judge=validation, **settings):
             turns[-1][0].labelled_by = by
 
     config = DistillConfig(**{"offline": True, "never_worse": True} | settings)
-    done = Pretended(config, networks, None, None, None, Onlooker(Path("none")), None, judge).follow(
+    done = Pretended(config, networks, SimpleNamespace(video=None), Onlooker(Path("none")), None, judge).follow(
         plan_of(config, [])
     )
     return [error(network) for network in networks.values()], turns, " ".join(done.remarks)
@@ -94,7 +97,7 @@ def test_a_student_with_clearly_better_labels_learns_its_own_and_teaches():
 
 
 def test_the_labels_decide_who_teaches_and_not_the_bare_networks():
-    judge = SimpleNamespace(deciding=validation.deciding, label_error=lambda *_: 1)
+    judge = SimpleNamespace(compared=validation.compared, fit=str, label_error=lambda *_: 1)
     assert [turn.labelled_by for turn, _ in run(4, 9, [8, 3], judge)[1]] == [TEACHER, STUDENT]
 
 
@@ -109,6 +112,12 @@ def test_a_turn_that_does_harm_is_taken_back_and_ends_the_rounds(end):
     errors, turns, remarks = run(4, 2, [end], rounds=2, student_steps=0)
     assert errors == [4, 2] and len(turns) == 1
     assert "round1_teacher: taken back" in remarks
+
+
+@pytest.mark.parametrize(("end", "kept", "words"), [(3.875, 3.9375, "mean"), (4.125, 4.0625, "mean"), (4.5, 4, "back")])
+def test_where_validation_cannot_tell_the_mean_of_start_and_result_is_kept(end, kept, words):
+    errors, _, remarks = run(4, 2, [end], student_steps=0)
+    assert errors[0] == kept and words in remarks
 
 
 def test_one_architecture_hands_its_weights_on_and_all_turns_fill_the_time():

@@ -2,21 +2,25 @@ adapt:
   round1_teacher:
     .augment.crop: [192, 256]
     .batch_size: 1
+    .optimiser.learning_rate: 0.0003
     .optimiser.orthogonal: false
     .optimiser.soap: true
     .supervised.exponent: 0.4
     .supervised.gamma: 0.55
     enlarged: 0.0
+    first_pairs: 24
     network: ladderflow
     pair_every: 16
     photometric: false
     plain: 0.0
     rate_share: 0.06
     share: 0.5
-  round2_teacher: {.batch_size: 1, .optimiser.learning_rate: 0.00015, first_pairs: 12, pair_every: 16, rate_share: 0.03, shift: 5000}
+    size.fine_iterations: null
+    size.shrink: null
+  round2_teacher: {.batch_size: 1, pair_every: 16, rate_share: 0.03, shift: 5000, size.fine_iterations: null, size.shrink: null}
 batch_size=2 optimiser.learning_rate=5e-3:
   round1_student: {.batch_size: 2, .optimiser.learning_rate: 0.0005}
-  round1_teacher: {.optimiser.learning_rate: 0.0015}
+  round1_teacher: {.optimiser.learning_rate: 0.00075}
 label_folder=flow:
   round1_teacher: {.unsupervised: 0.0, labels: files}
 rounds=1:
@@ -24,6 +28,8 @@ rounds=1:
     .augment.asymmetric: 0.0
     .augment.colour: 0.5
     .augment.crop: [192, 256]
+    .augment.flip_horizontal: 0.5
+    .augment.flip_vertical: 0.1
     .batch_size: 1
     .confidence.occlusion: true
     .confidence.quantile: 0.9
@@ -56,6 +62,7 @@ rounds=1:
     iterations: null
     labels: teacher
     network: raft_small
+    one_decoder: false
     pair_every: 4
     photometric: false
     plain: 0.5
@@ -63,12 +70,17 @@ rounds=1:
     role: student
     share: 0.12
     shift: 2000
+    size.fine_iterations: null
+    size.shrink: null
     start: shipped
-    steps: 1000
+    steps: 50
+    warm_up_steps: 4
   round1_teacher:
     .augment.asymmetric: 0.0
     .augment.colour: 0.5
     .augment.crop: [256, 320]
+    .augment.flip_horizontal: 0.5
+    .augment.flip_vertical: 0.1
     .batch_size: 2
     .confidence.occlusion: true
     .confidence.quantile: 0.9
@@ -92,7 +104,7 @@ rounds=1:
     .optimiser.ema: 0.99
     .optimiser.final: 0.05
     .optimiser.halve_at: []
-    .optimiser.learning_rate: 0.0003
+    .optimiser.learning_rate: 0.00015
     .optimiser.orthogonal: true
     .optimiser.soap: false
     .optimiser.warm_up: 0.02
@@ -108,21 +120,24 @@ rounds=1:
     .supervised.unit: 1.0
     .unsupervised: 0.5
     enlarged: 0.5
-    first_pairs: 24
-    frozen_norm: false
+    first_pairs: 12
+    frozen_norm: true
     halved: false
     iterations: null
     labels: student
     network: fastflownet
-    pair_every: 8
+    one_decoder: false
+    pair_every: 32
     photometric: true
     plain: 0.25
-    rate_share: 0.3
+    rate_share: 0.15
     role: teacher
     share: 1.0
     shift: 3000
+    size: auto
     start: shipped
     steps: 1000
+    warm_up_steps: 4
 student.name=lightflow:
   round1_student: {network: lightflow}
   round1_teacher: {}
@@ -130,24 +145,19 @@ student.name=pwcnet:
   round1_student: {.optimiser.learning_rate: 3.0e-05, network: pwcnet, rate_share: 0.03}
   round1_teacher: {}
 student.name=raft minutes=10:
-  round1_student: {.optimiser.learning_rate: 7.0e-05, first_pairs: 8, iterations: 4, network: raft, plain: 0.75, rate_share: 0.07,
-    share: 0.15, steps: null}
-  round1_teacher: {first_pairs: 12, pair_every: 32, steps: null}
+  round1_student: {iterations: 4, network: raft, steps: null}
+  round1_teacher: {steps: null}
 student.name=raft minutes=10 rounds=2:
-  round1_student: {.optimiser.learning_rate: 7.0e-05, first_pairs: 8, iterations: 4, network: raft, plain: 0.75, rate_share: 0.07,
-    share: 0.075, steps: null}
-  round1_teacher: {first_pairs: 12, pair_every: 32, share: 0.45945945945945943, steps: null}
-  round2_student: {.optimiser.learning_rate: 7.0e-05, first_pairs: 8, iterations: 4, network: raft, plain: 0.75, rate_share: 0.07,
-    share: 0.15, shift: 4000, steps: null}
-  round2_teacher: {first_pairs: 12, pair_every: 32, shift: 5000, steps: null}
+  round1_student: {iterations: 4, network: raft, share: 0.06, steps: null}
+  round1_teacher: {share: 0.46808510638297873, steps: null}
+  round2_student: {iterations: 4, network: raft, shift: 4000, steps: null}
+  round2_teacher: {shift: 5000, steps: null}
 student.name=raft offline=false:
   round1_student:
     .augment.asymmetric: 0.2
     .augment.colour: 1.0
     .augment.eraser: 0.5
     .augment.eraser_size: [50.0, 100.0]
-    .augment.flip_horizontal: 0.5
-    .augment.flip_vertical: 0.1
     .augment.relative: 0.0
     .augment.rotation: 10.0
     .augment.stretch: 0.2
@@ -172,14 +182,13 @@ student.name=raft offline=false:
     rate_share: 1.0
     share: 0.4
     start: untrained
+    steps: 1000
   round1_teacher:
     .augment.asymmetric: 0.2
     .augment.colour: 1.0
     .augment.crop: [192, 256]
     .augment.eraser: 0.5
     .augment.eraser_size: [50.0, 100.0]
-    .augment.flip_horizontal: 0.5
-    .augment.flip_vertical: 0.1
     .augment.relative: 0.0
     .augment.rotation: 10.0
     .augment.stretch: 0.2
@@ -208,27 +217,31 @@ student.name=raft offline=false:
     .supervised.gamma: 0.8
     .unsupervised: 1.0
     enlarged: 0.0
+    first_pairs: 24
     pair_every: 16
     plain: 0.0
     rate_share: 1.0
+    size.fine_iterations: null
+    size.shrink: null
 student.name=raft student.init=published:
-  round1_student: {network: raft, start: published}
-  round1_teacher: {first_pairs: 12, pair_every: 32}
+  round1_student: {iterations: 4, network: raft, start: published}
+  round1_teacher: {}
 student.name=raft student.init=untrained:
   round1_student: {.optimiser.learning_rate: 0.001, first_pairs: 24, frozen_norm: false, halved: false, network: raft, pair_every: 16,
-    plain: 0.0, rate_share: 1.0, share: 0.04, start: untrained, steps: 50}
-  round1_teacher: {first_pairs: 12, labels: teacher, pair_every: 32}
+    plain: 0.0, rate_share: 1.0, share: 0.04, start: untrained}
+  round1_teacher: {labels: teacher}
 teacher.init=untrained:
   round1_student: {labels: student}
   round1_teacher:
     .augment.crop: [192, 256]
-    .batch_size: 1
-    .optimiser.learning_rate: 0.001
-    .supervised.exponent: 0.4
-    .supervised.gamma: 0.55
-    enlarged: 0.0
-    pair_every: 16
-    plain: 0.125
+    .optimiser.learning_rate: 0.002
+    .optimiser.orthogonal: false
+    .optimiser.soap: true
+    .supervised.gamma: 0.7
+    enlarged: 0.33
+    frozen_norm: false
+    one_decoder: true
+    plain: 0.5
     rate_share: 1.0
     start: untrained
 teacher.name=ladderflow:
@@ -236,18 +249,21 @@ teacher.name=ladderflow:
   round1_teacher:
     .augment.crop: [192, 256]
     .batch_size: 1
+    .optimiser.learning_rate: 0.0003
     .optimiser.orthogonal: false
     .optimiser.soap: true
     .supervised.exponent: 0.4
     .supervised.gamma: 0.55
     enlarged: 0.0
+    first_pairs: 24
     network: ladderflow
     pair_every: 16
     plain: 0.125
     rate_share: 0.1
 teacher.name=ladderflow teacher.init=untrained student.init=teacher:
   round1_student: {.optimiser.learning_rate: 0.003, .optimiser.orthogonal: false, .optimiser.soap: true, first_pairs: 24,
-    frozen_norm: false, halved: false, network: ladderflow, pair_every: 16, plain: 0.0, rate_share: 1.0, share: 0.4, start: teacher}
+    frozen_norm: false, halved: false, network: ladderflow, pair_every: 16, plain: 0.0, rate_share: 1.0, share: 0.4, start: teacher,
+    steps: 1000}
   round1_teacher:
     .augment.crop: [192, 256]
     .batch_size: 1
@@ -257,10 +273,12 @@ teacher.name=ladderflow teacher.init=untrained student.init=teacher:
     .supervised.exponent: 0.4
     .supervised.gamma: 0.55
     enlarged: 0.0
+    first_pairs: 24
+    frozen_norm: false
     network: ladderflow
     pair_every: 16
     plain: 0.125
     rate_share: 1.0
     start: untrained
 teacher_steps=0:
-  round1_student: {first_pairs: 24, halved: false, pair_every: 16, share: 1.0}
+  round1_student: {first_pairs: 24, halved: false, pair_every: 16, share: 1.0, steps: 1000}

@@ -16,7 +16,6 @@ from mdflow.training.runs.history import read_metrics
 from teachers import load
 
 
-@pytest.mark.slow
 def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_path, monkeypatch, capsys):
     clip, run = written(tmp_path / "clip", panning(10, step=8, noise=2)), tmp_path / "run"
     labels, steps, outputs, masked, terms_of = [], [], {}, _offline.masked, distill.label_terms
@@ -58,15 +57,15 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
     for pair in labels:  # what leaves the frame is dropped, and a tenth of the rest
         assert not pair.valid1[:, :7].any() and 0.85 < pair.valid1[3:-3, 12:-3].mean() < 0.99
         assert np.median(pair.flow12, (0, 1)) == pytest.approx([-8, 0], abs=0.2)
-    views = 1 + 1 + 6  # validation's, one of the student's four samples, and six of the teacher's eight
+    views = 2 + 6  # two of the student's four samples, and six of the teacher's eight
     assert kornia.call_count == views and albumentations.call_count == 4 * views
 
     metrics, page, told = read_metrics(run), (run / "report.html").read_text(encoding="utf-8"), capsys.readouterr().out
-    assert 1e-5 < metrics["round1_teacher"][0]["learning_rate"] < 5e-4
+    assert metrics["round1_teacher"][0]["learning_rate"] == pytest.approx(1.5e-4 / 4)  # even so short a turn warms up
     figures = metrics["round1_teacher/held-out"][4]
-    assert (figures["reference"] >= figures["reference_before"]) == ("round1_teacher: taken back" in told)
+    assert (figures["reference"] >= figures["reference_before"] * 0.95) == ("refused_round1_teacher" in told)
     assert page.count("the mask keeps") == 4 and "The student, before and after" in page
     assert all(row in told for row in ("student at the start", "teacher, --option fine_iterations=0", "time, DIS = 1"))
-    times = {row.split("  ")[0]: row.split()[-4] for row in told.splitlines() if row.startswith(("student", "teacher"))}
+    times = {row.split("  ")[0]: row.split()[-1] for row in told.splitlines() if row.startswith(("student", "teacher"))}
     assert times["teacher"] == times["teacher at the start"] != times["student"] == times["student at the start"]
     assert not list(run.rglob("*.pair"))

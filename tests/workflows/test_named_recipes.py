@@ -7,13 +7,22 @@ from pretended_gpu import pretended_gpus
 
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.errors import InputError
+from mdflow.networks.checkpoint import save_network
 from mdflow.system.settings import build
-from mdflow.workflows import _distillation, _pretraining
+from mdflow.training._plan import recipe_of
+from mdflow.workflows import _pretraining
+from mdflow.workflows._planning import planned
 from mdflow.workflows._request import Request
+from teachers import load
+
+
+def config_of(request):
+    config, _ = planned(request)
+    return recipe_of(config), config
 
 
 def method(**asked):
-    recipe, config = _distillation.config_of(Request({}, **asked))
+    recipe, config = config_of(Request({}, **asked))
     return recipe, config.offline, config.optimiser, config.supervised, config.augment
 
 
@@ -25,18 +34,18 @@ def test_neither_a_file_nor_torchrun_changes_the_method(tmp_path, monkeypatch):
     monkeypatch.setattr("mdflow.system.ranks.count", lambda: 8)
     monkeypatch.setattr("mdflow.system.ranks.from_first", lambda value: value)
     assert method() == usual
-    assert _distillation.config_of(Request({}))[1].batch_size == 2 * 8
+    assert config_of(Request({}))[1].batch_size == 2 * 8
 
 
 @pytest.mark.parametrize("setting", ["augment.relative=4", "multi_frame=1", "confidence.soft=10"])
 def test_a_setting_that_only_the_paper_has_is_heeded_by_it_and_the_user_is_told(setting, capsys):
-    found = _distillation.config_of(Request({}, overrides=[setting]))
+    found = config_of(Request({}, overrides=[setting]))
     assert found == ("paper", build(DistillConfig, overrides=[setting], never_worse=True))
     assert f"Only the recipe paper has {setting.partition('=')[0]}" in capsys.readouterr().out
 
 
 def test_pairs_are_renewed_unless_their_number_is_given():
-    assert [_distillation.config_of(Request({}, overrides=one))[1].renew for one in ([], ["pairs=96"])] == [True, False]
+    assert [config_of(Request({}, overrides=one))[1].renew for one in ([], ["pairs=96"])] == [True, False]
 
 
 def test_the_papers_recipe_is_asked_for_by_name():
@@ -51,7 +60,7 @@ def test_the_papers_recipe_is_asked_for_by_name():
 )
 def test_a_published_training_builds_on_the_plain_defaults(file):
     if file.stem.startswith("mdflow"):
-        assert _distillation.config_of(Request({}, file=file)) == (
+        assert config_of(Request({}, file=file)) == (
             "paper",
             build(DistillConfig, file, never_worse=True),
         )
@@ -59,29 +68,33 @@ def test_a_published_training_builds_on_the_plain_defaults(file):
         assert _pretraining.config_of(Request({}, file=file)) == ("paper", build(PretrainConfig, file))
 
 
-def test_a_gpu_gets_workers_by_the_cores_and_pairs_by_the_memory(monkeypatch):
+@pytest.mark.parametrize(("room", "pairs"), [(1 << 40, 728), (1 << 30, 91)])
+def test_a_gpu_gets_workers_by_the_cores_and_pairs_by_the_memory_and_the_disk(monkeypatch, room, pairs):
+    monkeypatch.setattr("mdflow.workflows._request.room_at", lambda _: room)
     monkeypatch.setattr("os.sched_getaffinity", lambda _: range(8), raising=False)
     monkeypatch.setattr("mdflow.workflows._request._shareable_bytes", lambda: 32 << 30)
     with pretended_gpus():
-        _, config = _distillation.config_of(Request({}))
-    assert (config.offline, config.batch_size, config.data.workers) == (True, 4, 7) and config.pairs == 728
+        _, config = config_of(Request({}))
+    assert (config.offline, config.batch_size, config.data.workers) == (True, 4, 7) and config.pairs == pairs
 
 
 @pytest.mark.parametrize("start", ["shipped", "untrained"])
 def test_a_new_ladderflow_has_its_options_and_beside_any_student_its_optimiser(start):
     flags = {"teacher__name": "ladderflow", "teacher__init": "untrained", "student__init": start}
-    _, config = _distillation.config_of(Request(flags))
+    _, config = config_of(Request(flags))
     assert (config.optimiser.soap, config.teacher.options) == (True, {"coarse_steps": 2})
 
 
-def test_only_a_new_raft_on_a_cpu_has_few_iterations_and_typed_options_win():
+def test_only_a_new_raft_on_a_cpu_has_few_iterations_and_typed_options_win(tmp_path):
+    save_network(mine := tmp_path / "mine.safetensors", load("raft"))
+
     def options(init="untrained", **asked):
         flags = {"student__name": "raft", "student__init": init}
-        return _distillation.config_of(Request(flags, **asked))[1].student.options
+        return config_of(Request(flags, **asked))[1].student.options
 
     assert options()["iterations"] == 3 and options()["normalize"]
     assert options(overrides=["student.options.iterations=8"]) == options() | {"iterations": 8}
-    assert options(recipe="paper") == options("auto") == options("mine.safetensors") == {}
+    assert options(recipe="paper") == options("auto") == options(mine) == {}
     with pretended_gpus():
         assert options() == {}
 
@@ -91,13 +104,13 @@ def test_only_a_new_raft_on_a_cpu_has_few_iterations_and_typed_options_win():
     [
         ([], 0.9, (0.7, 0.9)),
         (["confidence.quantile=0.8"], 0.8, (0.7, 0.9)),
-        (["teacher.init=untrained"], 0.9, (0.4, 0.55)),
+        (["teacher.init=untrained"], 0.9, (0.7, 0.7)),
         (["teacher.name=ladderflow"], 0.9, (0.4, 0.55)),
         (["teacher_steps=0"], 0.9, (0.4, 0.55)),
         (["label_folder=flow"], 0.9, (0.7, 0.9)),
     ],
 )
 def test_all_learn_with_the_census_mask_and_a_trained_fastflownet_with_its_own_loss(settings, quantile, loss):
-    recipe, config = _distillation.config_of(Request({}, overrides=settings))
+    recipe, config = config_of(Request({}, overrides=settings))
     assert (recipe, config.confidence.occlusion, config.confidence.quantile) == ("offline", True, quantile)
     assert (config.supervised.exponent, config.supervised.gamma) == loss

@@ -9,7 +9,7 @@ from mdflow.adaptation import _plan
 from mdflow.config import _AdaptPresetsConfig, _recipe
 from mdflow.system.settings import build
 from mdflow.training.runs.folder import flat
-from mdflow.workflows._planning import config_of, turns_of
+from mdflow.workflows._planning import planned
 from mdflow.workflows._request import Request
 
 FILE = Path(__file__).with_name("pinned_plans.yaml")
@@ -23,7 +23,7 @@ def turns(settings):
         found = [one.turn for one in _plan.turns_of(config) if one.turn]
     else:
         request = Request({"device": "cpu"}, overrides=settings.split())
-        found = turns_of(config_of(request)[1], request)
+        found = planned(request)[1]
     return {
         one.stage: flat(one.model_dump(mode="json", exclude={"settings", "stage"}) | {"": one.settings})
         for one in found

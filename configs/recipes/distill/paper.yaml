@@ -2,5 +2,9 @@
 offline: false
 never_worse: true
 turns:  # as in offline.yaml
-  student: {share: 0.4}
-  teacher: {photometric: true}
+  defaults:
+    new: {share: 0.4, warm_up_steps: 4}
+    trained: {share: 0.4, warm_up_steps: 4, frozen_norm: true}
+  roles:
+    teacher: {new: {photometric: true}, trained: {photometric: true}}
+  networks: {}

@@ -1,6 +1,5 @@
 """The training samples that are made of pairs with pseudo-labels."""
 
-import math
 from dataclasses import dataclass
 from functools import cached_property
 
@@ -10,23 +9,26 @@ import torch
 from mdflow.config import AugmentConfig
 from mdflow.data._label_cache import LabelCache
 from mdflow.data.augment._hard_views import HardViews
-from mdflow.data.augment._plain_crops import enlarged_crop, plain_crop
-from mdflow.data.batches import Batch, scaled
-from mdflow.data.sample import _Pairs
+from mdflow.data.augment._plain_crops import SHIFT, enlarged_crop, plain_crop
+from mdflow.data.batches import Batch, cut, scaled
+from mdflow.data.sample import Sample, _Pairs
+
+HALVED_FROM = 352  # pixels of the shorter side, from which a network sees half of the size before the refiner
+VIEWED = 720, 1280  # the part of a larger frame that an augmented view is of; from more it would alias
 
 
 @dataclass
 class LabelSamples:
     """Augmented views, and plain crops of which the share `enlarged` has twice its size.
 
-    Frames with a shorter side of `halved_from` or more are halved before a plain crop is cut.
+    Plain crops show the frames at 1/shrink of their size; without `shrink`, at the size at which a network labels.
     """
 
     pairs: LabelCache
     augment: AugmentConfig
     seed: int
     enlarged: float = 0
-    halved_from: float = math.inf
+    shrink: int | None = 1
 
     @property
     def flips(self) -> tuple[float, float]:
@@ -44,10 +46,26 @@ class LabelSamples:
         """The sample of a number, from the pair at a place, plain or not."""
         number, place, is_plain = key
         pair, rng = self.pairs[place], np.random.default_rng([self.seed, number, 1])
+        shrink, (height, width) = self.shrink or labelling_shrink(pair.image1), self.augment.crop
         if not is_plain:
-            self.views.dataset = _Pairs([pair])
+            largest = max(2 * height, VIEWED[0]), max(2 * width, VIEWED[1])
+            self.views.dataset = _Pairs([shrunk_part(pair, largest, max(shrink // 2, 1), rng)])
             return self.views[number] | {"plain": torch.tensor(False)}
-        height, width = pair.image1.shape[:2]
-        pair = scaled(pair, height // 2, width // 2) if min(height, width) >= self.halved_from else pair
-        crop = enlarged_crop if rng.random() < self.enlarged else plain_crop
+        crop = plain_crop
+        if rng.random() < self.enlarged:
+            crop, shrink = (enlarged_crop, 1) if shrink == 1 else (plain_crop, shrink // 2)
+        pair = shrunk_part(pair, (height + SHIFT, width + SHIFT), shrink, rng) if shrink > 1 else pair
         return crop(pair, self.augment.crop, rng, self.flips) | {"plain": torch.tensor(True)}
+
+
+def shrunk_part(pair: Sample, size: tuple[int, int], shrink: int, rng: np.random.Generator) -> Sample:
+    """A random part of at most `size` (height, width) of the pair at 1/shrink of its size."""
+    height, width = (min(most, max(side // shrink, 1)) for most, side in zip(size, pair.image1.shape, strict=False))
+    pair = cut(pair, (shrink * height, shrink * width), False, rng)
+    return scaled(pair, height, width) if shrink > 1 else pair
+
+
+def labelling_shrink(image: np.ndarray) -> int:
+    """By how much such a frame is shrunk for a network that labels it; the refiner then adds the detail."""
+    side = min(image.shape[:2])
+    return 1 if side < HALVED_FROM else 2 if side < 2.5 * HALVED_FROM else 4

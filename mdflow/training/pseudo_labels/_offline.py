@@ -12,22 +12,21 @@ import torch
 from torch import Tensor
 
 from mdflow.config import ConfidenceConfig, DistillConfig
-from mdflow.data._division import ForTraining
+from mdflow.data._division import AS_IT_IS, ForTraining, bounded
 from mdflow.data._flow_files import FlowFiles
 from mdflow.data._for_threads import for_thread
-from mdflow.data.batches import Batch, _covering
+from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError
 from mdflow.evaluation._label_quality import RefinedFlow
-from mdflow.evaluation._validation import labelled_size
 from mdflow.evaluation.examine import image_planes
 from mdflow.inference.predictor import image_tensor
 from mdflow.networks._modes import fewer_iterations
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame
 from mdflow.system import ranks
-from mdflow.training._plan import Turn
 from mdflow.training._spread import own_places
+from mdflow.training._turn import Turn
 from mdflow.training.devices import pick_device
 from mdflow.training.pseudo_labels.confidence import reliable_mask
 from mdflow.training.pseudo_labels.uncertainty import _judged
@@ -39,13 +38,13 @@ class Labeller:
     """Goes round the training pairs of a video, in an order that is spread over it, and labels them.
 
     Of several ranks each labels its share of the pairs, and learns from that. Without config.renew the round has only
-    config.pairs of them.
+    config.pairs of them. Frames are shrunk to cover `size`, and without the refiner data.frame.
     """
 
-    def __init__(self, video: ForTraining, config: DistillConfig) -> None:
+    def __init__(self, video: ForTraining, config: DistillConfig, size: tuple[int, int] = AS_IT_IS) -> None:
         self.files = files = FlowFiles(config.label_folder) if config.label_folder else None
         self.video, self.frame, self.reading = video, config.data.frame, threading.Lock()
-        self.local = threading.local()
+        self.size, self.local = size, threading.local()
         self.device = torch.empty(0, device=pick_device(config.device)).device  # with its number, for other threads
         most = len(video.places) if config.renew or files else config.pairs
         own = [video.places[index] for index in own_places(len(video.places), most)]
@@ -73,10 +72,14 @@ class Labeller:
 
     def __call__(self, flow_of: RefinedFlow, confidence: ConfidenceConfig, place: int) -> Sample:
         """The pair at a place with its flow and mask; several threads may ask at once."""
-        size = labelled_size(self.frame) if flow_of.refiner or self.files else self.frame
+        size = self.size_for(flow_of)
         video = self.own_video()
         pair = next(self.files.labelled(video, [place], size)) if self.files else video[place]
-        return masked(pair if self.files else labelled(pair, flow_of, size), confidence, self.device)
+        return masked(bounded(pair, size) if self.files else labelled(pair, flow_of, size), confidence, self.device)
+
+    def size_for(self, flow_of: RefinedFlow) -> tuple[int, int]:
+        """What frames are shrunk to cover."""
+        return self.size if flow_of.refiner or self.files else self.frame
 
     def own_video(self) -> ForTraining:
         """The video with this thread's decoders: reaching a pair can take longer than a GPU needs to label it."""
@@ -94,7 +97,7 @@ class Labeller:
 
 def labelled(pair: Sample, flow_of: RefinedFlow, size: tuple[int, int]) -> Sample:
     """The pair, shrunk to cover `size`, with this flow both ways in place of any ground truth."""
-    pair = _covering(Sample(pair.name, pair.image1, pair.image2), size)
+    pair = bounded(Sample(pair.name, pair.image1, pair.image2), size)
     both = flow_of.predictor(pair.image1).both(pair.image1, pair.image2)
     return replace(pair, flow12=np.asarray(both.flow12), flow21=np.asarray(both.flow21))
 
@@ -124,7 +127,7 @@ def label_terms(
     if turn.frozen_norm:
         freeze_batch_norm(network)
     image1, image2, weight, plain = batch["image1"], batch["image2"], batch["valid1"].float(), batch["plain"]
-    with fewer_iterations(network, None if config.supervised.level_weights else turn.iterations):
+    with fewer_iterations(network, turn.most_iterations()):
         distance, flow = _judged(network, image1, image2, batch["flow12"], weight, config.supervised)
     terms = {"supervised": config.labels * distance if turn.photometric else distance}
     if turn.photometric and config.unsupervised and plain.any():

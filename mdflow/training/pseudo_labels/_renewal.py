@@ -15,9 +15,10 @@ from mdflow.data._label_cache import LabelCache
 from mdflow.data.augment._label_samples import LabelSamples
 from mdflow.data.batches import Batch, _loaded
 from mdflow.data.sample import Sample
-from mdflow.evaluation._label_quality import HALVED_FROM
+from mdflow.networks._sizes import size_of
+from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
-from mdflow.training._plan import Turn
+from mdflow.training._turn import Turn
 
 AHEAD = 4  # batches that each worker prepares
 
@@ -29,17 +30,25 @@ class Window:
     """
 
     def __init__(
-        self, config: DistillConfig, cache: LabelCache, place_of: Callable[[int], int], label: Callable[[int], Sample]
+        self,
+        config: DistillConfig,
+        cache: LabelCache,
+        place_of: Callable[[int], int],
+        label: Callable[[int], Sample],
+        is_whole: bool = True,
     ) -> None:
         self.config, self.cache, self.place_of, self.label = config, cache, place_of, label
+        self.is_whole = is_whole  # whether pairs have the video's own size
         self.threads = 0 if config.device.lower().startswith("mps") else config.data.workers
         self.pool = ThreadPoolExecutor(max(self.threads, 1), "pseudo-labels")
         self.coming: dict[int, Future[None]] = {}
 
-    def batches(self, turn: Turn, start: int) -> Iterator[Batch]:
-        """The endless stream from step `start` on."""
-        halved_from = HALVED_FROM if turn.halved and self.config.refiner else math.inf
-        samples = LabelSamples(self.cache, self.config.augment, self.config.seed, turn.enlarged, halved_from)
+    def batches(self, turn: Turn, learner: FlowNetwork, start: int) -> Iterator[Batch]:
+        """The endless stream from step `start` on, at the sizes at which the learner will see the video."""
+        shrink = size_of(learner).get("shrink", 1) if self.is_whole else 1
+        enlarged = turn.enlarged if learner._skips_fine_iterations() else 0
+        by = None if turn.halved and self.config.refiner else shrink
+        samples = LabelSamples(self.cache, self.config.augment, self.config.seed, enlarged, by)
         return _loaded(samples, self.keys(turn, start), self.config.data.workers, AHEAD)
 
     def keys(self, turn: Turn, start: int) -> Iterator[list[tuple[int, int, bool]]]:
@@ -47,7 +56,7 @@ class Window:
         config, size = self.config, -(-self.config.pairs // ranks.count())
         for step in count(start):
             end, own, keys = turn.entered(step + 1), ranks.share(config.batch_size), []
-            if is_new := end > turn.entered(step):
+            if (is_new := end > turn.entered(step)) or step == start:
                 oldest = max(turn.entered(step - AHEAD * config.data.workers + 1) - size, 0)  # that a worker may need
                 self.cache.keep_only(set(map(self.place_of, range(oldest, end + self.threads))))
                 for place in set(map(self.place_of, range(end, end + self.threads))) - self.coming.keys():

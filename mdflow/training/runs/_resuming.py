@@ -1,4 +1,4 @@
-"""What may differ when a run is resumed: its machine, where its files lie, and its length, upwards."""
+"""What may differ when a run is resumed: its machine and label cache, where its files lie, and its length, upwards."""
 
 import hashlib
 import json
@@ -18,6 +18,7 @@ from mdflow.training.runs.history import read_metrics
 CLOCK, FINGERPRINTS = "checkpoints/clock.json", ".fingerprints.json"
 PLAN, DIVISION, LABELS = "plan.yaml", "checkpoints/start_held_out.npz", "label_cache"
 MACHINE = ("out", "device", "data.workers", "checkpoint_every")
+CACHE = "pairs", "renew"  # of a distillation
 STEPS = ("steps", "student_steps", "teacher_steps")
 PATHS = ("sources", "held_out", "textures", "init", "label_folder")  # how the keys of such settings end
 WORDS = "", "auto", "shipped", "published", "teacher", "untrained"  # where else a path stands
@@ -34,7 +35,7 @@ def may_change(key: str, before: dict[str, Any], now: dict[str, Any], run: Path)
         found = fingerprints(new, run)
         # Of an older run whose files are gone, nothing is known.
         return len(known) == len(found) and all(one in (other, None) for one, other in zip(known, found, strict=True))
-    return key in MACHINE
+    return key in MACHINE or (key in CACHE and "renew" in now)
 
 
 def ended_without_plan(config: RunConfig, results: Iterable[Path]) -> bool:

@@ -17,6 +17,7 @@ from mdflow.data.io import write_image
 from mdflow.errors import InputError
 from mdflow.networks import create
 from mdflow.networks._own import is_code, require_named
+from mdflow.networks._sizes import set_size, size_of
 from mdflow.networks.checkpoint import load_weights, read_network, save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
@@ -24,6 +25,7 @@ from mdflow.system._lock import Lock, locked
 from mdflow.system.pickled import read_pickled
 from mdflow.system.settings import _typed, build, dump, read_yaml
 from mdflow.system.storage import write_whole, writing
+from mdflow.training.runs._events import forget_events
 from mdflow.training.runs._resuming import FINGERPRINTS, LABELS, PLAN, may_change, note_changes
 
 Run = TypeVar("Run", bound=RunConfig)
@@ -67,7 +69,7 @@ class RunFolder:
                 self.events.add_scalar(f"{stage}/{name}", value, step)
 
     def forget(self, stage: str, step: int) -> None:
-        """Cut from metrics.jsonl what a stage logged after `step` steps were done, and a half line at the end.
+        """Cut from both logs what a stage logged after `step` steps were done, and a half line at the end.
 
         A run resumed at that step logs it again.
         """
@@ -77,6 +79,8 @@ class RunFolder:
         lines = metrics.read_bytes().splitlines(keepends=True)
         kept = [line for line in lines if logged_before(line, stage, step)]
         if kept != lines:
+            self.events.close()  # it opens a new file when it is next written to
+            forget_events(self.path, stage, step)
             write_whole(metrics, b"".join(kept))
 
     def picture(self, stage: str, step: int, panel: np.ndarray) -> None:
@@ -116,10 +120,12 @@ class RunFolder:
                 self.save_network(f"checkpoints/start_{name}", network)
             else:
                 made, options, weights = kept
+                set_size(network, {name: cast(int, options[name]) for name in size_of(network) if name in options})
                 if options != getattr(network, "options", {}) and not is_code(network.name):
                     device = next(network.parameters()).device
                     network = create(made, **options).to(device)
                 load_weights(network, weights, path)
+                network._fine_tuned = getattr(networks[name], "_fine_tuned", False)
             started.append(network)
         return started
 
@@ -202,7 +208,7 @@ def logged_before(line: bytes, stage: str, step: int) -> bool:
 def run_config(
     kind: type[Run],
     resume: bool,
-    file: Path | None = None,
+    file: Path | dict[str, Any] | None = None,
     overrides: list[str] | None = None,
     base: dict[str, Any] | None = None,
     **typed: Any,

@@ -65,7 +65,7 @@ def test_a_batch_depends_on_step_and_turn_alone_and_teaches(tmp_path):
 
     def stream(shift, start):
         window = Window(CONFIG, LabelCache(tmp_path), lambda _: 0, Pairs().__getitem__)
-        return window.batches(turn.model_copy(update={"shift": shift}), start)
+        return window.batches(turn.model_copy(update={"shift": shift}), Translation(), start)
 
     _, second = islice(stream(2000, 0), 2)
     assert torch.equal(next(stream(2000, 1))["image1"], second["image1"])

@@ -41,7 +41,7 @@ class Numbered:
     def drawn(self, start, end, workers=0):
         found, self.processes = [], set()
         with self.window(workers) as window:
-            for batch in islice(window.batches(TURN, start), end - start):
+            for batch in islice(window.batches(TURN, create("zero"), start), end - start):
                 found.append(batch["image1"][:, 0, 0, 0].tolist())
                 self.processes |= set(multiprocessing.active_children())
         return found
@@ -97,13 +97,17 @@ def test_the_flow_of_an_enlarged_crop_leads_to_the_same_pixels_and_unknown_flow_
     assert torch.equal(crop["image1"][:, 20:44, 20:44], crop["image2"][:, 20 + dy : 44 + dy, 20 + dx : 44 + dx])
 
 
-@pytest.mark.parametrize(("iterations", "share"), [(0, 0), (1, 0.5)])
-def test_half_of_the_plain_crops_are_enlarged_for_a_fine_iteration(iterations, share, tmp_path):
-    image = np.zeros((8, 8, 3), np.uint8)
-    pair = Sample("", image, image, np.full((8, 8, 2), 100, np.float32))
+@pytest.mark.parametrize(
+    ("shrink", "fine", "flows"),
+    [(1, 0, [400]), (1, 1, [400, 800]), (2, 0, [200]), (2, 1, [200, 400]), (4, 1, [100, 200])],
+)
+def test_plain_crops_have_the_sizes_at_which_the_learner_will_see_frames(shrink, fine, flows, tmp_path):
+    image = np.zeros((32, 32, 3), np.uint8)
+    pair = Sample("", image, image, np.full((32, 32, 2), 400, np.float32))
     config = DistillConfig(batch_size=200, augment={"crop": (8, 8)}, data={"workers": 0})
-    fine = create("fastflownet", fine_iterations=iterations)._skips_fine_iterations()
     window = _renewal.Window(config, LabelCache(tmp_path), lambda _: 0, lambda _: pair)
-    enlarged = plan_of(DistillConfig(offline=True), ["teacher"])[1].enlarged
-    batch = next(window.batches(TURN.model_copy(update={"enlarged": fine * enlarged}), 0))
-    assert (batch["flow12"].abs() > 150).float().mean() == pytest.approx(share, abs=0.1)
+    turn = plan_of(DistillConfig(offline=True, teacher_turn={"plain": 1}), ["teacher"])[1]
+    batch = next(window.batches(turn, create("fastflownet", shrink=shrink, fine_iterations=fine), 0))
+    found = batch["flow12"].abs().round(decimals=-2)
+    assert found.unique().tolist() == flows
+    assert (found > flows[0]).float().mean() == pytest.approx(0.5 * fine, abs=0.1)

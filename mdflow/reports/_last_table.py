@@ -1,0 +1,101 @@
+"""The table that ends a training without labels. It keeps apart what the size gave, and what the training did."""
+
+import math
+from collections.abc import Mapping
+from itertools import pairwise
+from typing import NamedTuple
+
+from mdflow.data.sample import Dataset
+from mdflow.evaluation._by_reference import ByReference
+from mdflow.evaluation._reference import REFERENCE
+from mdflow.evaluation._validation import Figures
+from mdflow.evaluation.at_speed import AtSpeed
+from mdflow.evaluation.evaluate import evaluate
+from mdflow.inference.predictor import Predictor
+from mdflow.networks import create
+from mdflow.networks._sizes import as_flags, at_size, size_of, work_at
+from mdflow.networks.dis import SMALLEST
+from mdflow.networks.network import FlowNetwork
+from mdflow.reports import tables
+from mdflow.reports._sections import SHOWN_PAIRS
+from mdflow.reports.tables import Column
+from mdflow.system import ranks
+
+DECIDING, TIME, DIS, FAST = "deciding", "time", "OpenCV's DIS", "--speed fast (in the reference)"
+COLUMNS = (
+    Column(DECIDING, "validation", ".3f"),
+    Column(REFERENCE, "EPE to reference", ".3f"),
+    Column(TIME, "time, DIS = 1", ".1f"),
+)
+
+
+class Learned(NamedTuple):
+    """A network before and after, and how frames meet it."""
+
+    start: FlowNetwork
+    result: FlowNetwork
+    fit: str = "pad"
+
+    @property
+    def resized(self) -> FlowNetwork:
+        """The start at the result's size."""
+        return at_size(self.start, size_of(self.result))
+
+
+def rows_of(networks: Mapping[str, Learned], validation: ByReference) -> dict[str, tuple[FlowNetwork, str]]:
+    """Each network and its fit by name. The last of `networks` is the one to deploy."""
+    rows = (
+        {DIS: (create("dis"), "pad")} if all(min(one.image1.shape[:2]) >= SMALLEST for one in validation.pairs) else {}
+    )
+    rows[FAST] = AtSpeed(Predictor(speed="fast").network, "fast"), "pad"
+    for role, one in networks.items():
+        first, last = ("start", "trained") if role == "network" else (f"{role} at the start", role)
+        flag = "" if one.fit == "pad" else f", --fit {one.fit}"
+        rows[first + flag] = one.start, one.fit
+        if one.resized is not one.start:
+            rows[f"{first}, at the chosen size"] = one.resized, one.fit
+        rows[last + flag] = one.result, one.fit
+    for size in validation.sizes(one.result):
+        if other := {name: value for name, value in size.items() if size_of(one.result)[name] != value}:
+            rows[f"{last}, {as_flags(other)}"] = at_size(one.result, size), "pad"
+    return rows
+
+
+def figures_of(
+    networks: Mapping[str, Learned], validation: ByReference, judges: Mapping[str, Dataset]
+) -> dict[str, Figures]:
+    """Those of each row, by all ranks together."""
+    rows = rows_of(networks, validation)
+    validation.measure([network for network, fit in rows.values() if fit == "pad" and not validation.knows(network)])
+    figures = {name: {REFERENCE: validation.error(*row)} for name, row in rows.items()}
+    for one in networks.values():
+        before, after = next(names for names in pairwise(rows) if rows[names[1]][0] is one.result)
+        figures[after][DECIDING], figures[before][DECIDING] = validation.compared(one.result, one.resized, one.fit)
+    for name, row in rows.items() if DIS in rows else ():
+        figures[name][TIME] = validation.seconds(*row) / validation.seconds(*rows[DIS])
+    return {name: figures[name] | true_errors(judges if ranks.number() == 0 else {}, *rows[name]) for name in rows}
+
+
+def seconds_to_conclude(networks: Mapping[str, Learned], validation: ByReference) -> float:
+    """How long the last validation, this table and the report's pictures will take; without sets that judge."""
+    *others, last = networks.values()
+    own, pairs = validation.seconds(last.resized, last.fit), len(validation.pairs)
+    works = [work_at(size) / work_at(size_of(last.result)) for size in validation.sizes(last.result)]
+    table = ((sum(works) or 1) + 2) * 1.1 * math.ceil(pairs / ranks.count())
+    pictures = 4 * min(pairs, SHOWN_PAIRS) + 2
+    return own * (table + pictures) + 2 * sum(validation.seconds(one.start, one.fit) for one in others)
+
+
+def true_errors(judges: Mapping[str, Dataset], network: FlowNetwork, fit: str = "pad") -> dict[str, float]:
+    """The EPE on each set, by the heading of its column."""
+    return {f"EPE, {root}": evaluate(Predictor(network, fit), one)["epe"] for root, one in judges.items()}
+
+
+def columns_of(figures: Mapping[str, Figures]) -> list[Column]:
+    """The usual ones, and one for each set that judges."""
+    return [*COLUMNS, *(Column(key, key, ".2f") for key in next(iter(figures.values())) if key.startswith("EPE, "))]
+
+
+def table_of(figures: Mapping[str, Figures]) -> str:
+    """For the terminal."""
+    return tables.figure_table(["network"], [([name], one) for name, one in figures.items()], columns_of(figures))

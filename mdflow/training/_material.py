@@ -1,0 +1,87 @@
+"""What a training without labels makes of its video: the split, the pseudo-labels' source, and validation."""
+
+import logging
+import math
+from collections.abc import Iterable
+from dataclasses import dataclass
+from functools import cached_property
+from pathlib import Path
+
+from mdflow.config import DataConfig, DistillConfig, RunConfig
+from mdflow.data._division import AS_IT_IS, LARGEST, Division, ForTraining, divide, read_division
+from mdflow.data._label_cache import PIXEL_BYTES, room_at
+from mdflow.data.sample import Dataset
+from mdflow.errors import InputError
+from mdflow.evaluation._by_reference import ByReference
+from mdflow.evaluation._validation import labelled_size
+from mdflow.networks.network import FlowNetwork
+from mdflow.system import ranks
+from mdflow.training.devices import pick_device
+from mdflow.training.pseudo_labels._offline import Labeller
+from mdflow.training.runs._resuming import DIVISION
+
+VALIDATED = 400_000  # pixels of held-out pairs for each minute of a core, which take about a sixth of it
+FEWEST = 2  # pairs
+
+
+@dataclass
+class Material:
+    """Made by `set_up`. Frames are labelled and validated shrunk to cover `size`."""
+
+    config: RunConfig
+    video: Dataset  # to learn from
+    division: Division
+    size: tuple[int, int]
+
+    @cached_property
+    def labeller(self) -> Labeller:
+        """Of a distillation."""
+        assert isinstance(self.config, DistillConfig) and isinstance(self.video, ForTraining)
+        return Labeller(self.video, self.config, self.size)
+
+    def validation(self, labellers: Iterable[FlowNetwork] = ()) -> ByReference:
+        """On the held-out pairs, with these networks' pseudo-labels as they are now."""
+        return ByReference(self.division.pairs, labellers, getattr(self.config, "refiner", True))
+
+    def pairs_that_fit(self, wanted: int, cache: Path) -> int:
+        """How many of the wanted labelled pairs have room in a folder; InputError if hardly any."""
+        each = PIXEL_BYTES * max(math.prod(pair.image1.shape[:2]) for pair in self.division.pairs)
+        fitting = ranks.from_first(room_at(cache)) // each
+        if fitting < min(wanted, least := FEWEST * ranks.count()):
+            raise InputError(
+                f"The disk of '{cache}' has no room for pseudo-labels, which take {each / 1e6:.1f} MB a pair; free "
+                f"{math.ceil(2 * least * each / 1e6)} MB or more, and give --resume."
+            )
+        if fitting < wanted and ranks.number() == 0:
+            logging.getLogger(__name__).warning("The disk has room for %d of the %d labelled pairs.", fitting, wanted)
+        return min(wanted, fitting)
+
+
+def set_up(
+    config: RunConfig, video: Dataset, other: Dataset | None, resumed: Path | None, size: tuple[int, int] | None = None
+) -> Material:
+    """With the split that the `resumed` run has stored, or else a new one. `other` video validates, if there is any."""
+    size, found = size or size_for(config), None
+    if ranks.number() == 0 and resumed and (resumed / DIVISION).exists():
+        found = read_division(resumed / DIVISION, video)
+    elif ranks.number() == 0:
+        count = affordable(config, other or video) if size == AS_IT_IS else config.score_pairs
+        found = divide(video, count, size, other)
+    division = ranks.from_first(found)
+    assert division is not None
+    return Material(config, ForTraining(video, division), division, size)
+
+
+def size_for(config: RunConfig) -> tuple[int, int]:
+    """The video's own size, unless data.frame was lowered to save time."""
+    is_lowered = math.prod(config.data.frame) < math.prod(DataConfig().frame)
+    return labelled_size(config.data.frame) if is_lowered else AS_IT_IS
+
+
+def affordable(config: RunConfig, video: Dataset) -> int:
+    """How many pairs validate: in a few minutes of a CPU, fewer than the default."""
+    minutes, usual = getattr(config, "minutes", None), RunConfig().score_pairs
+    if not minutes or config.score_pairs != usual or pick_device(config.device).type != "cpu":
+        return config.score_pairs
+    pixels = min(math.prod(video[0].image1.shape[:2]), LARGEST)
+    return min(max(ranks.count() * round(VALIDATED * minutes / pixels), FEWEST), usual)

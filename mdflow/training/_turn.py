@@ -1,0 +1,108 @@
+"""One turn of a distillation with all of its values, and how typed settings change it."""
+
+import math
+from collections.abc import Mapping
+from typing import Any, Literal
+
+from pydantic import Field, NonNegativeInt
+
+from mdflow.config import Count, DistillConfig, Positive, Share
+from mdflow.errors import InputError, hint
+from mdflow.system import ranks
+from mdflow.system.settings import Settings, _validated, build, overlay, put
+from mdflow.training.runs.folder import flat
+
+RATE = "optimiser.learning_rate"
+FIXED = {"stage", "role", "network", "start", "settings"}  # what `ROLE_turn` does not set
+
+
+class Size(Settings):
+    """Options of FastFlowNet; none: as the network has it."""
+
+    shrink: Literal[1, 2, 4] | None = None
+    fine_iterations: NonNegativeInt | None = None
+
+
+class Turn(Settings):
+    """One network learns. The defaults are also what a stored plan means by a value that it lacks."""
+
+    stage: str = Field(pattern=r"^round[1-9]\d{0,5}_(student|teacher)$")
+    role: Literal["student", "teacher"]
+    network: str
+    start: str
+    labels: Literal["student", "teacher", "files"]  # whose it learns, unless validation finds them clearly worse
+    steps: Count | None  # none: by the clock
+    share: Share = 1  # of the minutes that are left; in a recipe and as typed, of a round's
+    shift: NonNegativeInt = 0  # added to the seed: no turn sees the batches of another again
+    rate_share: Positive = 1  # of the setting optimiser.learning_rate
+    warm_up_steps: Count = 1  # the fewest in which the rate rises, unless optimiser.warm_up is 0
+    size: Literal["auto"] | Size = Size()  # auto: chosen on the held-out pairs
+    one_decoder: bool = False  # whether a FastFlowNet that is new, or has learned with one decoder, learns so
+    plain: Share = 0  # of the samples: crops that are not augmented
+    enlarged: Share = 0  # of these, if the network has fine iterations: as those see the frames
+    halved: bool = False  # whether they have the size at which the network labels
+    photometric: bool = False  # whether they also have the photometric and smoothness losses
+    frozen_norm: bool = False  # whether BatchNorm keeps its statistics
+    iterations: Count | None = None  # the most that a RAFT takes in a step; it labels and is stored with all of its own
+    first_pairs: Count = 24  # that each process labels, one a step; then one in ...
+    pair_every: Count = 16  # ... so many steps
+    settings: dict[str, Any]  # those that it reads, with the rate that applies
+
+    @property
+    def round(self) -> int:
+        """The number in its stage's name."""
+        return int(self.stage.partition("_")[0].removeprefix("round"))
+
+    def config(self, run: DistillConfig) -> DistillConfig:
+        """The run's settings as this turn has them."""
+        own = build(DistillConfig, base=overlay(run.model_dump(), self.settings))
+        return own.model_copy(update={"batch_size": math.lcm(own.batch_size, ranks.count())})
+
+    def entered(self, steps: int) -> int:
+        """How many pairs a rank has learned from after so many steps."""
+        return min(steps, self.first_pairs + steps // self.pair_every)
+
+    def most_iterations(self) -> int | None:
+        """`iterations`, or in their place one for each of the level weights."""
+        return self.iterations and (len(self.settings["supervised"]["level_weights"]) or self.iterations)
+
+    def options(self) -> dict[str, int]:
+        """Those that its `size` gives the network."""
+        return self.size.model_dump(exclude_none=True) if isinstance(self.size, Size) else {}
+
+    def values(self) -> dict[str, Any]:
+        """All that `changed` takes."""
+        return flat(self.settings) | self.model_dump(mode="json", exclude=FIXED)
+
+    def changed(self, values: Mapping[str, Any]) -> "Turn":
+        """With other values, by keys such as "plain" or "augment.crop"; InputError for a wrong one."""
+        own, settings, known = self.model_dump(), flat(self.settings), self.values()
+        for key, value in values.items():
+            if key in settings and not (key == "labels" and str(value).isalpha()):  # a weight, or a role
+                settings[key] = value
+            elif key.partition(".")[0] in known:
+                own = overlay(own, nested({key: value}))
+            else:
+                raise InputError(f"Unknown setting '{self.role}_turn.{key}': {hint(key, known)}")
+        checked = flat(build(DistillConfig, base=nested(settings)).model_dump(mode="json"))
+        turn = _validated(Turn, own | {"settings": nested({key: checked[key] for key in settings})})
+        if "rate_share" in values and RATE not in values:
+            return turn.steered({RATE: checked[RATE] / self.rate_share})
+        return turn
+
+    def steered(self, typed: Mapping[str, Any]) -> "Turn":
+        """With typed settings: first those for both roles, of whose rate it takes its share, then its role's."""
+        prefix, read = f"{self.role}_turn.", flat(self.settings)
+        turn = self.changed({key: value for key, value in typed.items() if key in read})
+        if RATE in typed:
+            turn = turn.changed({RATE: float(f"{self.rate_share * turn.values()[RATE]:g}")})
+        own = {key.removeprefix(prefix): value for key, value in typed.items() if key.startswith(prefix)}
+        return turn.changed(own)
+
+
+def nested(values: Mapping[str, Any]) -> dict[str, Any]:
+    """The opposite of `flat`."""
+    found: dict[str, Any] = {}
+    for key, value in values.items():
+        put(found, key.split("."), value)
+    return found

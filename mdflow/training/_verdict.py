@@ -1,0 +1,51 @@
+"""Which weights a turn of a distillation ends with."""
+
+import copy
+from collections.abc import Callable
+
+from mdflow.evaluation._validation import digest_of
+from mdflow.networks._mixing import mixed_weights
+from mdflow.networks.network import FlowNetwork
+from mdflow.system import ranks
+from mdflow.training._turn import Turn
+from mdflow.training.runs._kept import keep
+from mdflow.training.runs.folder import RunFolder
+
+GAIN, LOSS = 0.95, 1.02  # times the start's figure: between these it says little of the true error on other frames
+
+
+def settle(
+    turn: Turn,
+    learner: FlowNetwork,
+    before: FlowNetwork,
+    earlier: FlowNetwork | None,
+    ratio: Callable[[FlowNetwork, FlowNetwork], float],
+    folder: RunFolder,
+) -> list[str]:
+    """Leave the learner its trained weights if they clearly gained, or else give it safer ones; a remark on that.
+
+    The mean of start and result has most of a gain, and little of what training has forgotten (Wortsman et al., CVPR
+    2022). `ratio`: of validation's figures. `earlier`: what the turn had ended with before it was resumed.
+    """
+    if earlier is not None and ranks.from_first(digest_of(earlier) == digest_of(learner)):
+        return []
+    chosen, what, advice = learner, "", ""
+    if ratio(learner, before) >= GAIN:
+        chosen, what = (
+            copy.deepcopy(learner),
+            "keeps the mean of start and result, since validation found no clear gain",
+        )
+        chosen.load_state_dict(mixed_weights(before.state_dict(), learner.state_dict(), 0.5))
+        if ratio(chosen, before) >= LOSS:
+            chosen, what = before, "taken back, since validation found no gain"
+            advice = " Train for longer, or on more varied video." if turn.photometric else ""
+    if earlier is not None and ratio(chosen, earlier) > 1:
+        chosen, what, advice = earlier, "keeps its result from before --resume, since validation found no gain", ""
+    keep(folder, turn.stage, chosen)
+    if chosen is learner:
+        return []
+    refused = folder.save_network(f"checkpoints/refused_{turn.stage}", learner)
+    learner.load_state_dict(chosen.state_dict())
+    return [
+        f"{turn.stage}: {what} on the held-out video; the trained weights are in checkpoints/{refused.name}.{advice}"
+    ]
