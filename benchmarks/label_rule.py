@@ -22,7 +22,7 @@ from teachers import load
 
 
 def measured(name: str, pairs: Sequence[Sample], references: Sequence[Sample]) -> list[float]:
-    """The estimated and the true error of a network's labels, and the true error of the reference that they give."""
+    """The estimated and the true error of a network's labels, and that of the reference that `adapt` makes of them."""
     refined, flows = RefinedFlow(load(name), True), []
 
     def flow_of(image1: np.ndarray, image2: np.ndarray) -> np.ndarray:

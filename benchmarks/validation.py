@@ -1,10 +1,9 @@
-"""Whether validation keeps the weights that gained in truth, and refuses those that lost.
+"""Whether the validation of `adapt` keeps the weights that gained in truth, and refuses those that lost.
 
     python -m benchmarks.validation CAMERA... [--seed 0]
 
 Cameras as for benchmarks.cameras. On each, LadderFlow is trained well, on two kinds of wrong labels and at a ruinous
-rate. Weights at three distances from the start are then judged alone, as `distill` does, and within `balanced`, as
-`adapt` does.
+rate. Weights at three distances from the start are then judged alone, as its plain network is, and within `balanced`.
 """
 
 import argparse
@@ -75,10 +74,10 @@ def verdicts(camera: Path, seed: int) -> Iterator[tuple[str, str, float, bool]]:
             network, name = copy.deepcopy(start), f"{camera.name}, {training}, {distance}"
             network.load_state_dict(mixed_weights(start.state_dict(), end, distance))
             kept = is_ahead({REFERENCE: mean_error(Predictor(network), references)}, before)
-            yield "distill", name, error(from_frames(Predictor(network)), test) / alone - 1, kept
+            yield "alone", name, error(from_frames(Predictor(network)), test) / alone - 1, kept
             new = with_weights(preset, network)
             kept = mirrored_share(new, preset, references) < CLEARLY
-            yield "adapt", name, error(from_frames(Predictor(new)), test) / refined - 1, kept
+            yield "balanced", name, error(from_frames(Predictor(new)), test) / refined - 1, kept
 
 
 def main() -> None:
@@ -90,7 +89,7 @@ def main() -> None:
     found = sorted(one for camera in arguments.cameras for one in verdicts(camera, arguments.seed))
     lines = [[rule, name, f"{change:+.1%}", "kept" if kept else "refused"] for rule, name, change, kept in found]
     print(text_table(["rule", "weights", "true EPE", "verdict"], lines, 2))
-    for rule in ("distill", "adapt"):
+    for rule in ("alone", "balanced"):
         for word, sign in (("gained", -1), ("lost", 1)):
             kept = [one[3] for one in found if one[0] == rule and sign * one[2] >= CLEAR]
             print(f"{rule} keeps {sum(kept)} of the {len(kept)} that {word} {CLEAR:.0%} or more.")

@@ -18,7 +18,7 @@ def pooled(maps: Tensor) -> Tensor:
 def pooled_rows(maps: Tensor) -> Tensor:
     """The same of the rows alone, as a product with a matrix."""
     old, new = maps.shape[2], (maps.shape[2] + 1) // 2
-    rows, middles = (maps.new_ones(count).cumsum(0) for count in (old, new))
+    rows, middles = (torch.arange(count, device=maps.device).to(maps.dtype) + 1 for count in (old, new))
     after = rows - 2 * middles[:, None]
     shares = (after + 2 + _vector([2 * new - old], maps)).clamp(0, 1) * (1 - after).clamp(0, 1)
     return (shares / shares.sum(1, keepdim=True)) @ maps

@@ -155,7 +155,8 @@ class _Run:
         for place, turn in enumerate(turns):
             set_size(self.networks[turn.role], turn.options())
             was_left_out = not saved[place] and any(saved[place:])  # before the run was stopped
-            if not was_left_out and not _take(self, turn) and turn.role == "teacher":
+            may_end = turn.role == "teacher" and not any(saved[place + 1 :])
+            if not was_left_out and not _take(self, turn) and may_end:
                 break
         return self
 

@@ -20,6 +20,11 @@ def test_a_student_gives_its_flow_in_every_runtime(check_runtimes, name, options
     check_runtimes(network, to_onnx(network, (100, 180)), (100, 180))
 
 
+def test_a_shrunk_fastflownet_with_odd_levels_gives_its_flow_in_every_runtime(check_runtimes):
+    network = load("fastflownet", shrink=2, border="replicate")
+    check_runtimes(network, to_onnx(network, (150, 190)), (150, 190))
+
+
 def test_ladderflow_gives_its_flow_in_every_runtime(check_runtimes, ladderflow_to_export):
     check_runtimes(ladderflow_to_export, to_onnx(ladderflow_to_export, (72, 104)), (72, 104))
 

@@ -26,9 +26,11 @@ def make(tmp_path, monkeypatch):
     """The network of a shipped recipe, from one clip and with one step for each training."""
     import make_weights
 
-    def call(name, *settings):
+    def call(name, *settings, **changes):
         recipe = yaml.safe_load((ROOT / "configs" / "shipped" / f"{name}.yaml").read_text(encoding="utf-8"))
-        (tmp_path / "recipe.yaml").write_text(yaml.safe_dump(recipe | {"textures": ["room.mp4"]}, sort_keys=False))
+        (tmp_path / "recipe.yaml").write_text(
+            yaml.safe_dump(recipe | {"textures": ["room.mp4"]} | changes, sort_keys=False)
+        )
         words = ["make_weights.py", tmp_path / "recipe.yaml", "-o", tmp_path, "--videos", ROOT / "data"]
         words += [f"--set={one}" for one in ("minutes=0.00001", "texture_count=4", "size=[128,128]", *settings)]
         monkeypatch.setattr(sys, "argv", list(map(str, words)))
@@ -42,6 +44,15 @@ def make(tmp_path, monkeypatch):
 @pytest.mark.parametrize("name", ["raft", "pwcnet"])
 def test_a_grown_network_sees_motion_after_a_few_pairs(name, make):
     assert error_of(make(name, "pairs=12", "motion=[2,12]")) < MOTION / 4
+
+
+@pytest.mark.slow
+def test_the_whole_raft_learns_from_video_and_keeps_its_statistics(make, monkeypatch):
+    monkeypatch.setattr("_students.mixed.SYNTHETIC", 0)
+    network = make("raft", stages={"raft": {"method": "train_whole", "network.init": "shipped"}})
+    changed = [key for key, one in load("raft").state_dict().items() if not torch.equal(one, network.state_dict()[key])]
+    assert {key.partition(".")[0] for key in changed} == {"features", "context", "update", "upsampling"}
+    assert not [key for key in changed if "running" in key] and error_of(network) < MOTION / 10
 
 
 @pytest.mark.slow
