@@ -51,7 +51,7 @@ def evaluate_pairs(
             "on it is too low; for a fair figure choose published, C_T_V2 of torchvision, or things of ptlflow.",
             dataset.name,
         )
-    indices = tqdm(range(len(dataset)), desc=dataset.name, unit="pair", disable=not progress, leave=False)
+    indices = tqdm(range(len(dataset)), desc="measuring", unit="pair", disable=not progress, leave=False)
     for index in indices:
         yield _evaluate_pair(predictor, dataset[index], label_free)
 
