@@ -83,6 +83,11 @@ def test_each_view_gives_the_flow_of_the_frames_as_they_are(view):
     assert np.median(flow, (0, 1)) == pytest.approx([-4, 3], abs=0.1)
 
 
+def test_a_tie_is_no_gain_and_other_figures_veto_nothing():
+    assert not is_ahead({"reference": 1.0}, {"reference": 1.0})
+    assert is_ahead({"reference": 0.9, "rendered": 9.0}, {"reference": 1.0, "rendered": 2.0})
+
+
 def test_what_is_not_finite_is_behind_everything():
     poor, broken = {"reference": 90.0}, {"reference": math.nan}
     assert is_ahead(poor, broken) and not is_ahead(broken, poor)
