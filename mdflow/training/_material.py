@@ -14,8 +14,10 @@ from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.evaluation._by_reference import ByReference
 from mdflow.evaluation._validation import labelled_size
+from mdflow.networks._sizes import size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
+from mdflow.training._turn import Turn
 from mdflow.training.devices import pick_device
 from mdflow.training.pseudo_labels._offline import Labeller
 from mdflow.training.runs._resuming import DIVISION
@@ -58,10 +60,10 @@ class Material:
 
 
 def set_up(
-    config: RunConfig, video: Dataset, other: Dataset | None, resumed: Path | None, size: tuple[int, int] | None = None
+    config: RunConfig, video: Dataset, other: Dataset | None, resumed: Path | None, size: tuple[int, int]
 ) -> Material:
     """With the split that the `resumed` run has stored, or else a new one. `other` video validates, if there is any."""
-    size, found = size or size_for(config), None
+    found = None
     if ranks.number() == 0 and resumed and (resumed / DIVISION).exists():
         found = read_division(resumed / DIVISION, video)
     elif ranks.number() == 0:
@@ -72,10 +74,11 @@ def set_up(
     return Material(config, ForTraining(video, division), division, size)
 
 
-def size_for(config: RunConfig) -> tuple[int, int]:
-    """The video's own size, unless data.frame was lowered to save time."""
+def size_for(config: RunConfig, networks: Iterable[FlowNetwork], turns: Iterable[Turn] = ()) -> tuple[int, int]:
+    """The video's own size, unless data.frame was lowered to save time and no network shrinks the frames itself."""
+    shrinks = any(size.get("shrink", 1) > 1 for size in (*map(size_of, networks), *map(Turn.options, turns)))
     is_lowered = math.prod(config.data.frame) < math.prod(DataConfig().frame)
-    return labelled_size(config.data.frame) if is_lowered else AS_IT_IS
+    return labelled_size(config.data.frame) if is_lowered and not shrinks else AS_IT_IS
 
 
 def affordable(config: RunConfig, video: Dataset) -> int:

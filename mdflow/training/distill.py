@@ -34,7 +34,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training._clock import Clock
 from mdflow.training._level_weights import with_fitting_weights
-from mdflow.training._material import Material, set_up
+from mdflow.training._material import Material, set_up, size_for
 from mdflow.training._paper import paper_step, without_effect
 from mdflow.training._paper import teach_student as teach_student
 from mdflow.training._paper import teach_teacher as teach_teacher
@@ -76,7 +76,7 @@ def _take(run: "_Run", turn: Turn) -> bool:
         previous = config.multi_frame > 0 and not turn.photometric
         stream = partial(batches, run.material.video, config, labels=False, shift=turn.shift, previous=previous)
         run.train(turn, before, partial(paper_step, turn, source, learner, config), stream)
-    # Validate: a turn that gained nothing on the held-out video is rolled back.
+    # Validate: a turn that did harm on the held-out video is rolled back, and an unclear one averaged with its start.
     if not run.decides:
         return True
     run.remarks += settle(turn, learner, before, earlier, partial(run.ratio, turn), run.folder)
@@ -109,7 +109,8 @@ def run(
     is_other = (
         not config.offline or config.data.held_out or dataset.name == "synthetic" or not is_same(dataset, held_out)
     )
-    material = set_up(config, dataset, held_out if is_other else None, folder.path)
+    size = size_for(config, networks.values(), turns)
+    material = set_up(config, dataset, held_out if is_other else None, folder.path, size)
     material.video = material.video if config.offline else dataset
     done = _Run(
         config, networks, material, folder, clock or (Clock(config.minutes, folder) if config.minutes else None)

@@ -15,6 +15,7 @@ from mdflow.reports._last_table import Learned, table_of, true_errors
 from mdflow.reports._plan import plan_lines
 from mdflow.system import ranks
 from mdflow.training import distill
+from mdflow.training._material import size_for
 from mdflow.training._plan import OTHER, is_outmatched, recipe_of, steps_of
 from mdflow.training._start import open_training_data, origin_of, start_of
 from mdflow.training._turn import Turn
@@ -73,7 +74,7 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
     networks, dataset = networks_of(config, request), open_training_data(config)
     for new in {turn.role for turn in turns if turn.one_decoder and turn.start == UNTRAINED}:
         start_with_one_decoder(networks[new])
-    material = _run.material_of(config, dataset, request)
+    material = _run.material_of(config, dataset, request, size_for(config, networks.values(), turns))
     material.labeller.place_of(0)  # flow files are refused before an earlier run is replaced
     learners = {role: one for role, one in zip(OTHER, learners_of(config), strict=True) if role in networks}
     with open_run(asked, request.resume, request.overwrite) as folder:

@@ -11,6 +11,7 @@ from mdflow.reports._last_table import Learned
 from mdflow.system import ranks
 from mdflow.system.settings import overlay
 from mdflow.training import pretrain
+from mdflow.training._material import size_for
 from mdflow.training._start import GIVEN, open_training_data, start_of
 from mdflow.training.devices import _training_modes
 from mdflow.training.runs._resuming import DIVISION
@@ -52,7 +53,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
     dataset = open_training_data(config)
     # A run that began without a split goes on with the same batches.
     is_older = request.goes_on(config) and ranks.from_first(not (config.out / DIVISION).exists())
-    material = _run.material_of(config, dataset, request)
+    material = _run.material_of(config, dataset, request, size_for(config, [network]))
     with open_run(config, request.resume, request.overwrite) as folder:
         lead = _run.announce(folder, config, [(config.network, config.steps)])
         _run.say(described(recipe, request, config))

@@ -133,11 +133,11 @@ def write_results(folder: RunFolder, networks: Mapping[str, FlowNetwork], reques
         write_result(folder, name, network)
 
 
-def material_of(config: RunConfig, dataset: Dataset, request: Request) -> Material:
+def material_of(config: RunConfig, dataset: Dataset, request: Request, size: tuple[int, int]) -> Material:
     """The split of a run's data, or that which it has stored."""
     is_other = config.data.held_out or all(source.name == "synthetic" for source, _ in sources_of(dataset))
     other = open_held_out(config, AS_IT_IS) if is_other else None
-    return set_up(config, dataset, other, config.out if request.goes_on(config) else None)
+    return set_up(config, dataset, other, config.out if request.goes_on(config) else None, size)
 
 
 def say_data(dataset: Dataset, material: Material | None = None) -> None:

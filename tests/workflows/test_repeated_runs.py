@@ -114,6 +114,16 @@ def test_held_out_pairs_are_told_from_the_training_set_by_their_frames(held_out,
     assert yaml.safe_load((tmp_path / "run/plan.yaml").read_text())["split"]["training"] == training
 
 
+@pytest.mark.parametrize(
+    ("setting", "side"),
+    [("teacher.options.shrink=1", 128), ("teacher.options.shrink=2", 192), ("teacher_turn.size.shrink=2", 192)],
+)
+def test_a_lowered_frame_does_not_shrink_what_the_network_shrinks_itself(setting, side, tmp_path):
+    written(tmp_path / "square", panning(3, step=8, noise=3, size=(192, 192)))
+    mdflow.distill("square", "run", steps=1, student="ladderflow", settings=[*SMALL, "data.frame=[64,64]", setting])
+    assert np.load("run/checkpoints/start_held_out.npz")["0_image1"].shape == (side, side, 3)
+
+
 def test_a_size_is_chosen_on_the_real_frames_and_the_plan_repeats_the_run(tmp_path, capsys):
     written(tmp_path / "noisy", panning(3, step=8, noise=30, size=(520, 650)))
     settings = ["augment.crop=64x64", "score_pairs=1", "never_worse=false", "batch_size=2"]
