@@ -16,6 +16,7 @@ from _students import METHODS, Stage, check_method
 from mdflow.config import SHIPPED, UNTRAINED
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
+from mdflow.system.memory import keep_pages
 from mdflow.system.settings import build
 from teachers import load
 
@@ -31,7 +32,8 @@ def main(words: Sequence[str] | None = None) -> None:
     arguments = parser.parse_args(words)
     name, init = arguments.network, arguments.init
     check_method(name, arguments.method)
-    stage, start = build(Stage, None, arguments.set), time.process_time()
+    stage, start = build(Stage, None, arguments.set), time.monotonic()
+    keep_pages()
     torch.manual_seed(stage.seed)
     cv2.setNumThreads(torch.get_num_threads())
     network = create(name).eval() if init == UNTRAINED else load(name, None if init == SHIPPED else init)
@@ -42,7 +44,7 @@ def main(words: Sequence[str] | None = None) -> None:
         torch.set_flush_denormal(False)
     arguments.out.parent.mkdir(parents=True, exist_ok=True)
     save_network(arguments.out, network)
-    print(f"Wrote {arguments.out} after {(time.process_time() - start) / 60:.1f} minutes.", flush=True)
+    print(f"Wrote {arguments.out} after {(time.monotonic() - start) / 60:.1f} minutes.", flush=True)
 
 
 if __name__ == "__main__":

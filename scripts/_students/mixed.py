@@ -22,8 +22,8 @@ from mdflow.training.devices import to_device
 from mdflow.training.pseudo_labels._offline import masked
 
 CPU = torch.device("cpu")
-SYNTHETIC = 0.35  # share of the batches
-PLAIN = 0.4  # share of the video's samples that are not augmented
+SYNTHETIC = 0.4  # share of the batches
+PLAIN = 0.25  # share of the video's samples that are not augmented
 GAPS = 1, 1, 2, 3, 5  # frames between the two of a pair
 REUSE = 4  # samples for each pair that is labelled
 
@@ -48,10 +48,10 @@ def video_samples(stage: Stage) -> Iterator[Batch]:
     rng, views = np.random.default_rng([stage.seed, 1]), HardViews(_Pairs(), stage.size, stage.seed, asymmetric=0.1)
     source, kept = labelled_pairs(stage, rng), deque[Sample](maxlen=stage.pairs)
     for number in itertools.count():
-        if is_new := number < len(stage.videos) or number % REUSE == 0:
+        if number < len(stage.videos) or number % REUSE == 0:
             kept.append(next(source))
-        pair = kept[-1 if is_new else int(rng.integers(len(kept)))]
-        views.dataset = _Pairs([pair])
+            views.dataset = _Pairs(kept)
+        pair = kept[int(rng.integers(len(kept)))]
         yield plain_crop(pair, stage.size, rng) if rng.random() < PLAIN else views[number]
 
 

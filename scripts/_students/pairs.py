@@ -30,6 +30,7 @@ def samples(stage: Stage, synthetic: float) -> Iterator[Sample]:
     views = HardViews(_Pairs([at_rest(Sample("", one, one)) for one in frames]), stage.size, stage.seed)
     scenes = Synthetic(10**6, stage.size, stage.motion, stage.seed, camera=0.6, hard=0.3)
     scenes.textures, scenes.texture_count = stage.textures, stage.texture_count
+    scenes.filmed, scenes.featureless = stage.filmed, stage.featureless
     made: list[Sample] = []
     for number in itertools.count():
         if rng.random() >= synthetic:

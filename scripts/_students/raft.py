@@ -4,6 +4,7 @@ What fits is copied, and the rest is found layer by layer, by least squares. The
 inner maps (Romero et al., FitNets, ICLR 2015) and flow, and last as a whole, on synthetic scenes and on video.
 """
 
+from functools import partial
 from typing import Any
 
 import torch
@@ -18,6 +19,8 @@ from _students.raft_encoders import measure_statistics, solve_blocks
 from _students.raft_update import HIDDEN, WIDE, solve_grus, solve_motion
 from mdflow.data.batches import Batch
 from mdflow.networks.raft import FACTOR, Refinement
+from mdflow.system import ranks
+from mdflow.system._local_ranks import run_on
 from teachers import load
 
 CONTEXT = [*range(HIDDEN), *range(WIDE, WIDE + 64)]  # where the small context encoder's outputs lie
@@ -109,7 +112,14 @@ def update_losses(network: Any, small: Any, batch: Batch) -> Losses:
 
 def train_whole(network: Any, stage: Stage) -> None:
     """All weights, with BatchNorm's statistics fixed."""
-    source = mixed_batches(stage)
+    run_on(stage.processes, partial(train_as_rank, network, stage))
+
+
+def train_as_rank(network: Any, stage: Stage) -> None:
+    """All ranks skip as many iterations, so that none waits; each has pairs of its own."""
+    torch.manual_seed(stage.seed)
+    torch.set_flush_denormal(True)
+    source = mixed_batches(stage.model_copy(update={"seed": stage.seed * ranks.count() + ranks.number()}))
     descend(lambda: whole_losses(network, next(source)), [soap(network)], stage)
 
 

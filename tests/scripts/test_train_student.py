@@ -56,6 +56,14 @@ def test_the_whole_raft_learns_from_video_and_keeps_its_statistics(make, monkeyp
 
 
 @pytest.mark.slow
+def test_two_processes_move_every_layer_though_each_optimises_only_half(make):
+    network = make("raft", stages={"raft": {"method": "train_whole", "network.init": "shipped", "processes": 2}})
+    start = load("raft").state_dict()
+    assert not [key for key, one in network.named_parameters() if one.dim() > 1 and torch.equal(one, start[key])]
+    assert error_of(network) < MOTION / 10
+
+
+@pytest.mark.slow
 def test_lightflow_starts_near_zero_flow_and_is_trained_on_the_flow_that_it_gives(make):
     from _students.lightflow import partial_flow
 
