@@ -41,10 +41,14 @@ def predictors(row: str, run: Path | None) -> Iterator[tuple[str, Predictor]]:
 
 def trained(row: str, camera: Path, seed: int, minutes: float, out: Path) -> Path:
     """The folder of a finished run."""
-    run = out / f"{row}_{camera.name}_seed{seed}"
+    words = [*ROWS[row].split(), camera / "clips", "--minutes", minutes, "--seed", seed]
+    return _finish(words, out / f"{row}_{camera.name}_seed{seed}")
+
+
+def _finish(words: Sequence[object], run: Path) -> Path:
+    """Run or resume a command of mdflow into a folder, unless its report is there; that folder."""
     if not (run / "report.html").exists():
-        words = [*ROWS[row].split(), camera / "clips", "--minutes", minutes, "--seed", seed, "-o", run, "--resume"]
-        subprocess.run([sys.executable, "-m", "mdflow", *map(str, words)], check=True)
+        subprocess.run([sys.executable, "-m", "mdflow", *map(str, words), "-o", str(run), "--resume"], check=True)
     return run
 
 

@@ -1,0 +1,100 @@
+"""The true EPE of both networks over the time of one distillation.
+
+    python -m benchmarks.long_run CAMERA -o OUT [--minutes 60] [--rounds 2] [--seed 0]
+
+A camera as for benchmarks.cameras. The run's checkpoints are copied on the way, and measured after its end, so that it
+has the machine to itself. Writes OUT/run and OUT/errors.png. A stopped run goes on; a finished one is only measured.
+"""
+
+import argparse
+from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor, wait
+from contextlib import suppress
+from pathlib import Path
+
+from matplotlib.figure import Figure
+
+from benchmarks.cameras import ROWS, _finish
+from benchmarks.shares import error, from_frames, pairs_at
+from mdflow import Predictor
+from mdflow.evaluation._validation import digest_of
+from mdflow.networks.checkpoint import load_network
+from mdflow.networks.network import FlowNetwork
+from mdflow.reports.tables import text_table
+from mdflow.system.storage import write_whole
+from mdflow.training.runs._resuming import CLOCK, read_note
+from mdflow.training.runs.folder import read_checkpoint
+
+COPIES = 24  # in the whole run
+NAMES = {"teacher": "FastFlowNet", "student": "RAFT"}
+
+
+def copy_checkpoint(out: Path) -> None:
+    """That of the turn at hand, if one is at hand, under the name STAGE-SECONDS."""
+    clock = read_note(out / "run" / CLOCK)
+    for stage in clock.get("starts", {}).keys() - clock.get("done", {}).keys():
+        (out / "copies").mkdir(exist_ok=True)
+        with suppress(FileNotFoundError):  # the run is replacing it
+            content = (out / "run" / "checkpoints" / f"last_{stage}").read_bytes()
+            write_whole(out / "copies" / f"{stage}-{clock['seconds']:08.0f}", content)
+
+
+def over_time(out: Path, role: str) -> Iterator[tuple[float, FlowNetwork]]:
+    """The seconds and the network, at the size of its result: its start, the copies, and what each turn kept."""
+    folder, clock = out / "run" / "checkpoints", read_note(out / "run" / CLOCK)
+    network = load_network(out / "run" / f"{role}.safetensors")
+    network.load_state_dict(load_network(folder / f"start_{role}.safetensors").state_dict())
+    yield 0, network
+    for stage in (one for one in clock["done"] if one.endswith(role)):
+        yield clock["starts"][stage], network
+        for file in sorted(out.glob(f"copies/{stage}-????????")):
+            if state := read_checkpoint(file):
+                network.load_state_dict(state["average"])
+                yield int(file.name.rpartition("-")[2]), network
+        network = load_network(folder / f"kept_{stage}.safetensors")
+        yield clock["ends"][stage], network
+    if not list(clock["done"])[-1].endswith(role):
+        yield max(clock["ends"].values()), network
+
+
+def draw(curves: Mapping[str, Sequence[tuple[float, float]]], file: Path) -> None:
+    """A line of (minutes, EPE) for each name."""
+    figure = Figure(figsize=(7, 3.2), layout="constrained")
+    axes = figure.subplots()
+    for name, points in curves.items():
+        axes.plot(*zip(*points, strict=True), marker=".", label=name)
+    axes.set(xlabel="minutes", ylabel="true EPE in pixels", xlim=0, ylim=0)
+    axes.grid(alpha=0.3)
+    axes.legend()
+    figure.savefig(file)
+
+
+def main(words: Sequence[str] | None = None) -> None:
+    """Train, print the table and draw it."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("camera", type=Path, metavar="CAMERA")
+    parser.add_argument("-o", "--out", type=Path, required=True)
+    parser.add_argument("--minutes", type=float, default=60)
+    parser.add_argument("--rounds", type=int, default=2)
+    parser.add_argument("--seed", type=int, default=0)
+    arguments = parser.parse_args(words)
+    out, pairs = arguments.out, pairs_at(str(arguments.camera / "test"))
+    flags = [f"--{name}={getattr(arguments, name)}" for name in ("minutes", "rounds", "seed")]
+    with ThreadPoolExecutor(1) as pool:
+        run = pool.submit(_finish, [*ROWS["raft"].split(), arguments.camera / "clips", *flags], out / "run")
+        while wait([run], 60 * arguments.minutes / COPIES).not_done:
+            copy_checkpoint(out)
+        run.result()
+    errors, curves = dict[bytes, float](), {name: list[tuple[float, float]]() for name in NAMES.values()}
+    for role, name in NAMES.items():
+        for seconds, network in over_time(out, role):
+            if (digest := digest_of(network)) not in errors:
+                errors[digest] = error(from_frames(Predictor(network)), pairs)
+            curves[name].append((seconds / 60, errors[digest]))
+    draw(curves, out / "errors.png")
+    lines = [[name, f"{minutes:.1f}", f"{epe:.3f}"] for name, points in curves.items() for minutes, epe in points]
+    print(text_table(["network", "minutes", "EPE"], lines))
+
+
+if __name__ == "__main__":
+    main()
