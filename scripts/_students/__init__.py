@@ -21,8 +21,9 @@ class Stage(Settings):
     minutes: of processor time, for a training. pairs: how many a least-squares fit sees, or how many synthetic scenes
     a training keeps. size: (height, width). motion: the range of typical displacements in pixels. level: the last
     pyramid level that runs. decay: the last share of the minutes, in which the rate falls to zero. videos: those that
-    get pseudo-labels. filmed, featureless: shares of the synthetic scenes, as in `Synthetic`.
-    For train_whole, processes: so many share the minutes, each with a batch of its own.
+    get pseudo-labels. hard, regular, filmed, featureless: shares of the synthetic scenes, as in `Synthetic`; vignetted:
+    of those with dark corners.
+    For train_whole, synthetic: the share of the batches; processes: so many share the minutes, each with its own batch.
     For LightFlow, noise: the share of textures that are smooth noise; fixed_statistics: of its BatchNorms.
     """
 
@@ -37,8 +38,12 @@ class Stage(Settings):
     size: tuple[int, int] = (256, 320)
     motion: tuple[float, float] = (2, 64)
     texture_count: int = Field(default=128, gt=0)
+    hard: float = Field(default=0.3, ge=0, le=1)
+    regular: float = Field(default=0, ge=0, le=1)
     filmed: float = Field(default=0, ge=0, le=1)
     featureless: float = Field(default=0, ge=0, le=1)
+    vignetted: float = Field(default=0, ge=0, le=1)
+    synthetic: float = Field(default=0.4, ge=0, le=1)
     processes: int = Field(default=1, gt=0)
     level: int = Field(default=2, ge=2, le=6)
     noise: float = 0

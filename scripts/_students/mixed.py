@@ -22,7 +22,6 @@ from mdflow.training.devices import to_device
 from mdflow.training.pseudo_labels._offline import masked
 
 CPU = torch.device("cpu")
-SYNTHETIC = 0.4  # share of the batches
 PLAIN = 0.25  # share of the video's samples that are not augmented
 GAPS = 1, 1, 2, 3, 5  # frames between the two of a pair
 REUSE = 4  # samples for each pair that is labelled
@@ -60,7 +59,7 @@ def mixed_batches(stage: Stage) -> Iterator[Batch]:
     rng = np.random.default_rng([stage.seed, 2])
     scenes, video = batches(stage, stage.batch_size, synthetic=1), video_samples(stage)
     while True:
-        if rng.random() < SYNTHETIC:
+        if rng.random() < stage.synthetic:
             yield next(scenes)
         else:
             yield to_device(default_collate(list(itertools.islice(video, stage.batch_size))), CPU)

@@ -2,6 +2,7 @@
 
 import itertools
 from collections.abc import Iterator
+from dataclasses import replace
 
 import cv2
 import numpy as np
@@ -10,6 +11,7 @@ import torch
 from _students import Stage
 from mdflow.data.augment._hard_views import HardViews
 from mdflow.data.augment.camera_motion import at_rest
+from mdflow.data.augment.distractors import vignetted
 from mdflow.data.batches import Batch, either_way
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import read_image
@@ -28,16 +30,19 @@ def samples(stage: Stage, synthetic: float) -> Iterator[Sample]:
         scale = min(1, rng.uniform(1.2, 2.2) * stage.size[0] / len(image))
         frames.append(cv2.resize(image, None, fx=scale, fy=scale, interpolation=cv2.INTER_AREA))
     views = HardViews(_Pairs([at_rest(Sample("", one, one)) for one in frames]), stage.size, stage.seed)
-    scenes = Synthetic(10**6, stage.size, stage.motion, stage.seed, camera=0.6, hard=0.3)
-    scenes.textures, scenes.texture_count = stage.textures, stage.texture_count
-    scenes.filmed, scenes.featureless = stage.filmed, stage.featureless
+    looks = stage.model_dump(include={"textures", "texture_count", "hard", "regular", "filmed", "featureless"})
+    scenes = Synthetic(10**6, stage.size, stage.motion, stage.seed, camera=0.6, **looks)
     made: list[Sample] = []
     for number in itertools.count():
         if rng.random() >= synthetic:
             yield views.sample(number)
         elif len(made) < stage.pairs or rng.random() < 1 / REUSE:
-            made = [scenes[number], *made[: stage.pairs]]
-            yield made[0]
+            scene = scenes[number]
+            if stage.vignetted and rng.random() < stage.vignetted:
+                image1, image2 = vignetted([scene.image1, scene.image2], rng)
+                scene = replace(scene, image1=image1, image2=image2)
+            made = [scene, *made[: stage.pairs]]
+            yield scene
         else:
             yield either_way(made[rng.integers(len(made))], rng)
 

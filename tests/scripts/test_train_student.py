@@ -47,9 +47,8 @@ def test_a_grown_network_sees_motion_after_a_few_pairs(name, make):
 
 
 @pytest.mark.slow
-def test_the_whole_raft_learns_from_video_and_keeps_its_statistics(make, monkeypatch):
-    monkeypatch.setattr("_students.mixed.SYNTHETIC", 0)
-    network = make("raft", stages={"raft": {"method": "train_whole", "network.init": "shipped"}})
+def test_the_whole_raft_learns_from_video_and_keeps_its_statistics(make):
+    network = make("raft", "synthetic=0", stages={"raft": {"method": "train_whole", "network.init": "shipped"}})
     changed = [key for key, one in load("raft").state_dict().items() if not torch.equal(one, network.state_dict()[key])]
     assert {key.partition(".")[0] for key in changed} == {"features", "context", "update", "upsampling"}
     assert not [key for key in changed if "running" in key] and error_of(network) < MOTION / 10
