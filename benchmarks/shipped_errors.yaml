@@ -148,20 +148,20 @@ pwcnet:
     teachers/weights/pwcnet.safetensors: 812b031153b9cca92a97cd0b7ad1119741584a069305b010505df5880da5b63b
 raft:
   epe:
-    chairs: 2.794
-    eth3d: 0.9484
-    kitti2015: 3.6121
-    kitti_stereo: 1.6445
-    middlebury: 0.4745
-    middlebury2014: 5.7225
-    oxford: 14.4508
-    piv: 0.8363
-    room_test: 0.6162
-    sintel_alley_1: 0.3237
-    sintel_clean: 5.5266
-    sintel_final: 20.1222
+    chairs: 2.3206
+    eth3d: 1.0795
+    kitti2015: 3.5318
+    kitti_stereo: 1.5732
+    middlebury: 0.3991
+    middlebury2014: 5.306
+    oxford: 10.4332
+    piv: 0.7716
+    room_test: 0.5543
+    sintel_alley_1: 0.2642
+    sintel_clean: 4.9893
+    sintel_final: 20.7616
   sha256:
-    teachers/weights/raft.safetensors: e053ddf2e98efc759792d965a0bfb9d7947034c72300e7f35eadeb68bf6192f2
+    teachers/weights/raft.safetensors: fe2210d502561fc86dcd4acb32d913ea553ea15a85bfebb416dd0940b35004fc
 raft_small:
   epe:
     chairs: 1.95
