@@ -4,6 +4,7 @@ from pathlib import Path
 
 from pydantic import Field
 
+from mdflow.config import Share
 from mdflow.errors import InputError
 from mdflow.system.settings import Settings
 
@@ -38,12 +39,12 @@ class Stage(Settings):
     size: tuple[int, int] = (256, 320)
     motion: tuple[float, float] = (2, 64)
     texture_count: int = Field(default=128, gt=0)
-    hard: float = Field(default=0.3, ge=0, le=1)
-    regular: float = Field(default=0, ge=0, le=1)
-    filmed: float = Field(default=0, ge=0, le=1)
-    featureless: float = Field(default=0, ge=0, le=1)
-    vignetted: float = Field(default=0, ge=0, le=1)
-    synthetic: float = Field(default=0.4, ge=0, le=1)
+    hard: Share = 0.3
+    regular: Share = 0
+    filmed: Share = 0
+    featureless: Share = 0
+    vignetted: Share = 0
+    synthetic: Share = 0.4
     processes: int = Field(default=1, gt=0)
     level: int = Field(default=2, ge=2, le=6)
     noise: float = 0
