@@ -2,8 +2,8 @@
 
     python -m benchmarks.parts CAMERA --init FILE -o OUT [--rows ROW...] [--seeds 0 1 2] [--steps 400]
 
-A camera as for benchmarks.cameras. All rows keep the size of FILE, and none is rolled back. A stopped run goes on, and
-a finished one is only measured.
+A camera as for benchmarks.cameras. All rows keep the size of FILE and take two crops a step, and none is rolled back.
+A stopped run goes on, and a finished one is only measured.
 """
 
 import argparse
@@ -21,11 +21,12 @@ from teachers import load
 
 DISTILL = (
     "distill --teacher fastflownet --student raft --set teacher_steps={steps} --set never_worse=false "
+    "--set teacher_turn.batch_size=2 "
     "--set teacher_turn.size.shrink={shrink} --set teacher_turn.size.fine_iterations={fine_iterations}"
 )
 MUTUAL = f"{DISTILL} --set student_steps={{student_steps}}"
 ROWS = {
-    "pretraining": "pretrain --network fastflownet --recipe scratch --steps {steps} "
+    "pretraining": "pretrain --network fastflownet --recipe scratch --steps {steps} --set batch_size=2 "
     "--set network.options.shrink={shrink} --set network.options.fine_iterations={fine_iterations}",
     "distillation": MUTUAL,
     "no_mask": f"{MUTUAL} --set confidence.occlusion=false --set confidence.quantile=null",
@@ -34,7 +35,7 @@ ROWS = {
 STEPS_A_STUDENT_STEP = 25  # about as in a run by the clock
 
 
-def command_of(row: str, init: Path, steps: int) -> list[str]:
+def _command_of(row: str, init: Path, steps: int) -> list[str]:
     """Its words, without data, seed and folder."""
     lengths = {"steps": steps, "student_steps": max(steps // STEPS_A_STUDENT_STEP, 1)}
     return [*ROWS[row].format(**lengths, **size_of(load("fastflownet", init))).split(), "--init", str(init)]
@@ -52,7 +53,7 @@ def main(words: Sequence[str] | None = None) -> None:
     arguments = parser.parse_args(words)
     pairs, files = pairs_at(str(arguments.camera / "test")), {"start": [arguments.init]}
     for row in arguments.rows:
-        command = [*command_of(row, arguments.init, arguments.steps), "--data", arguments.camera / "clips"]
+        command = [*_command_of(row, arguments.init, arguments.steps), "--data", arguments.camera / "clips"]
         runs = [_finish([*command, "--seed", seed], arguments.out / f"{row}_seed{seed}") for seed in arguments.seeds]
         files[row] = [run / ("network.safetensors" if row == "pretraining" else "teacher.safetensors") for run in runs]
     lines = []
