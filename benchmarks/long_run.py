@@ -21,6 +21,9 @@ from benchmarks.cameras import ROWS, _finish
 from benchmarks.shares import error, from_frames, pairs_at
 from mdflow import Predictor
 from mdflow.commands.evaluate import FITS_OF_SETS
+from mdflow.data.augment._label_samples import labelling_shrink
+from mdflow.data.sample import Sample
+from mdflow.evaluation._label_quality import FITS
 from mdflow.evaluation._validation import digest_of
 from mdflow.networks._sizes import as_flags, at_size, size_of
 from mdflow.networks.checkpoint import load_network
@@ -62,6 +65,16 @@ def _over_time(out: Path, role: str) -> Iterator[tuple[float, FlowNetwork]]:
         yield clock["ends"][stage], network
     if not list(clock["done"])[-1].endswith(role):
         yield max(clock["ends"].values()), network
+
+
+def _curve(out: Path, role: str, pairs: Sequence[Sample], fit: str = "pad") -> list[tuple[float, float]]:
+    """The minutes and the EPE; the same weights are measured once."""
+    errors, points = dict[bytes, float](), []
+    for seconds, network in _over_time(out, role):
+        if (digest := digest_of(network)) not in errors:
+            errors[digest] = error(from_frames(Predictor(network, fit)), pairs)
+        points.append((seconds / 60, errors[digest]))
+    return points
 
 
 def _before_and_after(run: Path) -> dict[str, FlowNetwork]:
@@ -116,12 +129,9 @@ def main(words: Sequence[str] | None = None) -> None:
         while wait([run], 60 * arguments.minutes / COPIES).not_done:
             _copy_checkpoint(out)
         run.result()
-    errors, curves = dict[bytes, float](), {name: list[tuple[float, float]]() for name in NAMES.values()}
-    for role, name in NAMES.items():
-        for seconds, network in _over_time(out, role):
-            if (digest := digest_of(network)) not in errors:
-                errors[digest] = error(from_frames(Predictor(network)), pairs)
-            curves[name].append((seconds / 60, errors[digest]))
+    curves = {name: _curve(out, role, pairs) for role, name in NAMES.items()}
+    if (fit := FITS[labelling_shrink(pairs[0].image1)]) != "pad":  # at which it learns and labels
+        curves[f"{NAMES['student']}, --fit {fit}"] = _curve(out, "student", pairs, fit)
     _draw(curves, out / "errors.png")
     lines = [[name, f"{minutes:.1f}", f"{epe:.3f}"] for name, points in curves.items() for minutes, epe in points]
     print(text_table(["network", "minutes", "EPE"], lines), flush=True)
