@@ -1,4 +1,4 @@
-"""One stage of the recipes of RAFT, PWC-Net and LightFlow in configs/shipped/, which make_weights.py runs.
+"""One stage of the recipes of RAFT, PWC-Net, LightFlow and the head in configs/shipped/, which make_weights.py runs.
 
 python scripts/train_student.py NETWORK METHOD [--init FILE] -o FILE --set textures=FOLDER [--set KEY=VALUE ...]
 """
@@ -12,9 +12,11 @@ from pathlib import Path
 import cv2
 import torch
 from _students import METHODS, Stage, check_method
+from safetensors.torch import save_file
 
 from mdflow.config import SHIPPED, UNTRAINED
 from mdflow.networks import create
+from mdflow.networks._head import Head
 from mdflow.networks.checkpoint import save_network
 from mdflow.system.memory import keep_pages
 from mdflow.system.settings import build
@@ -36,14 +38,17 @@ def main(words: Sequence[str] | None = None) -> None:
     keep_pages()
     torch.manual_seed(stage.seed)
     cv2.setNumThreads(torch.get_num_threads())
-    network = create(name).eval() if init == UNTRAINED else load(name, None if init == SHIPPED else init)
+    network = Head() if name == "head" else create(name).eval() if init == UNTRAINED else load(name, init)
     torch.set_flush_denormal(True)  # the gradients of closed gates would slow every step
     try:
         getattr(importlib.import_module(f"_students.{name}"), arguments.method)(network, stage)
     finally:
         torch.set_flush_denormal(False)
     arguments.out.parent.mkdir(parents=True, exist_ok=True)
-    save_network(arguments.out, network)
+    if isinstance(network, Head):
+        save_file(network.state_dict(), arguments.out)
+    else:
+        save_network(arguments.out, network)
     print(f"Wrote {arguments.out} after {(time.monotonic() - start) / 60:.1f} minutes.", flush=True)
 
 

@@ -47,7 +47,7 @@ RELEASES: dict[str, Release] = {
 }
 KNOWN = [*dict.fromkeys([*NETWORKS, *RELEASES])]
 WEIGHTS = Path(__file__).parent / "weights"
-_HARMLESS = "iterations", "fine_training", "correlation", "uncertainty", "border"  # how such options end
+_HARMLESS = "iterations", "fine_training", "correlation", "uncertainty", "border", "head"  # how such options end
 _PUBLISHERS = {"torchvision": _torchvision, "ptlflow": _ptlflow}
 
 

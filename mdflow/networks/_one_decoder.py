@@ -54,6 +54,8 @@ def copies(network: nn.Module) -> Iterator[tuple[Tensor, Tensor]]:
     weights = dict(network.named_parameters())
     for name, weight in weights.items():
         module, _, part = name.partition(".")
+        if not module[-1].isdigit():  # the refinement head
+            continue
         kind, level = module[:-1], int(module[-1])
         source = {"decoder": HEAD if part.startswith("conv7") else FINEST, "rconv": min(level, 3)}.get(kind, level)
         if source != level:

@@ -1,20 +1,24 @@
 """A network in one .safetensors file: its weights and their checksum, its name and all options of its constructor."""
 
+import base64
 import hashlib
 import json
 import re
+from contextlib import suppress
 from pathlib import Path
 from typing import cast
 
 import numpy as np
 import torch
 from safetensors import SafetensorError, safe_open
-from safetensors.torch import save
+from safetensors.torch import load, save
 from torch import Tensor
 
 from mdflow.errors import InputError
 from mdflow.networks import create
+from mdflow.networks._head import HEAD
 from mdflow.networks._own import OWN, holder_of_weights, is_code, refuse_own
+from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import NOTE, FlowNetwork
 from mdflow.networks.quantized import quantized_like
 from mdflow.networks.unnamed import all_options
@@ -30,8 +34,26 @@ def save_network(path: Path, network: FlowNetwork, half: bool = False) -> None:
     `half` stores the weights in half precision, as shipped ones are; they load as float32 all the same.
     """
     state = _tensors_of(network, half)
-    training = _FINE_TUNED if getattr(network, "_fine_tuned", False) else {}
-    write_whole(path, save(state, metadata=network.description() | training | {"sha256": digest(state)}))
+    metadata = network.description() | (_FINE_TUNED if getattr(network, "_fine_tuned", False) else {})
+    # A head lies in the metadata, so that the file's tensors are those of the published architecture.
+    if head := {key: state.pop(key) for key in _head_keys(network, state)}:
+        metadata |= {"head": base64.b64encode(save(head)).decode(), "head_sha256": digest(head)}
+    write_whole(path, save(state, metadata=metadata | {"sha256": digest(state)}))
+
+
+def _head_keys(network: FlowNetwork, state: dict[str, Tensor]) -> list[str]:
+    """The keys of a FastFlowNet's refinement head."""
+    return [key for key in state if key.startswith(f"{HEAD}.")] if isinstance(network, FastFlowNet) else []
+
+
+def _head_in(metadata: dict[str, str], path: Path) -> dict[str, Tensor]:
+    """The weights of the refinement head in a file's metadata, if it has one."""
+    if "head" not in metadata:
+        return {}
+    with suppress(ValueError, SafetensorError):
+        if digest(head := load(base64.b64decode(metadata["head"]))) == metadata.get("head_sha256"):
+            return head
+    raise InputError(f"The weights '{path}' are damaged: their head does not fit its checksum; get the file again.")
 
 
 def _tensors_of(network: FlowNetwork, half: bool = False) -> dict[str, Tensor]:
@@ -109,7 +131,7 @@ def read_network(path: Path) -> tuple[str, dict[str, object], dict[str, Tensor]]
         raise InputError(f"'{path}' does not say which network it holds; expected a file written by mdflow.")
     if description.get("sha256", known := digest(state)) != known:  # files of earlier versions have none
         raise InputError(f"The weights '{path}' are damaged: they do not fit their checksum; get the file again.")
-    return *read_description(description, path), state
+    return *read_description(description, path), state | _head_in(description, path)
 
 
 def read_description(description: dict[str, str], path: Path) -> tuple[str, dict[str, object]]:
@@ -155,6 +177,9 @@ def load_weights(network: FlowNetwork, state: dict[str, Tensor], path: Path) -> 
     state, refiners = _without_refiners(state)
     quantized_like(cast(FlowNetwork, holder), state)
     expected = holder.state_dict(keep_vars=True)
+    given, own = _head_keys(network, state), _head_keys(network, expected)
+    if not (given and own):  # the option `head` was changed: a new head keeps the shipped weights
+        state = {key: state[key] for key in state if key not in given} | {key: expected[key] for key in own}
     state = _completed(state, expected)
     problems = {
         "missing": [key for key in expected if key not in state],

@@ -3,13 +3,14 @@
 import math
 from collections.abc import Iterator
 from itertools import islice
-from typing import ClassVar
+from typing import Any, ClassVar
 
 import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
 from mdflow.errors import InputError
+from mdflow.networks._head import HEAD, shipped_head, trend_of
 from mdflow.networks._pooling import on_grid, pooled
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import (
@@ -81,7 +82,9 @@ class FastFlowNet(FlowNetwork):
     RGB minus one mean of the pair, as in MDFlow; "bgr" is BGR minus each channel's, as in FastFlowNet's own repository.
     `shrink`: in evaluation it looks at frames of 1/shrink of the size, and fine iterations at twice that, which are
     then real pixels. `border`: "constant" upsamples flows by the published transposed convolutions, whose zero padding
-    takes a quarter off each border cell; "replicate" interpolates.
+    takes a quarter off each border cell; "replicate" interpolates. `head`: in evaluation a refinement head goes on from
+    the last flow, on the frames at their own size (mdflow.networks._head). It has shipped weights until others are
+    loaded, and a FastFlowNet without a head passes over a head's weights.
     """
 
     stride = 64
@@ -89,7 +92,7 @@ class FastFlowNet(FlowNetwork):
     windowed = True
     _strides: ClassVar[dict[int, int]] = {1: 64, 2: 32, 4: 64}  # so the coarse levels of shrunk frames may be odd
     activate_costs, preprocessing = True, "centred"  # of a module that was pickled before it had these options
-    shrink, border = 1, "constant"
+    shrink, border, head = 1, "constant", False
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {
         "coarse": tuple(f"{part}{level}" for part in ("decoder", "rconv", "up") for level in (4, 5, 6)),
         "features": ("pconv", "decoder3", "rconv3", "up3"),
@@ -107,6 +110,7 @@ class FastFlowNet(FlowNetwork):
         preprocessing: str = "centred",
         shrink: int = 1,
         border: str = "constant",
+        head: bool = False,
     ) -> None:
         super().__init__()
         check_choice("border", border, BORDERS)
@@ -145,12 +149,32 @@ class FastFlowNet(FlowNetwork):
             start_near_zero(getattr(self, f"decoder{level}").conv7)
         for level in range(3, COARSEST + 1):
             start_as_bilinear(getattr(self, f"up{level}"))
+        self._set_head(head)
+
+    def _set_head(self, wanted: bool) -> None:
+        """Add the shipped head unless there is one, or remove the head."""
+        self.head = wanted
+        self._modules = dict(self._modules)  # a shallow copy of the network shares them, and must keep its own head
+        if not wanted:
+            self._modules.pop(HEAD, None)
+        elif HEAD not in self._modules:
+            # Frozen, because training goes without the head: mdflow.training._head trains it apart.
+            self.add_module(HEAD, shipped_head().to(self.up3.weight).requires_grad_(False).train(self.training))
+
+    def _load_from_state_dict(self, state_dict: dict[str, Tensor], prefix: str, *more: Any, **named: Any) -> None:
+        """Weights with a head and weights without one fit alike; PyTorch has copied `state_dict` already."""
+        keys = [key for key in state_dict if key.startswith(f"{prefix}{HEAD}.")]
+        if self.head and not keys:
+            state_dict.update(self.get_submodule(HEAD).state_dict(prefix=f"{prefix}{HEAD}."))
+        for key in [] if self.head else keys:
+            del state_dict[key]
+        super()._load_from_state_dict(state_dict, prefix, *more, **named)
 
     def encode(self, image1: Tensor, image2: Tensor) -> tuple[Features, Features]:
         """Feature maps of levels 2 to 6.
 
         For coarse passes those of the smaller images too, the smallest last, and for fine iterations behind them all
-        level 2 of the enlarged images.
+        level 2 of the enlarged images. For the head, last of all the images themselves.
         """
         images, real = torch.cat(self._centred(image1, image2)), {}
         for size in (size for size in (4, 2) if size <= self._shrunk_by()):
@@ -165,7 +189,11 @@ class FastFlowNet(FlowNetwork):
                 self.finest_features, scaled_frames(real.get(nearest, images), [size // nearest], self.stride)
             )
         halves = [level.chunk(2) for level in levels]
+        halves += [(image1, image2)] * self._runs_head()
         return [half[0] for half in halves], [half[1] for half in halves]
+
+    def _runs_head(self) -> bool:
+        return self.head and not self.training
 
     def _shrunk_by(self) -> int:
         return 1 if self.training else self.shrink
@@ -218,7 +246,8 @@ class FastFlowNet(FlowNetwork):
     def estimate(self, features1: Features, features2: Features) -> list[Tensor]:
         """Flows at 1/64, 1/32, 1/16, 1/8, 1/4, of fine iterations at 1/2, of finest at 1/1, and full resolution.
 
-        Before them those of the coarse passes, from 1/64 to 1/4 of the smaller frames.
+        Before them those of the coarse passes, from 1/64 to 1/4 of the smaller frames. The head's flow at 1/2 takes no
+        place of its own: the last flow is made of it.
         """
         pyramids1, enlarged1 = self.by_frame_size(features1)
         pyramids2, enlarged2 = self.by_frame_size(features2)
@@ -226,14 +255,19 @@ class FastFlowNet(FlowNetwork):
         found += [(FINEST, finer) for finer in self.refine(enlarged1, enlarged2, found[-1][1])]
         flows = [flow * (self.div_flow / 2**level) for level, flow in found]
         height, width = (side * 2**FINEST * self._shrunk_by() for side in features1[0].shape[-2:])
-        flows.append(resize_flow(flows[-1], (height, width)))
-        return flows
+        last = flows[-1]
+        if self._runs_head():
+            cell = 2**FINEST * self.shrink // max([1, *(size for size, _ in self.fine_stages()[: len(enlarged1)])])
+            last = [last, *self.get_submodule(HEAD)(features1[-1], features2[-1], last, trend_of(last, cell), cell)][-1]
+        return [*flows, resize_flow(last, (height, width))]
 
     def sketch(self, image1: Tensor, image2: Tensor) -> Tensor:
-        """The flow at 1/8, in half of the time; where fine iterations are asked for, theirs."""
+        """The flow at 1/8, in half of the time; where fine iterations are asked for, theirs. The head does not run."""
+        (pyramids1, enlarged1), (pyramids2, enlarged2) = map(self.by_frame_size, self.encode_pair(image1, image2))
         if self.fine_stages():
-            return super().sketch(image1, image2)
-        pyramids1, pyramids2 = (self.by_frame_size(features)[0] for features in self.encode_pair(image1, image2))
+            *_, (_, flow) = self.decode_passes(pyramids1, pyramids2)
+            *_, flow = flow, *self.refine(enlarged1, enlarged2, flow)
+            return resize_flow(flow * (self.div_flow / 2**FINEST), (image1.shape[-2], image1.shape[-1]))
         count = LEVELS * len(pyramids1) - (self._shrunk_by() == 1)
         *_, (level, flow) = islice(self.decode_passes(pyramids1, pyramids2), count)
         return flow * (self.div_flow / 2**level)
@@ -248,6 +282,7 @@ class FastFlowNet(FlowNetwork):
 
     def by_frame_size(self, features: Features) -> tuple[list[Features], Features]:
         """What `encode` put into one list: a pyramid for each pass, the frames' own first; maps of enlarged frames."""
+        features = features[:-1] if self._runs_head() else features
         passes = len(features) // LEVELS  # the fine stages are fewer than its levels
         pyramids = [features[LEVELS * number : LEVELS * (number + 1)] for number in range(passes)]
         return pyramids, features[LEVELS * passes :]

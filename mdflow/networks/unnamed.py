@@ -50,6 +50,7 @@ UNNAMED: dict[str, dict[str, object]] = {
         "preprocessing": "centred",
         "shrink": 1,
         "border": "constant",
+        "head": False,
     },
     "raft": RAFT,
     "raft_small": RAFT | {"size": "small", "context_norm": "none"},

@@ -1,4 +1,4 @@
-"""Short ways to trained weights of RAFT, PWC-Net and LightFlow. This file has their settings, and needs no torch."""
+"""Short ways to trained weights of RAFT, PWC-Net, LightFlow and FastFlowNet's head: their settings, without torch."""
 
 from pathlib import Path
 
@@ -13,6 +13,7 @@ METHODS = {
     "raft": ("solve_encoders", "train_features", "solve_update", "train_update", "train_whole"),
     "pwcnet": ("solve", "train_levels"),
     "lightflow": ("initialize", "train_levels"),
+    "head": ("train",),
 }
 
 

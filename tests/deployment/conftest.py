@@ -10,8 +10,8 @@ import torch
 
 # Those of our operators that TensorRT 10.15 lists as supported (onnx-tensorrt, docs/operators.md), by their types.
 FLOATS = (
-    "AveragePool|BatchNormalization|Clip|Conv|ConvTranspose|Floor|GridSample|InstanceNormalization|LeakyRelu|MatMul|"
-    "Reciprocal|Resize|Sigmoid|Softmax|Sqrt|Tanh"
+    "AveragePool|BatchNormalization|Clip|Conv|ConvTranspose|Exp|Floor|Gemm|GridSample|InstanceNormalization|LeakyRelu|"
+    "Log|MatMul|Reciprocal|Resize|Sigmoid|Softmax|Sqrt|Tanh"
 )
 INTEGERS_TOO = (
     "Abs|Add|Div|Equal|Greater|GreaterOrEqual|Less|Max|Min|Mod|Mul|Neg|Pad|Pow|Range|Reduce(L2|Max|Mean|Sum)|Relu|Sub"

@@ -25,6 +25,11 @@ def test_a_shrunk_fastflownet_with_odd_levels_gives_its_flow_in_every_runtime(ch
     check_runtimes(network, to_onnx(network, (150, 190)), (150, 190))
 
 
+def test_fastflownet_with_its_head_gives_its_flow_in_every_runtime(check_runtimes):
+    network = load("fastflownet", shrink=2, fine_iterations=0, head=True)
+    check_runtimes(network, to_onnx(network, (150, 190)), (150, 190))
+
+
 def test_ladderflow_gives_its_flow_in_every_runtime(check_runtimes, ladderflow_to_export):
     check_runtimes(ladderflow_to_export, to_onnx(ladderflow_to_export, (72, 104)), (72, 104))
 
@@ -58,10 +63,10 @@ def test_a_trace_of_large_frames_has_the_coarse_pass():
 
 
 @pytest.mark.filterwarnings("ignore::torch.jit.TracerWarning")
-@pytest.mark.parametrize("fine_iterations", [0, 1])
-def test_a_traced_fastflownet_names_no_device(fine_iterations):
+@pytest.mark.parametrize("options", [{"fine_iterations": 0}, {"fine_iterations": 1}, {"shrink": 2, "head": True}])
+def test_a_traced_fastflownet_names_no_device(options):
     torch.manual_seed(0)
-    network, pair = load("fastflownet", fine_iterations=fine_iterations), tuple(torch.rand(2, 1, 3, 64, 128))
+    network, pair = load("fastflownet", **options), tuple(torch.rand(2, 1, 3, 64, 128))
     traced = torch.jit.trace(network, pair, strict=False, check_trace=False)
     assert "Device = prim::Constant" not in str(traced.inlined_graph)
     assert torch.allclose(traced(*pair)[-1], network(*pair)[-1], atol=1e-3)

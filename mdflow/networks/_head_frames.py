@@ -1,0 +1,87 @@
+"""The frames of FastFlowNet's head at each size that its steps need: as tensors, or as the core's kernel reads them.
+
+Both forms hold the same bytes: each halving blurs, rounds, averages 2×2 pixels and rounds again, as OpenCV does.
+"""
+
+import cv2
+import numpy as np
+import torch
+import torch.nn.functional as F
+from torch import Tensor
+
+from mdflow.kernels import _core
+from mdflow.kernels.settling import Overlay, rimmed
+from mdflow.ops._evidence import evidence_of
+from mdflow.ops.geometry import _is_recorded
+
+GRAY = 9798 / 2**15, 19235 / 2**15, 3735 / 2**15  # OpenCV's shares of red, green and blue
+NO_CAMERA = np.zeros((3, 2), np.float32)  # the kernel reads the trend in place of a camera's motion
+
+
+def frames_for(image1: Tensor, image2: Tensor) -> "TensorFrames | KernelFrames":
+    """Two batches (B,3,H,W) in [0,1], in the form for the kernel wherever that can run."""
+    is_plain = type(image1) is Tensor and not (_is_recorded() or torch.compiler.is_compiling())
+    has_kernel = is_plain and image1.is_cpu and image1.dtype == torch.float32 and _core.available()
+    return (KernelFrames if has_kernel else TensorFrames)(image1, image2)
+
+
+class TensorFrames:
+    """For GPUs, exported files and machines without a compiler."""
+
+    def __init__(self, image1: Tensor, image2: Tensor) -> None:
+        self.pairs = {1: rounded(255 * torch.cat([image1, image2]).detach().contiguous()).clamp(0, 255)}
+
+    def at(self, cell: int) -> Tensor:
+        """Both batches (2B,3,h,w) on cells of so many pixels a side."""
+        if cell not in self.pairs:
+            image = F.pad(self.at(cell // 2), (1, 1, 1, 1), mode="replicate")
+            blurred = rounded(F.avg_pool2d(F.avg_pool2d(image, 2, 1), 2, 1))
+            self.pairs[cell] = rounded(F.avg_pool2d(blurred, 2))
+        return self.pairs[cell]
+
+    def evidence(self, cell: int, flow: Tensor, trend: Tensor) -> Tensor:
+        """What a step on such cells sees, (42,B,h,w)."""
+        red, green, blue = self.at(cell // 2).unbind(1)
+        grays = rounded(GRAY[0] * red + GRAY[1] * green + GRAY[2] * blue)
+        return evidence_of(
+            self.at(cell).unflatten(0, (2, -1)), grays.unflatten(0, (2, -1)), flow.detach(), trend.detach()
+        )
+
+
+class KernelFrames:
+    """For a CPU with the core."""
+
+    def __init__(self, image1: Tensor, image2: Tensor) -> None:
+        self.pairs = {1: [list(map(as_bytes, pair)) for pair in zip(image1, image2, strict=True)]}
+
+    def at(self, cell: int) -> list[list[np.ndarray]]:
+        """Each pair's two images (h,w,4) on cells of so many pixels a side."""
+        if cell not in self.pairs:
+            self.pairs[cell] = [list(map(halved, pair)) for pair in self.at(cell // 2)]
+        return self.pairs[cell]
+
+    def overlays(self, cell: int, flow: Tensor, trend: Tensor) -> list[Overlay]:
+        """Each pair as the kernel takes it for a step on such cells."""
+        parts = zip(self.at(cell), self.at(cell // 2), flow.detach().numpy(), trend.detach().numpy(), strict=True)
+        return [Overlay(pair, list(map(rimmed, finer)), own, NO_CAMERA, its) for pair, finer, own, its in parts]
+
+    def evidence(self, cell: int, flow: Tensor, trend: Tensor) -> Tensor:
+        """What a step on such cells sees, (42,B,h,w)."""
+        return torch.from_numpy(np.stack([one.evidence() for one in self.overlays(cell, flow, trend)], 1))
+
+
+def rounded(values: Tensor) -> Tensor:
+    """To whole numbers, a half upwards."""
+    return (values + 0.5).floor()
+
+
+def as_bytes(image: Tensor) -> np.ndarray:
+    """An image (3,H,W) in [0,1] as (H,W,4) uint8; the kernel does not read the fourth byte."""
+    scaled = cv2.convertScaleAbs(image.detach().permute(1, 2, 0).clamp(min=0).contiguous().numpy(), alpha=255)
+    return cv2.cvtColor(scaled, cv2.COLOR_RGB2RGBA)
+
+
+def halved(image: np.ndarray) -> np.ndarray:
+    """An image with even sides at half its size."""
+    blurred = cv2.GaussianBlur(image, (3, 3), 0, borderType=cv2.BORDER_REPLICATE)
+    return cv2.resize(blurred, None, fx=0.5, fy=0.5, interpolation=cv2.INTER_AREA)
