@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from mdflow.data.datasets._inner_folders import keep_under
-from mdflow.data.datasets._left_out import say_left_out
+from mdflow.data.datasets._left_out import say_left_out, say_written
 from mdflow.data.datasets.files import FileDataset
 from mdflow.data.datasets.frames import Frames
 from mdflow.data.datasets.known import (
@@ -70,12 +70,14 @@ def open_dataset(source: Path | str, **options) -> Dataset:
     name, found = _found_with(path, options)
     dataset = _built_at(path, name, found | ({"frames": True} if name == "video" and path.is_dir() else {}) | options)
     if isinstance(dataset, Frames):
-        say_left_out(path, [path, *dataset.sequences])
+        say_left_out(path, [path, *dataset.sequences, *dataset.beside])
     return dataset
 
 
 def _built_at(path: Path, name: str, options: dict[str, object]) -> Dataset:
     """The dataset, without its pairs outside of the path."""
+    if name in ("pairs", "video", "frames") and "root" in options:
+        say_written(Path(str(options["root"])))
     dataset = build(name, options)
     if isinstance(dataset, FileDataset) and (folder := _inner_folder(name, path)):
         keep_under(dataset, folder)

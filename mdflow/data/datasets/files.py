@@ -196,12 +196,17 @@ def successive(images: list[Path]) -> list[tuple[Path, Path]]:
 
 def list_folders(folder: Path) -> list[Path]:
     """The folders in a folder, in natural order, but for mdflow's results; none if it cannot be looked into."""
+    return [path for path in _all_folders(folder) if not is_written_folder(path)]
+
+
+def _all_folders(folder: Path) -> list[Path]:
+    """As `list_folders`, with mdflow's results."""
     try:
         with os.scandir(folder) as found:  # which knows what is a folder without asking for each of many frames
             folders = [folder / entry.name for entry in found if entry.is_dir()]
     except (FileNotFoundError, NotADirectoryError, PermissionError):
         return []
-    return sorted((path for path in folders if not of_system(path) and not is_written_folder(path)), key=natural)
+    return sorted((path for path in folders if not of_system(path)), key=natural)
 
 
 def folders_below(folder: Path, deepest: int) -> Iterator[Path]:

@@ -6,6 +6,7 @@ from pathlib import Path
 
 from mdflow.data.curation.curated import Curated
 from mdflow.data.datasets._inner_folders import part_at
+from mdflow.data.datasets._left_out import say_written
 from mdflow.data.datasets._written import is_curated
 from mdflow.data.datasets.chairs import FlyingChairs
 from mdflow.data.datasets.files import entries, list_folders
@@ -104,6 +105,7 @@ def _layout_at(path: Path) -> tuple[str, dict[str, object]]:
     if name is None and (curated := sorted(filter(is_curated, entries(path)))):
         raise InputError(f"{path} holds only curated folders, such as {curated[0]}; give one of them, or several.")
     if name is None:
+        say_written(path)
         found = ", ".join(sorted(entry.name for entry in entries(path))[:8]) or "nothing"
         raise InputError(
             f"{path} holds {found}: no data set is recognised there; expected videos, frames, "
@@ -129,6 +131,15 @@ def _inner_folder(name: str, path: Path) -> Path | None:
     """The path as the dataset of that name spells it, if it is a folder inside that dataset."""
     part = None if name not in PUBLISHED or known_layout(path, [name]) else part_at(path, name)
     return part.folder if part else None
+
+
+def _was_read_as_frames(path: Path) -> bool:
+    """Whether a path lies so deep inside a published set that earlier releases did not know it as a part of that."""
+    if not path.is_dir():
+        return False
+    near = (path, *path.absolute().parents[:2])
+    is_known = split_at(path, PUBLISHED) or any(known_layout(one, PUBLISHED) for one in near)
+    return bool(part_at(path)) and not is_known
 
 
 def is_split(path: Path, name: str) -> bool:

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from os.path import commonpath
 from pathlib import Path
 
-from mdflow.data.datasets._left_out import frames_beside_videos, say_left_out
+from mdflow.data.datasets._left_out import frames_beside_videos, say_left_out, say_written
 from mdflow.data.datasets.files import is_image, list_images
 from mdflow.data.datasets.frames import _say_if_paired, clip_folders, folders_of_frames, frames_below
 from mdflow.data.datasets.known import LABELLED, known_layout
@@ -32,6 +32,7 @@ def clips_of(source: Path) -> list[Path]:
     if not folders + videos:
         folders, videos = frames_below(source), videos_below(source)
     if not folders + videos:
+        say_written(source)
         raise InputError(f"{source} holds no video and no image; expected videos or frames.")
     if source.is_dir():
         say_left_out(source, folders + videos)

@@ -3,6 +3,7 @@
 import pytest
 from films import counted, encode, write_moving
 
+from mdflow.commands import main
 from mdflow.data import open_dataset
 from mdflow.data.reading.clips import clips_of
 from mdflow.data.reading.footage import open_footage
@@ -38,7 +39,18 @@ def test_a_video_among_frames_does_not_hide_them(mixed, caplog):
 @pytest.mark.parametrize("opened", [open_dataset, clips_of])
 def test_what_lies_deeper_is_named_but_not_our_own_results(mixed, caplog, opened):
     (mixed / "more").mkdir()
-    for name in ("run", "colour"):
-        write_moving(mixed / "more" / name, count=2, step=2)
+    write_moving(mixed / "more" / "run", count=3, step=2)
+    assert main(f"predict --network zero --both {mixed}/more/run -o {mixed}/more --overwrite".split()) == 0
     opened(mixed)
     assert "left out more/run, beside other video" in caplog.text
+
+
+@pytest.mark.parametrize("name", ["colour", "figure", "confidence", "small_room", "flow_cell/day1", "more/colour"])
+@pytest.mark.parametrize("opened", [open_dataset, clips_of])
+def test_no_name_makes_a_clip_vanish_without_a_word(mixed, caplog, opened, name):
+    (mixed / name).parent.mkdir(exist_ok=True)
+    write_moving(mixed / name, count=3, step=2)
+    found = opened(mixed)
+    is_taken = mixed / name in found if opened is clips_of else f"{name}/000000" in names(found)
+    assert is_taken != (f"left out {name}," in caplog.text)
+    assert is_taken or name not in ("colour", "figure")
