@@ -28,7 +28,7 @@ from mdflow.commands.predictor import (
 from mdflow.commands.speed import add_speed_argument, options_at  # noqa: F401 (imported from here too)
 from mdflow.commands.training import HELD_OUT_SEED
 from mdflow.data import DATASETS, for_source, open_dataset, split_options
-from mdflow.data.datasets.known import _found_with, place_of
+from mdflow.data.datasets.known import _found_with, _was_read_as_frames, place_of
 from mdflow.data.decoding.pixels import write_bytes
 from mdflow.data.io import write_image
 from mdflow.data.packing.packed import Packed
@@ -232,10 +232,12 @@ def measure(
     sources = [source for _, source, _ in sets]
     for set_name, source, dataset in sets:
         usual = FITS_OF_SETS.get(set_name, "pad")
-        methods = []
+        # Programs read the label-free scores of a data set's scene, which earlier releases took for plain frames.
+        is_scene = arguments.json and source in arguments.data and _was_read_as_frames(Path(source.partition("?")[0]))
+        methods, label_free = [], arguments.label_free or bool(is_scene)
         for (label, name, setup), network in networks:
             predictor = _predictor_of(setup, network, arguments.device, usual)
-            results = list(evaluate_pairs(predictor, dataset, arguments.label_free, progress=True))
+            results = list(evaluate_pairs(predictor, dataset, label_free, progress=True))
             fit = shown_fit(predictor, setup.fit or usual, arguments.size)
             if setup.network != "zero" or len(networks) == 1:  # its picture is blank
                 methods.append(Method(name, predictor, results))
