@@ -118,7 +118,7 @@ def by_pseudo_labels(request: Request, reason: str) -> Adaptation:
 
 def adapt_presets(request: Request, config: _AdaptPresetsConfig) -> Adaptation:
     """Train the presets, then FastFlowNet, and write the weights that validation chooses for each."""
-    video = open_training_data(config)
+    video = open_training_data(config, request.resume and begun(config.out))
     networks, windows = networks_to_start(config), read_video(config, video)
     sentences = opening(request, config, windows)
     print(*sentences, *what_is_read(video), sep="\n", flush=True)

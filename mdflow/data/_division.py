@@ -8,7 +8,8 @@ import io
 import zipfile
 import zlib
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from itertools import accumulate
 from pathlib import Path
 from typing import Any
@@ -27,6 +28,7 @@ from mdflow.system.storage import write_whole
 SOURCES = 8  # at most so many give held-out stretches, all of whose frames are read
 AS_IT_IS = 1 << 20, 1 << 20  # a size that no frame is shrunk to cover
 LARGEST = 1088 * 1920  # pixels that are labelled or validated at once
+DAMAGE = OSError, EOFError, ValueError, KeyError, TypeError, zipfile.BadZipFile  # of reading a stored division
 TRIES = 64  # pairs that are looked at for one that can be used
 
 
@@ -42,6 +44,11 @@ class Division:
     training: Sequence[int]
     length: int
     screened: bool = True
+
+    def within(self, pixels: int) -> "Division":
+        """The division with a part of each validating pair, if that is needed to have so many pixels in all."""
+        each = pixels // len(self.pairs)
+        return replace(self, pairs=_Pairs(bounded(pair, AS_IT_IS, each) for pair in self.pairs))
 
     def save(self, path: Path) -> None:
         """Write it as one file of arrays."""
@@ -65,8 +72,15 @@ def read_division(path: Path, video: Dataset) -> Division:
             pairs = _Pairs(Sample(str(one.pop("name")), **one) for one in parts.values())
             training = file["training"].tolist() if file["length"] == len(video) else range(len(video))
             return Division(pairs, frozenset(file["frames"].tolist()), training, len(video), bool(file["screened"]))
-    except (OSError, EOFError, ValueError, KeyError, TypeError, zipfile.BadZipFile) as error:
+    except DAMAGE as error:
         raise InputError(f"'{path}' is damaged; remove it, and resume again.") from error
+
+
+def stored_length(path: Path) -> int | None:
+    """How many pairs the video of a stored division had; None if the file is damaged, which `read_division` says."""
+    with suppress(*DAMAGE), np.load(path) as file:
+        return int(file["length"])
+    return None
 
 
 def divide(video: Dataset, count: int, size: tuple[int, int], other: Dataset | None = None) -> Division:
@@ -88,11 +102,11 @@ def divide(video: Dataset, count: int, size: tuple[int, int], other: Dataset | N
     )
 
 
-def bounded(pair: Sample, size: tuple[int, int]) -> Sample:
-    """The pair, shrunk to cover a size. Of one that is still too large a part, at a place that its pixels decide."""
+def bounded(pair: Sample, size: tuple[int, int], most: int = LARGEST) -> Sample:
+    """The pair, shrunk to cover a size. Of more than `most` pixels a part is cut, at a place that they decide."""
     pair = _covering(pair, size)
     height, width = pair.image1.shape[:2]
-    if (share := (LARGEST / (height * width)) ** 0.5) >= 1:
+    if (share := (most / (height * width)) ** 0.5) >= 1:
         return pair
     return cut(pair, (int(share * height), int(share * width)), False, np.random.default_rng(min(checksums(pair))))
 

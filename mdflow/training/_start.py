@@ -7,7 +7,8 @@ import torch
 
 from mdflow.config import _FROM_TEACHER, AUTO, SHIPPED, UNTRAINED, NetworkConfig, RunConfig, SuperviseConfig
 from mdflow.data import open_datasets
-from mdflow.data._training_sets import without_labels
+from mdflow.data._division import stored_length
+from mdflow.data._training_sets import before_extension, without_labels
 from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset
 from mdflow.data.tolerant import Tolerant
@@ -18,6 +19,7 @@ from mdflow.networks._own import check_crop, is_code
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training.devices import pick_device
+from mdflow.training.runs._resuming import DIVISION
 from teachers import _is_near_shipped, _is_published, has_shipped, load, untrained
 
 GIVEN = "the given module"  # as `init`
@@ -73,10 +75,25 @@ def origin_of(config: NetworkConfig) -> str:
     return f"from {words.get(start, start)}"
 
 
-def open_training_data(config: RunConfig) -> Dataset:
+def open_training_data(config: RunConfig, _resumed: bool = False) -> Dataset:
     """The dataset to train on, in memory if config.data.cache."""
-    dataset = Tolerant(open_sources(config, config.data.sources), config.data.unreadable)
+    sources = sources_as_begun(config) if _resumed else config.data.sources
+    dataset = Tolerant(open_sources(config, sources), config.data.unreadable)
     return Cached(dataset) if config.data.cache else dataset
+
+
+def sources_as_begun(config: RunConfig) -> Sequence[str]:
+    """The sources of a resumed run, which does not change over to KITTI's multi-view extension.
+
+    A run that began on the extension has a stored split, of another number of pairs than the benchmark gives.
+    """
+    earlier, split = [before_extension(one) for one in config.data.sources], config.out / DIVISION
+    if earlier == list(config.data.sources):
+        return config.data.sources
+    is_earlier = ranks.number() == 0 and (
+        not split.exists() or stored_length(split) == len(open_sources(config, earlier))
+    )
+    return earlier if ranks.from_first(is_earlier) else config.data.sources
 
 
 def open_sources(config: RunConfig, sources: Sequence[str], **synthetic: object) -> Dataset:

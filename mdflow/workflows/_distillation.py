@@ -71,7 +71,7 @@ def roles_of(config: DistillConfig) -> list[str]:
 def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began: float) -> _run.Trained:
     """What each rank does."""
     config = resolved(asked, request)
-    networks, dataset = networks_of(config, request), open_training_data(config)
+    networks, dataset = networks_of(config, request), open_training_data(config, request.goes_on(config))
     for new in {turn.role for turn in turns if turn.one_decoder and turn.start == UNTRAINED}:
         start_with_one_decoder(networks[new])
     material = _run.material_of(config, dataset, request, size_for(config, networks.values(), turns))

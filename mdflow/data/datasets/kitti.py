@@ -163,15 +163,20 @@ def _extended(split: Path, cameras: tuple[str, ...]) -> Path | None:
 
 
 def _name_of(options: dict[str, Any], labelled: bool = True) -> str:
-    """Which of the four sets lies where the options say; `labelled`: ground truth comes before the extension."""
+    """Which of the four sets lies where the options say.
+
+    `labelled`: the benchmark's pairs are meant, unless the multi-view extension was unpacked without the benchmark.
+    """
     split = options["root"] / str(options.get("split") or first_there(options["root"], SPLITS))
     camera = options.get("camera")
     cameras = (str(camera),) if camera else Kitti2012._cameras
     is_2012 = any((split / name).is_dir() for name in Kitti2012._cameras if name not in Kitti2015._cameras)
     if "image_2" in cameras and (split / "image_2").is_dir() and not _extended(split, ("image_2",)):
         is_2012 = False  # both years in one folder
-    has_truth = labelled and camera not in _RIGHT and "leave_out" not in options and (split / "flow_occ").is_dir()
-    return f"kitti{2012 if is_2012 else 2015}{'_multiview' if not has_truth and _extended(split, cameras) else ''}"
+    training, scored = options["root"] / SPLITS[0], split_has_frames(split, cameras, "000*_10.*")
+    has_benchmark = scored and (not training.is_dir() or any((one / "flow_occ").is_dir() for one in (split, training)))
+    is_benchmark = (labelled and has_benchmark and "leave_out" not in options) or not _extended(split, cameras)
+    return f"kitti{2012 if is_2012 else 2015}{'' if is_benchmark else '_multiview'}"
 
 
 def image_folder(root: Path, split: str | None, names: tuple[str, ...], expected: str) -> Path:

@@ -9,10 +9,14 @@ from pathlib import Path
 import pytest
 
 from mdflow.commands import main
+from mdflow.config import PretrainConfig
 from mdflow.data import open_dataset, open_datasets
+from mdflow.data._division import Division
 from mdflow.data._training_sets import what_is_read, without_labels
 from mdflow.data.tolerant import Tolerant
 from mdflow.errors import InputError
+from mdflow.training._start import open_training_data
+from mdflow.training.runs._resuming import DIVISION
 
 DRIVES = (
     "2011_09_26/2011_09_26_drive_0001_sync 2011_09_26/2011_09_26_drive_0002_sync 2011_09_28/2011_09_28_drive_0001_sync"
@@ -106,9 +110,32 @@ def test_the_extension_over_the_set_is_learned_from_and_the_set_is_measured_on(u
         ]
         labelled = open_datasets([source], labelled=True)
         assert (labelled.name, len(labelled)) == (name, 1)
-    assert len(open_dataset("set?split=testing")) == 15
+    for source in ("set?split=testing", "set/testing"):
+        assert (open_dataset(source).name, len(open_dataset(source))) == (name, 1)
+        assert len(open_datasets([without_labels(source)])) == 15
     assert f"give {name}_multiview=" in what_is_read(open_dataset(without_labels(f"{name}=set")))[0]
     assert "scores 1 of them" in what_is_read(open_dataset("set?leave_out=0"))[0]
+
+
+@pytest.mark.parametrize("source", ["set", "set?split=testing"])
+@pytest.mark.parametrize(
+    ("stored", "resumed", "pairs"), [(None, True, 1), (1, True, 1), (15, True, 15), (1, False, 15)]
+)
+def test_a_resumed_run_keeps_the_kitti_pairs_that_it_began_with(unpack, source, stored, resumed, pairs):
+    unpack("kitti2015")
+    unpack("kitti2015_multiview")
+    Path("run/checkpoints").mkdir(parents=True)
+    if stored:
+        Division([], frozenset(), range(stored), stored).save(Path("run", DIVISION))
+    assert len(open_training_data(PretrainConfig(out="run", data={"sources": [source]}), resumed)) == pairs
+
+
+@pytest.mark.parametrize(("folder", "scored"), [("training/final/cave_1", True), ("training/final", False)])
+def test_the_json_of_a_scene_has_the_label_free_scores_beside_the_epe(unpack, folder, scored):
+    unpack("sintel")
+    assert main(f"evaluate --network zero --data set/{folder} --json out.json".split()) == 0
+    (figures,) = (one["figures"] for one in json.loads(Path("out.json").read_bytes())["results"])
+    assert "epe" in figures and ({"score", "census", "consistency", "visible"} <= figures.keys()) == scored
 
 
 def test_each_source_of_a_training_has_its_line(unpack):
