@@ -18,15 +18,13 @@ from unittest.mock import patch
 
 from benchmarks.shares import error, from_frames, pairs_at
 from mdflow import Predictor
-from mdflow.adaptation._distilling import Distiller, mirrored_share
+from mdflow.adaptation._distilling import Distiller
 from mdflow.adaptation._plan import turns_of
 from mdflow.adaptation._result import CLEARLY
 from mdflow.adaptation._turns import with_weights
 from mdflow.config import _AdaptPresetsConfig
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample
-from mdflow.evaluation._reference import REFERENCE, mean_error
-from mdflow.evaluation._validation import is_ahead
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference._setup import PRESET_NETWORK
 from mdflow.networks._mixing import mixed_weights
@@ -55,7 +53,7 @@ def spoilt(factor: float, shift: float, *arguments: Any) -> Sample:
 
 def verdicts(camera: Path, seed: int) -> Iterator[tuple[str, str, float, bool]]:
     """For each set of weights and rule: their names, the change of the true error, and whether they are kept."""
-    video, test, references = open_dataset(str(camera / "clips")), pairs_at(str(camera / "test")), []
+    video, test, validation = open_dataset(str(camera / "clips")), pairs_at(str(camera / "test")), None
     start, preset = load("ladderflow", PRESET_NETWORK), AtSpeed(Predictor(speed="balanced").network, "balanced")
     alone, refined = (error(from_frames(Predictor(one)), test) for one in (start, preset))
     for training, (steps, rate, *wrong) in TRAININGS.items():
@@ -68,15 +66,14 @@ def verdicts(camera: Path, seed: int) -> Iterator[tuple[str, str, float, bool]]:
             distiller = Distiller(config, video, folder, None)
             turn = next(one.turn for one in turns_of(config) if one.turn)
             end = distiller.taught(start, preset, turn).state_dict()
-        references = references or distiller.labels(preset)[1]
-        before = {REFERENCE: mean_error(Predictor(start), references)}
+        validation = validation or distiller.labels(preset)[1]
         for distance in DISTANCES:
             network, name = copy.deepcopy(start), f"{camera.name}, {training}, {distance}"
             network.load_state_dict(mixed_weights(start.state_dict(), end, distance))
-            kept = is_ahead({REFERENCE: mean_error(Predictor(network), references)}, before)
+            kept = validation.ratio(network, start) < 1
             yield "alone", name, error(from_frames(Predictor(network)), test) / alone - 1, kept
             new = with_weights(preset, network)
-            kept = mirrored_share(new, preset, references) < CLEARLY
+            kept = validation.ratio(new, preset) < CLEARLY
             yield "balanced", name, error(from_frames(Predictor(new)), test) / refined - 1, kept
 
 

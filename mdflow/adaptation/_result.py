@@ -1,13 +1,14 @@
 """What an adaptation gave: its candidates with their figures, and which of them are kept."""
 
+import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from mdflow.data.sample import Dataset
 from mdflow.evaluation._five_frames import PHOTOMETRIC, SCORE
-from mdflow.evaluation._reference import MIRRORED, REFERENCE
-from mdflow.evaluation._validation import is_ahead, is_clear_gain
+from mdflow.evaluation._reference import MIRRORED, REFERENCE, finite
+from mdflow.evaluation._validation import is_clear_gain
 from mdflow.evaluation.evaluate import evaluate
 from mdflow.networks.network import FlowNetwork
 
@@ -53,9 +54,8 @@ class Adaptation:
 
 
 def nearest(candidates: Sequence[Candidate]) -> Candidate:
-    """Of a network's start and its trained weights, those that are nearer to the reference flow."""
-    start, *trained = candidates
-    return next((one for one in trained if REFERENCE in one.figures and is_ahead(one.figures, start.figures)), start)
+    """Of a network's start and its trained weights, those that validation prefers; the start in a tie."""
+    return min(candidates, key=lambda one: finite(one.figures.get(REFERENCE, math.inf)))
 
 
 def chosen(candidates: Sequence[Candidate]) -> Candidate:

@@ -6,7 +6,7 @@ from functools import lru_cache, partial
 
 import numpy as np
 
-from mdflow.adaptation._distilling import Distiller, mirrored_share
+from mdflow.adaptation._distilling import Distiller
 from mdflow.adaptation._learner import Learner, losses
 from mdflow.adaptation._plan import TURNS, Planned
 from mdflow.adaptation._result import BY_LABELS, START, Candidate, chosen
@@ -15,7 +15,7 @@ from mdflow.adaptation._synthetic_pairs import Scene, scene_of, synthetic_pair
 from mdflow.adaptation._windows import Video
 from mdflow.config import _AdaptPresetsConfig
 from mdflow.evaluation._five_frames import SCORE
-from mdflow.evaluation._reference import MIRRORED, REFERENCE, mean_error
+from mdflow.evaluation._reference import MIRRORED, REFERENCE
 from mdflow.evaluation._two_frames import figures_on
 from mdflow.evaluation._validation import Validation, beats_halfway
 from mdflow.evaluation.at_speed import AtSpeed
@@ -107,25 +107,25 @@ class Turns:
         """
         ahead = self.kept(ALIGNER)
         start = with_weights(self.starts["fast"], ahead.network).network  # fewer coarse steps, as it was trained
-        source, references = self.labels_by(ahead)
+        source, by_reference = self.labels_by(ahead)
         network = self.distiller.taught(start, source, turn)
         for speed in sorted(set(speeds), key=lambda one: (one != ALIGNER, one)):
             new = with_weights(self.kept(speed), network)
             if speed != "best":
-                figure = {MIRRORED: mirrored_share(new, self.kept(speed), references)}
+                figure = {MIRRORED: by_reference.ratio(new, self.kept(speed))}
                 self.candidates(speed).append(self.validated(BY_LABELS, new, **figure))
             if chosen(self.found[ALIGNER if speed == "best" else speed]).name == BY_LABELS:
                 self.anchors[speed] = new
 
     def train_plain(self, start: FlowNetwork, turn: Turn) -> list[Candidate]:
         """FastFlowNet, which ONNX and 8 bits take, before and after its turn."""
-        source, references = self.labels_by(self.kept(ALIGNER))
-
-        def validated(name: str, network: FlowNetwork) -> Candidate:
-            figures = Examiner(self.distiller.held_out, 1)(network).figures
-            return Candidate(name, network, figures | {REFERENCE: mean_error(Predictor(network), references)})
-
-        return [validated(START, start), validated("adapted", self.distiller.taught(start, source, turn))]
+        source, by_reference = self.labels_by(self.kept(ALIGNER))
+        trained, examine = self.distiller.taught(start, source, turn), Examiner(self.distiller.held_out, 1)
+        after, before = by_reference.compared(trained, start)
+        return [
+            Candidate(START, start, examine(start).figures | {REFERENCE: before}),
+            Candidate("adapted", trained, examine(trained).figures | {REFERENCE: after}),
+        ]
 
 
 def with_weights(preset: AtSpeed, network: FlowNetwork) -> AtSpeed:

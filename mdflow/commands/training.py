@@ -14,6 +14,7 @@ from mdflow.config import (
     SuperviseConfig,
 )
 from mdflow.data.sample import Dataset
+from mdflow.evaluation._validation import validated_size
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training._plan import row_of
@@ -130,7 +131,7 @@ def train_one(
     if start_of(config.network) != UNTRAINED:
         config = build_config(kind, arguments, trained_base, **flags)
     network = network_of("network", config, Request(flags, resume=arguments.resume))
-    dataset, held_out = open_training_data(config), open_held_out(config)
+    dataset, held_out = open_training_data(config), open_held_out(config, validated_size(config, network))
     with open_run(config, arguments.resume, arguments.overwrite) as folder:
         announce(folder, config, [(config.network, config.steps)])
         say_data(dataset)

@@ -1,7 +1,7 @@
-"""Validation's stand-in for ground truth: the median of a preset's flows on mirrored and shrunk frames."""
+"""Reference flows, which stand in for ground truth. Each is the median of several estimates of a pair's flow."""
 
 from collections.abc import Sequence
-from functools import partial
+from dataclasses import replace
 
 import cv2
 import numpy as np
@@ -9,14 +9,35 @@ import numpy as np
 from mdflow.data.sample import Sample
 from mdflow.evaluation._five_frames import FlowOf
 from mdflow.ops._arrays import length, stays_inside
-from mdflow.system import ranks
 
-REFERENCE, MIRRORED = "reference", "mirrored"
+REFERENCE, MIRRORED = "reference", "mirrored"  # names of figures
 # Scale, and the signs of x and y. The frames as they are would favour the preset that makes the reference.
 VIEWS = (1.0, -1, -1), (0.75, -1, 1), (0.75, 1, -1), (0.5, 1, 1), (0.5, -1, -1)
 SMALLEST = 192  # pixels a side, below which no view is shrunk
-AGREED, AGREED_SHARE = 1.0, 0.05  # pixels, and of the flow's length, within which most views must lie
+AGREED, AGREED_SHARE = 1.0, 0.05  # pixels, plus this share of the median's length, within which an estimate agrees
+OUTLIER = 3.0  # pixels from the median, as in KITTI's Fl
 FLOOR = 0.05  # pixels added to an error, so that a pair which is nearly exact does not decide a geometric mean
+
+
+def with_median(pair: Sample, flows: Sequence[np.ndarray]) -> Sample:
+    """The pair with the median of an odd number of flows (H,W,2), valid where most of them agree with the median."""
+    median = np.sort(flows, 0)[len(flows) // 2].copy()
+    limit = AGREED + AGREED_SHARE * length(median)
+    agreed = 2 * np.sum([length(flow - median) < limit for flow in flows], 0) > len(flows)
+    return Sample(pair.name, pair.image1, pair.image2, median, agreed if agreed.any() else None)
+
+
+def inside_frame(reference: Sample, among: np.ndarray | bool = True) -> Sample:
+    """The reference, valid at those pixels `among` a mask whose flow stays in the frame; at all, if there is none."""
+    assert reference.flow12 is not None
+    valid = among & stays_inside(reference.flow12)
+    return replace(reference, valid1=valid if valid.any() else None)
+
+
+def reliable(reference: Sample, visible: np.ndarray, flows: Sequence[np.ndarray]) -> np.ndarray:
+    """The valid, `visible` pixels of a reference at which none of its `flows` is an outlier; else all valid ones."""
+    found = reference.known1 & visible & np.all([length(one - reference.flow12) < OUTLIER for one in flows], 0)
+    return found if found.any() else reference.known1
 
 
 def flow_in_view(flow_of: FlowOf, pair: Sample, view: tuple[float, int, int]) -> np.ndarray:
@@ -28,35 +49,32 @@ def flow_in_view(flow_of: FlowOf, pair: Sample, view: tuple[float, int, int]) ->
     return cv2.resize(flow, size.tolist())[::down, ::across] * (size / seen * (across, down)).astype(np.float32)
 
 
-def with_reference(flow_of: FlowOf, pair: Sample) -> Sample:
-    """The pair with the median over the views as its flow."""
-    return with_median(pair, [flow_in_view(flow_of, pair, view) for view in VIEWS])
+def over_views(flow_of: FlowOf, pair: Sample) -> Sample:
+    """The pair with the median of its flows in all VIEWS, valid where most agree and the median stays in the frame."""
+    median = with_median(pair, [flow_in_view(flow_of, pair, view) for view in VIEWS])
+    return inside_frame(median, median.known1)
 
 
-def with_median(pair: Sample, flows: Sequence[np.ndarray], leaving: bool = False) -> Sample:
-    """The pair with the median of an odd number of flows, valid where most agree; `leaving`: also out of the frame."""
-    median = np.sort(flows, 0)[len(flows) // 2].copy()
-    limit = AGREED + AGREED_SHARE * length(median)
-    agreed = 2 * np.sum([length(flow - median) < limit for flow in flows], 0) > len(flows)
-    valid = agreed if leaving else agreed & stays_inside(median)
-    return Sample(pair.name, pair.image1, pair.image2, median, valid if valid.any() else None)
+def with_labels(reference: Sample, labels: np.ndarray, labeller: FlowOf) -> Sample:
+    """The median of a reference, the pair's pseudo-labels, and their labeller's flow on mirrored frames.
+
+    Pixels that leave the frame stay valid: before a camera that moves forward, training gains most on them.
+    """
+    assert reference.flow12 is not None
+    return with_median(reference, [labels, flow_in_view(labeller, reference, VIEWS[0]), reference.flow12])
 
 
-def error_on(flow_of: FlowOf, pair: Sample, mirrored: bool = False) -> float:
-    """The EPE on a labelled pair; `mirrored`: plus the distance from the flow on frames that are mirrored both ways."""
-    flow = flow_of(pair.image1, pair.image2)
-    error = length(flow - pair.flow12)
-    if mirrored:
-        error += length(flow - flow_in_view(flow_of, pair, VIEWS[0]))
-    return float(error[pair.known1].mean())
-
-
-def mean_error(flow_of: FlowOf, pairs: Sequence[Sample], mirrored: bool = False) -> float:
-    """The geometric mean of that over pairs."""
-    known = [pair for pair in pairs if pair.known1.any()]
-    return geometric_mean(ranks._divided(partial(error_on, flow_of, mirrored=mirrored), known))
+def mean_distance(flows: Sequence[np.ndarray], pairs: Sequence[Sample]) -> float:
+    """The EPE of each flow on the valid pixels of its labelled pair, in the geometric mean over the pairs."""
+    both = zip(flows, pairs, strict=True)
+    return geometric_mean([length(flow - pair.flow12)[pair.known1].mean() for flow, pair in both])
 
 
 def geometric_mean(errors: Sequence[float] | np.ndarray) -> float:
-    """Of errors in pixels."""
-    return float(np.exp(np.log(np.add(errors, FLOOR)).mean()) - FLOOR)
+    """The geometric mean of errors in pixels; infinite if one is not a number."""
+    return finite(np.exp(np.log(np.add(errors, FLOOR)).mean()) - FLOOR)
+
+
+def finite(error: float) -> float:
+    """The error, or infinity in place of NaN, so that broken weights lose every comparison."""
+    return float(error) if np.isfinite(error) else np.inf

@@ -1,4 +1,4 @@
-"""Validation without ground truth: the rules for "better", the figures of presets, and the curves of a training."""
+"""Validation without ground truth: the figures and rules for refiners, and the curves of a training."""
 
 import copy
 import hashlib
@@ -16,12 +16,12 @@ from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset, Sample, _Pairs, spread
 from mdflow.evaluation import _five_frames
 from mdflow.evaluation._five_frames import DRIFT, PHOTOMETRIC
-from mdflow.evaluation._reference import FLOOR, REFERENCE, mean_error
+from mdflow.evaluation._reference import finite, mean_distance
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.evaluation.examine import PANEL_ROWS, Examination, Examiner
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
-from mdflow.networks._sizes import at_size
+from mdflow.networks._sizes import for_shrunk_frames, size_of
 from mdflow.networks.dis import SMALLEST
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
@@ -29,6 +29,7 @@ from mdflow.system import ranks
 Figures = Mapping[str, float]
 
 SHORTER_SIDE = 544  # pixels: Sintel, KITTI and FlyingThings3D are validated as they are; 4K would take gigabytes
+FEWEST_PIXELS = 400_000  # of all held-out pairs together, which even the shortest training may validate on
 SEED = 2_000_003  # of no training
 AS_GOOD = 1.01  # times a figure that must not rise
 WELL_TRAINED = 0.8  # times DIS's error on rendered scenes: below it the full learning rate does more harm than good
@@ -36,33 +37,25 @@ WELL_TRAINED = 0.8  # times DIS's error on rendered scenes: below it the full le
 
 @dataclass(frozen=True)
 class Better:
-    """The product of the `figures`, each plus `floor`, is below `share` of the other's, and none of `guarded` rose."""
+    """A rule: the product of drift and photometric error is below `share` of another preset's.
 
-    figures: tuple[str, ...]
-    floor: float = 0.0
-    share: float = 1.0
-    guarded: tuple[str, ...] = ()
+    If it is `guarded`, neither figure may have risen.
+    """
+
+    share: float
+    guarded: bool = False
 
     def __call__(self, own: Figures, other: Figures) -> bool:
-        """Whether the weights with the first figures are better."""
-        rose = any(own[name] > AS_GOOD * other[name] for name in self.guarded)
-        return self._product(own) < self.share * self._product(other) and not rose
-
-    def ratio(self, own: Figures, other: Figures) -> float:
-        """The first figures as a share of the others, in the geometric mean."""
-        return (self._product(own) / self._product(other)) ** (1 / len(self.figures))
-
-    def _product(self, found: Figures) -> float:
-        product = math.prod(found[name] + self.floor for name in self.figures)
-        return product if math.isfinite(product) else math.inf
+        """Whether the preset with the first figures is better."""
+        rose = self.guarded and any(own[name] > AS_GOOD * other[name] for name in (DRIFT, PHOTOMETRIC))
+        product, others = (finite(one[DRIFT] * one[PHOTOMETRIC]) for one in (own, other))
+        return product < self.share * others and not rose
 
 
-# Of networks. The label-free score decides nothing: it often rises while the true error falls.
-is_ahead = Better((REFERENCE,), FLOOR)
-# Of refiners: weights that gain less are often worse in truth, and bad flow can be very good at one of the two figures.
-is_clear_gain = Better((DRIFT, PHOTOMETRIC), share=0.9, guarded=(DRIFT, PHOTOMETRIC))
+# Refiners that gain less are often worse in truth, and bad flow can be very good at one of the two figures.
+is_clear_gain = Better(0.9, guarded=True)
 # Trained weights against their mean with the start: neither figure sees the motion boundaries that training blurs.
-beats_halfway = Better((DRIFT, PHOTOMETRIC), share=0.93)
+beats_halfway = Better(0.93)
 
 
 class Validation:
@@ -81,9 +74,13 @@ class Validation:
     def __call__(self, network: FlowNetwork) -> dict[str, float]:
         """The figures of the weights as they are now; the same weights are measured once, by all ranks together."""
         if ranks.any_of((digest := digest_of(network)) not in self.known):
-            bare, speed = (network.network, network.speed) if isinstance(network, AtSpeed) else (network, None)
-            self.known[digest] = self.measure(Predictor(bare, speed=speed))
+            self.known[digest] = self.measure(predictor_of(network))
         return self.known[digest]
+
+
+def predictor_of(network: FlowNetwork) -> Predictor:
+    """The predictor of a network, or of the preset that it wraps."""
+    return Predictor(network.network, speed=network.speed) if isinstance(network, AtSpeed) else Predictor(network)
 
 
 def digest_of(network: FlowNetwork) -> bytes:
@@ -100,9 +97,8 @@ def digest_of(network: FlowNetwork) -> bytes:
 def is_well_trained(network: FlowNetwork) -> bool:
     """Whether weights of unknown origin are well ahead of DIS on a few small rendered scenes."""
     scenes = spread(Synthetic(6, (128, 192), (2.0, 20.0), SEED, hard=0.3, texture_count=6), 6)
-    own, dis = (
-        mean_error(Predictor(one), scenes) for one in (at_size(copy.deepcopy(network), {"shrink": 1}), create("dis"))
-    )
+    ways = Predictor(for_shrunk_frames(copy.deepcopy(network))), Predictor(create("dis"))
+    own, dis = (mean_distance([np.asarray(way(one.image1, one.image2)) for one in scenes], scenes) for way in ways)
     return own < WELL_TRAINED * dis
 
 
@@ -111,20 +107,26 @@ def labelled_size(frame: tuple[int, int]) -> tuple[int, int]:
     return 2 * frame[0], 2 * frame[1]
 
 
-def validated_size(config: RunConfig) -> tuple[int, int]:
-    """What held-out frames are shrunk to cover for curves and panels."""
+def validated_size(config: RunConfig, network: FlowNetwork | None = None) -> tuple[int, int]:
+    """What held-out frames are shrunk to cover for curves and panels; larger for a network that shrinks them itself."""
     least = 2 * SMALLEST if getattr(config, "minutes", None) or getattr(config, "offline", False) else SHORTER_SIDE
-    return max(config.data.frame[0], least), max(config.data.frame[1], least)
+    shrink = size_of(network).get("shrink", 1) if network is not None else 1
+    return shrink * max(config.data.frame[0], least), shrink * max(config.data.frame[1], least)
+
+
+def affordable_pixels(config: RunConfig) -> int:
+    """How many held-out pixels a training by steps validates on at most: as many as it learns from."""
+    return max(config.steps * config.batch_size * math.prod(config.augment.crop), FEWEST_PIXELS)
 
 
 class OnShrunkFrames(Examiner):
-    """For frames that may be smaller than the video's, which a network must not shrink again."""
+    """An examiner whose frames may be smaller than the video's."""
 
     def __call__(self, network: FlowNetwork) -> Examination:
-        return super().__call__(at_size(network, {"shrink": 1}))
+        return super().__call__(for_shrunk_frames(network))
 
 
-def examiner_of(held_out: Dataset, config: RunConfig, by_labels: bool = False) -> Examiner:
-    """What gives the curves and panels of a training while it runs; by the clock, of the panel's pairs alone."""
+def examiner_of(held_out: Dataset, config: RunConfig) -> Examiner:
+    """What gives the curves and panels of a training without labels; by the clock, of the panel's pairs alone."""
     pairs = min(config.score_pairs, PANEL_ROWS) if getattr(config, "minutes", None) else config.score_pairs
-    return OnShrunkFrames(_Covering(held_out, validated_size(config)), pairs, by_labels)
+    return OnShrunkFrames(_Covering(held_out, validated_size(config)), pairs)

@@ -26,7 +26,7 @@ from mdflow.inference.refiner.refinement import gray_levels, refine_planes
 from mdflow.kernels._core import binding
 from mdflow.kernels.review import has_review
 from mdflow.networks._own import as_flow_network
-from mdflow.networks._sizes import at_size
+from mdflow.networks._sizes import for_shrunk_frames
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.directions import BothDirections, JudgedDirections
 from mdflow.ops.occlusion import forward_backward
@@ -124,9 +124,7 @@ class Predictor:
             raise InputError(f"A size goes with the fit 'resize', not with '{fit}'.")
         if isinstance(network, torch.nn.Module) and not hasattr(network, "both_directions"):
             network = as_flow_network(network)
-        self.network: FlowNetwork = network.to(device).eval()
-        if fit in SHRUNK_TO:  # which takes the place of a FastFlowNet's own `shrink`
-            self.network = at_size(self.network, {"shrink": 1})
+        self.network: FlowNetwork = for_shrunk_frames(network.to(device).eval(), fit in SHRUNK_TO)
         if precision == "bfloat16":
             require_bfloat16(self._device())
         self._setup, self.refine, self.review = setup, setup.refine, setup.refiner

@@ -1,8 +1,11 @@
 """The sizes at which a FastFlowNet can look at frames, with the same weights."""
 
 import copy
-from collections.abc import Mapping
+from collections.abc import Container, Mapping, Sequence
 
+import numpy as np
+
+from mdflow.networks._one_decoder import has_one_decoder
 from mdflow.networks.network import FlowNetwork
 
 Size = Mapping[str, int]  # values of these options:
@@ -10,20 +13,48 @@ OPTIONS = "shrink", "fine_iterations"
 # The fastest first. Where two take about as long, the one that sees larger motion is first.
 SIZES = [dict(zip(OPTIONS, one, strict=True)) for one in ((4, 1), (2, 0), (2, 1), (1, 0), (1, 1))]
 SMALLEST = 160  # pixels of the shorter side, below which no frame is shrunk: the coarsest level would be all border
+NEAR = 1.05  # times the least error, within which the faster size is taken
 
 
 def size_of(network: FlowNetwork) -> dict[str, int]:
-    """Its present one; empty for other networks than FastFlowNet."""
+    """A network's present size; empty for other networks than FastFlowNet."""
     return {name: getattr(network, name) for name in OPTIONS} if getattr(network, "_strides", None) else {}
 
 
 def sizes_for(network: FlowNetwork, shorter_side: int) -> list[Size]:
-    """Those that suit frames with such a side, the fastest first."""
+    """The sizes of a network that suit frames with such a shorter side, the fastest first."""
     return [one for one in SIZES if size_of(network) and one["shrink"] <= max(shorter_side // SMALLEST, 1)]
 
 
+def candidate_sizes(network: FlowNetwork, suitable: Sequence[Size], typed: Container[str]) -> list[Size]:
+    """The sizes that a run chooses from, the preferred one first: an inherited `shrink`, then the `suitable` ones.
+
+    Options that were `typed` keep the network's values. Where no frame can be shrunk, only an inherited `shrink` is a
+    reason to choose.
+    """
+    own = size_of(network)
+    inherited = [own] if own.get("shrink", 1) > 1 else []
+    if all(size["shrink"] == 1 for size in suitable) and (not inherited or "shrink" in typed):
+        return [own]
+    if has_one_decoder(network):  # it has much to learn, and what the fine iteration gives shows only later
+        suitable = [size for size in suitable if size["fine_iterations"]]
+    fixed = {name: own[name] for name in OPTIONS if name in typed}
+    return [{**size, **fixed} for size in (*inherited, *suitable)]
+
+
+def first_near_best(errors: Sequence[np.ndarray]) -> int:
+    """The place of the first size whose error is within NEAR of every other's; `errors` has each size's on each pair.
+
+    Two sizes are compared by the median of the pairs' ratios, since one hard pair would decide a mean. If such medians
+    go round in a circle, the size that is least behind is taken.
+    """
+    logs = np.log(np.nan_to_num(errors, nan=1e9).clip(1e-9, 1e9))
+    behind = np.median(logs[:, None] - logs, axis=2).max(1)
+    return int(np.argmax(behind <= max(np.log(NEAR), behind.min())))
+
+
 def set_size(network: FlowNetwork, size: Size) -> None:
-    """Change it in place, also in the options that its file will have."""
+    """Change a network's size in place, also in the options that its file will have."""
     if size and size_of(network):
         vars(network).update(size, options=getattr(network, "options", {}) | dict(size))
         network.stride = network._strides[size_of(network)["shrink"]]
@@ -37,11 +68,19 @@ def at_size(network: FlowNetwork, size: Size) -> FlowNetwork:
     return other
 
 
+def for_shrunk_frames(network: FlowNetwork, shrunk: bool = True) -> FlowNetwork:
+    """The network for frames that are smaller than its video's, if they are `shrunk`. Both share their weights.
+
+    Its `shrink` was chosen for the video's own frames, and would shrink these a second time.
+    """
+    return at_size(network, {"shrink": 1}) if shrunk else network
+
+
 def work_at(size: Size) -> float:
-    """Roughly its time, where the published network's is 1."""
+    """Roughly the time at a size, where the published network's is 1."""
     return (1 + 3.3 * size["fine_iterations"]) / size["shrink"] ** 2
 
 
 def as_flags(size: Size) -> str:
-    """As `predict`, `evaluate` and `export` take it."""
+    """A size as the flags of `predict`, `evaluate` and `export`."""
     return " ".join(f"--option {name}={value}" for name, value in size.items())

@@ -64,6 +64,4 @@ def outcome(result: Adaptation) -> str:
         presets = "No clear gain on held-out frames: all presets keep the weights that they started from."
     before, after = (one.figures[REFERENCE] for one in result.candidates)
     verdict = "keeps its weights" if result.network is result.candidates[0].network else "is adapted"
-    return (
-        f"{presets}\nFastFlowNet {verdict}: {before:.3f} px from the reference flow before its turn, {after:.3f} after."
-    )
+    return f"{presets}\nFastFlowNet {verdict}: {before:.3f} px in validation before its turn, {after:.3f} after."

@@ -8,7 +8,7 @@ from torch import Tensor
 from mdflow.config import _OFFLINE_TOO, _ONLINE_ONLY, DistillConfig
 from mdflow.data.batches import Batch
 from mdflow.networks._modes import fewer_iterations
-from mdflow.networks._sizes import at_size
+from mdflow.networks._sizes import for_shrunk_frames
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.occlusion import visible_inside
 from mdflow.training._turn import Turn
@@ -30,7 +30,7 @@ def paper_step(
         freeze_batch_norm(learner)
     teach = teach_teacher if turn.photometric else teach_student
     with fewer_iterations(learner, turn.most_iterations()):
-        return teach(at_size(source, {"shrink": 1}) if config.data.resize else source, learner, config, batch, progress)
+        return teach(for_shrunk_frames(source, config.data.resize), learner, config, batch, progress)
 
 
 def teach_student(

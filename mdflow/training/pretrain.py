@@ -16,7 +16,7 @@ from mdflow.data.sample import Dataset
 from mdflow.evaluation._validation import examiner_of
 from mdflow.networks._one_decoder import one_decoder
 from mdflow.networks._own import as_flow_network
-from mdflow.networks._sizes import set_size
+from mdflow.networks._sizes import for_shrunk_frames
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame, resize_flow
 from mdflow.ops.losses import endpoint_error, masked_mean
@@ -136,9 +136,8 @@ def run(
     `clock`: of config.minutes, where it runs already.
     """
     network = as_flow_network(network)
-    start = copy.deepcopy(network).eval() if config.anchor or config.labels else None
-    if start is not None and config.data.resize:
-        set_size(start, {"shrink": 1})
+    is_anchored = config.anchor or config.labels
+    start = for_shrunk_frames(copy.deepcopy(network).eval(), config.data.resize) if is_anchored else None
     steps, replan = config.steps, None
     if config.minutes:
         clock = clock or Clock(config.minutes, folder)

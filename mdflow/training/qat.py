@@ -7,6 +7,7 @@ from mdflow.config import QuantizeConfig
 from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset
 from mdflow.evaluation._validation import examiner_of
+from mdflow.networks._sizes import for_shrunk_frames
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.losses import supervised_loss
 from mdflow.training.augment import draw_window
@@ -22,6 +23,7 @@ def qat_step(teacher: FlowNetwork, learner: FlowNetwork, config: QuantizeConfig,
     Unlike a student, the learner is meant to become the teacher, errors included: it sees what the teacher sees. The
     coarser flows are not judged: the teacher's own are far from its last, and this distance would outweigh rounding.
     """
+    teacher, learner = (for_shrunk_frames(one, config.data.resize) for one in (teacher, learner))
     images = cut_coloured(batch, draw_window(batch["coloured1"], config.augment))
     with torch.no_grad():
         target = teacher(*images, last_only=True)[-1].float()

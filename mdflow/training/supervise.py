@@ -7,9 +7,10 @@ from torch import Tensor, nn
 
 from mdflow.config import AugmentConfig, SuperviseConfig, SupervisedConfig
 from mdflow.data.augment.copy_paste import collage_batches
-from mdflow.data.batches import Batch, batches
+from mdflow.data.batches import Batch, _Covering, batches
 from mdflow.data.sample import Dataset
-from mdflow.evaluation._validation import examiner_of
+from mdflow.evaluation._validation import validated_size
+from mdflow.evaluation.examine import Examiner
 from mdflow.networks._own import as_flow_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame
@@ -60,7 +61,7 @@ def run(config: SuperviseConfig, network: nn.Module, dataset: Dataset, held_out:
         learner=learner,
         step=lambda batch, progress: supervised_step(learner, config, batch),
         stream=partial(collage_batches if config.collages else partial(batches, labels=True), dataset, config),
-        examine=examiner_of(held_out, config, by_labels=True),
+        examine=Examiner(_Covering(held_out, validated_size(config, learner)), config.score_pairs, by_labels=True),
         config=config,
         steps=config.steps,
         folder=folder,

@@ -1,5 +1,6 @@
 import math
-from itertools import permutations
+from dataclasses import replace
+from itertools import pairwise, permutations
 
 import numpy as np
 import pytest
@@ -8,10 +9,11 @@ from noisy import panning
 from toy import Pairs, Translation
 
 from mdflow import Predictor
+from mdflow.adaptation._result import Candidate, nearest
 from mdflow.data.sample import Sample
-from mdflow.evaluation._by_reference import ByReference, with_median
-from mdflow.evaluation._reference import VIEWS, flow_in_view
-from mdflow.evaluation._validation import Validation, is_ahead, is_clear_gain
+from mdflow.evaluation._by_reference import ByReference, Measured
+from mdflow.evaluation._reference import VIEWS, flow_in_view, inside_frame, reliable, with_median
+from mdflow.evaluation._validation import Validation, is_clear_gain
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference.refiner._stored import with_plan
 from mdflow.inference.refiner.plans import PLANS, weights_of
@@ -52,7 +54,7 @@ def test_mirrored_frames_decide_a_close_case_alone(validation):
 
 @pytest.mark.parametrize("order", list(permutations([-20, 3, 40])))
 def test_the_reference_counts_where_its_flows_disagree_but_not_where_it_leaves_the_frame(order):
-    found = with_median(Pairs()[0], *(np.full((64, 64, 2), [one, 0], np.float32) for one in order))
+    found = inside_frame(with_median(Pairs()[0], [np.full((64, 64, 2), [one, 0], np.float32) for one in order]))
     assert (found.flow12 == [3, 0]).all() and found.known1[:, :60].all() and not found.known1[:, 61:].any()
 
 
@@ -67,13 +69,87 @@ def test_the_reference_counts_where_its_flows_disagree_but_not_where_it_leaves_t
         ([1, 3, 1, 2, 1], (1, 0), ["fine_iterations"], 480, (1, 0)),
         ([1, 1, 1, 1, 1], (2, 1), [], 720, (2, 1)),
         ([2, 2, 2, 2, 1], (2, 1), [], 720, (1, 1)),
+        ([3, 1, 1, 2, 1], (4, 1), [], 240, (1, 1)),
+        ([1, 3, 3, 2, 1], (4, 1), [], 240, (4, 1)),
+        ([3, 1, 1, 2, 1], (4, 1), ["shrink"], 240, (4, 1)),
+        ([9, 9, [1.2, 1.2, 10], 99, [1, 1, 20]], (1, 1), [], 480, (1, 1)),  # one hard pair does not decide
+        ([9, 99, [1, 1, 20], 99, [1.2, 1.2, 10]], (1, 1), [], 480, (2, 1)),
+        ([9, [1, 2, 3], [2, 3, 1], [3, 1, 2], 9], (1, 1), [], 480, (2, 0)),  # each is behind another
+        ([9, math.nan, 2, 3, 3], (1, 1), [], 480, (2, 1)),
     ],
 )
 def test_the_fastest_size_near_the_least_error_is_chosen(validation, monkeypatch, errors, start, typed, side, chosen):
     monkeypatch.setattr(validation, "pairs", [Sample("", np.zeros((side, 999, 3)), None)])
-    monkeypatch.setattr(validation, "error", lambda one: errors[SIZES.index(size_of(one))])
+    found = [Measured(0, np.broadcast_to(one, 3), None, np.zeros(3), []) for one in errors]
+    monkeypatch.setattr(validation, "measured", lambda one: found[SIZES.index(size_of(one))])
     network = create("fastflownet", shrink=start[0], fine_iterations=start[1])
     assert tuple(validation.best_size(network, dict.fromkeys(typed)).values()) == chosen
+
+
+def walkers(count):
+    """A noisy camera that stands still above a faint floor, over which six small things move by 3 pixels a frame."""
+    rng, frames = np.random.default_rng(1), panning(1, size=(336, 352)).repeat(count, 0) / 8 + 100
+    for number, thing in enumerate(panning(6, step=12, seed=2, size=(18, 10))):
+        for time, frame in enumerate(frames):
+            frame[30 + 50 * number :, 60 + 40 * number + (-1) ** number * 3 * time :][:18, :10] = thing
+    frames = (frames + rng.normal(0, 3, frames.shape)).clip(0, 255).astype(np.uint8)
+    return [Sample("", *both) for both in pairwise(frames)]
+
+
+def test_no_size_is_chosen_that_loses_small_moving_things():
+    assert ByReference(walkers(3)).best_size(load("fastflownet"), {})["shrink"] == 1
+
+
+class Painted(Translation):
+    """Gives one flow (H,W,2), whatever the frames are."""
+
+    def __init__(self, flow):
+        super().__init__()
+        self.register_buffer("flow", torch.from_numpy(flow).permute(2, 0, 1)[None])
+
+    def estimate(self, *_):
+        return [self.flow]
+
+
+def voted_by(monkeypatch, third):
+    """A validation on a pair that moves right by 2 pixels, whose pseudo-labels are the flow `third`."""
+    monkeypatch.setattr("mdflow.evaluation._by_reference.RefinedFlow", lambda *_, **__: lambda *_: third)
+    return ByReference([Pairs(size=96)[0]])
+
+
+def test_a_turn_is_not_judged_where_the_flows_of_the_reference_disagree(monkeypatch):
+    right = Pairs(size=96)[0].flow12
+    disputed, slightly_off = right.copy(), right + np.float32([0, 0.5])
+    disputed[:48] += 8
+    validation = voted_by(monkeypatch, disputed)
+    assert validation.error(Painted(disputed)) > 5 * validation.error(Painted(slightly_off))
+    assert validation.ratio(Painted(disputed), Painted(slightly_off)) < 0.5
+
+
+def test_reliable_pixels_are_valid_and_visible_and_have_no_outlier():
+    flows = np.zeros((3, 1, 5, 2), np.float32)
+    flows[0, 0, :2, 0] = 2.9, 3.1
+    reference = Sample("", *np.zeros((2, 1, 5, 3)), flows[1], np.array([[1, 1, 0, 1, 1]], bool))
+    assert reliable(reference, np.array([[1, 1, 1, 0, 1]], bool), flows).tolist() == [[1, 0, 0, 0, 1]]
+    assert np.array_equal(reliable(reference, np.zeros((1, 5), bool), flows), reference.known1)
+
+
+def test_a_turn_that_loses_a_small_moving_thing_is_behind_one_that_errs_more_on_the_floor(monkeypatch):
+    still, truth = np.zeros((2, 96, 96, 2), np.float32)
+    truth[40:50, 40:50, 0] = 2
+    monkeypatch.setattr("mdflow.evaluation._reference.with_median", lambda pair, _: replace(pair, flow12=truth))
+    validation = ByReference([Sample("", *panning(2, step=0, noise=2, size=(96, 96)))])
+    blind, shifted = Painted(still), Painted(truth + 0.05)
+    assert validation.error(blind) < validation.error(shifted) and validation.ratio(blind, shifted) > 1
+
+
+def test_the_reference_of_adapt_has_no_vote_of_the_presets_that_it_judges():
+    pairs = [Sample("", *panning(2, noise=10, size=(208, 224)))]
+    preset, network = AtSpeed(Predictor(speed="balanced").network, "balanced"), load("fastflownet")
+    own = Predictor(speed="balanced")(pairs[0].image1, pairs[0].image2)
+    of_distill, of_adapt = (ByReference(pairs, [network], adapted=one) for one in (None, preset))
+    assert np.mean(of_distill.references[0].flow12 == own) > 0.1 > 0.01 > np.mean(of_adapt.references[0].flow12 == own)
+    assert ByReference(pairs, [Translation(9, 9)], False, preset).labeller is None and of_adapt.labeller is network
 
 
 @pytest.mark.parametrize("view", VIEWS)
@@ -81,6 +157,10 @@ def test_each_view_gives_the_flow_of_the_frames_as_they_are(view):
     image = panning(1, size=(400, 440))[0]
     flow = flow_in_view(Predictor(speed="balanced"), Sample("", image[3:, :-4], image[:-3, 4:]), view)
     assert np.median(flow, (0, 1)) == pytest.approx([-4, 3], abs=0.1)
+
+
+def is_ahead(trained, start):
+    return nearest([Candidate("start", None, start), Candidate("trained", None, trained)]).name == "trained"
 
 
 def test_a_tie_is_no_gain_and_other_figures_veto_nothing():
