@@ -26,6 +26,7 @@ from mdflow.system.memory import _shareable_bytes
 from mdflow.system.stopping import ignore_stop_signal, kill_helpers, leave_at_once
 
 Batch = dict[str, Tensor]
+_AHEAD = 4  # batches that each worker prepares before they are asked for
 
 
 class Positions(Sampler[list[tuple[int, int]]]):
@@ -275,10 +276,10 @@ def batches(
         if not workers or (ahead * workers + 2 * RUNS_AT_ONCE) * run_bytes < _shareable_bytes():
             each = ([places] for places in places_by_run(positions, runs))
             return regrouped(_loaded(RunReader(frames.__getitem__), each, workers, ahead), positions)
-    return _loaded(frames, positions, workers)
+    return _loaded(frames, positions, workers, max(min(_AHEAD, config.steps), 1))
 
 
-def _loaded(samples: object, sampler: Iterable[list], workers: int, ahead: int = 4) -> Iterator[Batch]:
+def _loaded(samples: object, sampler: Iterable[list], workers: int, ahead: int = _AHEAD) -> Iterator[Batch]:
     """The batches that a sampler names, by so many workers; the same ones by this process where none can start."""
     workers = workers if workers and can_spawn(samples) else 0
     if workers:

@@ -55,6 +55,8 @@ def alike(pictures: Sequence[np.ndarray]) -> list[np.ndarray]:
 
 def as_shown(picture: np.ndarray, levels: Levels | None) -> np.ndarray:
     """A picture in its file's own depth as (H,W,3) uint8 RGB, by the levels of its sequence."""
+    if picture.dtype == np.uint8 and picture.shape[2:] == (3,):  # NumPy would take as long as the decoding
+        return cv2.cvtColor(picture, cv2.COLOR_BGR2RGB)
     return in_colour(to_8_bits(picture if picture.ndim == 2 else picture[..., 2::-1], levels))
 
 

@@ -5,8 +5,9 @@ from functools import partial
 
 from mdflow.config import UNTRAINED, PretrainConfig, _recipe
 from mdflow.data._division import AS_IT_IS
+from mdflow.evaluation._validation import affordable_pixels
 from mdflow.networks._one_decoder import start_with_one_decoder
-from mdflow.networks._sizes import set_size
+from mdflow.networks._sizes import set_size, size_of
 from mdflow.reports._last_table import Learned
 from mdflow.system import ranks
 from mdflow.system.settings import overlay
@@ -50,7 +51,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
     network = _run.network_of("network", config, request)
     if config.one_decoder and start_of(config.network) == UNTRAINED:
         start_with_one_decoder(network)
-    dataset = open_training_data(config)
+    dataset = open_training_data(config, request.goes_on(config))
     # A run that began without a split goes on with the same batches.
     is_older = request.goes_on(config) and ranks.from_first(not (config.out / DIVISION).exists())
     material = _run.material_of(config, dataset, request, size_for(config, [network]))
@@ -62,6 +63,10 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         _run.say_data(dataset, material)
         if folder.writes and not is_older:
             material.division.save(folder.path / DIVISION)
+        # Random weights could not have chosen a size, and an inherited `shrink` was chosen on other frames.
+        chooses_size = config.one_decoder or size_of(network).get("shrink", 1) > 1
+        if not (chooses_size or config.minutes):
+            material.division = material.division.within(affordable_pixels(config))
         learned, validation = Learned(copy.deepcopy(network), network), material.validation()
         clock = _run.clock_of(config, folder, began, validation, {"network": learned})
         video = dataset if is_older or dataset.name == "synthetic" else material.video
@@ -69,7 +74,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
             pretrain.run(config, network, video, material.division.pairs, folder, clock)
         finally:
             _run.list_left_out(folder, dataset)
-        if config.one_decoder and material.size == AS_IT_IS:  # random weights could not have chosen
+        if chooses_size and material.size == AS_IT_IS:
             set_size(network, validation.best_size(network, config.network.options))
         _run.write_results(folder, {"network": network}, request)
         after, before = validation.compared(network, learned.resized)
