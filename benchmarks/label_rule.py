@@ -1,4 +1,4 @@
-"""Whether the rule that chooses between two networks' pseudo-labels agrees with the truth.
+"""Whether the rule by which `distill` chooses between two networks' pseudo-labels agrees with the truth.
 
     python -m benchmarks.label_rule CAMERA... [--students raft pwcnet lightflow]
 
@@ -9,42 +9,31 @@ import argparse
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-import numpy as np
-
-from benchmarks.shares import pairs_at
-from mdflow import Predictor
+from benchmarks.shares import error, pairs_at
 from mdflow.data.sample import Sample
-from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse, quality_of
-from mdflow.evaluation._reference import with_reference
-from mdflow.ops._arrays import length
+from mdflow.evaluation._by_reference import ByReference
+from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse
+from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import text_table
 from teachers import load
 
 
-def measured(name: str, pairs: Sequence[Sample], references: Sequence[Sample]) -> list[float]:
-    """The estimated and the true error of a network's labels, and that of the reference that `adapt` makes of them."""
-    refined, flows = RefinedFlow(load(name), True), []
-
-    def flow_of(image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
-        flows.append(refined(image1, image2))
-        return flows[-1]
-
-    def true(found: Sequence[np.ndarray]) -> float:
-        return np.mean([length(one - pair.flow12)[pair.known1].mean() for one, pair in zip(found, pairs, strict=True)])
-
-    quality = quality_of(flow_of, references)
-    return [quality.error, true(flows[::2]), true([one.flow12 for one in quality.references])]
+def true_error(network: FlowNetwork, pairs: Sequence[Sample]) -> float:
+    """The EPE of a network's pseudo-labels."""
+    flow_of = RefinedFlow(network, refiner=True)
+    return error(lambda pair: flow_of(pair.image1, pair.image2), pairs)
 
 
 def rows(camera: Path, students: Sequence[str]) -> Iterator[list[str]]:
-    """FastFlowNet's row, and that of each student with the verdict."""
+    """FastFlowNet's row, and that of each student with the verdict on its pseudo-labels."""
     pairs = pairs_at(str(camera / "test"))
-    references = [with_reference(Predictor(speed="balanced"), pair) for pair in pairs]
-    found = {name: measured(name, pairs, references) for name in ("fastflownet", *students)}
-    for name, figures in found.items():
-        its, own = figures[0], found["fastflownet"][0]
+    networks = {name: load(name) for name in ("fastflownet", *students)}
+    validation = ByReference([Sample(pair.name, pair.image1, pair.image2) for pair in pairs], networks.values())
+    own = validation.label_error(networks["fastflownet"])
+    for name, network in networks.items():
+        its = validation.label_error(network)
         verdict = "worse" if is_clearly_worse(its, own) else "better" if is_clearly_worse(own, its) else "alike"
-        yield [camera.name, name, verdict, *(f"{figure:.2f}" for figure in figures)]
+        yield [camera.name, name, verdict, f"{its:.2f}", f"{true_error(network, pairs):.2f}"]
 
 
 def main() -> None:
@@ -54,7 +43,7 @@ def main() -> None:
     parser.add_argument("--students", nargs="+", default=["raft", "pwcnet", "lightflow"])
     arguments = parser.parse_args()
     lines = [row for camera in arguments.cameras for row in rows(camera, arguments.students)]
-    print(text_table(["camera", "labels by", "verdict", "estimated", "true EPE", "true EPE of reference"], lines, 3))
+    print(text_table(["camera", "labels by", "verdict", "estimated", "true EPE"], lines, 3))
 
 
 if __name__ == "__main__":
