@@ -1,5 +1,6 @@
 """How settings are read and checked: defaults, a YAML file, then flags, then key.sub=value."""
 
+from collections import Counter
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, TypeVar
@@ -119,12 +120,29 @@ def with_plain_keys(values: Any) -> Any:
     """The same with every key as settings have it."""
     if not isinstance(values, dict):
         return values
-    return {plain_key(key) if isinstance(key, str) else key: with_plain_keys(one) for key, one in values.items()}
+    keys = [plain_key(key) if isinstance(key, str) else key for key in values]
+    if twice := [key for key, count in Counter(keys).items() if count > 1]:
+        raise InputError(f"The setting '{twice[0]}' is given twice, in two spellings; keep one of them.")
+    return dict(zip(keys, map(with_plain_keys, values.values()), strict=True))
 
 
 def plain_key(key: str) -> str:
     """batch_size for Batch-Size."""
     return key.strip().lower().replace("-", "_")
+
+
+class _UniqueKeys(yaml.SafeLoader):
+    """Refuses a key that stands twice in a mapping, of which PyYAML would keep only the last value."""
+
+    def construct_mapping(self, node: yaml.MappingNode, deep: bool = False) -> dict[Any, Any]:
+        seen = set()
+        for key, _ in node.value if isinstance(node, yaml.MappingNode) else ():
+            if (name := str(key.value)) in seen:
+                raise yaml.YAMLError(
+                    f"the key '{name}' stands a second time in line {key.start_mark.line + 1}; keep one"
+                )
+            seen.add(name)
+        return super().construct_mapping(node, deep)
 
 
 def plain_yaml(text: str) -> Any:
@@ -136,7 +154,7 @@ def plain_yaml(text: str) -> Any:
         depth += isinstance(event, yaml.CollectionStartEvent) - isinstance(event, yaml.CollectionEndEvent)
         if depth > _DEEPEST:
             raise yaml.YAMLError(f"it is nested more than {_DEEPEST} deep")
-    return yaml.safe_load(text)
+    return yaml.load(text, _UniqueKeys)
 
 
 def parse_value(override: str, text: str) -> Any:
@@ -148,14 +166,15 @@ def parse_value(override: str, text: str) -> Any:
 
 
 def put(values: dict[str, Any], path: list[str], value: Any) -> None:
-    """Set a nested key."""
+    """Set a nested key. A group is laid over the values that the key has already."""
     for key in path[:-1]:
         if isinstance(values.get(key), str):
             values[key] = {NAME: values[key]}
         values = values.setdefault(key, {})
         if not isinstance(values, dict):
             raise InputError(f"'{'.'.join(path)}' is inside '{key}', which is a single value.")
-    values[path[-1]] = value
+    earlier = values.get(path[-1])
+    values[path[-1]] = overlay(earlier, value) if isinstance(earlier, dict) and isinstance(value, dict) else value
 
 
 def overlay(defaults: dict[str, Any], values: dict[str, Any]) -> dict[str, Any]:
