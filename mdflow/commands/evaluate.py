@@ -2,6 +2,7 @@
 
 import argparse
 import json
+import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -159,6 +160,8 @@ def run(arguments: argparse.Namespace) -> None:
     measured = list(measure(arguments, sets, panels if picture else None))
     is_brief = getattr(arguments, "brief", None) is not None and not arguments.per_pair
     print(_brief_report(measured) if is_brief else report(measured, arguments.per_pair))
+    for source in dict.fromkeys(one.labels[1] for one in measured if is_brief and "epe" not in figures_of(one.results)):
+        print(f"No ground truth was found in '{source}', so it has no EPE.", file=sys.stderr)
     if arguments.json:
         write_bytes(arguments.json, json.dumps(as_json(measured, arguments.per_pair), indent=2).encode() + b"\n")
     if picture:

@@ -124,6 +124,14 @@ def test_a_brief_table_has_the_users_names(sintel, capsys):
     assert lines[2].split()[:6] == ["Sintel", "clean", "no", "flow", "1", "5.000"]
 
 
+def test_a_brief_table_says_which_data_has_no_ground_truth(sintel, capsys):
+    words = ["evaluate", "--network", "zero", "--sintel", str(sintel), "--brief"]
+    assert main(words) == 0 and "ground truth" not in capsys.readouterr().err
+    for file in sintel.rglob("*.flo"):
+        file.unlink()
+    assert main(words) == 0 and "No ground truth was found" in capsys.readouterr().err
+
+
 def test_pairs_are_listed_on_request(sintel, capsys):
     main(["evaluate", "--network", "zero", "--sintel", str(sintel), "--per-pair"])
     assert "scene/frame_0001" in capsys.readouterr().out
