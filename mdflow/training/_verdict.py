@@ -8,7 +8,7 @@ from mdflow.networks._mixing import mixed_weights
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training._turn import Turn
-from mdflow.training.runs._kept import keep
+from mdflow.training.runs._kept import keep, was_refused
 from mdflow.training.runs.folder import RunFolder
 
 GAIN, LOSS = 0.95, 1.02  # times the start's figure: between these it says little of the true error on other frames
@@ -27,8 +27,12 @@ def settle(
     The mean of start and result has most of a gain, and little of what training has forgotten (Wortsman et al., CVPR
     2022). `ratio`: of validation's figures. `earlier`: what the turn had ended with before it was resumed.
     """
-    if earlier is not None and ranks.from_first(digest_of(earlier) == digest_of(learner)):
-        return []
+    if earlier is not None:  # a turn that took no further step is not validated again
+        if ranks.from_first(digest_of(earlier) == digest_of(learner)):
+            return []
+        if ranks.from_first(folder.writes and was_refused(folder, turn.stage, learner)):
+            learner.load_state_dict(earlier.state_dict())
+            return [f"{turn.stage}: keeps its result from before --resume, since it took no further step."]
     chosen, what, advice = learner, "", ""
     if ratio(learner, before) >= GAIN:
         chosen, what = (

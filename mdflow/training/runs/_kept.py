@@ -19,18 +19,27 @@ def keep(folder: RunFolder, stage: str, network: FlowNetwork) -> None:
 def kept(folder: RunFolder, stage: str, result: str, network: FlowNetwork) -> FlowNetwork | None:
     """A copy of the network with those weights; None if the stage has never ended. Ask before it goes on.
 
-    Earlier releases noted none. Their file `result` serves, if it has the weights of the stage's checkpoint.
+    Earlier releases noted none, so their files tell: the stage was rolled back to the network's present weights if its
+    checkpoint is among the refused weights, and kept if the file `result` has them or a later stage has begun.
     """
-    file, older = folder.path / f"checkpoints/kept_{stage}.safetensors", folder.path / f"{result}.safetensors"
-    network = copy.deepcopy(network)
-    if folder.writes and older.exists() and not file.exists() and (state := folder.newest(f"last_{stage}")):
-        network.load_state_dict(state["average"])
-        if holds(older, network):
+    file, trained = folder.path / f"checkpoints/kept_{stage}.safetensors", copy.deepcopy(network)
+    if folder.writes and not file.exists() and (state := folder.newest(f"last_{stage}")):
+        trained.load_state_dict(state["average"])
+        begun = [one.stem.removeprefix("last_") for one in folder.path.glob("checkpoints/last_round*")]
+        is_last = stage == max(begun, key=lambda one: (len(one), one), default=stage)
+        if was_refused(folder, stage, trained):
             keep(folder, stage, network)
+        elif not is_last or holds(folder.path / f"{result}.safetensors", trained):
+            keep(folder, stage, trained)
     weights = ranks.from_first(read_network(file)[2] if folder.writes and file.exists() else None)
     if weights is not None:
-        load_weights(network, weights, file)
-    return None if weights is None else network
+        load_weights(trained, weights, file)
+    return None if weights is None else trained
+
+
+def was_refused(folder: RunFolder, stage: str, network: FlowNetwork) -> bool:
+    """Whether validation has already refused these weights as the result of a stage."""
+    return holds(folder.path / f"checkpoints/refused_{stage}.safetensors", network)
 
 
 def set_aside(folder: RunFolder, result: Path, network: FlowNetwork) -> None:
@@ -44,6 +53,6 @@ def set_aside(folder: RunFolder, result: Path, network: FlowNetwork) -> None:
 def holds(file: Path, network: FlowNetwork) -> bool:
     """Whether a file is whole, and has the network's weights."""
     try:
-        return digest(read_network(file)[2]) == digest(_tensors_of(network))
+        return file.exists() and digest(read_network(file)[2]) == digest(_tensors_of(network))
     except InputError:
         return False
