@@ -1,5 +1,6 @@
 """Every setting of a run, with its default and, below it, its meaning; `make settings` makes docs/settings.md of it."""
 
+from copy import deepcopy
 from functools import cache
 from pathlib import Path
 from typing import Annotated, Any, Literal
@@ -118,7 +119,7 @@ class OptimiserConfig(Settings):
     decoupled: bool = True
     """false: Adam instead of AdamW, with weight decay as a part of the gradient."""
     orthogonal: bool = False
-    """Whether convolutions learn by Muon in place of AdamW, at the same learning rates."""
+    """Whether convolutions learn by Muon in place of AdamW, at the same learning rates; false alone chooses AdamW."""
     soap: bool = False
     """Unless `orthogonal`: whether all weights learn by SOAP, which suits about three times the learning rate."""
     decay_biases: bool = True
@@ -155,7 +156,7 @@ class RunConfig(Settings):
     score_every: Count = 250
     """Steps between judgements on held-out pairs."""
     score_pairs: Count = 8
-    """Number of held-out pairs."""
+    """Number of held-out pairs; unless you set it, a short `pretrain` or `distill` on a CPU takes fewer."""
     data: DataConfig = DataConfig()
     augment: AugmentConfig = AugmentConfig()
     optimiser: OptimiserConfig = OptimiserConfig()
@@ -445,16 +446,21 @@ def _recipe(verb: str, name: str, network: str = "") -> dict[str, Any]:
     files = _recipes_of(verb)
     if name not in files:
         raise InputError(f"Unknown recipe '{name}': {hint(name, files)}")
-    settings = read_yaml(files[name])
+    settings = deepcopy(_read_recipe(files[name]))
     own = settings.pop("networks", {}).get(network, {})
     settings.pop("turns", None)
     return overlay(settings, own)
 
 
 @cache
+def _read_recipe(file: Path) -> dict[str, Any]:
+    """A recipe's file, which is read once; not to be changed."""
+    return read_yaml(file)
+
+
 def _recipe_turns(verb: str, name: str) -> dict[str, Any]:
     """The table of a recipe for its turns; not to be changed."""
-    return read_yaml(_recipes_of(verb)[name])["turns"]
+    return _read_recipe(_recipes_of(verb)[name])["turns"]
 
 
 # `adapt --network`: the clock replaces the steps, and the video's shape the crop, unless they are given.

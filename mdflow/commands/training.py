@@ -29,7 +29,7 @@ from mdflow.workflows._run import (
 from mdflow.workflows._run import (
     announce,
     list_left_out,
-    network_of,
+    only_network,
     open_held_out,
     say_data,
     write_result,
@@ -129,7 +129,7 @@ def train_one(
     config = build_config(kind, arguments, **flags)
     if start_of(config.network) != UNTRAINED:
         config = build_config(kind, arguments, trained_base, **flags)
-    network = network_of("network", config, Request(flags, resume=arguments.resume))
+    network = only_network(config, Request(flags, resume=arguments.resume))
     dataset, held_out = open_training_data(config), open_held_out(config)
     with open_run(config, arguments.resume, arguments.overwrite) as folder:
         announce(folder, config, [(config.network, config.steps)])

@@ -28,7 +28,7 @@ def method_lines(turn: Turn, config: DistillConfig) -> list[str]:
     masks += [] if mask.threshold is None else [f"census up to {mask.threshold:g}"]
     masks = ["its own occlusion"] if turn.photometric and not config.offline else masks
     losses = [f"pseudo-labels (exponent {config.supervised.exponent:g})"]
-    if turn.photometric and config.unsupervised:
+    if turn.photometric and config.unsupervised and (turn.plain or not config.offline):
         losses += [name for name in sorted(_PHOTOMETRIC) if getattr(config.loss, name)]
         losses += ["smoothness"] * bool(config.loss.smooth1 or config.loss.smooth2)
     kind = "Muon" if optimiser.orthogonal else "SOAP" if optimiser.soap else "AdamW" if optimiser.decoupled else "Adam"

@@ -67,8 +67,7 @@ def set_up(
     if ranks.number() == 0 and resumed and (resumed / DIVISION).exists():
         found = read_division(resumed / DIVISION, video)
     elif ranks.number() == 0:
-        count = affordable(config, other or video) if size == AS_IT_IS else config.score_pairs
-        found = divide(video, count, size, other)
+        found = divide(video, config.score_pairs, size, other)
     division = ranks.from_first(found)
     assert division is not None
     return Material(config, ForTraining(video, division), division, size)
@@ -82,9 +81,8 @@ def size_for(config: RunConfig, networks: Iterable[FlowNetwork], turns: Iterable
 
 
 def affordable(config: RunConfig, video: Dataset) -> int:
-    """How many pairs validate: in a few minutes of a CPU, fewer than the default."""
-    minutes, usual = getattr(config, "minutes", None), RunConfig().score_pairs
-    if not minutes or config.score_pairs != usual or pick_device(config.device).type != "cpu":
+    """How many pairs validate where `score_pairs` is not typed: in a few minutes of a CPU, fewer than its default."""
+    if not (minutes := getattr(config, "minutes", None)) or pick_device(config.device).type != "cpu":
         return config.score_pairs
     pixels = min(math.prod(video[0].image1.shape[:2]), LARGEST)
-    return min(max(ranks.count() * round(VALIDATED * minutes / pixels), FEWEST), usual)
+    return min(max(ranks.count() * round(VALIDATED * minutes / pixels), FEWEST), config.score_pairs)

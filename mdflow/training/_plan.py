@@ -1,56 +1,64 @@
 """The plan of a distillation: all that is decided before its first step. The numbers are in configs/recipes/distill."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping, Sequence
 from functools import reduce
+from itertools import product
 from typing import Any
 
-from mdflow.config import _FROM_TEACHER, UNTRAINED, DistillConfig, _recipe, _recipe_turns
+from mdflow.config import _FROM_TEACHER, UNTRAINED, DistillConfig, RunConfig, _recipe, _recipe_turns
 from mdflow.networks._own import is_code
 from mdflow.system.settings import overlay
 from mdflow.training._paper import only_in_paper
 from mdflow.training._start import GIVEN, start_of
-from mdflow.training._turn import Turn, nested
+from mdflow.training._turn import PER_TURN, RATE, Turn, nested
 from mdflow.training.devices import pick_device
 from mdflow.training.runs.folder import flat
 
 OTHER = {"student": "teacher", "teacher": "student"}  # in the order of their turns
 LONG_STEPS, LONG_MINUTES = 10_000, 120  # of a GPU: a tenth of the steps of RAFT's first published stage
-READ = "batch_size", "augment.", "confidence.", "supervised.", "optimiser.", "multi_frame"  # by every turn
-READ_IF_PHOTOMETRIC = "loss.", "unsupervised", "labels"
 
 
 def plan_of(config: DistillConfig, trained: Collection[str]) -> tuple[Turn, ...]:
-    """The turns of a run. `trained`: the roles whose weights are only fine-tuned."""
-    first = {role: first_turn(config, role, role in trained) for role in steps_of(config)}
-    forward = 0.0  # the student's share of a round
-    if len(first) > 1:
-        student, teacher = (turn.share for turn in first.values())
-        typed = ["share" in own for own in (config.student_turn, config.teacher_turn)]
-        forward = student / (student + teacher or 1) if all(typed) else 1 - teacher if typed[1] else student
-    turns = []
-    for past, turn in ((past, turn) for past in range(config.rounds) for turn in first.values()):
-        left, is_last = config.rounds - past, turn.role == list(first)[-1]  # all rounds take equally long
-        share = (1 - forward) / (left - forward or 1) if is_last else forward / left
-        own = {"stage": f"round{past + 1}_{turn.role}", "share": share, "shift": turn.shift + 2000 * past}
-        turns.append(turn.model_copy(update=own))
-    role = next(iter(first), "teacher")
-    if turns and config.offline and is_new(config, OTHER[role]) and not (is_new(config, role) or config.label_folder):
-        turns[0] = turns[0].changed({"labels": getattr(config, f"{role}_turn").get("labels", role)})
-    return tuple(turns)
+    """The turns of a config that gives every setting. `trained`: the roles whose weights are only fine-tuned."""
+    values = flat(config.model_dump(mode="json"))
+    first = [recipe_turn(config, role, role in trained, values).steered(values) for role in steps_of(config)]
+    return tuple(turn.trimmed() for turn in in_rounds(first, config))
 
 
-def first_turn(config: DistillConfig, role: str, trained: bool) -> Turn:
-    """The recipe's turn of a role, with the config's settings."""
-    row, values, own = row_of(config, role, trained), flat(config.model_dump(mode="json")), getattr(config, role)
-    read = READ + (READ_IF_PHOTOMETRIC if values.get(f"{role}_turn.photometric", row.get("photometric")) else ())
-    keys = [key for key in values if key.startswith(read) and not (config.offline and only_in_paper(key))]
+def recipe_turn(config: DistillConfig, role: str, trained: bool, defaults: Mapping[str, Any]) -> Turn:
+    """A role's first turn as the recipe has it. Its settings are the `defaults`, by keys such as "augment.crop"."""
+    row, own = row_of(config, role, trained), getattr(config, role)
     learns_own = role == "teacher" and config.offline and is_outmatched(config)
     row |= {"labels": "files" if config.label_folder else role if learns_own else OTHER[role], "role": role}
     row |= {"stage": f"round1_{role}", "shift": 2000 + 1000 * (role == "teacher"), "network": own.name}
     row |= {"steps": None if config.minutes else steps_of(config)[role], "start": start_of(own)}
-    row["settings"] = nested({key: values[key] for key in keys})
+    row["settings"] = nested({key: value for key, value in defaults.items() if is_per_turn(key, config.offline)})
     row.setdefault("frozen_norm", not (is_new(config, role) or is_code(own.name) or start_of(own) == GIVEN))
-    return Turn(**{key: value for key, value in row.items() if key in Turn.model_fields}).steered(values)
+    return Turn(**{key: value for key, value in row.items() if key in Turn.model_fields}).at_rate(defaults[RATE])
+
+
+def in_rounds(first: Sequence[Turn], config: DistillConfig) -> list[Turn]:
+    """The turns of all rounds, from the first turn of each role. All rounds take equally long."""
+    forward = 0.0  # the student's share of a round
+    if len(first) > 1:
+        student, teacher = (turn.share for turn in first)
+        typed = ["share" in own for own in (config.student_turn, config.teacher_turn)]
+        forward = student / (student + teacher or 1) if all(typed) else 1 - teacher if typed[1] else student
+    turns = []
+    for past, turn in product(range(config.rounds), first):
+        left = config.rounds - past
+        share = (1 - forward) / (left - forward or 1) if turn is first[-1] else forward / left
+        own = {"stage": f"round{past + 1}_{turn.role}", "share": share, "shift": turn.shift + 2000 * past}
+        turns.append(turn.model_copy(update=own))
+    role = first[0].role if first else "teacher"
+    if turns and config.offline and is_new(config, OTHER[role]) and not (is_new(config, role) or config.label_folder):
+        turns[0] = turns[0].changed({"labels": getattr(config, f"{role}_turn").get("labels", role)})
+    return turns
+
+
+def is_per_turn(key: str, offline: bool) -> bool:
+    """Whether each turn of a recipe has its own value of a setting."""
+    return key.startswith(PER_TURN) and not (offline and only_in_paper(key))
 
 
 def row_of(config: DistillConfig, role: str, trained: bool) -> dict[str, Any]:
@@ -71,13 +79,18 @@ def steps_of(config: DistillConfig) -> dict[str, int]:
 
 
 def recipe_of(config: DistillConfig) -> str:
-    """The name of its recipe."""
+    """The name of a distillation's recipe."""
     return "offline" if config.offline else "paper"
 
 
-def is_new(config: DistillConfig, role: str) -> bool:
-    """Whether a network starts from nothing; a user's code may load weights."""
-    own = config.teacher if start_of(getattr(config, role)) == _FROM_TEACHER else getattr(config, role)
+def owner_of_start(config: RunConfig, role: str) -> str:
+    """The role whose weights a role starts from: a student may take the teacher's."""
+    return "teacher" if role == "student" and start_of(getattr(config, role)) == _FROM_TEACHER else role
+
+
+def is_new(config: RunConfig, role: str) -> bool:
+    """Whether a network starts from random weights. A user's code may load weights of its own."""
+    own = getattr(config, owner_of_start(config, role))
     return (str(own.init) if is_code(own.name) else start_of(own)) == UNTRAINED
 
 

@@ -1,5 +1,6 @@
 """What a training starts from, by its config: the network and the data."""
 
+import copy
 import logging
 from collections.abc import Sequence
 
@@ -28,22 +29,44 @@ def make_network(config: NetworkConfig, run: RunConfig) -> FlowNetwork:
 
     Raises InputError if it has nothing to train, or cannot take the run's crops.
     """
+    warn_of_slow_start(config, run)
+    check_crop(network := starting_network(config, run), run.augment.crop)
+    return network
+
+
+def starting_network(config: NetworkConfig, run: RunConfig) -> FlowNetwork:
+    """The network with its starting weights, on the run's device; InputError if it has nothing to train."""
     torch.manual_seed(run.seed)
-    start = start_of(config)
-    if start == UNTRAINED:
-        if config.name.lower() == "lightflow" and pick_device(run.device).type == "cpu" and ranks.number() == 0:
-            logging.getLogger(__name__).warning(
-                "Warning: from nothing, LightFlow stays at zero flow for hours of a CPU. Start it from the shipped "
-                "weights: --init shipped, or for a student --student-init shipped."
-            )
+    if (start := start_of(config)) == UNTRAINED:
         network = untrained(config.name, **config.options)
     else:
         network = load(config.name, None if start == SHIPPED else start, **config.options)
     only_teaches = config is getattr(run, "student", None) and getattr(run, "student_steps", None) == 0
     if not only_teaches and not any(parameter.requires_grad for parameter in network.parameters()):
         raise InputError(f"'{config.name}' has no weights to train; choose another network.")
-    check_crop(network.to(pick_device(run.device)), run.augment.crop)
-    return network
+    return network.to(pick_device(run.device))
+
+
+def warn_of_slow_start(config: NetworkConfig, run: RunConfig) -> None:
+    """Warn if a network from random weights will learn nothing on the run's device."""
+    is_slow = config.name.lower() == "lightflow" and pick_device(run.device).type == "cpu"
+    if is_slow and start_of(config) == UNTRAINED and ranks.number() == 0:
+        logging.getLogger(__name__).warning(
+            "Warning: from nothing, LightFlow stays at zero flow for hours of a CPU. Start it from the shipped "
+            "weights: --init shipped, or for a student --student-init shipped."
+        )
+
+
+def check_training_crop(network: FlowNetwork, crop: tuple[int, int]) -> None:
+    """InputError unless the network can learn from crops of this height and width, at every input scale.
+
+    A FastFlowNet that shrinks frames also takes crops that leave a level with odd sides, but the gradient of its
+    pooling is then reported wrong on CUDA (pytorch#188344).
+    """
+    if network._strides:
+        network = copy.copy(network)
+        network.stride = max(network._strides.values())
+    check_crop(network, crop)
 
 
 def is_trained(network: FlowNetwork) -> bool:

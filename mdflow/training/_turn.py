@@ -1,7 +1,7 @@
 """One turn of a distillation with all of its values, and how typed settings change it."""
 
 import math
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Any, Literal
 
 from pydantic import Field, NonNegativeInt
@@ -14,6 +14,9 @@ from mdflow.training.runs.folder import flat
 
 RATE = "optimiser.learning_rate"
 FIXED = {"stage", "role", "network", "start", "settings"}  # what `ROLE_turn` does not set
+SCHEDULE = {"steps", "share", "shift", "labels"}  # what differs between the rounds of a role
+PHOTOMETRIC = "loss.", "unsupervised", "labels"  # how the settings begin that only a photometric turn reads
+PER_TURN = "batch_size", "augment.", "confidence.", "supervised.", "optimiser.", "multi_frame", *PHOTOMETRIC
 
 
 class Size(Settings):
@@ -63,41 +66,62 @@ class Turn(Settings):
         return min(steps, self.first_pairs + steps // self.pair_every)
 
     def most_iterations(self) -> int | None:
-        """`iterations`, or in their place one for each of the level weights."""
+        """The limit on a recurrent network's iterations; with level weights, one iteration for each weight."""
         return self.iterations and (len(self.settings["supervised"]["level_weights"]) or self.iterations)
 
     def options(self) -> dict[str, int]:
-        """Those that its `size` gives the network."""
+        """The options that the turn's `size` gives the network."""
         return self.size.model_dump(exclude_none=True) if isinstance(self.size, Size) else {}
 
     def values(self) -> dict[str, Any]:
-        """All that `changed` takes."""
+        """The turn's settings and own values, by the keys that `ROLE_turn` takes."""
         return flat(self.settings) | self.model_dump(mode="json", exclude=FIXED)
 
+    def differences(self, other: "Turn", ignored: Collection[str] = SCHEDULE) -> dict[str, Any]:
+        """The values of this turn that another turn does not have, by keys such as "size.shrink"."""
+        own, its = ((one.settings, one.model_dump(exclude={*FIXED, *ignored})) for one in (self, other))
+        both = zip(map(flat, own), map(flat, its), strict=True)  # apart, since each has a key `labels`
+        return {key: value for new, old in both for key, value in new.items() if old.get(key, ...) != value}
+
+    def trimmed(self) -> "Turn":
+        """The turn without the settings of the photometric loss, if it does not have that loss."""
+        unread = () if self.photometric else PHOTOMETRIC
+        settings = {key: value for key, value in flat(self.settings).items() if not key.startswith(unread)}
+        return self.model_copy(update={"settings": nested(settings)})
+
     def changed(self, values: Mapping[str, Any]) -> "Turn":
-        """With other values, by keys such as "plain" or "augment.crop"; InputError for a wrong one."""
+        """The turn with other values, by keys such as "plain" or "augment.crop"; InputError for a wrong one."""
         own, settings, known = self.model_dump(), flat(self.settings), self.values()
         for key, value in values.items():
             if key in settings and not (key == "labels" and str(value).isalpha()):  # a weight, or a role
                 settings[key] = value
-            elif key.partition(".")[0] in known:
+            elif key.partition(".")[0] in Turn.model_fields.keys() - FIXED:
                 own = overlay(own, nested({key: value}))
             else:
                 raise InputError(f"Unknown setting '{self.role}_turn.{key}': {hint(key, known)}")
         checked = flat(build(DistillConfig, base=nested(settings)).model_dump(mode="json"))
         turn = _validated(Turn, own | {"settings": nested({key: checked[key] for key in settings})})
         if "rate_share" in values and RATE not in values:
-            return turn.steered({RATE: checked[RATE] / self.rate_share})
+            return turn.at_rate(checked[RATE] / self.rate_share)
         return turn
 
+    def at_rate(self, rate: float) -> "Turn":
+        """The turn with its `rate_share` of a learning rate."""
+        settings = overlay(self.settings, nested({RATE: float(f"{self.rate_share * rate:g}")}))
+        return self.model_copy(update={"settings": settings})
+
     def steered(self, typed: Mapping[str, Any]) -> "Turn":
-        """With typed settings: first those for both roles, of whose rate it takes its share, then its role's."""
+        """The turn with typed settings: first those for both roles, then those below `ROLE_turn`."""
         prefix, read = f"{self.role}_turn.", flat(self.settings)
         turn = self.changed({key: value for key, value in typed.items() if key in read})
-        if RATE in typed:
-            turn = turn.changed({RATE: float(f"{self.rate_share * turn.values()[RATE]:g}")})
+        turn = turn.at_rate(turn.values()[RATE]) if RATE in typed else turn
         own = {key.removeprefix(prefix): value for key, value in typed.items() if key.startswith(prefix)}
-        return turn.changed(own)
+        turn = turn.changed(own)
+        if unread := sorted((own.keys() & read.keys()) - turn.trimmed().values().keys()):
+            raise InputError(
+                f"Unknown setting '{prefix}{unread[0]}': only a turn with {prefix}photometric=true has it."
+            )
+        return turn
 
 
 def nested(values: Mapping[str, Any]) -> dict[str, Any]:

@@ -19,9 +19,7 @@ from mdflow.config import _FROM_TEACHER, DistillConfig
 from mdflow.data._division import AS_IT_IS, is_same
 from mdflow.data._label_cache import LabelCache
 from mdflow.data.batches import Batch, batches
-from mdflow.data.previous import require_previous
 from mdflow.data.sample import Dataset, Sample
-from mdflow.errors import InputError
 from mdflow.evaluation._by_reference import ByReference
 from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse
 from mdflow.evaluation._reference import REFERENCE
@@ -32,21 +30,20 @@ from mdflow.networks._own import as_flow_network
 from mdflow.networks._sizes import set_size
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
+from mdflow.training._checks import check_settings, require_inputs, with_fitting_weights
 from mdflow.training._clock import Clock
-from mdflow.training._level_weights import with_fitting_weights
 from mdflow.training._material import Material, set_up, size_for
-from mdflow.training._paper import paper_step, without_effect
+from mdflow.training._paper import paper_step
 from mdflow.training._paper import teach_student as teach_student
 from mdflow.training._paper import teach_teacher as teach_teacher
 from mdflow.training._plan import OTHER, plan_of, recipe_of
 from mdflow.training._start import GIVEN, is_trained
 from mdflow.training._turn import Size, Turn
 from mdflow.training._verdict import settle
-from mdflow.training.devices import _training_modes, pick_device
+from mdflow.training.devices import _training_modes
 from mdflow.training.loop import Step, train
 from mdflow.training.pseudo_labels._offline import label_terms
 from mdflow.training.pseudo_labels._renewal import Window
-from mdflow.training.pseudo_labels.uncertainty import foretelling
 from mdflow.training.runs._kept import kept
 from mdflow.training.runs._planned import beside_turns, resumed_turns, store_plan
 from mdflow.training.runs._resuming import LABELS
@@ -100,11 +97,12 @@ def run(
     unless given. InputError if config.multi_frame is set and no pair has a frame before it, or
     config.confidence.deviation and the student does not estimate its uncertainty.
     """
-    _check(config)
+    check_settings(config)
     networks = {"student": as_flow_network(student), "teacher": as_flow_network(teacher)}
     given = {role: {"name": one.description()["network"], "init": GIVEN} for role, one in networks.items()}
     trained = [role for role, one in networks.items() if (is_trained(one) if config.offline else one._fine_tuned)]
     turns = resumed_turns(folder.path, plan_of(DistillConfig.model_validate(config.model_dump() | given), trained))
+    require_inputs(turns, networks, dataset)
     # The paper's recipe learns from all that its caller gives it.
     is_other = (
         not config.offline or config.data.held_out or dataset.name == "synthetic" or not is_same(dataset, held_out)
@@ -116,7 +114,7 @@ def run(
         config, networks, material, folder, clock or (Clock(config.minutes, folder) if config.minutes else None)
     )
     done.validation = validation or (material.validation(networks.values()) if config.never_worse else None)
-    return done.follow(done.begin(turns)).remarks
+    return done.follow(done.begin(with_fitting_weights(turns, networks, config))).remarks
 
 
 @dataclass
@@ -135,8 +133,8 @@ class _Run:
     labelled: int = 0  # pairs of this rank in the turns so far: the next one goes on behind them
 
     def begin(self, turns: Sequence[Turn]) -> list[Turn]:
-        """Settle what depends on the networks and the video, and store the plan."""
-        turns, sizes = with_fitting_weights(turns, self.networks, self.config), dict[str, Size]()
+        """Choose each `size` that is `auto` on the held-out video, and store the plan."""
+        sizes = dict[str, Size]()
         for role in {turn.role: None for turn in turns if turn.size == "auto"}:
             network, typed = self.networks[role], getattr(self.config, role).options
             by = self.validation if self.material.size == AS_IT_IS else None
@@ -148,10 +146,6 @@ class _Run:
 
     def follow(self, turns: Sequence[Turn]) -> "_Run":
         """Take the turns, until the teacher gains nothing in one."""
-        if self.config.multi_frame:
-            require_previous(self.material.video, "multi_frame")
-        if self.config.confidence.deviation is not None:
-            foretelling(self.networks["student"])
         saved = ranks.from_first([any(self.folder.path.glob(f"checkpoints/last_{one.stage}*")) for one in turns])
         for place, turn in enumerate(turns):
             set_size(self.networks[turn.role], turn.options())
@@ -260,16 +254,6 @@ class _Run:
         self.lines.append(f"{turn.stage}: {steps} step{'s' * (steps != 1)} on {seen}, with pseudo-labels {maker}.")
         for cache in list(self.folder.path.glob(f"{LABELS}/{turn.stage}_*")):
             shutil.rmtree(cache, ignore_errors=True)
-
-
-def _check(config: DistillConfig) -> None:
-    """InputError for settings that do not go together."""
-    if changed := without_effect(config):
-        raise InputError(f"{', '.join(changed)} would have no effect with offline=true; leave out one or the other.")
-    if config.label_folder and not config.offline:
-        raise InputError("The recipe paper labels each batch itself; leave out --labels, or give --recipe offline.")
-    if config.multi_frame and pick_device(config.device).type == "mps":
-        raise InputError("multi_frame needs float64, which Apple's GPUs lack; leave it out, or give --device cpu.")
 
 
 sys.modules[__name__].__class__ = _AlsoAWorkflow

@@ -2,32 +2,29 @@
 
 import copy
 from functools import partial
-from typing import Any
 
-from mdflow.config import _FROM_TEACHER, UNTRAINED, DistillConfig, PartnerConfig
-from mdflow.errors import InputError
-from mdflow.networks import NETWORKS, create
+from mdflow.config import UNTRAINED, DistillConfig
 from mdflow.networks._one_decoder import start_with_one_decoder
 from mdflow.networks._sizes import as_flags, set_size
 from mdflow.networks.checkpoint import load_weights, read_network
-from mdflow.networks.network import FlowNetwork
 from mdflow.reports._last_table import Learned, table_of, true_errors
 from mdflow.reports._plan import plan_lines
 from mdflow.system import ranks
 from mdflow.training import distill
+from mdflow.training._checks import require_inputs
 from mdflow.training._material import size_for
-from mdflow.training._plan import OTHER, is_outmatched, recipe_of, steps_of
-from mdflow.training._start import open_training_data, origin_of, start_of
+from mdflow.training._plan import is_outmatched, recipe_of
+from mdflow.training._start import open_training_data, origin_of
 from mdflow.training._turn import Turn
 from mdflow.training.devices import _training_modes
 from mdflow.training.runs._resuming import ended_without_plan
 from mdflow.training.runs.folder import check_run, open_run
 from mdflow.workflows import _run
-from mdflow.workflows._planning import planned, resolved
+from mdflow.workflows._networks import networks_of, resolved, roles_of
+from mdflow.workflows._planning import planned
 from mdflow.workflows._request import Request, described
 
 PASSES = {True: 1.3, False: 3.0}  # offline: samples and labels; online: both directions, and the other network
-DEEPER = {"coarse_steps": 1, "finest_steps": 1, "coarse_passes": 1, "iterations": 4}  # of a student than its teacher
 
 
 @_training_modes()
@@ -52,20 +49,22 @@ def run(request: Request) -> _run.Trained:
         if request.judges and ranks.number() == 0:
             print(table_of({role: true_errors(request.judges, one) for role, one in networks.items()}))
         return _run.Trained(config.out, list(networks.values())[-1], [], networks.get("student"))
-    return _run.on_cores(config, request, partial(train, config, turns, request))
+    return _run.on_cores(config, request, partial(train, config, turns, request), turns)
 
 
 def dry_run(request: Request) -> None:
     """Print the plan, without reading the video or writing anything."""
     config, turns = planned(request)
-    recipe, starts = recipe_of(config), resolved(config, request)
+    starts, processes = resolved(config, request), _run.processes_of(config, request, turns)
+    if request.goes_on(config):
+        check_run(config, resume=True)
     print(*(f"The {role} starts {origin_of(getattr(starts, role))}." for role in roles_of(config)))
-    print(described(recipe, request, config, _run.processes_of(config, request)), plan_lines(turns, config), sep="\n")
+    print(summary(config, turns, request, processes), plan_lines(turns, config), sep="\n")
 
 
-def roles_of(config: DistillConfig) -> list[str]:
-    """The networks that take part: both, but with labels from files only those that learn."""
-    return list((config.label_folder and steps_of(config)) or OTHER)
+def summary(config: DistillConfig, turns: tuple[Turn, ...], request: Request, processes: int = 1) -> str:
+    """The recipe, the device and the last turn's batch size, in a sentence."""
+    return described(recipe_of(config), request, turns[-1].config(config) if turns else config, processes)
 
 
 def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began: float) -> _run.Trained:
@@ -76,13 +75,14 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         start_with_one_decoder(networks[new])
     material = _run.material_of(config, dataset, request, size_for(config, networks.values(), turns))
     material.labeller.place_of(0)  # flow files are refused before an earlier run is replaced
-    learners = {role: one for role, one in zip(OTHER, learners_of(config), strict=True) if role in networks}
+    require_inputs(turns, networks, dataset)
+    steps = {role: sum(turn.steps or 0 for turn in turns if turn.role == role) for role in networks}
     with open_run(asked, request.resume, request.overwrite) as folder:
-        lead = _run.announce(folder, config, list(learners.values()))
-        _run.say(described(recipe_of(config), request, config))
+        lead = _run.announce(folder, config, [(getattr(config, role), steps[role]) for role in networks])
+        _run.say(summary(config, turns, request))
         networks = dict(zip(networks, folder.keep_start(**networks), strict=True))
-        work = [(networks[role], steps) for role, (_, steps) in learners.items()]
-        _run.say_time(folder, config, work, PASSES[config.offline])
+        work = {turn.role: (networks[turn.role], turn.config(config), steps[turn.role]) for turn in turns}
+        _run.say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
         _run.say_data(dataset, material)
         _run.say(plan_lines(turns, config))
         validation = material.validation(networks.values())
@@ -103,40 +103,4 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         _run.write_results(folder, networks, request)
         remarks = [*done.remarks, *done.lines]
         _run.conclude(folder, config, lead, remarks, learned, validation, request.judges, list(done.examples.items()))
-    return _run.Trained(config.out, work[-1][0], done.remarks, networks.get("student"))
-
-
-def learners_of(config: DistillConfig) -> list[tuple[PartnerConfig, int]]:
-    """Both networks in the order of their turns, each with its steps in all rounds."""
-    turns = zip((config.student, config.teacher), config.turns(), strict=True)
-    return [(learner, config.rounds * steps) for learner, steps in turns]
-
-
-def networks_of(config: DistillConfig, request: Request) -> dict[str, FlowNetwork]:
-    """The networks by their roles, in the order of their turns."""
-    if start_of(config.student) != _FROM_TEACHER:
-        return {role: _run.network_of(role, config, request) for role in roles_of(config)}
-    teacher = _run.network_of("teacher", config, request)
-    return {"student": student_from(teacher, config), "teacher": teacher}
-
-
-def student_from(teacher: FlowNetwork, config: DistillConfig) -> FlowNetwork:
-    """The teacher with more iterations; a copy of a user's own network."""
-    if config.student.name != config.teacher.name:
-        raise InputError(
-            f"The student {config.student.name} cannot start from the weights of the teacher {config.teacher.name}; "
-            f"give --student {config.teacher.name}, or another --student-init."
-        )
-    if getattr(teacher, "name", None) not in NETWORKS:
-        return copy.deepcopy(teacher)
-    own: dict[str, Any] = teacher.options
-    deeper = {name: (own[name] or 0) + more for name, more in DEEPER.items() if name in own}
-    student = create(teacher.name, **(own | deeper | config.student.options))
-    try:
-        student.load_state_dict(teacher.state_dict())
-    except RuntimeError as error:
-        raise InputError(
-            f"With the options {config.student.options} the teacher's weights do not fit the student; leave these out, "
-            "or give another --student-init."
-        ) from error
-    return student.to(next(teacher.parameters()).device)
+    return _run.Trained(config.out, list(networks.values())[-1], done.remarks, networks.get("student"))

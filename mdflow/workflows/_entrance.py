@@ -1,29 +1,58 @@
-"""Translates the ways to ask for a distillation into settings: flags, a run's plan.yaml, and older config files."""
+"""The one adapter from flags, config files and the plan.yaml of any release to settings and stored turns."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any
+from pathlib import Path
+from typing import Any, NamedTuple
 
 from mdflow.config import _FROM_TEACHER, DistillConfig, _recipe
 from mdflow.errors import InputError
-from mdflow.system.settings import overlay
+from mdflow.system.settings import _validated, overlay, read_yaml, with_plain_keys
 from mdflow.training._paper import without_effect
-from mdflow.training._plan import OTHER
+from mdflow.training._plan import OTHER, is_per_turn
 from mdflow.training._start import start_of
-from mdflow.training._turn import Size, Turn, nested
-from mdflow.training.runs._planned import read_plan
+from mdflow.training._turn import RATE, Turn, nested
+from mdflow.training.runs._planned import beside_turns
 from mdflow.training.runs.folder import flat
 from mdflow.workflows import _run
 from mdflow.workflows._request import Request
 
-OWN = tuple(f"{role}_turn." for role in OTHER)
+
+class Asked(NamedTuple):
+    """What a user asked of `distill`."""
+
+    request: Request  # with plain settings in place of its file's
+    base: dict[str, Any]  # the defaults that its flags imply
+    typed: dict[str, Any]  # what is laid over the turns: the file's settings, then the flags
+    stored: list[Turn]  # the turns of the file, if that is a plan
 
 
-def translated(request: Request) -> tuple[Request, dict[str, Any], list[Turn]]:
-    """The request in plain settings, the defaults that its flags imply, and the turns if its file is a plan."""
+def translated(request: Request) -> Asked:
+    """Read the flags and the file of a request."""
     if request.recipe:
         request = replace(request, flags=request.flags | {"offline": _recipe("distill", request.recipe)["offline"]})
-    request, given = with_file(request)
+    values, implied, stored = request.file_values(), dict[str, Any](), list[Turn]()
+    if request.file and "turns" in values:
+        values, implied, stored = read_plan(request.file, "steps" in request.typed_flags())
+    request = replace(request, values=values).with_one_optimiser(DistillConfig)
+    values, flags = flat(request.file_values()), request.typed_flags()
+    if len(left := {key: one for key, one in values.items() if not is_beaten(key, flags)}) < len(values):
+        request = replace(request, values=nested(left))
+    typed = request.typed()
+    request = replace(request, values=overlay(implied, request.file_values()))
+    return Asked(request, base_of(request), typed, stored)
+
+
+def is_beaten(key: str, flags: Mapping[str, Any]) -> bool:
+    """Whether a flag replaces a value that a file has for the turns of one role, as `batch_size` does for both."""
+    role, found, name = key.partition("_turn.")
+    rivals = {name, f"{role}.options.{name.removeprefix('size.')}" if name.startswith("size.") else name}
+    rivals |= {RATE: {f"{role}_turn.rate_share"}, "steps": {"minutes", f"{role}_steps"}}.get(name, set())
+    return bool(found) and any(flag in rivals or flag.startswith(f"{key}.") for flag in flags)
+
+
+def base_of(request: Request) -> dict[str, Any]:
+    """The defaults that follow from a request: its recipe, who learns from --labels, and the student's network."""
     base: dict[str, Any] = {"offline": not request.file_has_method()}
     asked, typed = request.config(DistillConfig, base), request.typed()
     may_switch = "offline" not in typed and not (asked.label_folder or request.goes_on(asked))
@@ -34,34 +63,60 @@ def translated(request: Request) -> tuple[Request, dict[str, Any], list[Turn]]:
         named = {key.partition(".")[0] for key in typed} & set(OTHER) or {"teacher"}
         if len(named) > 1 and all(asked.turns()):
             raise InputError(
-                "With --labels one network learns; give either --teacher and --init, or --student and --student-init."
+                "With --labels one network learns from the label_folder; give either --teacher and --init, or "
+                "--student and --student-init, or set the other's steps to 0."
             )
         base |= {f"{role}_steps": 0 for role in OTHER if role not in named} | {"unsupervised": 0.0}
     if start_of(asked.student) == _FROM_TEACHER:
         base["student"] = {"name": asked.teacher.name}
-    return request, base, given
+    return base
 
 
-def with_file(request: Request) -> tuple[Request, list[Turn]]:
-    """What is typed for both roles also wins over what the file has for one."""
-    values, given, typed = request.file_values(), list[Turn](), replace(request, file=None).typed()
-    if request.file and "turns" in values:
-        values, given = read_plan(request.file)
-        steps = [key for role in OTHER if values[key := f"{role}_steps"]]
-        values |= dict.fromkeys(steps if "steps" in typed else ())
-    goes_on = request.goes_on(replace(request, values=values).config(DistillConfig))
-    beaten = [key for key in flat(values) if key.startswith(OWN) and (goes_on or key.partition(".")[2] in typed)]
-    empty: dict[str, Any] = {key: {} for key, value in values.items() if isinstance(value, dict)}
-    values = empty | nested({key: value for key, value in flat(values).items() if key not in beaten})
-    return replace(request, values=values), given
+def read_plan(file: Path, by_steps: bool) -> tuple[dict[str, Any], dict[str, Any], list[Turn]]:
+    """A plan's settings, the settings that its turns imply, and the turns. `by_steps`: whether --steps is given.
+
+    An older plan has its settings in the config.yaml beside it. `steps` or `minutes` that were written into the
+    settings replace the turns' lengths.
+    """
+    plan, record = with_plain_keys(read_yaml(file)), file.with_name("config.yaml")
+    try:
+        offline = _recipe("distill", str(plan.get("recipe")))["offline"]
+        turns = [_validated(Turn, one).changed({}) for one in plan["turns"]]
+        if not turns or len({one.stage for one in turns if one.stage.endswith(one.role)}) < len(turns):
+            raise InputError("it needs turns, each with a stage of its own that ends in its role")
+        if len({(one.role, one.network, one.start) for one in turns}) > len({one.role for one in turns}):
+            raise InputError("all turns of a role need the same network and start")
+        if stray := [key for one in turns for key in flat(one.settings) if not is_per_turn(key, offline)]:
+            raise InputError(f"a turn of its recipe has no setting '{stray[0]}'; move it to the plan's own `settings`")
+        values = plan.get("settings") or beside_turns(read_yaml(record) if record.exists() else {}, turns)
+        others = plan.keys() - {"mdflow", "recipe", "split", "turns", "settings"}
+        values = nested(flat(values) | flat({key: plan[key] for key in others}))
+    except (InputError, TypeError, AttributeError, KeyError) as error:
+        raise InputError(f"'{file}' is not a plan of distill: {str(error).rstrip('.')}.") from error
+    for one in (one for one in turns if one != one.trimmed()):
+        _run.warn(f"{one.stage} is not photometric, so its loss, unsupervised and labels have no effect.")
+    implied = {"offline": offline, "rounds": max(one.round for one in turns), "minutes": values.pop("minutes", None)}
+    if implied["minutes"] and all(one.steps for one in turns):
+        if "steps" in values:
+            raise InputError(f"'{file}' has both minutes and steps among its settings; leave out one of them.")
+        values["minutes"] = implied["minutes"]
+    if by_steps := by_steps or "steps" in values:
+        implied["minutes"] = None
+    for role in OTHER:
+        own = [one for one in turns if one.role == role]
+        implied[f"{role}_steps"] = (None if by_steps else min(one.steps or 0 for one in own) or None) if own else 0
+    return values, implied | {one.role: {"name": one.network, "init": one.start} for one in turns}, turns
 
 
-def without_defaults(request: Request, usual: dict[str, Any]) -> Request:
-    """A config.yaml without `student_turn` names all of the teacher's settings; the student had only changed ones."""
-    values, defaults = request.file_values(), flat(usual)
-    if DistillConfig.model_fields.keys() - values.keys() != {"student_turn", "teacher_turn"}:
-        return request
-    return replace(request, values=nested({key: one for key, one in flat(values).items() if defaults.get(key) != one}))
+def for_turns(asked: Asked, defaults: Mapping[str, Any]) -> dict[str, Any]:
+    """The typed settings that are laid over the turns. `defaults`: those of the last role that learns.
+
+    A config.yaml from before `student_turn` lists all of the teacher's settings, of which the student had only those
+    that were changed.
+    """
+    if DistillConfig.model_fields.keys() - asked.request.file_values().keys() != {"student_turn", "teacher_turn"}:
+        return asked.typed
+    return {key: one for key, one in asked.typed.items() if defaults.get(key) != one} | asked.request.typed_flags()
 
 
 def without_unused(config: DistillConfig, request: Request) -> DistillConfig:
@@ -70,18 +125,3 @@ def without_unused(config: DistillConfig, request: Request) -> DistillConfig:
         return config
     _run.warn(f"{', '.join(unused)} has no effect in the recipe offline; --recipe paper uses it.")
     return DistillConfig(**overlay(config.model_dump(), nested(unused)))
-
-
-def as_given(turns: Sequence[Turn], given: Sequence[Turn], typed: Mapping[str, Any]) -> tuple[Turn, ...]:
-    """The turns of a plan's file, which may differ from round to round, but for what is typed beside it."""
-    fresh, found = {turn.stage: turn for turn in turns}, []
-    for turn in (turn for turn in given if turn.stage in fresh):
-        new, anew = fresh[turn.stage], {"network", "start"}
-        if not turn.steps or typed.keys() & {"steps", "minutes", f"{turn.role}_steps"}:
-            anew.add("steps")
-        if any(key.endswith(("rounds", "_steps", "_turn.share")) for key in typed):
-            anew.add("share")
-        sizes = [name for name in Size.model_fields if f"{turn.role}.options.{name}" in typed and turn.size != "auto"]
-        turn = turn.steered(typed).changed({f"size.{name}": None for name in sizes})
-        found.append(turn.model_copy(update=new.model_dump(include=anew)))
-    return *found, *(turn for turn in turns if turn.round > max((one.round for one in given), default=0))

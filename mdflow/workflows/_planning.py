@@ -1,81 +1,114 @@
-"""From what was asked of `distill` to its settings and its plan."""
+"""From what was asked of `distill` to its plan: resolve the starting weights, overlay each turn, and check it."""
 
-from dataclasses import replace
-from pathlib import Path
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from mdflow.config import _FROM_TEACHER, AUTO, SHIPPED, UNTRAINED, DistillConfig
-from mdflow.networks._own import is_code
+from mdflow.config import SHIPPED, UNTRAINED, DistillConfig
 from mdflow.system.settings import build, overlay
-from mdflow.training import distill
-from mdflow.training._plan import OTHER, is_new, plan_of, row_of, steps_of
-from mdflow.training._start import is_trained, start_of
-from mdflow.training._turn import Turn, nested
-from mdflow.training.runs._planned import resumed_turns, stored_turns
+from mdflow.training._checks import OFFLINE_ONLY, check_settings, check_turns, unread, with_fitting_weights
+from mdflow.training._plan import OTHER, in_rounds, recipe_turn, row_of, steps_of
+from mdflow.training._start import start_of
+from mdflow.training._turn import PER_TURN, RATE, SCHEDULE, Turn, nested
+from mdflow.training.runs._planned import check_unchanged, edited_settings, resumed_turns
 from mdflow.training.runs.folder import flat
 from mdflow.workflows import _entrance, _run
+from mdflow.workflows._networks import networks_of, resolved
 from mdflow.workflows._request import Request, for_device
-from teachers import _fits_shipped, _published, _published_weights
-
-STUDENTS = "raft", "pwcnet", "lightflow"  # the paper trains them from nothing, and so do options that spoil weights
 
 
 def planned(request: Request) -> tuple[DistillConfig, tuple[Turn, ...]]:
-    """The settings and the turns. Those of the last role that learns stand at the top; the other's are its own."""
-    request, base, given = _entrance.translated(request)
-    asked = resolved(request.config(DistillConfig, base), request)
-    trained = [role for role in steps_of(asked) if starts_trained(role, asked, request)]
-    usual = [overlay(defaults_of(asked, role, trained, request), base) for role in steps_of(asked) or ["teacher"]]
-    first = _entrance.without_defaults(request, usual[-1]).config(DistillConfig, usual[0])
-    config = _entrance.without_unused(request.config(DistillConfig, usual[-1]), request)
-    distill._check(config)  # before a folder is made
-    if request.goes_on(config):
-        return config, resumed_turns(config.out, plan_of(resolved(config, request), trained))
-    own, shared = (plan_of(resolved(one, request), trained)[:1] for one in (first, config))
-    for turn, other in zip(own, shared, strict=True) if len(usual) > 1 else ():
-        differs = {key: value for key, value in flat(turn.settings).items() if flat(other.settings)[key] != value}
-        config = config.model_copy(update={"student_turn": overlay(config.student_turn, nested(differs))})
-    turns = plan_of(resolved(config, request), trained)
-    return config, _entrance.as_given(turns, given, replace(request, file=None).typed())
+    """The settings for config.yaml, and the turns. Nothing is written; InputError for a value that cannot apply."""
+    request, base, _, stored = asked = _entrance.translated(request)
+    # 1. The starting weights choose each role's rows of the recipe.
+    starts = resolved(request.config(DistillConfig, base), request)
+    trained = [role for role in steps_of(starts) if _run.starts_trained(role, starts, request)]
+    defaults = {role: defaults_of(starts, role, trained, asked) for role in steps_of(starts) or ["teacher"]}
+    last = list(defaults.values())[-1]
+    shared = {key: one for turn in stored[-1:] for key, one in flat(turn.settings).items() if key != RATE}
+    config = _entrance.without_unused(request.config(DistillConfig, nested(last | shared)), request)
+    check_settings(config)
+    starts, goes_on = resolved(config, request), request.goes_on(config)
+
+    # 2. Over the recipe's turn or the stored one lies the file, and over that the flags.
+    recipe = {role: recipe_turn(starts, role, role in trained, defaults[role]) for role in steps_of(starts)}
+    typed = flat(config.model_dump(mode="json")) if goes_on and not stored else _entrance.for_turns(asked, last)
+    turns = in_rounds([turn.steered(typed) for turn in recipe.values()], starts)
+    turns = [turn.trimmed() for turn in (from_plan(asked, turns, config.offline) if stored else turns)]
+    wanted, turns = turns, list(resumed_turns(config.out, turns)) if goes_on else turns
+
+    # 3. Each turn is checked against its network.
+    networks = networks_of(starts, request, download=False)
+    turns = with_fitting_weights(turns, networks, starts)
+    warnings = [*unread(request.typed_flags(), turns, config), *check_turns(turns, recipe, networks, starts, goes_on)]
+    if goes_on and stored:
+        check_unchanged(config, turns, with_fitting_weights(wanted, networks, starts))
+    elif goes_on and (edited := edited_settings(config.out)):
+        warnings.append(f"--resume does not read the settings in plan.yaml; give {', '.join(edited)} by --set.")
+    for sentence in dict.fromkeys(warnings):
+        _run.warn(sentence)
+    return config if goes_on else recorded(config, turns, recipe), tuple(turns)
 
 
-def defaults_of(asked: DistillConfig, role: str, trained: list[str], request: Request) -> dict[str, Any]:
-    """All settings of a role on this device where nothing is typed, with the options and steps of both."""
-    row, typed = row_of(asked, role, role in trained), request.typed()
-    found = build(DistillConfig, base=overlay(row["settings"], for_device(asked, asked.offline))).model_dump(
-        mode="json"
-    )
+def defaults_of(starts: DistillConfig, role: str, trained: list[str], asked: _entrance.Asked) -> dict[str, Any]:
+    """All settings of a role on this device where nothing is typed, with the options and steps of both roles."""
+    row = row_of(starts, role, role in trained)
+    config = build(DistillConfig, base=overlay(row["settings"], for_device(starts, starts.offline)))
+    found = config.model_dump(mode="json")
     found["batch_size"] *= row.get("batch_factor", 1)
-    found["renew"] &= "pairs" not in typed
+    found["renew"] &= "pairs" not in asked.typed
     for one in OTHER:
-        start = start_of(getattr(asked, one))
-        row = row_of(asked, one, one in trained or start == SHIPPED)
+        start = start_of(getattr(starts, one))
+        row = row_of(starts, one, one in trained or start == SHIPPED)
         found[one]["options"] = (
             row.get(f"{one}_options", row.get("options", {})) if start in (SHIPPED, UNTRAINED) else {}
         )
-        found[f"{one}_steps"] = None if asked.minutes or "steps" in typed else row.get("default_steps")
-    return found
+        found[f"{one}_steps"] = None if starts.minutes or "steps" in asked.typed else row.get("default_steps")
+    return flat(overlay(found, asked.base))
 
 
-def resolved(config: DistillConfig, request: Request) -> DistillConfig:
-    """The config with each network's name as mdflow writes it, and its start in place of `auto`."""
-    stored = stored_turns(config.out, Turn) if request.goes_on(config) else None
-    may_ship = config.offline and stored != []  # a run without a plan is older than the students' weights
-    for role in OTHER:
-        own, name = getattr(config, role), request.name_of(role, config)
-        is_fresh = str(own.init) == AUTO and name in STUDENTS and not (may_ship and _fits_shipped(name, own.options))
-        is_fresh |= any(turn.role == role and turn.start == UNTRAINED for turn in stored or ())
-        start = own.init if is_code(name) else Path(UNTRAINED if is_fresh else start_of(own))
-        config = config.model_copy(update={role: own.model_copy(update={"name": name, "init": start})})
+def from_plan(asked: _entrance.Asked, fresh: Sequence[Turn], offline: bool) -> Iterator[Turn]:
+    """The turns of a plan's file under the typed settings. `fresh`: the turns that the run would have without it.
+
+    An added round repeats the last turn of each role, and an added role takes its fresh turns.
+    """
+    typed, flags, order = asked.typed, asked.request.typed_flags(), [one.stage for one in asked.stored]
+    stored, last = {one.stage: one for one in asked.stored}, {one.role: one for one in asked.stored}
+    if all(one.role in last for one in fresh):
+        fresh = sorted(fresh, key=lambda one: [*order, one.stage].index(one.stage))
+    for new in fresh:
+        role, turn = new.role, stored.get(new.stage, last.get(new.role, new))
+        if new.stage not in stored and role in last and new.round <= max(one.round for one in asked.stored):
+            continue  # the turn was deleted from the file
+        replaced = {  # which values are the fresh turn's, and when
+            ("stage", "network", "start"): True,
+            tuple(SCHEDULE): new.stage not in stored,
+            ("steps",): typed.keys() & {"steps", "minutes", f"{role}_steps"},
+            ("share",): any(key.endswith(("rounds", "_steps", "_turn.share")) for key in typed),
+            ("shift",): f"{role}_turn.shift" in typed,
+            ("labels",): "label_folder" in flags,
+            ("size", "one_decoder", "enlarged", "iterations"): turn.network != new.network,
+            OFFLINE_ONLY: "offline" in typed and not offline,
+        }
+        settings = {key: flat(turn.settings).get(key, one) for key, one in flat(new.settings).items()}
+        sizes = {f"size.{key}": None for key in turn.options() if f"{role}.options.{key}" in flags}
+        turn = turn.model_copy(update={"settings": nested(settings)}).changed(sizes).steered(typed)
+        turn = turn.model_copy(update={key: getattr(new, key) for keys in replaced if replaced[keys] for key in keys})
+        if turn.rate_share != new.rate_share and f"{role}_turn.{RATE}" not in typed:
+            _run.warn(
+                f"{turn.stage} keeps the plan's learning_rate, {turn.values()[RATE]:g}, which follows neither its "
+                f"rate_share nor --init. For the recipe's with these weights, give --set "
+                f"{role}_turn.{RATE}={new.values()[RATE]:g}."
+            )
+        if turn.share != new.share and turn.steps:
+            _run.warn(f"The share of {turn.stage} has no effect, since that turn goes by steps.")
+        yield turn
+
+
+def recorded(config: DistillConfig, turns: Sequence[Turn], recipe: Mapping[str, Turn]) -> DistillConfig:
+    """The config whose `ROLE_turn` also has what else sets a role apart, so that config.yaml gives the turns again."""
+    shared = {key: one for key, one in flat(config.model_dump(mode="json")).items() if key.startswith(PER_TURN)}
+    for role, turn in {turn.role: turn for turn in turns}.items():
+        own = turn.differences(recipe[role].steered(shared))
+        own |= {RATE: turn.values()[RATE]} if "rate_share" in own else {}
+        config = config.model_copy(update={f"{role}_turn": overlay(nested(own), getattr(config, f"{role}_turn"))})
     return config
-
-
-def starts_trained(role: str, config: DistillConfig, request: Request) -> bool:
-    """Whether a network is only fine-tuned."""
-    role = "teacher" if start_of(getattr(config, role)) == _FROM_TEACHER else role
-    own = getattr(config, role)
-    if _published.is_asked_for(own.init):
-        _published_weights(own.name, own.init)  # refuses a name without any
-    elif start_of(own) != SHIPPED:
-        return not is_new(config, role) and is_trained(_run.network_of(role, config, request))
-    return True

@@ -1,10 +1,14 @@
 """A whole pretraining, from what was asked for to weights and a report."""
 
 import copy
+from collections.abc import Sequence
 from functools import partial
+
+import numpy as np
 
 from mdflow.config import UNTRAINED, PretrainConfig, _recipe
 from mdflow.data._division import AS_IT_IS
+from mdflow.data.sample import Sample
 from mdflow.networks._one_decoder import start_with_one_decoder
 from mdflow.networks._sizes import set_size
 from mdflow.reports._last_table import Learned
@@ -12,7 +16,7 @@ from mdflow.system import ranks
 from mdflow.system.settings import overlay
 from mdflow.training import pretrain
 from mdflow.training._material import size_for
-from mdflow.training._start import GIVEN, open_training_data, start_of
+from mdflow.training._start import open_training_data, start_of
 from mdflow.training.devices import _training_modes
 from mdflow.training.runs._resuming import DIVISION
 from mdflow.training.runs.folder import open_run
@@ -20,10 +24,8 @@ from mdflow.workflows import _run
 from mdflow.workflows._request import Request, described, for_device
 
 PASSES = 2.2  # both directions, and the photometric loss
-NO_GAIN = (
-    "The trained weights are not ahead of those that the run began with, checkpoints/start_network.safetensors. "
-    "Train for longer (--minutes), or on video with more motion."
-)
+NO_GAIN = "The trained weights are not ahead of those that the run began with, checkpoints/start_network.safetensors."
+STILL, FAST = 0.5, 10  # pixels a frame: video moves too little to learn from, or further than a new network matches
 
 
 @_training_modes()
@@ -36,9 +38,11 @@ def run(request: Request) -> _run.Trained:
 
 def config_of(request: Request) -> tuple[str, PretrainConfig]:
     """The name of the recipe, by default the one that suits the start, and the settings."""
-    asked = request.config(PretrainConfig)
-    is_trained = start_of(asked.network) not in (UNTRAINED, GIVEN)
-    recipe = request.recipe or ("finetune" if is_trained else "paper" if request.file_has_method() else "scratch")
+    request = request.with_one_optimiser(PretrainConfig)
+    asked, recipe = request.config(PretrainConfig), request.recipe
+    if not recipe:
+        for_new = "paper" if request.file_has_method() else "scratch"
+        recipe = "finetune" if _run.starts_trained("network", asked, request) else for_new
     base = _recipe("pretrain", recipe, request.name_of("network", asked))
     if start_of(asked.network) != UNTRAINED:
         base.pop("network", None)  # weights bring their options
@@ -47,7 +51,7 @@ def config_of(request: Request) -> tuple[str, PretrainConfig]:
 
 def train(recipe: str, config: PretrainConfig, request: Request, began: float) -> _run.Trained:
     """What each rank does."""
-    network = _run.network_of("network", config, request)
+    network = _run.only_network(config, request)
     if config.one_decoder and start_of(config.network) == UNTRAINED:
         start_with_one_decoder(network)
     dataset = open_training_data(config)
@@ -58,7 +62,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         lead = _run.announce(folder, config, [(config.network, config.steps)])
         _run.say(described(recipe, request, config))
         (network,) = folder.keep_start(network=network)
-        _run.say_time(folder, config, [(network, config.steps)], PASSES)
+        _run.say_time(folder, [] if config.minutes else [(network, config, config.steps)], PASSES)
         _run.say_data(dataset, material)
         if folder.writes and not is_older:
             material.division.save(folder.path / DIVISION)
@@ -73,6 +77,18 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
             set_size(network, validation.best_size(network, config.network.options))
         _run.write_results(folder, {"network": network}, request)
         after, before = validation.compared(network, learned.resized)
-        remarks = [] if after < before else [NO_GAIN]
+        remarks = [] if after < before else [f"{NO_GAIN} {advice_for(validation.references)}"]
         _run.conclude(folder, config, lead, remarks, {"network": learned}, validation, request.judges)
     return _run.Trained(config.out, network, remarks)
+
+
+def advice_for(references: Sequence[Sample]) -> str:
+    """What to try after a run without gain, by how fast the reference flow of the held-out pairs moves."""
+    speeds = [np.linalg.norm(one.flow12, axis=-1).ravel() for one in references if one.flow12 is not None]
+    slow, fast = np.percentile(np.concatenate(speeds), [10, 90])
+    if slow > FAST:
+        return (
+            f"Nearly all of the video moves by {slow:.0f} px a frame or more, and a new network learns from slow "
+            "motion first. Add slower video, start from trained weights (--init shipped), or train for longer."
+        )
+    return f"Train for longer (--minutes){', or on video with more motion' * bool(fast < STILL)}."

@@ -3,7 +3,7 @@
 import math
 import os
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -14,13 +14,20 @@ from mdflow.errors import InputError
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import _local_ranks, ranks
 from mdflow.system.memory import _shareable_bytes
-from mdflow.system.settings import _typed
+from mdflow.system.settings import _typed, overlay
+from mdflow.training._turn import nested
 from mdflow.training.devices import pick_device
 from mdflow.training.runs.folder import Run, begun, flat, run_config
 from teachers import known_name
 
 MOST_WORKERS = 16  # of a rank
 PAIR_BYTES = 144  # for each pixel of data.frame: two wide frames of twice its sides, with their flows and masks
+# The values that choose AdamW, SOAP and Adam, each with the settings of a recipe that would override the choice.
+CHOOSING = {
+    "orthogonal": (False, ["soap"]),
+    "soap": (True, ["orthogonal"]),
+    "decoupled": (False, ["orthogonal", "soap"]),
+}
 
 
 @dataclass(frozen=True)
@@ -44,7 +51,7 @@ class Request:
 
     def file_values(self) -> dict[str, Any]:
         """The settings in the file; not its minutes, if steps are typed."""
-        values = _typed(self.file and (self.values or self.file), None, {})
+        values = _typed(self.file if self.values is None else self.values, None, {})
         by_steps = values.get("minutes") and "steps" in _typed(None, self.overrides, self.flags)
         return values | {"minutes": None} if by_steps else values
 
@@ -55,6 +62,22 @@ class Request:
     def typed(self) -> dict[str, Any]:
         """What was asked for, by keys such as "data.frame"."""
         return flat(_typed(self.file_values(), self.overrides, self.flags))
+
+    def typed_flags(self) -> dict[str, Any]:
+        """What was asked for beside the file, by keys such as "data.frame"."""
+        return flat(_typed(None, self.overrides, self.flags))
+
+    def with_one_optimiser(self, kind: type[RunConfig]) -> "Request":
+        """The request in which a setting that chooses an optimiser also switches off those that would go before it.
+
+        A resumed run keeps the optimiser that it began with.
+        """
+        values, flags = (others_off(typed) for typed in (flat(self.file_values()), self.typed_flags()))
+        if (values or flags) and self.goes_on(config := self.config(kind)):
+            stored = flat(Request({"out": config.out}, resume=True).config(kind).model_dump())
+            values, flags = ({key: False for key in off if stored.get(key) is False} for off in (values, flags))
+        flags = {key.replace(".", "__"): False for key in flags}
+        return replace(self, values=overlay(self.file_values(), nested(values)), flags=self.flags | flags)
 
     def goes_on(self, config: RunConfig) -> bool:
         """Whether there is a run to resume."""
@@ -70,6 +93,16 @@ class Request:
         name = getattr(config, role).name
         is_copy = str(getattr(config, role).init) == _FROM_TEACHER and "teacher" in self.modules
         return name if role in self.modules or is_copy else known_name(name)
+
+
+def others_off(typed: Mapping[str, Any]) -> dict[str, bool]:
+    """The settings that must be false for the typed choice of an optimiser to apply, unless they are typed too."""
+    off = []
+    for key, value in typed.items():
+        group, found, name = key.rpartition("optimiser.")
+        if name in CHOOSING and found and value == CHOOSING[name][0]:
+            off += [f"{group}optimiser.{other}" for other in CHOOSING[name][1]]
+    return {key: False for key in off if key not in typed}
 
 
 def for_device(config: PretrainConfig | DistillConfig, one_pair: bool) -> dict[str, Any]:

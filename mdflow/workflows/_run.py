@@ -27,13 +27,23 @@ from mdflow.system import _local_ranks, ranks
 from mdflow.system._spawning import is_portable
 from mdflow.system.storage import write_whole
 from mdflow.training._clock import Clock, compile_kernels, seconds_of_step
-from mdflow.training._material import Material, set_up
-from mdflow.training._start import make_network, open_sources, origin_of, start_of
+from mdflow.training._material import Material, affordable, set_up
+from mdflow.training._plan import is_new, owner_of_start
+from mdflow.training._start import (
+    check_training_crop,
+    is_trained,
+    open_sources,
+    origin_of,
+    start_of,
+    starting_network,
+    warn_of_slow_start,
+)
+from mdflow.training._turn import Turn
 from mdflow.training.devices import pick_device
 from mdflow.training.runs._kept import set_aside
 from mdflow.training.runs.folder import RunFolder, begun
 from mdflow.workflows._request import Request
-from teachers import _published, load
+from teachers import _published, _published_weights, load
 
 HELD_OUT_SEED = 1_000_000  # added to the synthetic seed: scenes that no training sees
 FEW = 20  # steps, which are over before an estimate of their time would help
@@ -53,20 +63,26 @@ class Trained:
     student: FlowNetwork | None = None
 
 
-def on_cores(config: PretrainConfig | DistillConfig, request: Request, work: Callable[[float], Trained]) -> Trained:
+def on_cores(
+    config: PretrainConfig | DistillConfig,
+    request: Request,
+    work: Callable[[float], Trained],
+    turns: Sequence[Turn] = (),
+) -> Trained:
     """Call work(time of the start); by the clock on a CPU in a process for each part of the batch."""
     if config.minutes:
         compile_kernels()
     for _, own in () if request.goes_on(config) else config:  # once, and before the minutes count
         if isinstance(own, NetworkConfig) and _published.is_asked_for(own.init):
             load(own.name, own.init)
-    return _local_ranks.run_on(processes_of(config, request), partial(work, time.monotonic()))
+    return _local_ranks.run_on(processes_of(config, request, turns), partial(work, time.monotonic()))
 
 
-def processes_of(config: PretrainConfig | DistillConfig, request: Request) -> int:
-    """How many processes `on_cores` takes."""
+def processes_of(config: PretrainConfig | DistillConfig, request: Request, turns: Sequence[Turn] = ()) -> int:
+    """How many processes `on_cores` takes: a number that divides every batch size."""
     can_divide = config.minutes and pick_device(config.device).type == "cpu" and not request.modules
-    return math.gcd(config.batch_size, _local_ranks.usable()) if can_divide and is_portable(request) else 1
+    sizes = [turn.settings.get("batch_size", config.batch_size) for turn in turns] or [config.batch_size]
+    return math.gcd(*sizes, _local_ranks.usable()) if can_divide and is_portable(request) else 1
 
 
 def network_of(role: str, config: RunConfig, request: Request) -> FlowNetwork:
@@ -77,12 +93,28 @@ def network_of(role: str, config: RunConfig, request: Request) -> FlowNetwork:
             raise InputError(
                 f"The {role} has no weights to train; make it outside inference_mode, and call its requires_grad_()."
             )
-        check_crop(network, config.augment.crop)
         return network
     own, kept = getattr(config, role), config.out / "checkpoints" / f"start_{role}.safetensors"
     is_gone = start_of(own) not in (SHIPPED, UNTRAINED) and not own.init.exists()
     resumed = request.resume and begun(config.out) and kept.exists()
-    return make_network(own.model_copy(update={"init": kept}) if is_gone and resumed else own, config)
+    return starting_network(own.model_copy(update={"init": kept}) if is_gone and resumed else own, config)
+
+
+def only_network(config: RunConfig, request: Request) -> FlowNetwork:
+    """The network of a run that trains just one; InputError if it cannot learn from the run's crops."""
+    network = network_of("network", config, request)
+    (check_crop if request.goes_on(config) else check_training_crop)(network, config.augment.crop)
+    return network
+
+
+def starts_trained(role: str, config: RunConfig, request: Request) -> bool:
+    """Whether the starting weights of a role are trained, so that `pretrain` and `distill` only fine-tune them."""
+    own = getattr(config, role := owner_of_start(config, role))
+    if _published.is_asked_for(own.init):
+        _published_weights(own.name, own.init)  # refuses a name without any
+    elif start_of(own) != SHIPPED:
+        return not is_new(config, role) and is_trained(network_of(role, config, request))
+    return True
 
 
 def say(sentence: str) -> None:
@@ -103,6 +135,8 @@ def announce(folder: RunFolder, config: RunConfig, learners: Sequence[tuple[Netw
         each = ", and ".join(f"{one.name}, {origin_of(one)}" for one, _ in learners) + f", for {minutes:g} minutes"
     else:
         each = " and ".join(f"{one.name}, {origin_of(one)}, for {steps} steps" for one, steps in learners)
+    for one, _ in learners:
+        warn_of_slow_start(one, config)
     sentence = f"Training {each}, on {', '.join(config.data.sources)}, into {config.out}."
     if folder.writes:
         print(sentence, flush=True)
@@ -137,6 +171,8 @@ def material_of(config: RunConfig, dataset: Dataset, request: Request, size: tup
     """The split of a run's data, or that which it has stored."""
     is_other = config.data.held_out or all(source.name == "synthetic" for source, _ in sources_of(dataset))
     other = open_held_out(config, AS_IT_IS) if is_other else None
+    if size == AS_IT_IS and "score_pairs" not in request.typed():
+        config = config.model_copy(update={"score_pairs": affordable(config, other or dataset)})
     return set_up(config, dataset, other, config.out if request.goes_on(config) else None, size)
 
 
@@ -184,13 +220,11 @@ def open_labelled(root: str) -> Dataset:
     return dataset
 
 
-def say_time(
-    folder: RunFolder, config: PretrainConfig | DistillConfig, work: Sequence[tuple[FlowNetwork, int]], passes: float
-) -> None:
-    """Say how long networks take for so many steps each; `passes`: what a step costs beside a supervised one."""
-    if not folder.writes or config.minutes or sum(steps for _, steps in work) < FEW:
+def say_time(folder: RunFolder, work: Sequence[tuple[FlowNetwork, RunConfig, int]], passes: float) -> None:
+    """Say how long networks take, each with its settings and steps; `passes`: a step's cost in supervised steps."""
+    if not folder.writes or sum(steps for *_, steps in work) < FEW:
         return
-    minutes = passes * sum(steps * seconds_of_step(network, config) for network, steps in work if steps) / 60
+    minutes = passes * sum(steps * seconds_of_step(network, config) for network, config, steps in work) / 60
     about = f"{minutes / 60:.1f} hours" if minutes > 90 else f"{minutes:.0f} minutes" if minutes > 1.5 else "a minute"
     what = "These steps, if no turn is left out," if len(work) > 1 else "These steps"
     print(f"{what} take about {about} here; --minutes sets the time in their place.", flush=True)

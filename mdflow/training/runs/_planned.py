@@ -7,14 +7,14 @@ from typing import Any, TypeVar
 import yaml
 
 from mdflow import __version__
-from mdflow.config import _recipe
+from mdflow.config import DistillConfig
 from mdflow.data._division import Division
 from mdflow.errors import InputError
 from mdflow.system import ranks
-from mdflow.system.settings import Settings, _validated, overlay, read_yaml
+from mdflow.system.settings import Settings, read_yaml
 from mdflow.system.storage import write_whole
-from mdflow.training._plan import OTHER, READ, READ_IF_PHOTOMETRIC
-from mdflow.training._turn import RATE, Size, Turn, nested
+from mdflow.training._plan import OTHER
+from mdflow.training._turn import PER_TURN, SCHEDULE, Size, Turn, nested
 from mdflow.training.runs._resuming import DIVISION, PLAN, STEPS
 from mdflow.training.runs.folder import RunFolder, flat
 
@@ -41,33 +41,8 @@ def store_plan(
 def beside_turns(settings: dict[str, Any], turns: Sequence[Turn]) -> dict[str, Any]:
     """Those of a run's settings that its turns do not have, so that each value stands once in a plan."""
     own = [f"{turn.role}{key}" for turn in turns for key in (".name", ".init", "_turn")]
-    elsewhere = *READ, *READ_IF_PHOTOMETRIC, *STEPS, *own, "rounds", "offline", "out"
+    elsewhere = *PER_TURN, *STEPS, *own, "rounds", "offline", "out"
     return nested({key: value for key, value in flat(settings).items() if not key.startswith(elsewhere)})
-
-
-def read_plan(file: Path) -> tuple[dict[str, Any], list[Turn]]:
-    """The settings that a plan amounts to, and its turns. Where it has no `settings`, they are in config.yaml."""
-    plan, record = read_yaml(file), file.with_name("config.yaml")
-    try:
-        offline = _recipe("distill", str(plan.get("recipe")))["offline"]
-        turns = [_validated(Turn, one).changed({}) for one in plan["turns"]]
-        if not turns or len({one.stage for one in turns if one.stage.endswith(one.role)}) < len(turns):
-            raise InputError("it needs turns, each with a stage of its own that ends in its role")
-        if len({(one.role, one.network, one.start) for one in turns}) > len({one.role for one in turns}):
-            raise InputError("all turns of a role need the same network and start")
-        values = plan.get("settings") or beside_turns(read_yaml(record) if record.exists() else {}, turns)
-        values = values | {key: plan[key] for key in plan.keys() - {"mdflow", "recipe", "split", "turns", "settings"}}
-        turns = [turn.steered(flat(values)) for turn in turns]
-    except (InputError, TypeError, AttributeError, KeyError) as error:
-        raise InputError(f"'{file}' is not a plan of distill: {str(error).rstrip('.')}.") from error
-    values |= {"offline": offline, "rounds": max(one.round for one in turns)} | {f"{role}_steps": 0 for role in OTHER}
-    for turn in {one.role: one for one in turns}.values():
-        own = {key: one for key, one in turn.values().items() if key not in ("steps", "share", "shift", "labels")}
-        shared = {key: one for key, one in flat(turn.settings).items() if key != RATE}
-        values = overlay(values, nested(shared) | {turn.role: {"name": turn.network, "init": turn.start}})
-        values[f"{turn.role}_turn"] = nested(own)
-        values[f"{turn.role}_steps"] = min(one.steps or 0 for one in turns if one.role == turn.role) or None
-    return values, turns
 
 
 def resumed_turns(run: Path, fresh: Sequence[Turn]) -> tuple[Turn, ...]:
@@ -88,13 +63,35 @@ def resumed_turns(run: Path, fresh: Sequence[Turn]) -> tuple[Turn, ...]:
             if not any(one.role == turn.role and one.stage in begun for one in stored[place + 1 :]):
                 steps, owed[turn.role] = steps + max(owed[turn.role], 0), 0
         turns.append(turn.model_copy(update={"steps": steps, "share": (new if more else turn).share}))
-    anew = {"stage", "steps", "share", "shift", "labels"}
     # A run that began without a plan goes on with the tensors that its optimiser has.
     older = {"size": Size(), "one_decoder": False} if begun else {}
     for one in more:
         model = by_role.get(one.role, one.model_copy(update=older))
-        turns.append(model.model_copy(update=one.model_dump(include=anew)))
+        turns.append(model.model_copy(update=one.model_dump(include={"stage", *SCHEDULE})))
     return tuple(turns)
+
+
+def check_unchanged(run: DistillConfig, stored: Sequence[Turn], wanted: Sequence[Turn]) -> None:
+    """InputError if the plan that is given to a resumed run differs from the stored one in more than its length."""
+    by_stage = {one.stage: one for one in stored}
+    for turn, old in ((one, by_stage[one.stage]) for one in wanted if one.stage in by_stage):
+        free = ["steps", *["share"] * bool(turn.steps), *["size"] * (turn.size == "auto")]
+        before = flat(old.config(run).model_dump(mode="json") | old.model_dump(exclude={"settings"}))
+        new = {key: value for key, value in turn.differences(old, free).items() if before.get(key, ...) != value}
+        if changed := [f"{key} {before.get(key, old.size)} -> {value}" for key, value in new.items()]:
+            raise InputError(
+                f"'{run.out}' was started with other values in {turn.stage}: {', '.join(changed[:3])}; undo these to "
+                "resume, or start another -o from its weights with --init."
+            )
+
+
+def edited_settings(run: Path) -> list[str]:
+    """The settings of a run's plan.yaml that differ from those in its config.yaml."""
+    if ranks.number() > 0 or not ((run / PLAN).exists() and (run / "config.yaml").exists()):
+        return []
+    settings, record = read_yaml(run / PLAN).get("settings"), flat(read_yaml(run / "config.yaml"))
+    own = flat(settings) if isinstance(settings, dict) else {}
+    return [key for key, value in own.items() if record.get(key) != value and not key.endswith((".name", ".init"))]
 
 
 def stored_turns(run: Path, kind: type[AnyTurn]) -> list[AnyTurn]:

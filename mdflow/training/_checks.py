@@ -1,0 +1,166 @@
+"""Checks of a distillation's settings, and of each turn against its network."""
+
+import copy
+import logging
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+import torch
+from torch.nn.modules.batchnorm import _BatchNorm
+
+from mdflow.config import UNTRAINED, DistillConfig
+from mdflow.data.previous import require_previous
+from mdflow.data.sample import Dataset
+from mdflow.errors import InputError
+from mdflow.networks._modes import fewer_iterations
+from mdflow.networks._one_decoder import has_one_decoder
+from mdflow.networks._own import check_crop
+from mdflow.networks._sizes import size_of
+from mdflow.networks.network import FlowNetwork
+from mdflow.ops.losses import output_weights
+from mdflow.system import ranks
+from mdflow.training._paper import without_effect
+from mdflow.training._start import check_training_crop
+from mdflow.training._turn import FIXED, PER_TURN, SCHEDULE, Turn
+from mdflow.training.devices import pick_device
+from mdflow.training.pseudo_labels.uncertainty import foretelling
+from mdflow.training.runs.folder import flat
+
+LEVELS = "supervised.level_weights"
+OFFLINE_ONLY = "plain", "enlarged", "halved", "first_pairs", "pair_every"  # values of a turn
+
+
+def check_settings(config: DistillConfig) -> None:
+    """InputError for settings that do not go together."""
+    if changed := without_effect(config):
+        raise InputError(f"{', '.join(changed)} would have no effect with offline=true; leave out one or the other.")
+    if config.label_folder and not config.offline:
+        raise InputError("The recipe paper labels each batch itself; leave out --labels, or give --recipe offline.")
+    if config.multi_frame and pick_device(config.device).type == "mps":
+        raise InputError("multi_frame needs float64, which Apple's GPUs lack; leave it out, or give --device cpu.")
+
+
+def require_inputs(turns: Sequence[Turn], networks: Mapping[str, FlowNetwork], video: Dataset) -> None:
+    """InputError if a turn needs the frame before a pair or the student's uncertainty, and there is none."""
+    if any(turn.values().get("multi_frame") for turn in turns):
+        require_previous(video, "multi_frame")
+    if any(turn.values().get("confidence.deviation") for turn in turns):
+        foretelling(networks["student"])
+
+
+def unread(flags: Mapping[str, Any], turns: Sequence[Turn], run: DistillConfig) -> Iterator[str]:
+    """A warning for each of the typed settings that no turn reads."""
+    roles, read = {turn.role for turn in turns}, {key for turn in turns for key in flat(turn.settings)}
+    by_clock = any(not turn.steps for turn in turns)
+    for key, value in flags.items():
+        role, is_own, name = key.partition("_turn.")
+        if is_own and role not in roles:
+            yield f"{key} has no effect: the {role} has no turn."
+        elif name == "share" and not (by_clock and len(roles) > 1):
+            yield f"{key} has no effect: it divides --minutes between two networks that learn."
+        elif (key.startswith(PER_TURN) and key not in read) or (key in ("pairs", "renew") and not run.offline):
+            yield f"{key} has no effect: no turn of this plan reads it."
+        elif value and key in (("student_steps", "teacher_steps") if by_clock else ("minutes",)):
+            yield f"{key} has no effect: the turns go by {'the clock' if by_clock else 'their steps'}."
+
+
+def check_turns(
+    turns: Sequence[Turn],
+    recipe: Mapping[str, Turn],
+    networks: Mapping[str, FlowNetwork],
+    run: DistillConfig,
+    has_begun: bool,
+) -> Iterator[str]:
+    """Check every turn and give the warnings. A run that `has_begun` goes on as it is, so errors only warn it."""
+    for role, network in networks.items():
+        try:
+            if role not in recipe:  # it only labels frames, which are padded to its stride
+                height, width = (math.ceil(side / network.stride) * network.stride for side in run.augment.crop)
+                check_crop(network, (height, width))
+            for turn in (turn for turn in turns if turn.role == role and role in recipe):
+                yield from check_turn(turn, recipe[role], network, run)
+        except InputError as error:
+            if not has_begun:
+                raise
+            yield str(error)
+
+
+def check_turn(turn: Turn, recipe: Turn, network: FlowNetwork, run: DistillConfig) -> Iterator[str]:
+    """Raise InputError for a value that cannot apply, and give a warning for each that other values leave no effect.
+
+    Values that are the default, or as in the `recipe`'s turn, pass: a recipe has them for many networks.
+    """
+    config, about = turn.config(run), f"{turn.role}_turn"
+    if (turn.labels == "files") != bool(run.label_folder):
+        advice = "set it to files, or leave out --labels" if run.label_folder else "give --labels FOLDER, or a role"
+        raise InputError(f"{about}.labels is {turn.labels}, and label_folder is {run.label_folder}; {advice}.")
+    if not (turn.steps or run.minutes):
+        raise InputError(f"{about}.steps is none, and the run has no minutes; give a number of steps, or --minutes.")
+    try:
+        key = "augment.crop"
+        check_training_crop(network, config.augment.crop)
+        if turn.values()[key := LEVELS]:
+            output_weights(count_of_flows(turn, network, run), config.supervised)
+        if turn.values()[key := "supervised.uncertainty"] and (run.offline or not turn.photometric):
+            foretelling(network)
+    except InputError as error:
+        raise InputError(f"{str(error).rstrip('.')} ({about}.{key}).") from error
+    blank = Turn.model_validate(recipe.model_dump(include=FIXED | SCHEDULE))  # with the defaults
+    for key in sorted(turn.differences(recipe).keys() & turn.differences(blank).keys()):
+        if reason := why_refused(key.partition(".")[0], turn, network, config):
+            raise InputError(f"{about}.{key} cannot apply: {reason}; leave it out.")
+        if reason := why_without_effect(key, turn, network, config):
+            yield f"{about}.{key} has no effect: {reason}."
+    for key, value in turn.options().items():
+        if getattr(run, turn.role).options.get(key, value) != value:
+            yield f"{turn.role}.options.{key} has no effect: {about}.size.{key} replaces it."
+
+
+def why_refused(key: str, turn: Turn, network: FlowNetwork, config: DistillConfig) -> str:
+    """Why a turn's network or recipe has no use for a key of the turn; empty if it has."""
+    fails, reason = {
+        **dict.fromkeys(OFFLINE_ONLY, (not config.offline, "only the recipe offline has it")),
+        "size": (not size_of(network), f"only FastFlowNet has a size, and {turn.network} takes {turn.role}.options"),
+        "one_decoder": (not size_of(network), f"only FastFlowNet has that choice, and this is {turn.network}"),
+        "iterations": (not hasattr(network, "iterations"), f"{turn.network} has no iterations"),
+    }.get(key, (False, ""))
+    return reason * fails
+
+
+def why_without_effect(key: str, turn: Turn, network: FlowNetwork, config: DistillConfig) -> str:
+    """Why a turn's other values or its weights leave a key of the turn no effect; empty if they do not."""
+    has_norm, optimiser = any(isinstance(one, _BatchNorm) for one in network.modules()), config.optimiser
+    fails, reason = {
+        "one_decoder": (turn.start != UNTRAINED and not has_one_decoder(network), "the weights have five decoders"),
+        "enlarged": (not (turn.plain and size_of(network)), "it needs plain crops and FastFlowNet's fine iterations"),
+        "photometric": (turn.photometric and config.offline and not turn.plain, "it needs plain crops, and plain is 0"),
+        "halved": (not config.refiner, "it needs refiner=true"),
+        "frozen_norm": (not has_norm, f"{turn.network} has no BatchNorm"),
+        "optimiser.soap": (optimiser.soap and optimiser.orthogonal, "optimiser.orthogonal=true chooses Muon"),
+        "optimiser.decoupled": (optimiser.orthogonal or optimiser.soap, "Muon or SOAP is chosen"),
+    }.get(key, (False, ""))
+    return reason * fails
+
+
+def with_fitting_weights(turns: Sequence[Turn], networks: Mapping[str, FlowNetwork], run: DistillConfig) -> list[Turn]:
+    """If both roles have level weights, which fit the flows of only one network, the other's turns go without."""
+    having = {turn.role: turn for turn in turns if turn.values().get(LEVELS)}
+    others = [
+        role
+        for role, turn in having.items()
+        if len(having) > 1 and count_of_flows(turn, networks[role], run) != len(turn.values()[LEVELS])
+    ]
+    if len(others) != 1:
+        return list(turns)
+    if ranks.number() == 0:
+        logging.getLogger(__name__).warning("%s does not fit the %s's flows, which keep their gamma.", LEVELS, *others)
+    return [turn.changed({LEVELS: []}) if turn.role in others else turn for turn in turns]
+
+
+@torch.no_grad()
+def count_of_flows(turn: Turn, network: FlowNetwork, run: DistillConfig) -> int:
+    """How many flows a network gives in a training step of a turn."""
+    images = torch.zeros(2, 3, *turn.config(run).augment.crop, device=pick_device(run.device))
+    with fewer_iterations(network := copy.deepcopy(network).train(), turn.most_iterations()):
+        return len(network(images, images))

@@ -1,0 +1,73 @@
+"""The networks of a distillation, and the weights that they start from."""
+
+import copy
+from pathlib import Path
+from typing import Any
+
+from mdflow.config import _FROM_TEACHER, AUTO, UNTRAINED, DistillConfig
+from mdflow.errors import InputError
+from mdflow.networks import NETWORKS, create
+from mdflow.networks._own import is_code
+from mdflow.networks.network import FlowNetwork
+from mdflow.training._plan import OTHER, steps_of
+from mdflow.training._start import start_of
+from mdflow.training._turn import Turn
+from mdflow.training.runs._planned import stored_turns
+from mdflow.workflows import _run
+from mdflow.workflows._request import Request
+from teachers import _fits_shipped, _is_published, _published
+
+STUDENTS = "raft", "pwcnet", "lightflow"  # the paper trains them from nothing, and so do options that spoil weights
+DEEPER = {"coarse_steps": 1, "finest_steps": 1, "coarse_passes": 1, "iterations": 4}  # of a student than its teacher
+
+
+def resolved(config: DistillConfig, request: Request) -> DistillConfig:
+    """The config with each network's name as mdflow writes it, and its start in place of `auto`."""
+    stored = stored_turns(config.out, Turn) if request.goes_on(config) else None
+    may_ship = config.offline and stored != []  # a run without a plan is older than the students' weights
+    for role in OTHER:
+        own, name = getattr(config, role), request.name_of(role, config)
+        is_fresh = str(own.init) == AUTO and name in STUDENTS and not (may_ship and _fits_shipped(name, own.options))
+        is_fresh |= any(turn.role == role and turn.start == UNTRAINED for turn in stored or ())
+        start = own.init if is_code(name) else Path(UNTRAINED if is_fresh else start_of(own))
+        config = config.model_copy(update={role: own.model_copy(update={"name": name, "init": start})})
+    return config
+
+
+def roles_of(config: DistillConfig) -> list[str]:
+    """The networks that take part: both, but with labels from files only those that learn."""
+    return list((config.label_folder and steps_of(config)) or OTHER)
+
+
+def networks_of(config: DistillConfig, request: Request, download: bool = True) -> dict[str, FlowNetwork]:
+    """The networks by their roles, in the order of their turns. Without `download`, published weights are left out."""
+    for role in () if download else OTHER:
+        own = getattr(config, role)
+        if _published.is_asked_for(own.init) or (_is_published(own.name) and start_of(own) != _FROM_TEACHER):
+            config = config.model_copy(update={role: own.model_copy(update={"init": Path(UNTRAINED)})})
+    if start_of(config.student) != _FROM_TEACHER:
+        return {role: _run.network_of(role, config, request) for role in roles_of(config)}
+    teacher = _run.network_of("teacher", config, request)
+    return {"student": student_from(teacher, config), "teacher": teacher}
+
+
+def student_from(teacher: FlowNetwork, config: DistillConfig) -> FlowNetwork:
+    """The teacher with more iterations; a copy of a user's own network."""
+    if config.student.name != config.teacher.name:
+        raise InputError(
+            f"The student {config.student.name} cannot start from the weights of the teacher {config.teacher.name}; "
+            f"give --student {config.teacher.name}, or another --student-init."
+        )
+    if getattr(teacher, "name", None) not in NETWORKS:
+        return copy.deepcopy(teacher)
+    own: dict[str, Any] = teacher.options
+    deeper = {name: (own[name] or 0) + more for name, more in DEEPER.items() if name in own}
+    student = create(teacher.name, **(own | deeper | config.student.options))
+    try:
+        student.load_state_dict(teacher.state_dict())
+    except RuntimeError as error:
+        raise InputError(
+            f"With the options {config.student.options} the teacher's weights do not fit the student; leave these out, "
+            "or give another --student-init."
+        ) from error
+    return student.to(next(teacher.parameters()).device)
