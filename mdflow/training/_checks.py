@@ -25,6 +25,7 @@ from mdflow.training._start import check_training_crop
 from mdflow.training._turn import FIXED, PER_TURN, SCHEDULE, Turn
 from mdflow.training.devices import pick_device
 from mdflow.training.pseudo_labels.uncertainty import foretelling
+from mdflow.training.runs._resuming import CACHE
 from mdflow.training.runs.folder import flat
 
 LEVELS = "supervised.level_weights"
@@ -49,17 +50,17 @@ def require_inputs(turns: Sequence[Turn], networks: Mapping[str, FlowNetwork], v
         foretelling(networks["student"])
 
 
-def unread(flags: Mapping[str, Any], turns: Sequence[Turn], run: DistillConfig) -> Iterator[str]:
+def unread(typed: Mapping[str, Any], turns: Sequence[Turn], run: DistillConfig) -> Iterator[str]:
     """A warning for each of the typed settings that no turn reads."""
     roles, read = {turn.role for turn in turns}, {key for turn in turns for key in flat(turn.settings)}
     by_clock = any(not turn.steps for turn in turns)
-    for key, value in flags.items():
+    for key, value in typed.items():
         role, is_own, name = key.partition("_turn.")
         if is_own and role not in roles:
             yield f"{key} has no effect: the {role} has no turn."
         elif name == "share" and not (by_clock and len(roles) > 1):
             yield f"{key} has no effect: it divides --minutes between two networks that learn."
-        elif (key.startswith(PER_TURN) and key not in read) or (key in ("pairs", "renew") and not run.offline):
+        elif (key.startswith(PER_TURN) and key not in read) or (key in CACHE and not run.offline):
             yield f"{key} has no effect: no turn of this plan reads it."
         elif value and key in (("student_steps", "teacher_steps") if by_clock else ("minutes",)):
             yield f"{key} has no effect: the turns go by {'the clock' if by_clock else 'their steps'}."

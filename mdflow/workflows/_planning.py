@@ -10,6 +10,7 @@ from mdflow.training._plan import OTHER, in_rounds, recipe_turn, row_of, steps_o
 from mdflow.training._start import start_of
 from mdflow.training._turn import PER_TURN, RATE, SCHEDULE, Turn, nested
 from mdflow.training.runs._planned import check_unchanged, edited_settings, resumed_turns
+from mdflow.training.runs._resuming import CACHE
 from mdflow.training.runs.folder import flat
 from mdflow.workflows import _entrance, _run
 from mdflow.workflows._networks import networks_of, resolved
@@ -39,7 +40,9 @@ def planned(request: Request) -> tuple[DistillConfig, tuple[Turn, ...]]:
     # 3. Each turn is checked against its network.
     networks = networks_of(starts, request, download=False)
     turns = with_fitting_weights(turns, networks, starts)
-    warnings = [*unread(request.typed_flags(), turns, config), *check_turns(turns, recipe, networks, starts, goes_on)]
+    # A config file may list settings that nobody chose, and so may a plan for its label cache.
+    edits = {key: one for key, one in asked.typed.items() if stored and key not in CACHE} | request.typed_flags()
+    warnings = [*unread(edits, turns, config), *check_turns(turns, recipe, networks, starts, goes_on)]
     if goes_on and stored:
         check_unchanged(config, turns, with_fitting_weights(wanted, networks, starts))
     elif goes_on and (edited := edited_settings(config.out)):

@@ -209,6 +209,11 @@ def test_a_length_that_is_written_into_a_plans_settings_is_followed(key, value, 
     assert [turn.steps for turn in planned(file=written(begun(USUAL), ("settings", key), value))[1]] == steps
 
 
+def test_steps_that_are_written_into_a_plan_by_the_clock_are_named(capsys):
+    planned(file=written(begun("minutes=5"), ("settings", "student_steps"), 7))
+    assert "student_steps has no effect" in capsys.readouterr().err
+
+
 def test_a_plan_takes_another_role_network_or_recipe():
     file = written(begun(f"{USUAL} student_steps=0 teacher_turn.size.shrink=2"))
     assert [(turn.role, turn.steps) for turn in planned("student_steps=5", file=file)[1]] == [
