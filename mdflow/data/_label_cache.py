@@ -2,10 +2,11 @@
 
 import io
 import shutil
-from collections.abc import Container
+from collections.abc import Container, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import numpy as np
 
@@ -26,7 +27,7 @@ def room_at(path: Path) -> int:
 
 @dataclass(frozen=True)
 class LabelCache:
-    """The pairs in a folder, by their places in a video."""
+    """The pairs in a folder, by their places in a video. What a refinement head learns of a pair lies beside it."""
 
     folder: Path
 
@@ -34,23 +35,30 @@ class LabelCache:
         return (self.folder / f"{place}.pair").exists()
 
     def __setitem__(self, place: int, pair: Sample) -> None:
-        parts = {name: one for name in PARTS if (one := getattr(pair, name)) is not None}
-        kind = np.dtype([(name, one.dtype, one.shape) for name, one in parts.items()])
+        self.write(f"{place}.pair", {name: one for name in PARTS if (one := getattr(pair, name)) is not None})
+
+    def __getitem__(self, place: int) -> Sample:
+        return Sample(str(place), **self.read(f"{place}.pair"))
+
+    def write(self, name: str, parts: Mapping[str, np.ndarray]) -> None:
+        """Store arrays in one file, whose name is a place with a suffix."""
+        kind = np.dtype([(key, one.dtype, one.shape) for key, one in parts.items()])
         np.save(content := io.BytesIO(), np.array([tuple(parts.values())], kind))
         with writing(self.folder):
             self.folder.mkdir(parents=True, exist_ok=True)
-        write_whole(self.folder / f"{place}.pair", content.getvalue())
+        write_whole(self.folder / name, content.getvalue())
 
-    def __getitem__(self, place: int) -> Sample:
+    def read(self, name: str) -> dict[str, Any]:
+        """The arrays that `write` has stored, mapped into memory."""
         try:
-            record = np.asarray(np.load(self.folder / f"{place}.pair", mmap_mode="c"))
+            record = np.asarray(np.load(self.folder / name, mmap_mode="c"))
         except (OSError, EOFError, ValueError) as error:
             raise InputError(f"The pseudo-labels in '{self.folder}' are damaged; remove them, and resume.") from error
-        return Sample(str(place), **{name: record[name][0] for name in record.dtype.names or ()})
+        return {key: record[key][0] for key in record.dtype.names or ()}
 
     def keep_only(self, places: Container[int]) -> None:
         """Remove the other pairs; on Windows, one that is still mapped goes the next time."""
-        for file in self.folder.glob("[0-9]*.pair"):
+        for file in (*self.folder.glob("[0-9]*.pair"), *self.folder.glob("[0-9]*.head")):
             if int(file.stem) not in places:
                 with suppress(OSError):
                     file.unlink()

@@ -22,7 +22,7 @@ from mdflow.evaluation._reference import VIEWS, finite, flow_in_view, geometric_
 from mdflow.evaluation._validation import digest_of, predictor_of
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
-from mdflow.networks._sizes import Size, at_size, candidate_sizes, first_near_best, sizes_for
+from mdflow.networks._sizes import Size, at_size, candidate_sizes, first_near_best, size_of, sizes_for
 from mdflow.networks.dis import DISFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops._arrays import length, sampled
@@ -182,17 +182,18 @@ class ByReference:
             self.errors[digest_of(network), fit] = Measured(finite(np.mean(errors)), *of_pairs, flows)
             self.times[kind_of(network), fit] = float(np.quantile(seconds, 0.5, method="lower"))
 
-    def sizes(self, network: FlowNetwork) -> list[Size]:
-        """The sizes that a FastFlowNet can have on these frames, the fastest first."""
-        return sizes_for(network, min(min(pair.image1.shape[:2]) for pair in self.pairs))
+    def sizes(self, network: FlowNetwork, head: bool = False) -> list[Size]:
+        """A FastFlowNet's sizes on these frames, the fastest first; with the head if it has one, or is to get one."""
+        side = min(min(pair.image1.shape[:2]) for pair in self.pairs)
+        return sizes_for(network, side, head or bool(size_of(network).get("head")))
 
-    def best_size(self, network: FlowNetwork, typed: Mapping[str, object]) -> Size:
-        """The fastest size whose error is near the least. Options that the user has `typed` stay as they are.
+    def best_size(self, network: FlowNetwork, typed: Mapping[str, object], head: bool = False) -> Size:
+        """The fastest size whose error is near the least; `head`: it may add one. `typed` options stay as they are.
 
         The reference blurs small moving things as a network on shrunk frames does. So a size's error is raised where
         it matches these things much worse than another size.
         """
-        sizes = candidate_sizes(network, self.sizes(network), typed)
+        sizes = candidate_sizes(network, self.sizes(network, head and "head" not in typed), typed)
         if len(sizes) == 1:
             return sizes[0]
         found = [self.measured(at_size(network, size)) for size in sizes]

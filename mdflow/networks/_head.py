@@ -11,7 +11,7 @@ from typing import NamedTuple, cast
 import numpy as np
 import torch
 import torch.nn.functional as F
-from safetensors.torch import load_file
+from safetensors.numpy import load_file
 from torch import Tensor, nn
 
 from mdflow.kernels.settling import CLUES
@@ -83,11 +83,12 @@ class Head(nn.Module):
 
 
 def shipped_head() -> Head:
-    """A head with the shipped weights, on the default device. Making it draws no random number."""
+    """A head with the shipped weights, on the CPU. Making it draws no random number."""
     with torch.random.fork_rng(devices=[]), torch.device("cpu"):
         head = Head()
-    head.load_state_dict(load_file(SHIPPED))
-    return head.to(torch.get_default_device())
+        # Through NumPy, since `mdflow profile` builds networks of tensors that have no values.
+        head.load_state_dict({key: torch.tensor(one) for key, one in load_file(SHIPPED).items()})
+    return head
 
 
 def trend_of(flow: Tensor, cell: int) -> Tensor:

@@ -1,17 +1,20 @@
-"""The sizes at which a FastFlowNet can look at frames, with the same weights."""
+"""The sizes of a FastFlowNet: the scale at which the same weights look at frames, and what then adds the detail."""
 
 import copy
 from collections.abc import Container, Mapping, Sequence
+from typing import cast
 
 import numpy as np
 
 from mdflow.networks._one_decoder import has_one_decoder
+from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 
 Size = Mapping[str, int]  # values of these options:
-OPTIONS = "shrink", "fine_iterations"
+OPTIONS = "shrink", "fine_iterations", "head"
 # The fastest first. Where two take about as long, the one that sees larger motion is first.
-SIZES = [dict(zip(OPTIONS, one, strict=True)) for one in ((4, 1), (2, 0), (2, 1), (1, 0), (1, 1))]
+SIZES = [dict(zip(OPTIONS, (*one, False), strict=True)) for one in ((4, 1), (2, 0), (2, 1), (1, 0), (1, 1))]
+WITH_HEAD = [dict(zip(OPTIONS, (shrink, 0, True), strict=True)) for shrink in (4, 2, 1)]
 SMALLEST = 160  # pixels of the shorter side, below which no frame is shrunk: the coarsest level would be all border
 NEAR = 1.05  # times the least error, within which the faster size is taken
 
@@ -21,24 +24,28 @@ def size_of(network: FlowNetwork) -> dict[str, int]:
     return {name: getattr(network, name) for name in OPTIONS} if getattr(network, "_strides", None) else {}
 
 
-def sizes_for(network: FlowNetwork, shorter_side: int) -> list[Size]:
-    """The sizes of a network that suit frames with such a shorter side, the fastest first."""
-    return [one for one in SIZES if size_of(network) and one["shrink"] <= max(shorter_side // SMALLEST, 1)]
+def sizes_for(network: FlowNetwork, shorter_side: int, head: bool = False) -> list[Size]:
+    """A network's sizes with or without the `head` that suit frames with such a shorter side, the fastest first."""
+    sizes = (WITH_HEAD if head else SIZES) if size_of(network) else []
+    return [one for one in sizes if one["shrink"] <= max(shorter_side // SMALLEST, 1)]
 
 
 def candidate_sizes(network: FlowNetwork, suitable: Sequence[Size], typed: Container[str]) -> list[Size]:
     """The sizes that a run chooses from, the preferred one first: an inherited `shrink`, then the `suitable` ones.
 
-    Options that were `typed` keep the network's values. Where no frame can be shrunk, only an inherited `shrink` is a
-    reason to choose.
+    Options that were `typed` keep the network's values. Behind sizes with the head comes the network's own size, which
+    so is taken only if it is clearly better. Without the head, and where no frame can be shrunk, only an inherited
+    `shrink` is a reason to choose.
     """
     own = size_of(network)
     inherited = [own] if own.get("shrink", 1) > 1 else []
+    fixed = {name: own[name] for name in own if name in typed}
+    if any(size["head"] for size in suitable):
+        return [{**size, **fixed} for size in (*inherited * own["head"], *suitable, own)]
     if all(size["shrink"] == 1 for size in suitable) and (not inherited or "shrink" in typed):
         return [own]
     if has_one_decoder(network):  # it has much to learn, and what the fine iteration gives shows only later
         suitable = [size for size in suitable if size["fine_iterations"]]
-    fixed = {name: own[name] for name in OPTIONS if name in typed}
     return [{**size, **fixed} for size in (*inherited, *suitable)]
 
 
@@ -58,6 +65,7 @@ def set_size(network: FlowNetwork, size: Size) -> None:
     if size and size_of(network):
         vars(network).update(size, options=getattr(network, "options", {}) | dict(size))
         network.stride = network._strides[size_of(network)["shrink"]]
+        cast(FastFlowNet, network)._set_head(bool(size_of(network)["head"]))
 
 
 def at_size(network: FlowNetwork, size: Size) -> FlowNetwork:
@@ -78,9 +86,9 @@ def for_shrunk_frames(network: FlowNetwork, shrunk: bool = True) -> FlowNetwork:
 
 def work_at(size: Size) -> float:
     """Roughly the time at a size, where the published network's is 1."""
-    return (1 + 3.3 * size["fine_iterations"]) / size["shrink"] ** 2
+    return (1 + 3.3 * size["fine_iterations"]) / size["shrink"] ** 2 + 0.1 * size["head"]
 
 
 def as_flags(size: Size) -> str:
     """A size as the flags of `predict`, `evaluate` and `export`."""
-    return " ".join(f"--option {name}={value}" for name, value in size.items())
+    return " ".join(f"--option {name}={str(value).lower()}" for name, value in size.items())

@@ -17,11 +17,10 @@ def relaxed(equations: Tensor, beyond: Tensor) -> Tensor:
     an odd length laid end to end, the fields of a colour are every other one.
     """
     _, batch, height, width = equations.shape
-    padded = F.pad(equations, (0, 1 - width % 2, 0, height % 2))
+    left, up = F.pad(equations[5:6, ..., :-1], (1, 0)), F.pad(equations[6:, :, :-1], (0, 0, 1, 0))
+    padded = F.pad(torch.cat([equations, left, up]), (0, 1 - width % 2, 0, height % 2))
     rows, length = padded.shape[-2:]
-    flat = padded.flatten(1)
-    flat = torch.cat([flat, flat[5:6].roll(1), flat[6:].roll(length)])
-    colours = flat.unflatten(1, (-1, 2)).permute(2, 0, 1).contiguous()
+    colours = padded.reshape(9, -1, 2).permute(2, 0, 1).contiguous()
     if torch.is_grad_enabled() and not (_is_recorded() or torch.compiler.is_compiling()):
         found = Sweeps.apply(colours, beyond, length // 2)
     else:

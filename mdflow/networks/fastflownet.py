@@ -159,7 +159,8 @@ class FastFlowNet(FlowNetwork):
             self._modules.pop(HEAD, None)
         elif HEAD not in self._modules:
             # Frozen, because training goes without the head: mdflow.training._head trains it apart.
-            self.add_module(HEAD, shipped_head().to(self.up3.weight).requires_grad_(False).train(self.training))
+            head, like = shipped_head().requires_grad_(False).train(self.training), self.up3.weight
+            self.add_module(HEAD, head if like.is_cpu and like.dtype == torch.float32 else head.to(like))
 
     def _load_from_state_dict(self, state_dict: dict[str, Tensor], prefix: str, *more: Any, **named: Any) -> None:
         """Weights with a head and weights without one fit alike; PyTorch has copied `state_dict` already."""

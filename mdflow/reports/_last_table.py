@@ -1,4 +1,4 @@
-"""The table that ends a training without labels. It keeps apart what the size gave, and what the training did."""
+"""The table that ends a training without labels. It keeps apart what the size, the head and the training gave."""
 
 import math
 from collections.abc import Mapping
@@ -52,10 +52,13 @@ def rows_of(networks: Mapping[str, Learned], validation: ByReference) -> dict[st
         first, last = ("start", "trained") if role == "network" else (f"{role} at the start", role)
         flag = "" if one.fit == "pad" else f", --fit {one.fit}"
         rows[first + flag] = one.start, one.fit
-        if one.resized is not one.start:
-            rows[f"{first}, at the chosen size"] = one.resized, one.fit
+        gets_head = size_of(one.result).get("head") and not size_of(one.start)["head"]
+        if (resized := at_size(one.resized, {"head": False}) if gets_head else one.resized) is not one.start:
+            rows[f"{first}, at the chosen size"] = resized, one.fit
+        if gets_head:
+            rows[f"{first}, with the shipped head"] = one.resized, one.fit
         rows[last + flag] = one.result, one.fit
-    for size in validation.sizes(one.result):
+    for size in (*validation.sizes(one.result), *[{"head": False}] * bool(size_of(one.result).get("head"))):
         if other := {name: value for name, value in size.items() if size_of(one.result)[name] != value}:
             rows[f"{last}, {as_flags(other)}"] = at_size(one.result, size), "pad"
     return rows
@@ -81,7 +84,7 @@ def seconds_to_conclude(networks: Mapping[str, Learned], validation: ByReference
     *others, last = networks.values()
     own, pairs = validation.seconds(last.resized, last.fit), len(validation.pairs)
     works = [work_at(size) / work_at(size_of(last.result)) for size in validation.sizes(last.result)]
-    table = ((sum(works) or 1) + 2) * 1.1 * math.ceil(pairs / ranks.count())
+    table = ((sum(works) or 1) + 2 + size_of(last.result).get("head", 0)) * 1.1 * math.ceil(pairs / ranks.count())
     pictures = 4 * min(pairs, SHOWN_PAIRS) + 2
     return own * (table + pictures) + 2 * sum(validation.seconds(one.start, one.fit) for one in others)
 

@@ -15,6 +15,8 @@ def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
         whose = {"files": "the files'", turn.role: "its own"}.get(turn.labels, f"the {turn.labels}'s")
         lines += [f"  The {turn.role}, {turn.network}, learns {whose} pseudo-labels for {length}."]
         lines += [f"    {line}" for line in method_lines(turn, turn.config(run))]
+        if turn.head_rate and turn.options().get("head", turn.size == "auto" and run.refiner):
+            lines += [f"    A refinement head, if the chosen size has one, learns at a rate of {turn.head_rate:g}."]
         left *= 1 - turn.share
     decides = "refuses worse pseudo-labels, and takes back a turn without gain" if run.never_worse else "only reports"
     return "\n".join([*lines, f"  Validation {decides}."])

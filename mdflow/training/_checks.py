@@ -29,7 +29,7 @@ from mdflow.training.runs._resuming import CACHE
 from mdflow.training.runs.folder import flat
 
 LEVELS = "supervised.level_weights"
-OFFLINE_ONLY = "plain", "enlarged", "halved", "first_pairs", "pair_every"  # values of a turn
+OFFLINE_ONLY = "plain", "enlarged", "halved", "first_pairs", "pair_every", "head_rate"  # values of a turn
 
 
 def check_settings(config: DistillConfig) -> None:
@@ -124,6 +124,7 @@ def why_refused(key: str, turn: Turn, network: FlowNetwork, config: DistillConfi
         **dict.fromkeys(OFFLINE_ONLY, (not config.offline, "only the recipe offline has it")),
         "size": (not size_of(network), f"only FastFlowNet has a size, and {turn.network} takes {turn.role}.options"),
         "one_decoder": (not size_of(network), f"only FastFlowNet has that choice, and this is {turn.network}"),
+        "head_rate": (not (config.offline and size_of(network)), "only FastFlowNet in the recipe offline has a head"),
         "iterations": (not hasattr(network, "iterations"), f"{turn.network} has no iterations"),
     }.get(key, (False, ""))
     return reason * fails
@@ -132,7 +133,10 @@ def why_refused(key: str, turn: Turn, network: FlowNetwork, config: DistillConfi
 def why_without_effect(key: str, turn: Turn, network: FlowNetwork, config: DistillConfig) -> str:
     """Why a turn's other values or its weights leave a key of the turn no effect; empty if they do not."""
     has_norm, optimiser = any(isinstance(one, _BatchNorm) for one in network.modules()), config.optimiser
+    may_add = turn.size == "auto" and config.refiner and "head" not in getattr(config, turn.role).options
+    has_head = may_add or (size_of(network) | turn.options()).get("head")
     fails, reason = {
+        "head_rate": (not has_head, "the network has no head"),
         "one_decoder": (turn.start != UNTRAINED and not has_one_decoder(network), "the weights have five decoders"),
         "enlarged": (not (turn.plain and size_of(network)), "it needs plain crops and FastFlowNet's fine iterations"),
         "photometric": (turn.photometric and config.offline and not turn.plain, "it needs plain crops, and plain is 0"),

@@ -1,93 +1,104 @@
-"""What FastFlowNet's head learns from: crops of labelled frames, each with the frozen network's flow as its start."""
+"""How FastFlowNet's head learns: from labels, starting at flows that the network gave before it learned.
 
-from typing import NamedTuple
+The network's flow of a whole pair is computed once. The head is local, so it can then learn on small crops.
+"""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import cv2
 import numpy as np
 import torch
 from torch import Tensor
 
-from mdflow.data.batches import Batch, planes
+from mdflow.config import OptimiserConfig
+from mdflow.data.augment._head_crops import Example
+from mdflow.data.augment._small_objects import with_small_objects
+from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
-from mdflow.inference.predictor import image_tensor
-from mdflow.networks._head import Head, trend_of
+from mdflow.inference.predictor import Predictor, image_tensor
+from mdflow.networks._head import HEAD, trend_of
+from mdflow.networks._sizes import at_size
 from mdflow.networks.network import FlowNetwork
+from mdflow.ops._arrays import length, sampled
+from mdflow.ops._motion_weights import motion_weights
 from mdflow.ops.geometry import enlarge
+from mdflow.training.optimiser import make_optimiser
 
-CROP = 128, 192
 EXPONENT = 0.8  # of the end-point error
 FLOOR = 0.05  # added to a crop's error, so that a crop that is nearly exact does not decide a step
 EARLIER = 0.3  # the weight of the flow before the last step
-NOISY, NOISE = 0.3, 7.0  # the share of the crops that get noise, and its largest deviation in gray levels
-
-
-class Example(NamedTuple):
-    """Two frames (3,H,W) uint8, their labels (2,H,W) and each label's weight (1,H,W), and the network's flow.
-
-    `start` (4,h,w) is that flow and its trend, on cells of H/h pixels.
-    """
-
-    image1: Tensor
-    image2: Tensor
-    flow12: Tensor
-    weight: Tensor
-    start: Tensor
-
-    @property
-    def cell(self) -> int:
-        """The pixels a side of the start's cells."""
-        return self.image1.shape[-1] // self.start.shape[-1]
+AGREED = 1.0  # pixels between a pseudo-label and the head's flow, within which their mean is learned
+STILL = 0.25  # pixels: a pair whose median motion is smaller is taken to be of a fixed camera
+PIXELS_PER_OBJECT = 8000  # of such a pair, for each small object that is pasted
 
 
 @torch.no_grad()
 def example_of(network: FlowNetwork, pair: Sample, weight: np.ndarray) -> Example:
-    """A labelled pair with weights (H,W), cut to the network's stride, and with that network's flow."""
+    """A labelled pair with weights (H,W), padded to the network's stride, with the network's flow before any head."""
     assert pair.flow12 is not None  # it is labelled
-    height, width = (side // network.stride * network.stride for side in weight.shape)
-    labels, weight = np.where(pair.known1[..., None], pair.flow12, 0), (weight * pair.known1)[..., None]
-    arrays = pair.image1, pair.image2, labels.astype(np.float32), weight.astype(np.float32)
-    image1, image2, flow12, weights = (planes(one[:height, :width]) for one in arrays)
-    flow = network(image_tensor(image1[None]), image_tensor(image2[None]))[-2].contiguous()
-    return Example(image1, image2, flow12, weights, torch.cat([flow, trend_of(flow, width // flow.shape[-1])], 1)[0])
+    margins = *((0, -side % network.stride) for side in weight.shape), (0, 0)
+    labels = np.where(pair.known1[..., None], pair.flow12, 0), (weight * pair.known1)[..., None]
+    flow12, weights = (np.pad(one.astype(np.float32), margins) for one in labels)
+    images = [np.pad(one, margins, "edge") for one in (pair.image1, pair.image2)]
+    device = next(network.parameters()).device
+    flow = at_size(network, {"head": False})(*(image_tensor(one).to(device) for one in images))[-2]
+    start = torch.cat([flow, trend_of(flow, len(flow12) // flow.shape[2])], 1)
+    return Example(start[0].permute(1, 2, 0).contiguous().cpu().numpy(), flow12, weights, *images)
 
 
-def crop_of(example: Example, rng: np.random.Generator) -> Batch:
-    """A random part. The second frame's part follows the motion, or most pixels of a fast pair would leave it."""
-    sides = np.array(example.image1.shape[1:])
-    cell, size = example.cell, np.minimum(CROP, sides)
-    room = sides - size
-    first = rng.integers(-size // 4, room + size // 4).clip(0, room) // cell * cell  # or borders would be rare
+def camera_example(network: FlowNetwork, pair: Sample, are_estimated: bool, rng: np.random.Generator) -> Example:
+    """What the head of a network learns from a pair of the user's video; its labels `are_estimated`, or from files.
 
-    def part(maps: Tensor, corner: np.ndarray, size: np.ndarray) -> Tensor:
-        return maps[:, corner[0] : corner[0] + size[0], corner[1] : corner[1] + size[1]]
-
-    start = part(example.start, first // cell, size // cell)
-    motion = cell * start[:2].flatten(1).median(1).values.nan_to_num(0, 0, 0).numpy()[::-1]
-    second = (first + motion * rng.uniform(0.6, 1)).round().clip(0, room).astype(int)
-    followed = torch.tensor((second - first)[::-1].tolist()).view(2, 1, 1)
-    images = [part(example.image1, first, size), part(example.image2, second, size)]
-    if rng.random() < NOISY:
-        noise = rng.uniform(0, NOISE) * rng.standard_normal((2, *images[0].shape), np.float32)
-        images = [
-            (one + torch.from_numpy(own)).round().clamp(0, 255).byte() for one, own in zip(images, noise, strict=True)
-        ]
-    return {
-        "image1": images[0],
-        "image2": images[1],
-        "flow12": part(example.flow12, first, size) - followed,
-        "weight": part(example.weight, first, size),
-        "start": start - followed.repeat(2, 1, 1) / cell,
-    }
+    What moves against its surroundings counts more. A fixed camera's pair also gets small objects with exact flow,
+    since pseudo-labels blur the real ones.
+    """
+    assert pair.flow12 is not None  # it is labelled
+    flow = np.where(pair.known1[..., None], pair.flow12, np.float32(0))
+    if are_estimated:
+        flow = improved(pair, flow, np.asarray(Predictor(network)(pair.image1, pair.image2)))
+    pair = Sample(pair.name, pair.image1, pair.image2, flow, pair.known1)
+    if np.median(length(flow)) < STILL:
+        pair, _ = with_small_objects(pair, pair.known1.size // PIXELS_PER_OBJECT, rng)
+    return example_of(network, pair, motion_weights(np.asarray(pair.flow12)))
 
 
-def head_loss(head: Head, batch: Batch) -> Tensor:
-    """The error of the head's flow as a share of the network's error, in the mean over the crops."""
+def improved(pair: Sample, labels: np.ndarray, own: np.ndarray) -> np.ndarray:
+    """Pseudo-labels (H,W,2) that do not undo what the head's `own` flow has right.
+
+    On smooth scenes the head is as good as the pseudo-labels, and the mean of both is better. Where they disagree, the
+    flow that matches the frames better is taken.
+    """
+
+    def mismatch(flow: np.ndarray) -> np.ndarray:
+        return cv2.blur(cv2.absdiff(pair.image1, sampled(pair.image2, flow)).sum(2, np.float32), (5, 5))
+
+    better = np.where((2 * mismatch(own) < mismatch(labels))[..., None], own, labels)
+    return np.where((length(labels - own) < AGREED)[..., None], (labels + own) / 2, better)
+
+
+def head_loss(head: torch.nn.Module, batch: Batch) -> Tensor:
+    """The error of the head's flow as a share of the network's error, in the mean over a batch of `crop_of`."""
     image1, (start, trend) = batch["image1"], batch["start"].chunk(2, 1)
     width = image1.shape[-1]
-    flows = head(image1, batch["image2"], start, trend, width // start.shape[-1])
+    flows = [start, start, *head(image1, batch["image2"], start, trend, width // start.shape[-1])]
 
     def error(flow: Tensor) -> Tensor:
         times = width // flow.shape[-1]
         squares = (enlarge(times * flow, times) - batch["flow12"]).square().sum(1, keepdim=True)
         return ((squares + 1e-3) ** (EXPONENT / 2) * batch["weight"]).mean((1, 2, 3)) + FLOOR
 
-    return ((error(flows[-1]) + EARLIER * error([start, *flows][-2])) / error(start)).mean()
+    return ((error(flows[-1]) + EARLIER * error(flows[-2])) / error(start)).mean()
+
+
+@contextmanager
+def learning_head(network: FlowNetwork, config: OptimiserConfig, rate: float) -> Iterator[torch.optim.Optimizer]:
+    """Within, the network's head is not frozen. The optimiser is the network's, with the head at its own rate."""
+    head = network.get_submodule(HEAD).requires_grad_(False)
+    optimiser = make_optimiser(network, config)
+    own = {"share": rate / config.learning_rate, "clipped_apart": True}
+    optimiser.add_param_group({"params": list(head.requires_grad_().parameters()), **own})
+    try:
+        yield optimiser
+    finally:
+        head.requires_grad_(False)

@@ -33,6 +33,8 @@ def recipe_turn(config: DistillConfig, role: str, trained: bool, defaults: Mappi
     row |= {"stage": f"round1_{role}", "shift": 2000 + 1000 * (role == "teacher"), "network": own.name}
     row |= {"steps": None if config.minutes else steps_of(config)[role], "start": start_of(own)}
     row["settings"] = nested({key: value for key, value in defaults.items() if is_per_turn(key, config.offline)})
+    if is_new(config, role):  # the head would learn to mend the flow of random weights
+        row.pop("head_rate", None)
     row.setdefault("frozen_norm", not (is_new(config, role) or is_code(own.name) or start_of(own) == GIVEN))
     return Turn(**{key: value for key, value in row.items() if key in Turn.model_fields}).at_rate(defaults[RATE])
 

@@ -6,8 +6,10 @@ from typing import Any, Literal
 
 from pydantic import Field, NonNegativeInt
 
-from mdflow.config import Count, DistillConfig, Positive, Share
+from mdflow.config import Count, DistillConfig, Positive, Share, Weight
 from mdflow.errors import InputError, hint
+from mdflow.networks._sizes import size_of
+from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.settings import Settings, _validated, build, overlay, put
 from mdflow.training.runs.folder import flat
@@ -24,6 +26,7 @@ class Size(Settings):
 
     shrink: Literal[1, 2, 4] | None = None
     fine_iterations: NonNegativeInt | None = None
+    head: bool | None = None
 
 
 class Turn(Settings):
@@ -40,6 +43,7 @@ class Turn(Settings):
     rate_share: Positive = 1  # of the setting optimiser.learning_rate
     warm_up_steps: Count = 1  # the fewest in which the rate rises, unless optimiser.warm_up is 0
     size: Literal["auto"] | Size = Size()  # auto: chosen on the held-out pairs
+    head_rate: Weight = 0  # the learning rate of a FastFlowNet's refinement head; 0: the head does not learn
     one_decoder: bool = False  # whether a FastFlowNet that is new, or has learned with one decoder, learns so
     plain: Share = 0  # of the samples: crops that are not augmented
     enlarged: Share = 0  # of these, if the network has fine iterations: as those see the frames
@@ -72,6 +76,10 @@ class Turn(Settings):
     def options(self) -> dict[str, int]:
         """The options that the turn's `size` gives the network."""
         return self.size.model_dump(exclude_none=True) if isinstance(self.size, Size) else {}
+
+    def trains_head(self, learner: FlowNetwork) -> bool:
+        """Whether the network has a refinement head that learns in this turn."""
+        return bool(self.head_rate and size_of(learner).get("head"))
 
     def values(self) -> dict[str, Any]:
         """The turn's settings and own values, by the keys that `ROLE_turn` takes."""

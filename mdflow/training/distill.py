@@ -8,10 +8,11 @@ import copy
 import shutil
 import sys
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import closing
+from contextlib import closing, nullcontext
 from dataclasses import dataclass, field, replace
 from functools import partial
 
+import numpy as np
 from torch import nn
 
 from mdflow import _AlsoAWorkflow
@@ -27,11 +28,12 @@ from mdflow.evaluation._validation import examiner_of
 from mdflow.evaluation.examine import Examination
 from mdflow.networks._one_decoder import one_decoder
 from mdflow.networks._own import as_flow_network
-from mdflow.networks._sizes import set_size
+from mdflow.networks._sizes import for_shrunk_frames, set_size
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training._checks import check_settings, require_inputs, with_fitting_weights
 from mdflow.training._clock import Clock
+from mdflow.training._head import camera_example, learning_head
 from mdflow.training._material import Material, set_up, size_for
 from mdflow.training._paper import paper_step
 from mdflow.training._paper import teach_student as teach_student
@@ -42,7 +44,7 @@ from mdflow.training._turn import Size, Turn
 from mdflow.training._verdict import settle
 from mdflow.training.devices import _training_modes
 from mdflow.training.loop import Step, train
-from mdflow.training.pseudo_labels._offline import label_terms
+from mdflow.training.pseudo_labels._offline import label_terms, masked
 from mdflow.training.pseudo_labels._renewal import Window
 from mdflow.training.runs._kept import kept
 from mdflow.training.runs._planned import beside_turns, resumed_turns, store_plan
@@ -63,10 +65,10 @@ def _take(run: "_Run", turn: Turn) -> bool:
     if config.offline:
         # Label and mask: its flow through the refiner, without what is occluded or fits the frames worst.
         flow_of = RefinedFlow(source, config.refiner)
-        with closing(run.window(turn, config, flow_of)) as window:
+        with closing(run.window(turn, config, flow_of, before)) as window:
             # Augment: camera motion, pasted objects, shadows, colour, blur and noise; some crops stay plain.
             stream = partial(window.batches, turn, learner)
-            # Step: towards the labels; the teacher also by the photometric and smoothness losses.
+            # Step: towards the labels; the teacher also by the photometric and smoothness losses, and with its head.
             run.train(turn, before, partial(label_terms, turn, config, learner), stream)
         run.note(turn, by, flow_of.refiner)
     else:  # The paper does these four within each step.
@@ -138,7 +140,7 @@ class _Run:
         for role in {turn.role: None for turn in turns if turn.size == "auto"}:
             network, typed = self.networks[role], getattr(self.config, role).options
             by = self.validation if self.material.size == AS_IT_IS else None
-            sizes[role] = Size.model_validate(by.best_size(network, typed) if by else {})
+            sizes[role] = Size.model_validate(by.best_size(network, typed, head=self.config.refiner) if by else {})
         turns = [turn.model_copy(update={"size": sizes[turn.role]}) if turn.size == "auto" else turn for turn in turns]
         others = beside_turns(self.config.model_dump(mode="json"), turns)
         store_plan(self.folder, recipe_of(self.config), turns, self.material.division, others)
@@ -207,19 +209,24 @@ class _Run:
         self.remarks.append(f"{turn.stage}: left out, since the student {reason}")
         return None
 
-    def window(self, turn: Turn, config: DistillConfig, flow_of: RefinedFlow) -> Window:
-        """The pairs of a turn, with this flow or that of the files."""
+    def window(self, turn: Turn, config: DistillConfig, flow_of: RefinedFlow, before: FlowNetwork) -> Window:
+        """The pairs of a turn, with this flow or that of the files. A head starts from the flow of `before`."""
         labeller, cache = (
             self.material.labeller,
             LabelCache(self.folder.path / LABELS / f"{turn.stage}_{ranks.number()}"),
         )
         config = config.model_copy(update={"pairs": self.material.pairs_that_fit(config.pairs, cache.folder.parent)})
 
+        is_whole = labeller.size_for(flow_of) != config.data.frame
+
         def label(place: int) -> Sample:
-            self.examples[turn.role] = pair = labeller(flow_of, config.confidence, place)
+            pair = labeller.unmasked(flow_of, place)
+            if turn.trains_head(before):
+                network, rng = for_shrunk_frames(before, not is_whole), np.random.default_rng([config.seed, place])
+                cache.write(f"{place}.head", camera_example(network.eval(), pair, not labeller.files, rng)._asdict())
+            self.examples[turn.role] = pair = masked(pair, config.confidence, labeller.device)
             return pair
 
-        is_whole = labeller.size_for(flow_of) != config.data.frame
         return Window(config, cache, lambda number: labeller.place_of(self.labelled + number), label, is_whole)
 
     def train(self, turn: Turn, before: FlowNetwork, step: Step, stream: Callable[[int], Iterator[Batch]]) -> None:
@@ -240,8 +247,9 @@ class _Run:
             steps, replan = self.clock.plan(turn.stage)
         learner, twin = self.networks[turn.role], partial(label_terms, turn, config) if config.offline else None
         loop = partial(train, _warns=not is_brief, _warm_up_steps=turn.warm_up_steps)
-        with one_decoder(learner, turn.one_decoder):
-            loop(learner, step, stream, examine, config, steps, self.folder, turn.stage, replan, twin)
+        head = learning_head(learner, config.optimiser, turn.head_rate) if turn.trains_head(learner) else nullcontext()
+        with one_decoder(learner, turn.one_decoder), head as optimiser:
+            loop(learner, step, stream, examine, config, steps, self.folder, turn.stage, replan, twin, optimiser)
 
     def note(self, turn: Turn, by: str, refiner: bool) -> None:
         """Count the pairs that a finished turn has learned from, and remove their labels."""

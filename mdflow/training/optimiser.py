@@ -66,9 +66,12 @@ def update(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer,
 
 
 def descend(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer, clip: float) -> bool:
-    """What `update` does once the gradients are there."""
+    """What `update` does once the gradients are there. A group that is "clipped_apart" has a norm of its own."""
     ranks.average_gradients(learner)
-    norm = torch.nn.utils.clip_grad_norm_(learner.parameters(), clip)
+    apart = [group["params"] for group in optimiser.param_groups if group.get("clipped_apart")]
+    elsewhere = {id(weight) for part in apart for weight in part}
+    rest = [weight for weight in learner.parameters() if id(weight) not in elsewhere]
+    norm = reduce(torch.add, (torch.nn.utils.clip_grad_norm_(part, clip) for part in (rest, *apart)))
     if not torch.isfinite(norm + ranks.mean(loss.detach())):
         return False
     optimiser.step()

@@ -89,7 +89,7 @@ def from_plan(asked: _entrance.Asked, fresh: Sequence[Turn], offline: bool) -> I
             ("share",): any(key.endswith(("rounds", "_steps", "_turn.share")) for key in typed),
             ("shift",): f"{role}_turn.shift" in typed,
             ("labels",): "label_folder" in flags,
-            ("size", "one_decoder", "enlarged", "iterations"): turn.network != new.network,
+            ("size", "head_rate", "one_decoder", "enlarged", "iterations"): turn.network != new.network,
             OFFLINE_ONLY: "offline" in typed and not offline,
         }
         settings = {key: flat(turn.settings).get(key, one) for key, one in flat(new.settings).items()}

@@ -68,10 +68,14 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         if folder.writes and not is_older:
             material.division.save(folder.path / DIVISION)
         # Random weights could not have chosen a size, and an inherited `shrink` was chosen on other frames.
-        chooses_size = config.one_decoder or size_of(network).get("shrink", 1) > 1
+        loses_head = bool(size_of(network).get("head")) and "head" not in config.network.options
+        chooses_size = config.one_decoder or size_of(network).get("shrink", 1) > 1 or loses_head
         if not (chooses_size or config.minutes):
             material.division = material.division.within(affordable_pixels(config))
         learned, validation = Learned(copy.deepcopy(network), network), material.validation()
+        if loses_head:
+            set_size(network, {"head": False})
+            _run.say("The result will not have the refinement head; --set network.options.head=true keeps it.")
         clock = _run.clock_of(config, folder, began, validation, {"network": learned})
         video = dataset if is_older or dataset.name == "synthetic" else material.video
         try:

@@ -11,6 +11,7 @@ from torch.utils.data import default_collate
 
 from _students import Stage
 from _students.descent import descend, soap
+from mdflow.data.augment._head_crops import Example, crop_of
 from mdflow.data.augment._small_objects import with_small_objects
 from mdflow.data.augment.camera_motion import at_rest, filmed
 from mdflow.data.augment.occluders import encoded
@@ -24,7 +25,7 @@ from mdflow.kernels.settling import CLUES
 from mdflow.networks._head import STEPS, Head, HeadStep
 from mdflow.networks._head_frames import frames_for
 from mdflow.ops.geometry import resize_flow
-from mdflow.training._head import Example, crop_of, example_of, head_loss
+from mdflow.training._head import example_of, head_loss
 from mdflow.training.devices import to_device
 from mdflow.training.refiner._lessons import DRAWN, with_bends
 from mdflow.training.refiner._noisy_pairs import with_grain

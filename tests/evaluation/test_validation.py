@@ -83,7 +83,31 @@ def test_the_fastest_size_near_the_least_error_is_chosen(validation, monkeypatch
     found = [Measured(0, np.broadcast_to(one, 3), None, np.zeros(3), []) for one in errors]
     monkeypatch.setattr(validation, "measured", lambda one: found[SIZES.index(size_of(one))])
     network = create("fastflownet", shrink=start[0], fine_iterations=start[1])
-    assert tuple(validation.best_size(network, dict.fromkeys(typed)).values()) == chosen
+    assert tuple(validation.best_size(network, dict.fromkeys(typed)).values()) == (*chosen, False)
+
+
+@pytest.mark.parametrize(
+    ("errors", "start", "typed", "side", "chosen"),
+    [  # the errors are those of a shrink of 4, 2 and 1 with the head, and of every size without it
+        ([9, 1.04, 1, 1], (1, 1, False), [], 480, (2, 0, True)),
+        ([1, 1, 1, 1], (1, 1, False), [], 720, (4, 0, True)),
+        ([1, 1, 1.04, 1], (1, 1, False), [], 240, (1, 0, True)),
+        ([2, 2, 2, 1], (1, 1, False), [], 480, (1, 1, False)),
+        ([1, 1, 1, 1], (2, 1, False), [], 480, (2, 0, True)),
+        ([1, 1, 1, 1], (2, 0, True), [], 720, (2, 0, True)),
+        ([1, 1, 1, 2], (1, 1, False), ["shrink"], 480, (1, 0, True)),
+        ([1, 1, 1, 2], (1, 1, False), ["head"], 480, (2, 0, False)),
+    ],
+)
+def test_the_head_is_taken_unless_it_is_clearly_worse(validation, monkeypatch, errors, start, typed, side, chosen):
+    def measured(one):
+        error = errors[(4, 2, 1).index(one.shrink) if one.head else 3]
+        return Measured(0, np.full(3, error), None, np.zeros(3), [])
+
+    monkeypatch.setattr(validation, "pairs", [Sample("", np.zeros((side, 999, 3)), None)])
+    monkeypatch.setattr(validation, "measured", measured)
+    network = create("fastflownet", shrink=start[0], fine_iterations=start[1], head=start[2])
+    assert tuple(validation.best_size(network, dict.fromkeys(typed), head=True).values()) == chosen
 
 
 def walkers(count):

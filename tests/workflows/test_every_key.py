@@ -33,6 +33,7 @@ OTHERS = {
     "size": [{"shrink": 2, "fine_iterations": 0}],
     "size.shrink": [2, 4],
     "size.fine_iterations": [0, 1],
+    "size.head": [True, False],
     "augment.crop": [[128, 64], [64, 192]],
     "optimiser.halve_at": [[0.5]],
     "supervised.level_weights": [[1.0, 0.5]],

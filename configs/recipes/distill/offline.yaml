@@ -39,6 +39,7 @@ turns:
     fastflownet:
       new:
         one_decoder: true
+        head_rate: 1.0e-3
         options: {border: replicate}
         plain: 0.5
         enlarged: 0.33
@@ -49,6 +50,7 @@ turns:
       # It unlearns blank surfaces on small crops. Those, and large motion, are up to its coarse levels.
       trained:
         rate_share: 0.15
+        head_rate: 1.0e-3
         plain: 0.25
         enlarged: 0.5
         cpu: {batch_factor: 2, first_pairs: 12, pair_every: 32}

@@ -9,10 +9,12 @@ import torch
 from mdflow.config import AugmentConfig
 from mdflow.data._label_cache import LabelCache
 from mdflow.data.augment._hard_views import HardViews
+from mdflow.data.augment._head_crops import Example, crop_of
 from mdflow.data.augment._plain_crops import SHIFT, enlarged_crop, plain_crop
 from mdflow.data.batches import Batch, cut, scaled
 from mdflow.data.sample import Sample, _Pairs
 
+FOR_HEAD = "head/"
 HALVED_FROM = 352  # pixels of the shorter side, from which a network sees half of the size before the refiner
 VIEWED = 720, 1280  # the part of a larger frame that an augmented view is of; from more it would alias
 
@@ -29,6 +31,7 @@ class LabelSamples:
     seed: int
     enlarged: float = 0
     shrink: int | None = 1
+    for_head: bool = False  # whether a sample also has a crop for the refinement head, by keys that begin with FOR_HEAD
 
     @property
     def flips(self) -> tuple[float, float]:
@@ -44,7 +47,14 @@ class LabelSamples:
 
     def __getitem__(self, key: tuple[int, int, bool]) -> Batch:
         """The sample of a number, from the pair at a place, plain or not."""
-        number, place, is_plain = key
+        number, place, _ = key
+        if not self.for_head:
+            return self.for_network(*key)
+        crop = crop_of(Example(**self.pairs.read(f"{place}.head")), np.random.default_rng([self.seed, number, 2]))
+        return self.for_network(*key) | {FOR_HEAD + name: one for name, one in crop.items()}
+
+    def for_network(self, number: int, place: int, is_plain: bool) -> Batch:
+        """The part of a sample that the network itself learns from."""
         pair, rng = self.pairs[place], np.random.default_rng([self.seed, number, 1])
         shrink, (height, width) = self.shrink or labelling_shrink(pair.image1), self.augment.crop
         if not is_plain:

@@ -15,16 +15,19 @@ from mdflow.config import ConfidenceConfig, DistillConfig
 from mdflow.data._division import AS_IT_IS, ForTraining, bounded
 from mdflow.data._flow_files import FlowFiles
 from mdflow.data._for_threads import for_thread
+from mdflow.data.augment._label_samples import FOR_HEAD
 from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError
 from mdflow.evaluation._label_quality import RefinedFlow
 from mdflow.evaluation.examine import image_planes
 from mdflow.inference.predictor import image_tensor
+from mdflow.networks._head import HEAD
 from mdflow.networks._modes import fewer_iterations
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame
 from mdflow.system import ranks
+from mdflow.training._head import head_loss
 from mdflow.training._spread import own_places
 from mdflow.training._turn import Turn
 from mdflow.training.devices import pick_device
@@ -72,10 +75,14 @@ class Labeller:
 
     def __call__(self, flow_of: RefinedFlow, confidence: ConfidenceConfig, place: int) -> Sample:
         """The pair at a place with its flow and mask; several threads may ask at once."""
-        size = self.size_for(flow_of)
-        video = self.own_video()
-        pair = next(self.files.labelled(video, [place], size)) if self.files else video[place]
-        return masked(bounded(pair, size) if self.files else labelled(pair, flow_of, size), confidence, self.device)
+        return masked(self.unmasked(flow_of, place), confidence, self.device)
+
+    def unmasked(self, flow_of: RefinedFlow, place: int) -> Sample:
+        """The pair at a place with its flow."""
+        size, video = self.size_for(flow_of), self.own_video()
+        if self.files:
+            return bounded(next(self.files.labelled(video, [place], size)), size)
+        return labelled(video[place], flow_of, size)
 
     def size_for(self, flow_of: RefinedFlow) -> tuple[int, int]:
         """What frames are shrunk to cover."""
@@ -123,7 +130,7 @@ def masked(pair: Sample, confidence: ConfidenceConfig, device: torch.device) -> 
 def label_terms(
     turn: Turn, config: DistillConfig, network: FlowNetwork, batch: Batch, _: float = 0
 ) -> dict[str, Tensor]:
-    """The loss of a step: the distance from the masked pseudo-labels, and the teacher's terms on its plain crops."""
+    """The loss of a step: the distance from masked pseudo-labels, the teacher's terms on plain crops, the head's."""
     if turn.frozen_norm:
         freeze_batch_norm(network)
     image1, image2, weight, plain = batch["image1"], batch["image2"], batch["valid1"].float(), batch["plain"]
@@ -133,4 +140,6 @@ def label_terms(
     if turn.photometric and config.unsupervised and plain.any():
         own = _forward_terms(image1[plain], image2[plain], flow[plain], weight[plain], config.loss)
         add_terms(terms, own, config.unsupervised * float(plain.float().mean()))
+    if crops := {key.removeprefix(FOR_HEAD): one for key, one in batch.items() if key.startswith(FOR_HEAD)}:
+        terms["head"] = head_loss(network.get_submodule(HEAD), crops)
     return terms

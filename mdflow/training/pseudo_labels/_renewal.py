@@ -48,7 +48,9 @@ class Window:
         shrink = size_of(learner).get("shrink", 1) if self.is_whole else 1
         enlarged = turn.enlarged if learner._skips_fine_iterations() else 0
         by = None if turn.halved and self.config.refiner else shrink
-        samples = LabelSamples(self.cache, self.config.augment, self.config.seed, enlarged, by)
+        samples = LabelSamples(
+            self.cache, self.config.augment, self.config.seed, enlarged, by, turn.trains_head(learner)
+        )
         return _loaded(samples, self.keys(turn, start), self.config.data.workers, AHEAD)
 
     def keys(self, turn: Turn, start: int) -> Iterator[list[tuple[int, int, bool]]]:

@@ -1,0 +1,75 @@
+"""What FastFlowNet's head learns from, and that it learns."""
+
+import cv2
+import numpy as np
+import pytest
+import torch
+from noisy import panning
+from torch.utils.data import default_collate
+
+from mdflow.config import OptimiserConfig
+from mdflow.data.augment._head_crops import CROP, crop_of
+from mdflow.data.sample import Sample
+from mdflow.ops.geometry import enlarge, inside_frame, warp
+from mdflow.training._head import camera_example, head_loss, learning_head
+from mdflow.training.devices import to_device
+from mdflow.training.optimiser import update
+from teachers import load
+
+
+@pytest.fixture
+def network():
+    return load("fastflownet", shrink=2, fine_iterations=0, head=True)
+
+
+def pan(step, size=(250, 330), told=None):
+    """A pair that moves by `step` pixels to the left, with labels that say `told`."""
+    flow = np.full((*size, 2), (-(step if told is None else told), 0), np.float32)
+    return Sample("", *panning(2, step=step, size=size), flow)
+
+
+def crops(example, count, rng):
+    return to_device(default_collate([crop_of(example, rng) for _ in range(count)]), torch.device("cpu"))
+
+
+@pytest.mark.parametrize("size", [(250, 330), (70, 90)])
+def test_a_crop_warps_back_and_starts_near_its_labels(network, size, monkeypatch):
+    monkeypatch.setattr("mdflow.data.augment._head_crops.NOISY", 0)
+    rng = np.random.default_rng(0)
+    batch = crops(camera_example(network, pan(9, size), False, rng), 8, rng)
+    counted = (batch["weight"] * inside_frame(batch["flow12"]))[:, 0] > 0
+    assert batch["image1"].shape[2:] == CROP and batch["weight"][0].sum() <= size[0] * size[1]
+    assert (warp(batch["image2"], batch["flow12"]) - batch["image1"]).abs().sum(1)[counted].median() < 1e-3
+    assert (enlarge(8 * batch["start"][:, :2], 8) - batch["flow12"]).norm(dim=1)[counted].median() < 1
+
+
+def test_only_a_fixed_cameras_pair_gets_small_objects_and_they_count_more(network):
+    moving, fixed = (camera_example(network, pan(step), False, np.random.default_rng(0)) for step in (3, 0))
+    assert (moving.flow12[:250, :330] == (-3, 0)).all() and moving.weight.max() == 1
+    objects = fixed.flow12.any(2)
+    assert 0.005 < objects.mean() < 0.3 and fixed.weight[objects].mean() > 3
+
+
+def test_pseudo_labels_do_not_undo_what_the_head_has_right(network):
+    def learned(told, are_estimated):
+        return -np.median(camera_example(network, pan(3, told=told), are_estimated, None).flow12[:250, :330, 0])
+
+    assert [learned(told, True) for told in (3.6, 8)] == pytest.approx([3.3, 3], abs=0.05)
+    assert [learned(told, False) for told in (3.6, 8)] == pytest.approx([3.6, 8])
+
+
+def test_a_spoiled_head_learns_and_is_frozen_afterwards(network):
+    rng, pair = np.random.default_rng(0), pan(3)
+    noisy = [cv2.add(one, rng.integers(0, 30, one.shape, np.uint8)) for one in (pair.image1, pair.image2)]
+    example = camera_example(network, Sample("", *noisy, pair.flow12), False, rng)
+    for step in network.refinement.steps:
+        step.last.bias[5:7] -= 3  # it hardly smooths now
+    held_out = crops(example, 4, rng)
+    before = head_loss(network.refinement, held_out).item()
+    with learning_head(network, OptimiserConfig(learning_rate=1e-4, orthogonal=True), 1e-2) as optimiser:
+        for group in optimiser.param_groups:
+            group["lr"] *= group.get("share", 1)
+        for _ in range(15):
+            assert update(network, head_loss(network.refinement, crops(example, 1, rng)), optimiser, 1)
+    assert head_loss(network.refinement, held_out).item() < 0.7 * before
+    assert not any(weight.requires_grad for weight in network.refinement.parameters())
