@@ -1,4 +1,4 @@
-"""The recipes of RAFT, PWC-Net and LightFlow, cut down to seconds."""
+"""The recipes of RAFT, PWC-Net, LightFlow and the head, cut down to seconds."""
 
 import sys
 from pathlib import Path
@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 import torch
 import yaml
+from safetensors.torch import load_file
 from torch import nn
 
 from mdflow.networks import create
@@ -35,7 +36,8 @@ def make(tmp_path, monkeypatch):
         words += [f"--set={one}" for one in ("minutes=0.00001", "texture_count=4", "size=[128,128]", *settings)]
         monkeypatch.setattr(sys, "argv", list(map(str, words)))
         assert make_weights.main() == 0
-        return load(name, tmp_path / f"{name}.safetensors")
+        path = tmp_path / f"{name}.safetensors"
+        return load_file(path) if name == "head" else load(name, path)
 
     return call
 
@@ -52,6 +54,13 @@ def test_the_whole_raft_learns_from_video_and_keeps_its_statistics(make):
     changed = [key for key, one in load("raft").state_dict().items() if not torch.equal(one, network.state_dict()[key])]
     assert {key.partition(".")[0] for key in changed} == {"features", "context", "update", "upsampling"}
     assert not [key for key in changed if "running" in key] and error_of(network) < MOTION / 10
+
+
+@pytest.mark.slow
+def test_the_heads_recipe_starts_from_steps_that_already_refine(make):
+    network = load("fastflownet", shrink=2, fine_iterations=0, head=True)
+    network.refinement.load_state_dict(make("head", "pairs=4", "batch_size=1"))
+    assert error_of(network) < 0.7 * error_of(load("fastflownet", shrink=2, fine_iterations=0))
 
 
 @pytest.mark.slow
