@@ -54,6 +54,17 @@ def fewer_iterations(network: nn.Module, most: int | None) -> Iterator[None]:
 
 
 @contextmanager
+def frozen_update(network: nn.Module, wanted: bool = True) -> Iterator[None]:
+    """Within, the weights of a RAFT's update block do not learn; gradients still pass through it to the encoders."""
+    block = (one for name, one in network.named_parameters() if wanted and name.startswith("update."))
+    resting = nn.ParameterList(one for one in block if one.requires_grad).requires_grad_(False)
+    try:
+        yield
+    finally:
+        resting.requires_grad_(True)
+
+
+@contextmanager
 def small_batches(network: nn.Module) -> Iterator[None]:
     """Within, a BatchNorm that gets too few values, as after global pooling, changes to its running statistics."""
     with ExitStack() as hooks:

@@ -34,6 +34,7 @@ def method_lines(turn: Turn, config: DistillConfig) -> list[str]:
     kind = "Muon" if optimiser.orthogonal else "SOAP" if optimiser.soap else "AdamW" if optimiser.decoupled else "Adam"
     crops = f"{config.batch_size} crop(s) of {config.augment.crop[0]}x{config.augment.crop[1]} a step"
     crops += f", {turn.most_iterations()} iterations at most" if turn.iterations else ""
+    crops += ", the update block frozen" * turn.frozen_update
     return [
         f"Mask: {', '.join(masks) or 'none'}. Losses: {', '.join(losses)}.",
         f"{crops}, {100 * (1 - turn.plain):.0f} % augmented. {kind} at a rate of {optimiser.learning_rate:g}.",

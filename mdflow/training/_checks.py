@@ -18,6 +18,7 @@ from mdflow.networks._one_decoder import has_one_decoder
 from mdflow.networks._own import check_crop
 from mdflow.networks._sizes import size_of
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.raft import RAFT
 from mdflow.ops.losses import output_weights
 from mdflow.system import ranks
 from mdflow.training._paper import without_effect
@@ -124,6 +125,7 @@ def why_refused(key: str, turn: Turn, network: FlowNetwork, config: DistillConfi
         **dict.fromkeys(OFFLINE_ONLY, (not config.offline, "only the recipe offline has it")),
         "size": (not size_of(network), f"only FastFlowNet has a size, and {turn.network} takes {turn.role}.options"),
         "one_decoder": (not size_of(network), f"only FastFlowNet has that choice, and this is {turn.network}"),
+        "frozen_update": (not isinstance(network, RAFT), f"only RAFT has that choice, and this is {turn.network}"),
         "iterations": (not hasattr(network, "iterations"), f"{turn.network} has no iterations"),
     }.get(key, (False, ""))
     return reason * fails

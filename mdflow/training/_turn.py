@@ -46,6 +46,7 @@ class Turn(Settings):
     halved: bool = False  # whether they have the size at which the network labels
     photometric: bool = False  # whether they also have the photometric and smoothness losses
     frozen_norm: bool = False  # whether BatchNorm keeps its statistics
+    frozen_update: bool = False  # whether a RAFT's update block keeps its weights
     iterations: Count | None = None  # the most that a RAFT takes in a step; it labels and is stored with all of its own
     first_pairs: Count = 24  # that each process labels, one a step; then one in ...
     pair_every: Count = 16  # ... so many steps

@@ -25,6 +25,7 @@ from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse
 from mdflow.evaluation._reference import REFERENCE
 from mdflow.evaluation._validation import examiner_of
 from mdflow.evaluation.examine import Examination
+from mdflow.networks._modes import frozen_update
 from mdflow.networks._one_decoder import one_decoder
 from mdflow.networks._own import as_flow_network
 from mdflow.networks._sizes import set_size
@@ -240,7 +241,7 @@ class _Run:
             steps, replan = self.clock.plan(turn.stage)
         learner, twin = self.networks[turn.role], partial(label_terms, turn, config) if config.offline else None
         loop = partial(train, _warns=not is_brief, _warm_up_steps=turn.warm_up_steps)
-        with one_decoder(learner, turn.one_decoder):
+        with one_decoder(learner, turn.one_decoder), frozen_update(learner, turn.frozen_update):
             loop(learner, step, stream, examine, config, steps, self.folder, turn.stage, replan, twin)
 
     def note(self, turn: Turn, by: str, refiner: bool) -> None:

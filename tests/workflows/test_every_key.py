@@ -119,6 +119,7 @@ def as_flag(key, value):
 
 # Of the usual plan, these cannot apply: they need files, minutes, other networks, or other weights.
 REFUSED = {"label_folder", "labels", "size", "one_decoder", "iterations", "level_weights", "uncertainty"}
+REFUSED |= {"frozen_update"}
 
 
 @pytest.mark.parametrize("way", ["flag", "file", pytest.param("flag beside a plan", marks=pytest.mark.slow)])
@@ -160,6 +161,7 @@ def test_every_key_of_a_plan_that_is_edited_before_resume_applies_or_is_named(ca
         ("teacher.name=ladderflow teacher_turn.size.shrink=2", "teacher_turn.size.shrink cannot apply"),
         ("teacher_turn.iterations=3", "teacher_turn.iterations cannot apply"),
         ("student_turn.one_decoder=true", "student_turn.one_decoder cannot apply"),
+        ("teacher.name=ladderflow teacher_turn.frozen_update=true", "teacher_turn.frozen_update cannot apply"),
         ("offline=false teacher_turn.plain=1", "teacher_turn.plain cannot apply"),
         ("teacher_turn.steps=none", "teacher_turn.steps is none"),
         ("teacher_turn.supervised.level_weights=[1,1]", "teacher_turn.supervised.level_weights"),

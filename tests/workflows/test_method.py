@@ -54,6 +54,8 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
         assert all(torch.equal(value, start[key]) for key, value in load(name).state_dict().items())
         changed = [key for key in start if not torch.equal(start[key], later[key])]
         assert changed and not [key for key in changed if "running" in key]
+    moved = {key for key, value in load("raft").state_dict().items() if not torch.equal(value, steps[3][2][key])}
+    assert {key.partition(".")[0] for key in moved} == {"features", "context", "upsampling"}  # not the update block
     for pair in labels:  # what leaves the frame is dropped, and a tenth of the rest
         assert not pair.valid1[:, :7].any() and 0.85 < pair.valid1[3:-3, 12:-3].mean() < 0.99
         assert np.median(pair.flow12, (0, 1)) == pytest.approx([-8, 0], abs=0.2)

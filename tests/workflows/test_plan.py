@@ -1,8 +1,11 @@
 """What each combination of flags is resolved to, and that a run stores and follows it."""
 
+from contextlib import nullcontext
+
 import pytest
 import yaml
 from films import write_moving
+from pretended_gpu import pretended_gpus
 
 from mdflow.commands import main
 from mdflow.data._division import Division
@@ -11,7 +14,7 @@ from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 from mdflow.system.settings import dump
 from mdflow.training._plan import recipe_of
-from mdflow.training.runs._planned import beside_turns, store_plan
+from mdflow.training.runs._planned import beside_turns, resumed_turns, store_plan
 from mdflow.training.runs.folder import RunFolder
 from mdflow.workflows import _planning
 from mdflow.workflows._request import Request
@@ -136,6 +139,28 @@ def test_an_edited_plan_does_what_it_says_and_what_is_typed_beside_it_wins(tmp_p
     config, turns = planned("steps=3 batch_size=4 teacher_turn.plain=0 teacher.options.shrink=1", file=file)
     assert [(one.steps, one.settings["batch_size"], one.plain) for one in turns] == [(3, 4, 0.5), (3, 4, 0), (3, 4, 0)]
     assert turns[2].options() == {} and config.teacher.options == {"shrink": 1}
+
+
+@pytest.mark.parametrize("machine", [nullcontext, pretended_gpus])
+def test_a_trained_raft_keeps_its_update_block_and_has_the_same_share_on_every_device(machine):
+    with machine():
+        trained, new = (
+            planned(f"student.name=raft minutes=5 student.init={one}")[1][0] for one in ("auto", "untrained")
+        )
+    assert (trained.frozen_update, trained.share, new.frozen_update) == (True, 0.12, False)
+
+
+def test_the_update_block_learns_in_an_older_plan_and_from_random_weights(tmp_path):
+    older = stored("student.name=raft", tmp_path, lambda plan: plan["turns"][0].pop("frozen_update"))
+    assert not planned(file=older)[1][0].frozen_update
+    assert planned(file=(file := stored("student.name=raft", tmp_path)))[1][0].frozen_update
+    assert not planned("student.init=untrained", file=file)[1][0].frozen_update
+
+
+def test_a_run_that_began_without_a_plan_goes_on_with_its_update_block_learning(tmp_path):
+    (tmp_path / "checkpoints").mkdir()
+    (tmp_path / "checkpoints" / "last_round1_student").touch()
+    assert not resumed_turns(tmp_path, planned("student.name=raft")[1])[0].frozen_update
 
 
 def test_a_plan_by_the_clock_is_repeated_by_steps(tmp_path):

@@ -30,7 +30,7 @@ turns:
       new: {photometric: true, size: auto, plain: 0.125}
       trained: {photometric: true, size: auto}
     student:
-      trained: {frozen_norm: true, halved: true, first_pairs: 4, pair_every: 4, cpu: {share: 0.12, default_steps: 50}}
+      trained: {frozen_norm: true, halved: true, first_pairs: 4, pair_every: 4, share: 0.12, cpu: {default_steps: 50}}
     student_alone:  # the teacher has no turn, or no weights of its own
       trained: {frozen_norm: true}
 
@@ -63,7 +63,8 @@ turns:
     raft:
       new:  # there is time for a few thousand steps, on one pair each
         cpu: {student_options: {iterations: 3, normalize: true, context_norm: instance, border: replicate}}
-      trained: {cpu: {iterations: 4}}  # which give it twice the steps
+      # An update block that learns a weaker network's labels gets worse. Four iterations give twice the steps.
+      trained: {frozen_update: true, cpu: {iterations: 4}}
     raft_small:  # fine iterations take twenty times as long, and the refiner does their job
       trained: {student_options: {fine_iterations: 0, finest_iterations: 0, fine_training: false}}
     pwcnet:

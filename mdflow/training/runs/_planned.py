@@ -64,7 +64,7 @@ def resumed_turns(run: Path, fresh: Sequence[Turn]) -> tuple[Turn, ...]:
                 steps, owed[turn.role] = steps + max(owed[turn.role], 0), 0
         turns.append(turn.model_copy(update={"steps": steps, "share": (new if more else turn).share}))
     # A run that began without a plan goes on with the tensors that its optimiser has.
-    older = {"size": Size(), "one_decoder": False} if begun else {}
+    older = {"size": Size(), "one_decoder": False, "frozen_update": False} if begun else {}
     for one in more:
         model = by_role.get(one.role, one.model_copy(update=older))
         turns.append(model.model_copy(update=one.model_dump(include={"stage", *SCHEDULE})))
