@@ -22,6 +22,7 @@ from mdflow.networks.raft import RAFT
 from mdflow.ops.losses import output_weights
 from mdflow.system import ranks
 from mdflow.training._paper import without_effect
+from mdflow.training._plan import LONG_MINUTES, LONG_STEPS
 from mdflow.training._start import check_training_crop
 from mdflow.training._turn import FIXED, PER_TURN, SCHEDULE, Turn
 from mdflow.training.devices import pick_device
@@ -82,10 +83,23 @@ def check_turns(
                 check_crop(network, (height, width))
             for turn in (turn for turn in turns if turn.role == role and role in recipe):
                 yield from check_turn(turn, recipe[role], network, run)
+                is_new = turn.start == UNTRAINED and size_of(network)
+                if turn.one_decoder and not has_begun and (is_new or has_one_decoder(network)):
+                    yield from long_with_one_decoder(f"{role}_turn.one_decoder", turn.steps or 0, run.minutes)
         except InputError as error:
             if not has_begun:
                 raise
             yield str(error)
+
+
+def long_with_one_decoder(key: str, steps: int, minutes: float | None) -> Iterator[str]:
+    """A warning if a FastFlowNet with one decoder trains for long; `key` is the setting that chooses one decoder."""
+    if minutes >= LONG_MINUTES if minutes else steps >= LONG_STEPS:
+        yield (
+            "All levels of FastFlowNet share one decoder, so only 28 % of its weights learn. That suits a run of "
+            f"minutes. To train five decoders in this long run, start it with --set {key}=false, best from the "
+            "weights of a short run (--init)."
+        )
 
 
 def check_turn(turn: Turn, recipe: Turn, network: FlowNetwork, run: DistillConfig) -> Iterator[str]:

@@ -15,7 +15,6 @@ from mdflow.data.sample import Dataset
 from mdflow.data.tolerant import Tolerant
 from mdflow.errors import InputError
 from mdflow.evaluation._validation import is_well_trained
-from mdflow.networks._one_decoder import has_one_decoder
 from mdflow.networks._own import check_crop, is_code
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
@@ -73,8 +72,6 @@ def check_training_crop(network: FlowNetwork, crop: tuple[int, int]) -> None:
 
 def is_trained(network: FlowNetwork) -> bool:
     """Whether weights are only fine-tuned. Those whose file does not say how they were trained are tried."""
-    if has_one_decoder(network):
-        return False
     return network._fine_tuned or _is_near_shipped(network) or is_well_trained(network)
 
 

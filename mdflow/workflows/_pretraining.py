@@ -10,12 +10,13 @@ from mdflow.config import UNTRAINED, PretrainConfig, _recipe
 from mdflow.data._division import AS_IT_IS
 from mdflow.data.sample import Sample
 from mdflow.evaluation._validation import affordable_pixels
-from mdflow.networks._one_decoder import start_with_one_decoder
+from mdflow.networks._one_decoder import has_one_decoder, start_with_one_decoder
 from mdflow.networks._sizes import set_size, size_of
 from mdflow.reports._last_table import Learned
 from mdflow.system import ranks
 from mdflow.system.settings import overlay
 from mdflow.training import pretrain
+from mdflow.training._checks import long_with_one_decoder
 from mdflow.training._material import size_for
 from mdflow.training._start import open_training_data, start_of
 from mdflow.training.devices import _training_modes
@@ -55,6 +56,9 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
     network = _run.only_network(config, request)
     if config.one_decoder and start_of(config.network) == UNTRAINED:
         start_with_one_decoder(network)
+    if config.one_decoder and has_one_decoder(network) and not request.goes_on(config):
+        for sentence in long_with_one_decoder("one_decoder", config.steps, config.minutes):
+            _run.warn(sentence)
     dataset = open_training_data(config, request.goes_on(config))
     # A run that began without a split goes on with the same batches.
     is_older = request.goes_on(config) and ranks.from_first(not (config.out / DIVISION).exists())

@@ -15,6 +15,7 @@ from mdflow.data._division import AS_IT_IS, Division
 from mdflow.data.sample import Sample, _Pairs
 from mdflow.errors import InputError
 from mdflow.networks import create
+from mdflow.networks._one_decoder import start_with_one_decoder
 from mdflow.networks.checkpoint import save_network
 from mdflow.system.settings import build, dump, put
 from mdflow.training._plan import recipe_of
@@ -273,6 +274,30 @@ def test_a_run_that_began_with_soap_goes_on_with_it():
 def test_pretraining_only_fine_tunes_weights_that_are_trained(network, recipe):
     save_network(file := Path("mine.safetensors"), network("fastflownet"))
     assert _pretraining.config_of(Request({"network__init": file}))[0] == recipe
+
+
+@pytest.mark.parametrize("is_good", [True, False])
+def test_weights_with_one_decoder_are_fine_tuned_with_five_if_they_are_good(is_good, monkeypatch):
+    monkeypatch.setattr("mdflow.training._start.is_well_trained", lambda _: is_good)
+    start_with_one_decoder(network := create("fastflownet"))
+    save_network(Path("mine.safetensors"), network)
+    turn = planned("teacher.init=mine.safetensors")[1][1]
+    assert (turn.rate_share, turn.one_decoder) == ((0.15, False) if is_good else (1, True))
+
+
+@pytest.mark.parametrize(
+    ("settings", "is_told"),
+    [("minutes=480", True), ("steps=20000", True), ("minutes=15", False), ("minutes=480 teacher.init=shipped", False)],
+)
+def test_a_long_distillation_with_one_decoder_says_how_to_train_five(settings, is_told, capsys):
+    planned(f"teacher.init=untrained {settings}")
+    assert ("--set teacher_turn.one_decoder=false" in capsys.readouterr().err) == is_told
+
+
+@pytest.mark.parametrize(("steps", "is_told"), [("20000", True), ("200", False)])
+def test_a_long_pretraining_with_one_decoder_says_how_to_train_five(steps, is_told, capsys):
+    assert main(["pretrain", "--steps", steps, "--data", "missing"]) != 0
+    assert ("--set one_decoder=false" in capsys.readouterr().err) == is_told
 
 
 @pytest.mark.parametrize(("settings", "count"), [([], 2), (["score_pairs=8"], 8)])
