@@ -26,6 +26,7 @@ COLUMNS = (
     Column(DECIDING, "validation", ".3f"),
     Column(REFERENCE, "EPE to reference", ".3f"),
     Column(TIME, "time, DIS = 1", ".1f"),
+    Column("score", "label-free score", ".3f"),
 )
 
 

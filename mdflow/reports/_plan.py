@@ -16,7 +16,8 @@ def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
         lines += [f"  The {turn.role}, {turn.network}, learns {whose} pseudo-labels for {length}."]
         lines += [f"    {line}" for line in method_lines(turn, turn.config(run))]
         left *= 1 - turn.share
-    decides = "refuses worse pseudo-labels, and takes back a turn without gain" if run.never_worse else "only reports"
+    decides = "refuses worse pseudo-labels, and takes back a turn without gain"
+    decides = decides if run.never_worse and run.reference_flow else "only reports"
     return "\n".join([*lines, f"  Validation {decides}."])
 
 

@@ -5,20 +5,32 @@ from pathlib import Path
 
 from mdflow.data.io import write_image
 from mdflow.data.sample import Dataset, Sample
+from mdflow.evaluation._reference import REFERENCE
 from mdflow.evaluation._validation import Figures
 from mdflow.evaluation.examine import Examiner, shrunk
 from mdflow.inference.outputs.visualize import flow_to_colour, panel, typical_speed
 from mdflow.reports import _sections, page
-from mdflow.reports._last_table import Learned, columns_of
+from mdflow.reports._last_table import Learned, columns_of, true_errors
 from mdflow.training.runs.history import read_metrics
 
 MEANING = (
     "Lower is better. The reference flow is the median of the presets fast and balanced and of good pseudo-labels, on "
     "held-out pairs of your video; so it flatters fast. The times are of these pairs. "
     "Validation decides between start and result: it counts the pixels where the reference is reliable, and in close "
-    "cases adds the distance from the network's own flow on mirrored frames. "
-    "Ground truth, where there is a column for it, was used neither for training nor for any choice."
+    "cases adds the distance from the network's own flow on mirrored frames."
 )
+SCORE_MEANING = "Lower is better. The label-free score is a census distance between the frames of held-out pairs."
+TRUTH_MEANING = "Ground truth, where there is a column for it, was used neither for training nor for any choice."
+
+
+def label_free_figures(
+    networks: Mapping[str, Learned], examiner: Examiner, judges: Mapping[str, Dataset]
+) -> dict[str, Figures]:
+    """The last table of a run without a reference flow: each network's label-free score and EPE, before and after."""
+    rows = {}
+    for role, one in networks.items():
+        rows |= {f"{role} at the start": one.start, role: one.result}
+    return {name: {"score": examiner(one).score} | true_errors(judges, one) for name, one in rows.items()}
 
 
 def mask_picture(role: str, pair: Sample) -> str:
@@ -43,9 +55,10 @@ def write_report(
     """Write report.html and before_after.png. `examiner` has made the curves; the first set `shown` is the video."""
     (*others, last), pairs = networks.values(), next(iter(shown.values()))
     middle, marked = pairs[len(pairs) // 2], sum("--option" not in name for name in figures) - 1
+    meaning = f"{MEANING if any(REFERENCE in row for row in figures.values()) else SCORE_MEANING} {TRUTH_MEANING}"
     body = [
         *map(page.note, remarks),
-        page.section("Figures", page.note(MEANING), _sections.figure_table(figures, columns_of(figures), marked)),
+        page.section("Figures", page.note(meaning), _sections.figure_table(figures, columns_of(figures), marked)),
     ]
     stages = read_metrics(folder) if (folder / "metrics.jsonl").exists() else {}
     if any(f"{stage}/held-out" in stages for stage in stages):  # a distillation may have left out every turn

@@ -64,6 +64,8 @@ def unread(typed: Mapping[str, Any], turns: Sequence[Turn], run: DistillConfig) 
             yield f"{key} has no effect: it divides --minutes between two networks that learn."
         elif (key.startswith(PER_TURN) and key not in read) or (key in CACHE and not run.offline):
             yield f"{key} has no effect: no turn of this plan reads it."
+        elif value and key == "never_worse" and not run.reference_flow:
+            yield f"{key} has no effect: it needs reference_flow=true."
         elif value and key in (("student_steps", "teacher_steps") if by_clock else ("minutes",)):
             yield f"{key} has no effect: the turns go by {'the clock' if by_clock else 'their steps'}."
 

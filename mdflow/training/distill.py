@@ -114,7 +114,8 @@ def run(
     done = _Run(
         config, networks, material, folder, clock or (Clock(config.minutes, folder) if config.minutes else None)
     )
-    done.validation = validation or (material.validation(networks.values()) if config.never_worse else None)
+    decides = config.never_worse and config.reference_flow
+    done.validation = validation or (material.validation(networks.values()) if decides else None)
     return done.follow(done.begin(with_fitting_weights(turns, networks, config))).remarks
 
 

@@ -85,13 +85,13 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         _run.say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
         _run.say_data(dataset, material)
         _run.say(plan_lines(turns, config))
-        validation = material.validation(networks.values())
+        validation = material.validation(networks.values()) if config.reference_flow else None
         done = distill._Run(config, networks, material, folder, validation=validation)
         turns, learned = tuple(done.begin(turns)), dict[str, Learned]()
         for role, network in networks.items():
             own = [turn for turn in turns if turn.role == role]
             is_halved = own[-1].halved if own else role == "student"
-            learned[role] = Learned(copy.deepcopy(network), network, validation.fit(is_halved))
+            learned[role] = Learned(copy.deepcopy(network), network, validation.fit(is_halved) if validation else "pad")
             if own and own[0].options():
                 set_size(network, own[0].options())
                 _run.say(f"The {role} learns at the size {as_flags(own[0].options())}; its file will carry that.")
@@ -102,5 +102,6 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
             _run.list_left_out(folder, dataset)
         _run.write_results(folder, networks, request)
         remarks = [*done.remarks, *done.lines]
-        _run.conclude(folder, config, lead, remarks, learned, validation, request.judges, list(done.examples.items()))
+        held_out, examples = validation or material.division.pairs, list(done.examples.items())
+        _run.conclude(folder, config, lead, remarks, learned, held_out, request.judges, examples)
     return _run.Trained(config.out, list(networks.values())[-1], done.remarks, networks.get("student"))

@@ -114,7 +114,8 @@ def for_turns(asked: Asked, defaults: Mapping[str, Any]) -> dict[str, Any]:
     A config.yaml from before `student_turn` lists all of the teacher's settings, of which the student had only those
     that were changed.
     """
-    if DistillConfig.model_fields.keys() - asked.request.file_values().keys() != {"student_turn", "teacher_turn"}:
+    missing = DistillConfig.model_fields.keys() - asked.request.file_values().keys()
+    if missing - {"reference_flow"} != {"student_turn", "teacher_turn"}:
         return asked.typed
     return {key: one for key, one in asked.typed.items() if defaults.get(key) != one} | asked.request.typed_flags()
 

@@ -72,22 +72,25 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         if folder.writes and not is_older:
             material.division.save(folder.path / DIVISION)
         # Random weights could not have chosen a size, and an inherited `shrink` was chosen on other frames.
-        chooses_size = config.one_decoder or size_of(network).get("shrink", 1) > 1
+        chooses_size = config.reference_flow and (config.one_decoder or size_of(network).get("shrink", 1) > 1)
         if not (chooses_size or config.minutes):
             material.division = material.division.within(affordable_pixels(config))
-        learned, validation = Learned(copy.deepcopy(network), network), material.validation()
+        learned = Learned(copy.deepcopy(network), network)
+        validation = material.validation() if config.reference_flow else None
         clock = _run.clock_of(config, folder, began, validation, {"network": learned})
         video = dataset if is_older or dataset.name == "synthetic" else material.video
         try:
             pretrain.run(config, network, video, material.division.pairs, folder, clock)
         finally:
             _run.list_left_out(folder, dataset)
-        if chooses_size and material.size == AS_IT_IS:
+        if validation and chooses_size and material.size == AS_IT_IS:
             set_size(network, validation.best_size(network, config.network.options))
         _run.write_results(folder, {"network": network}, request)
-        after, before = validation.compared(network, learned.resized)
-        remarks = [] if after < before else [f"{NO_GAIN} {advice_for(validation.references)}"]
-        _run.conclude(folder, config, lead, remarks, {"network": learned}, validation, request.judges)
+        remarks = []
+        if validation and not validation.ratio(network, learned.resized) < 1:
+            remarks.append(f"{NO_GAIN} {advice_for(validation.references)}")
+        held_out = validation or material.division.pairs
+        _run.conclude(folder, config, lead, remarks, {"network": learned}, held_out, request.judges)
     return _run.Trained(config.out, network, remarks)
 
 

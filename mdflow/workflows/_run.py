@@ -18,11 +18,11 @@ from mdflow.data.sample import Dataset, Sample, _Pairs
 from mdflow.data.tolerant import left_out_of
 from mdflow.errors import InputError
 from mdflow.evaluation._by_reference import ByReference
-from mdflow.evaluation._validation import examiner_of, labelled_size, validated_size
+from mdflow.evaluation._validation import examiner_of, is_well_trained, labelled_size, validated_size
 from mdflow.networks._own import check_crop
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports._last_table import Learned, figures_of, seconds_to_conclude, table_of
-from mdflow.reports._training import write_report
+from mdflow.reports._training import label_free_figures, write_report
 from mdflow.system import _local_ranks, ranks
 from mdflow.system._spawning import is_portable
 from mdflow.system.storage import write_whole
@@ -107,13 +107,17 @@ def only_network(config: RunConfig, request: Request) -> FlowNetwork:
     return network
 
 
-def starts_trained(role: str, config: RunConfig, request: Request) -> bool:
+def starts_trained(role: str, config: PretrainConfig | DistillConfig, request: Request) -> bool:
     """Whether the starting weights of a role are trained, so that `pretrain` and `distill` only fine-tune them."""
     own = getattr(config, role := owner_of_start(config, role))
     if _published.is_asked_for(own.init):
         _published_weights(own.name, own.init)  # refuses a name without any
     elif start_of(own) != SHIPPED:
-        return not is_new(config, role) and is_trained(network_of(role, config, request))
+        if is_new(config, role):
+            return False
+        network = network_of(role, config, request)
+        # `is_trained` also compares with the shipped weights.
+        return is_trained(network) if config.reference_flow else network._fine_tuned or is_well_trained(network)
     return True
 
 
@@ -234,13 +238,14 @@ def clock_of(
     config: PretrainConfig | DistillConfig,
     folder: RunFolder,
     began: float,
-    validation: ByReference,
+    validation: ByReference | None,
     networks: Mapping[str, Learned],
 ) -> Clock | None:
     """The clock of a run by minutes; it leaves time to `conclude`."""
     if not config.minutes:
         return None
-    return Clock(config.minutes, folder, began, reserve=UNTIMED + seconds_to_conclude(networks, validation))
+    reserve = UNTIMED + (seconds_to_conclude(networks, validation) if validation else 0)
+    return Clock(config.minutes, folder, began, reserve)
 
 
 def conclude(
@@ -249,13 +254,18 @@ def conclude(
     lead: str,
     remarks: Sequence[str],
     networks: Mapping[str, Learned],
-    validation: ByReference,
+    validation: ByReference | Sequence[Sample],
     judges: Mapping[str, Dataset],
     examples: Sequence[tuple[str, Sample]] = (),
 ) -> None:
-    """Print the table and the remarks, and write the report. `examples`: who has learned from which labelled pair."""
-    figures = figures_of(networks, validation, judges)
+    """Print the table and the remarks, and write the report. `examples`: who has learned from which labelled pair.
+
+    `validation` is just the held-out pairs in a run without a reference flow.
+    """
+    figures = figures_of(networks, validation, judges) if isinstance(validation, ByReference) else {}
     if folder.writes:
-        examiner = examiner_of(pairs := _Pairs(validation.pairs), config)
+        pairs = _Pairs(validation.pairs if isinstance(validation, ByReference) else validation)
+        examiner = examiner_of(pairs, config)
+        figures = figures or label_free_figures(networks, examiner, judges)
         write_report(folder.path, lead, remarks, networks, figures, examiner, {"your video": pairs, **judges}, examples)
         print(f"\n{table_of(figures)}\n", *remarks, f"Wrote {folder.path / 'report.html'}.", sep="\n")

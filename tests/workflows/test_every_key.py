@@ -185,6 +185,7 @@ def test_a_value_that_cannot_apply_is_refused_before_the_earlier_run_is_touched(
         "augment.rotation=10",
         "teacher_turn.share=0.7",
         "minutes=5 student_steps=9",
+        "reference_flow=false never_worse=true",
         "teacher_turn.one_decoder=true",
         "student_turn.plain=0 student_turn.photometric=true",
         "teacher_turn.size.shrink=2 teacher.options.shrink=1",

@@ -170,7 +170,7 @@ def test_a_plan_by_the_clock_is_repeated_by_steps(tmp_path):
 
 def test_an_older_config_leaves_the_student_its_own_defaults(tmp_path):
     config, turns = planned("supervised.exponent=1")
-    older = config.model_dump(mode="json", exclude={"student_turn", "teacher_turn"})
+    older = config.model_dump(mode="json", exclude={"student_turn", "teacher_turn", "reference_flow"})
     (tmp_path / "config.yaml").write_text(yaml.safe_dump(older))
     assert planned(file=tmp_path / "config.yaml")[1] == turns
 

@@ -13,7 +13,7 @@ from mdflow.ops.occlusion import visible_inside
 def reliable_mask(image1: Tensor, image2: Tensor, flow12: Tensor, flow21: Tensor, config: ConfidenceConfig) -> Tensor:
     """The trust in the label flow12 of frame 1's pixels (B,1,H,W): visible, and census distance at most τ.
 
-    M = O · 1[census(I1, warp(I2, flow)) ≤ τ] (MDFlow, Kong & Yang 2022). τ is not published: `threshold` is
+    M = O · 1[census(I1, warp(I2, flow)) ≤ τ] (MDFlow, Kong & Yang 2022). Their release has no τ: `threshold` is
     an absolute one, out of 46.8; `quantile` one drawn from each image's visible pixels. The strictest
     of those that are set counts. `soft` trusts by degrees: what remains gets the weight exp(−census / soft).
     """

@@ -1,0 +1,28 @@
+# MDFlow on Sintel, stage 1, for `mdflow pretrain` (Kong & Yang, TCSVT 2022). docs/recipes.md has the commands.
+# The authors report: clean pass, EPE 2.53 on the training split and 4.73 on the test split.
+# Values marked `release` are from https://github.com/ltkong218/MDFlow; all others are this project's choice.
+out: runs/sintel_stage1
+steps: 200000
+batch_size: 4
+reference_flow: false  # so no shipped weights validate or choose a size
+data:
+  sources:
+    - data/Sintel?split=training&render=clean
+    - data/Sintel?split=training&render=final
+  held_out: ["data/Sintel?split=test&render=final"]
+  frame: [448, 1024]
+augment: {crop: [384, 832]}
+network:
+  name: fastflownet  # release
+  init: untrained
+  options:
+    normalize: true  # false in the release; without it a new network stays at zero flow for thousands of steps
+    activate_costs: false  # release
+    coarse_passes: 0  # release, as are the next three
+    fine_iterations: 0
+    shrink: 1
+    head: false
+optimiser: {learning_rate: 1.0e-4}
+loss: {census: 1.0, smooth1: 4.0, smooth_at: 4, edge: 150.0}
+self_weight: 0.1  # of the second pass, on augmented frames, which the release's figure shows
+self_from: 0.4
