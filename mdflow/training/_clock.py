@@ -45,13 +45,17 @@ class Clock:
         """The seconds that the run has taken so far."""
         return time.monotonic() - self.zero
 
-    def allot(self, stage: str, share: float) -> float:
-        """Give a stage a share of what is left, unless it has its time; the seconds to go."""
+    def allot(self, stage: str, share: float, reserve: float = 0) -> float:
+        """Give a stage a share of what is left, unless it has its time; the seconds to go.
+
+        Its steps end `reserve` seconds earlier, but have at least half of that share.
+        """
         if stage not in self.ends:
             self._go_on()
             planned = self.seconds - sum(self.ends[one] - self.starts[one] for one in self.starts)
             self.starts[stage] = now = self.now()
-            self.ends[stage] = now + share * max(self.seconds - now, ASSURED * planned)
+            seconds = share * max(self.seconds - now, ASSURED * planned)
+            self.ends[stage] = now + max(seconds - reserve, seconds / 2)
         elif self.added and stage == list(self.ends)[-1]:
             self.ends[stage] = max(self.ends[stage], self.stopped_at or 0) + share * self.added
             self.done.pop(stage, None)

@@ -5,6 +5,7 @@ get ahead of the one that taught it, because the labels are refined and masked, 
 """
 
 import copy
+import math
 import shutil
 import sys
 from collections.abc import Callable, Iterator, Sequence
@@ -40,7 +41,7 @@ from mdflow.training._paper import teach_teacher as teach_teacher
 from mdflow.training._plan import OTHER, plan_of, recipe_of
 from mdflow.training._start import GIVEN, is_trained
 from mdflow.training._turn import Size, Turn
-from mdflow.training._verdict import settle
+from mdflow.training._verdict import GAIN, settle
 from mdflow.training.devices import _training_modes
 from mdflow.training.loop import Step, train
 from mdflow.training.pseudo_labels._offline import label_terms
@@ -78,7 +79,9 @@ def _take(run: "_Run", turn: Turn) -> bool:
     if not run.decides:
         return True
     run.remarks += settle(turn, learner, before, earlier, partial(run.ratio, turn), run.folder)
-    return run.ratio(turn, learner, before) < 1
+    ratio = run.ratio(turn, learner, before)
+    run.student_start = before if turn.role == "student" and ratio >= GAIN else None
+    return ratio < 1
 
 
 @_training_modes()
@@ -133,6 +136,7 @@ class _Run:
     lines: list[str] = field(default_factory=list)
     examples: dict[str, Sample] = field(default_factory=dict)  # a labelled pair of each role, for the report
     labelled: int = 0  # pairs of this rank in the turns so far: the next one goes on behind them
+    student_start: FlowNetwork | None = None  # of the turn that has just ended, if that hardly changed the student
 
     def begin(self, turns: Sequence[Turn]) -> list[Turn]:
         """Choose each `size` that is `auto` on the held-out video, and store the plan."""
@@ -182,6 +186,13 @@ class _Run:
         own, its = self.compared(turn, network, other)
         return 1 if own == its else own / max(its, 1e-9)
 
+    def seconds_to_validate(self, turn: Turn, network: FlowNetwork) -> float:
+        """How long validating a student takes: its result, the mean of start and result, and one pair for its curve."""
+        if not (by := self.validation):
+            return 0
+        pairs = len(by.pairs if (fit := by.fit(turn.halved)) == "pad" else by.pairs[by.few])
+        return by.seconds(network, fit) * ((1 + self.decides) * math.ceil(pairs / ranks.count()) + 2)
+
     def labelling(self, turn: Turn) -> str | None:
         """The role whose flow is learned. The paper has no refiner, so without a better network it has no turn."""
         if turn.labels != (other := OTHER[turn.role]):
@@ -189,7 +200,9 @@ class _Run:
         if not (self.validation and self.decides) or (self.shares_weights and other == "teacher"):
             return other
         if self.config.offline:
-            own, its = (self.validation.label_error(self.networks[one]) for one in (turn.role, other))
+            # The start's labels are measured already, and a change of a few percent does not make them clearly worse.
+            judged = self.networks | ({"student": self.student_start} if self.student_start is not None else {})
+            own, its = (self.validation.label_error(judged[one]) for one in (turn.role, other))
             if not is_clearly_worse(its, own):
                 return other
             self.remarks.append(
@@ -238,7 +251,7 @@ class _Run:
             return found
 
         if self.clock and not steps:
-            self.clock.allot(turn.stage, turn.share)
+            self.clock.allot(turn.stage, turn.share, self.seconds_to_validate(turn, before) if is_brief else 0)
             steps, replan = self.clock.plan(turn.stage)
         learner, twin = self.networks[turn.role], partial(label_terms, turn, config) if config.offline else None
         loop = partial(train, _warns=not is_brief, _warm_up_steps=turn.warm_up_steps)

@@ -35,6 +35,11 @@ def test_stages_share_the_minutes_that_are_left(tmp_path, time):
     assert clock.now() == 120
 
 
+@pytest.mark.parametrize(("reserve", "seconds"), [(10, 20), (100, 15)])
+def test_a_stage_leaves_time_for_its_validation_but_keeps_half_of_its_share(tmp_path, time, reserve, seconds):
+    assert Clock(2, RunFolder(tmp_path)).allot("one", 0.25, reserve) == seconds
+
+
 def test_a_killed_run_gets_back_the_time_of_lost_steps_and_of_its_second_start(tmp_path, time):
     folder = RunFolder(tmp_path)
     clock = Clock(2, folder)

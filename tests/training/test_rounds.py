@@ -101,6 +101,14 @@ def test_the_labels_decide_who_teaches_and_not_the_bare_networks():
     assert [turn.labelled_by for turn, _ in run(4, 9, [8, 3], judge)[1]] == [TEACHER, STUDENT]
 
 
+@pytest.mark.parametrize(("end", "last"), [(4.875, 5), (3, 3)])
+def test_the_students_labels_are_measured_again_only_if_it_has_clearly_gained(end, last):
+    seen = []
+    judge = SimpleNamespace(compared=validation.compared, fit=str, label_error=lambda one: seen.append(error(one)) or 1)
+    run(4, 5, [end, 2], judge)
+    assert seen == [5, 4, 4, last]
+
+
 def test_in_the_papers_recipe_a_student_that_is_ahead_is_not_taught_and_leaves_its_time_to_the_teacher():
     errors, [(turn, _)], remarks = run(4, 2, [3], offline=False)
     assert (errors, turn.stage, turn.share) == ([3, 2], "round1_teacher", 1)
