@@ -58,6 +58,7 @@ rounds=1:
     enlarged: 0.0
     first_pairs: 4
     frozen_norm: true
+    frozen_update: false
     halved: true
     iterations: null
     labels: teacher
@@ -122,6 +123,7 @@ rounds=1:
     enlarged: 0.5
     first_pairs: 12
     frozen_norm: true
+    frozen_update: false
     halved: false
     iterations: null
     labels: student
@@ -145,12 +147,12 @@ student.name=pwcnet:
   round1_student: {.optimiser.learning_rate: 3.0e-05, network: pwcnet, rate_share: 0.03}
   round1_teacher: {}
 student.name=raft minutes=10:
-  round1_student: {iterations: 4, network: raft, steps: null}
+  round1_student: {frozen_update: true, iterations: 4, network: raft, steps: null}
   round1_teacher: {steps: null}
 student.name=raft minutes=10 rounds=2:
-  round1_student: {iterations: 4, network: raft, share: 0.06, steps: null}
+  round1_student: {frozen_update: true, iterations: 4, network: raft, share: 0.06, steps: null}
   round1_teacher: {share: 0.46808510638297873, steps: null}
-  round2_student: {iterations: 4, network: raft, shift: 4000, steps: null}
+  round2_student: {frozen_update: true, iterations: 4, network: raft, shift: 4000, steps: null}
   round2_teacher: {shift: 5000, steps: null}
 student.name=raft offline=false:
   round1_student:
@@ -224,7 +226,7 @@ student.name=raft offline=false:
     size.fine_iterations: null
     size.shrink: null
 student.name=raft student.init=published:
-  round1_student: {iterations: 4, network: raft, start: published}
+  round1_student: {frozen_update: true, iterations: 4, network: raft, start: published}
   round1_teacher: {}
 student.name=raft student.init=untrained:
   round1_student: {.optimiser.learning_rate: 0.001, first_pairs: 24, frozen_norm: false, halved: false, network: raft, pair_every: 16,
