@@ -382,7 +382,7 @@ class PretrainConfig(RunConfig):
     one_decoder: bool = False
     """Whether a new FastFlowNet learns with one decoder for all levels, and then gets the size that suits the video."""
     reference_flow: bool = True
-    """Whether the presets' flow validates the result and chooses its size; false: no shipped weights are used so."""
+    """Whether the presets' flow validates the result and chooses its size; false: only label-free scores are shown."""
     minutes: _Minutes | None = None
     """How long the run takes by the clock, in place of its steps; such a run cannot be repeated bit for bit."""
 
@@ -412,7 +412,7 @@ class DistillConfig(RunConfig):
     never_worse: bool = False
     """Whether validation refuses pseudo-labels that are clearly worse, and takes back a turn that did harm."""
     reference_flow: bool = True
-    """Whether the presets' flow validates and chooses the size; false: every turn is taken and kept, at its size."""
+    """Whether the presets' flow validates and chooses the size; false: every turn is taken and kept."""
     offline: bool = False
     """Whether pseudo-labels are made once for a pair, refined, and learned many times under augmentation."""
     pairs: Count = 256

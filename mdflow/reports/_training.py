@@ -9,6 +9,7 @@ from mdflow.evaluation._reference import REFERENCE
 from mdflow.evaluation._validation import Figures
 from mdflow.evaluation.examine import Examiner, shrunk
 from mdflow.inference.outputs.visualize import flow_to_colour, panel, typical_speed
+from mdflow.networks.network import FlowNetwork
 from mdflow.reports import _sections, page
 from mdflow.reports._last_table import Learned, columns_of, true_errors
 from mdflow.training.runs.history import read_metrics
@@ -27,7 +28,7 @@ def label_free_figures(
     networks: Mapping[str, Learned], examiner: Examiner, judges: Mapping[str, Dataset]
 ) -> dict[str, Figures]:
     """The last table of a run without a reference flow: each network's label-free score and EPE, before and after."""
-    rows = {}
+    rows = dict[str, FlowNetwork]()
     for role, one in networks.items():
         rows |= {f"{role} at the start": one.start, role: one.result}
     return {name: {"score": examiner(one).score} | true_errors(judges, one) for name, one in rows.items()}
