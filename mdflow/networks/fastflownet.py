@@ -159,7 +159,7 @@ class FastFlowNet(FlowNetwork):
             self._modules.pop(HEAD, None)
         elif HEAD not in self._modules:
             # Frozen, because training goes without the head: mdflow.training._head trains it apart.
-            head, like = shipped_head().requires_grad_(False).train(self.training), self.up3.weight
+            head, like = shipped_head().requires_grad_(False).train(self.training), self.get_parameter("up3.weight")
             self.add_module(HEAD, head if like.is_cpu and like.dtype == torch.float32 else head.to(like))
 
     def _load_from_state_dict(self, state_dict: dict[str, Tensor], prefix: str, *more: Any, **named: Any) -> None:

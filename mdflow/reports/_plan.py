@@ -18,7 +18,8 @@ def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
         if turn.head_rate and turn.options().get("head", turn.size == "auto" and run.refiner):
             lines += [f"    A refinement head, if the chosen size has one, learns at a rate of {turn.head_rate:g}."]
         left *= 1 - turn.share
-    decides = "refuses worse pseudo-labels, and takes back a turn without gain" if run.never_worse else "only reports"
+    decides = "refuses worse pseudo-labels, and takes back a turn without gain"
+    decides = decides if run.never_worse and run.reference_flow else "only reports"
     return "\n".join([*lines, f"  Validation {decides}."])
 
 
@@ -36,6 +37,7 @@ def method_lines(turn: Turn, config: DistillConfig) -> list[str]:
     kind = "Muon" if optimiser.orthogonal else "SOAP" if optimiser.soap else "AdamW" if optimiser.decoupled else "Adam"
     crops = f"{config.batch_size} crop(s) of {config.augment.crop[0]}x{config.augment.crop[1]} a step"
     crops += f", {turn.most_iterations()} iterations at most" if turn.iterations else ""
+    crops += ", the update block frozen" * turn.frozen_update
     return [
         f"Mask: {', '.join(masks) or 'none'}. Losses: {', '.join(losses)}.",
         f"{crops}, {100 * (1 - turn.plain):.0f} % augmented. {kind} at a rate of {optimiser.learning_rate:g}.",

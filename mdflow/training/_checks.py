@@ -18,9 +18,11 @@ from mdflow.networks._one_decoder import has_one_decoder
 from mdflow.networks._own import check_crop
 from mdflow.networks._sizes import size_of
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.raft import RAFT
 from mdflow.ops.losses import output_weights
 from mdflow.system import ranks
 from mdflow.training._paper import without_effect
+from mdflow.training._plan import LONG_MINUTES, LONG_STEPS
 from mdflow.training._start import check_training_crop
 from mdflow.training._turn import FIXED, PER_TURN, SCHEDULE, Turn
 from mdflow.training.devices import pick_device
@@ -62,6 +64,8 @@ def unread(typed: Mapping[str, Any], turns: Sequence[Turn], run: DistillConfig) 
             yield f"{key} has no effect: it divides --minutes between two networks that learn."
         elif (key.startswith(PER_TURN) and key not in read) or (key in CACHE and not run.offline):
             yield f"{key} has no effect: no turn of this plan reads it."
+        elif value and key == "never_worse" and not run.reference_flow:
+            yield f"{key} has no effect: it needs reference_flow=true."
         elif value and key in (("student_steps", "teacher_steps") if by_clock else ("minutes",)):
             yield f"{key} has no effect: the turns go by {'the clock' if by_clock else 'their steps'}."
 
@@ -81,10 +85,23 @@ def check_turns(
                 check_crop(network, (height, width))
             for turn in (turn for turn in turns if turn.role == role and role in recipe):
                 yield from check_turn(turn, recipe[role], network, run)
+                is_new = turn.start == UNTRAINED and size_of(network)
+                if turn.one_decoder and not has_begun and (is_new or has_one_decoder(network)):
+                    yield from long_with_one_decoder(f"{role}_turn.one_decoder", turn.steps or 0, run.minutes)
         except InputError as error:
             if not has_begun:
                 raise
             yield str(error)
+
+
+def long_with_one_decoder(key: str, steps: int, minutes: float | None) -> Iterator[str]:
+    """A warning if a FastFlowNet with one decoder trains for long; `key` is the setting that chooses one decoder."""
+    if minutes >= LONG_MINUTES if minutes else steps >= LONG_STEPS:
+        yield (
+            "All levels of FastFlowNet share one decoder, so only 28 % of its weights learn. That suits a run of "
+            f"minutes. To train five decoders in this long run, start it with --set {key}=false, best from the "
+            "weights of a short run (--init)."
+        )
 
 
 def check_turn(turn: Turn, recipe: Turn, network: FlowNetwork, run: DistillConfig) -> Iterator[str]:
@@ -125,6 +142,7 @@ def why_refused(key: str, turn: Turn, network: FlowNetwork, config: DistillConfi
         "size": (not size_of(network), f"only FastFlowNet has a size, and {turn.network} takes {turn.role}.options"),
         "one_decoder": (not size_of(network), f"only FastFlowNet has that choice, and this is {turn.network}"),
         "head_rate": (not (config.offline and size_of(network)), "only FastFlowNet in the recipe offline has a head"),
+        "frozen_update": (not isinstance(network, RAFT), f"only RAFT has that choice, and this is {turn.network}"),
         "iterations": (not hasattr(network, "iterations"), f"{turn.network} has no iterations"),
     }.get(key, (False, ""))
     return reason * fails

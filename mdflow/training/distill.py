@@ -5,6 +5,7 @@ get ahead of the one that taught it, because the labels are refined and masked, 
 """
 
 import copy
+import math
 import shutil
 import sys
 from collections.abc import Callable, Iterator, Sequence
@@ -26,9 +27,10 @@ from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse
 from mdflow.evaluation._reference import REFERENCE
 from mdflow.evaluation._validation import examiner_of
 from mdflow.evaluation.examine import Examination
+from mdflow.networks._modes import frozen_update
 from mdflow.networks._one_decoder import one_decoder
 from mdflow.networks._own import as_flow_network
-from mdflow.networks._sizes import for_shrunk_frames, set_size
+from mdflow.networks._sizes import for_shrunk_frames, set_size, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training._checks import check_settings, require_inputs, with_fitting_weights
@@ -41,7 +43,7 @@ from mdflow.training._paper import teach_teacher as teach_teacher
 from mdflow.training._plan import OTHER, plan_of, recipe_of
 from mdflow.training._start import GIVEN, is_trained
 from mdflow.training._turn import Size, Turn
-from mdflow.training._verdict import settle
+from mdflow.training._verdict import GAIN, settle
 from mdflow.training.devices import _training_modes
 from mdflow.training.loop import Step, train
 from mdflow.training.pseudo_labels._offline import label_terms, masked
@@ -79,7 +81,9 @@ def _take(run: "_Run", turn: Turn) -> bool:
     if not run.decides:
         return True
     run.remarks += settle(turn, learner, before, earlier, partial(run.ratio, turn), run.folder)
-    return run.ratio(turn, learner, before) < 1
+    ratio = run.ratio(turn, learner, before)
+    run.student_start = before if turn.role == "student" and ratio >= GAIN else None
+    return ratio < 1
 
 
 @_training_modes()
@@ -115,7 +119,8 @@ def run(
     done = _Run(
         config, networks, material, folder, clock or (Clock(config.minutes, folder) if config.minutes else None)
     )
-    done.validation = validation or (material.validation(networks.values()) if config.never_worse else None)
+    decides = config.never_worse and config.reference_flow
+    done.validation = validation or (material.validation(networks.values()) if decides else None)
     return done.follow(done.begin(with_fitting_weights(turns, networks, config))).remarks
 
 
@@ -133,18 +138,31 @@ class _Run:
     lines: list[str] = field(default_factory=list)
     examples: dict[str, Sample] = field(default_factory=dict)  # a labelled pair of each role, for the report
     labelled: int = 0  # pairs of this rank in the turns so far: the next one goes on behind them
+    student_start: FlowNetwork | None = None  # of the turn that has just ended, if that hardly changed the student
 
     def begin(self, turns: Sequence[Turn]) -> list[Turn]:
-        """Choose each `size` that is `auto` on the held-out video, and store the plan."""
-        sizes = dict[str, Size]()
-        for role in {turn.role: None for turn in turns if turn.size == "auto"}:
-            network, typed = self.networks[role], getattr(self.config, role).options
-            by = self.validation if self.material.size == AS_IT_IS else None
-            sizes[role] = Size.model_validate(by.best_size(network, typed, head=self.config.refiner) if by else {})
+        """Choose each `size` that is `auto`, and store the plan."""
+        sizes = {
+            role: self.chosen_size(turn)
+            for role, turn in {one.role: one for one in turns if one.size == "auto"}.items()
+        }
         turns = [turn.model_copy(update={"size": sizes[turn.role]}) if turn.size == "auto" else turn for turn in turns]
+        turns = [turn.changed({"size.head": False}) if self.loses_head(turn) else turn for turn in turns]
         others = beside_turns(self.config.model_dump(mode="json"), turns)
         store_plan(self.folder, recipe_of(self.config), turns, self.material.division, others)
         return turns
+
+    def chosen_size(self, turn: Turn) -> Size:
+        """The best size on the held-out video. The head's start is supervised, so it comes only with the refiner."""
+        if not (self.validation and self.material.size == AS_IT_IS):
+            return Size()
+        network, typed = self.networks[turn.role], getattr(self.config, turn.role).options
+        return Size.model_validate(self.validation.best_size(network, typed, head=self.config.refiner))
+
+    def loses_head(self, turn: Turn) -> bool:
+        """Whether the recipe paper takes off a head that the starting weights have, and that nobody has asked for."""
+        is_asked_for = "head" in turn.options() or "head" in getattr(self.config, turn.role).options
+        return bool(size_of(self.networks[turn.role]).get("head")) and not (self.config.offline or is_asked_for)
 
     def follow(self, turns: Sequence[Turn]) -> "_Run":
         """Take the turns, until the teacher gains nothing in one."""
@@ -182,6 +200,13 @@ class _Run:
         own, its = self.compared(turn, network, other)
         return 1 if own == its else own / max(its, 1e-9)
 
+    def seconds_to_validate(self, turn: Turn, network: FlowNetwork) -> float:
+        """How long validating a student takes: its result, the mean of start and result, and one pair for its curve."""
+        if not (by := self.validation):
+            return 0
+        pairs = len(by.pairs if (fit := by.fit(turn.halved)) == "pad" else by.pairs[by.few])
+        return by.seconds(network, fit) * ((1 + self.decides) * math.ceil(pairs / ranks.count()) + 2)
+
     def labelling(self, turn: Turn) -> str | None:
         """The role whose flow is learned. The paper has no refiner, so without a better network it has no turn."""
         if turn.labels != (other := OTHER[turn.role]):
@@ -189,7 +214,9 @@ class _Run:
         if not (self.validation and self.decides) or (self.shares_weights and other == "teacher"):
             return other
         if self.config.offline:
-            own, its = (self.validation.label_error(self.networks[one]) for one in (turn.role, other))
+            # The start's labels are measured already, and a change of a few percent does not make them clearly worse.
+            judged = self.networks | ({"student": self.student_start} if self.student_start is not None else {})
+            own, its = (self.validation.label_error(judged[one]) for one in (turn.role, other))
             if not is_clearly_worse(its, own):
                 return other
             self.remarks.append(
@@ -243,12 +270,12 @@ class _Run:
             return found
 
         if self.clock and not steps:
-            self.clock.allot(turn.stage, turn.share)
+            self.clock.allot(turn.stage, turn.share, self.seconds_to_validate(turn, before) if is_brief else 0)
             steps, replan = self.clock.plan(turn.stage)
         learner, twin = self.networks[turn.role], partial(label_terms, turn, config) if config.offline else None
         loop = partial(train, _warns=not is_brief, _warm_up_steps=turn.warm_up_steps)
         head = learning_head(learner, config.optimiser, turn.head_rate) if turn.trains_head(learner) else nullcontext()
-        with one_decoder(learner, turn.one_decoder), head as optimiser:
+        with one_decoder(learner, turn.one_decoder), frozen_update(learner, turn.frozen_update), head as optimiser:
             loop(learner, step, stream, examine, config, steps, self.folder, turn.stage, replan, twin, optimiser)
 
     def note(self, turn: Turn, by: str, refiner: bool) -> None:

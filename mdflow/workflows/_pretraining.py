@@ -10,12 +10,13 @@ from mdflow.config import UNTRAINED, PretrainConfig, _recipe
 from mdflow.data._division import AS_IT_IS
 from mdflow.data.sample import Sample
 from mdflow.evaluation._validation import affordable_pixels
-from mdflow.networks._one_decoder import start_with_one_decoder
+from mdflow.networks._one_decoder import has_one_decoder, start_with_one_decoder
 from mdflow.networks._sizes import set_size, size_of
 from mdflow.reports._last_table import Learned
 from mdflow.system import ranks
 from mdflow.system.settings import overlay
 from mdflow.training import pretrain
+from mdflow.training._checks import long_with_one_decoder
 from mdflow.training._material import size_for
 from mdflow.training._start import open_training_data, start_of
 from mdflow.training.devices import _training_modes
@@ -55,6 +56,9 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
     network = _run.only_network(config, request)
     if config.one_decoder and start_of(config.network) == UNTRAINED:
         start_with_one_decoder(network)
+    if config.one_decoder and has_one_decoder(network) and not request.goes_on(config):
+        for sentence in long_with_one_decoder("one_decoder", config.steps, config.minutes):
+            _run.warn(sentence)
     dataset = open_training_data(config, request.goes_on(config))
     # A run that began without a split goes on with the same batches.
     is_older = request.goes_on(config) and ranks.from_first(not (config.out / DIVISION).exists())
@@ -69,10 +73,12 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
             material.division.save(folder.path / DIVISION)
         # Random weights could not have chosen a size, and an inherited `shrink` was chosen on other frames.
         loses_head = bool(size_of(network).get("head")) and "head" not in config.network.options
-        chooses_size = config.one_decoder or size_of(network).get("shrink", 1) > 1 or loses_head
+        is_open = config.one_decoder or size_of(network).get("shrink", 1) > 1 or loses_head
+        chooses_size = config.reference_flow and is_open
         if not (chooses_size or config.minutes):
             material.division = material.division.within(affordable_pixels(config))
-        learned, validation = Learned(copy.deepcopy(network), network), material.validation()
+        learned = Learned(copy.deepcopy(network), network)
+        validation = material.validation() if config.reference_flow else None
         if loses_head:
             set_size(network, {"head": False})
             _run.say("The result will not have the refinement head; --set network.options.head=true keeps it.")
@@ -82,12 +88,14 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
             pretrain.run(config, network, video, material.division.pairs, folder, clock)
         finally:
             _run.list_left_out(folder, dataset)
-        if chooses_size and material.size == AS_IT_IS:
+        if validation and chooses_size and material.size == AS_IT_IS:
             set_size(network, validation.best_size(network, config.network.options))
         _run.write_results(folder, {"network": network}, request)
-        after, before = validation.compared(network, learned.resized)
-        remarks = [] if after < before else [f"{NO_GAIN} {advice_for(validation.references)}"]
-        _run.conclude(folder, config, lead, remarks, {"network": learned}, validation, request.judges)
+        remarks = []
+        if validation and not validation.ratio(network, learned.resized) < 1:
+            remarks.append(f"{NO_GAIN} {advice_for(validation.references)}")
+        held_out = validation or material.division.pairs
+        _run.conclude(folder, config, lead, remarks, {"network": learned}, held_out, request.judges)
     return _run.Trained(config.out, network, remarks)
 
 

@@ -15,6 +15,7 @@ from mdflow.data._division import AS_IT_IS, Division
 from mdflow.data.sample import Sample, _Pairs
 from mdflow.errors import InputError
 from mdflow.networks import create
+from mdflow.networks._one_decoder import start_with_one_decoder
 from mdflow.networks.checkpoint import save_network
 from mdflow.system.settings import build, dump, put
 from mdflow.training._plan import recipe_of
@@ -120,6 +121,7 @@ def as_flag(key, value):
 
 # Of the usual plan, these cannot apply: they need files, minutes, other networks, or other weights.
 REFUSED = {"label_folder", "labels", "size", "one_decoder", "iterations", "level_weights", "uncertainty"}
+REFUSED |= {"frozen_update"}
 
 
 @pytest.mark.parametrize("way", ["flag", "file", pytest.param("flag beside a plan", marks=pytest.mark.slow)])
@@ -161,6 +163,7 @@ def test_every_key_of_a_plan_that_is_edited_before_resume_applies_or_is_named(ca
         ("teacher.name=ladderflow teacher_turn.size.shrink=2", "teacher_turn.size.shrink cannot apply"),
         ("teacher_turn.iterations=3", "teacher_turn.iterations cannot apply"),
         ("student_turn.one_decoder=true", "student_turn.one_decoder cannot apply"),
+        ("teacher.name=ladderflow teacher_turn.frozen_update=true", "teacher_turn.frozen_update cannot apply"),
         ("offline=false teacher_turn.plain=1", "teacher_turn.plain cannot apply"),
         ("teacher_turn.steps=none", "teacher_turn.steps is none"),
         ("teacher_turn.supervised.level_weights=[1,1]", "teacher_turn.supervised.level_weights"),
@@ -183,6 +186,7 @@ def test_a_value_that_cannot_apply_is_refused_before_the_earlier_run_is_touched(
         "augment.rotation=10",
         "teacher_turn.share=0.7",
         "minutes=5 student_steps=9",
+        "reference_flow=false never_worse=true",
         "teacher_turn.one_decoder=true",
         "student_turn.plain=0 student_turn.photometric=true",
         "teacher_turn.size.shrink=2 teacher.options.shrink=1",
@@ -272,6 +276,30 @@ def test_a_run_that_began_with_soap_goes_on_with_it():
 def test_pretraining_only_fine_tunes_weights_that_are_trained(network, recipe):
     save_network(file := Path("mine.safetensors"), network("fastflownet"))
     assert _pretraining.config_of(Request({"network__init": file}))[0] == recipe
+
+
+@pytest.mark.parametrize("is_good", [True, False])
+def test_weights_with_one_decoder_are_fine_tuned_with_five_if_they_are_good(is_good, monkeypatch):
+    monkeypatch.setattr("mdflow.training._start.is_well_trained", lambda _: is_good)
+    start_with_one_decoder(network := create("fastflownet"))
+    save_network(Path("mine.safetensors"), network)
+    turn = planned("teacher.init=mine.safetensors")[1][1]
+    assert (turn.rate_share, turn.one_decoder) == ((0.15, False) if is_good else (1, True))
+
+
+@pytest.mark.parametrize(
+    ("settings", "is_told"),
+    [("minutes=480", True), ("steps=20000", True), ("minutes=15", False), ("minutes=480 teacher.init=shipped", False)],
+)
+def test_a_long_distillation_with_one_decoder_says_how_to_train_five(settings, is_told, capsys):
+    planned(f"teacher.init=untrained {settings}")
+    assert ("--set teacher_turn.one_decoder=false" in capsys.readouterr().err) == is_told
+
+
+@pytest.mark.parametrize(("steps", "is_told"), [("20000", True), ("200", False)])
+def test_a_long_pretraining_with_one_decoder_says_how_to_train_five(steps, is_told, capsys):
+    assert main(["pretrain", "--steps", steps, "--data", "missing"]) != 0
+    assert ("--set one_decoder=false" in capsys.readouterr().err) == is_told
 
 
 @pytest.mark.parametrize(("settings", "count"), [([], 2), (["score_pairs=8"], 8)])
