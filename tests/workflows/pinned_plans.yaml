@@ -9,6 +9,7 @@ adapt:
     .supervised.gamma: 0.55
     enlarged: 0.0
     first_pairs: 24
+    head_rate: 0.0
     network: ladderflow
     pair_every: 16
     photometric: false
@@ -16,8 +17,10 @@ adapt:
     rate_share: 0.06
     share: 0.5
     size.fine_iterations: null
+    size.head: null
     size.shrink: null
-  round2_teacher: {.batch_size: 1, pair_every: 16, rate_share: 0.03, shift: 5000, size.fine_iterations: null, size.shrink: null}
+  round2_teacher: {.batch_size: 1, pair_every: 16, rate_share: 0.03, shift: 5000, size.fine_iterations: null, size.head: null,
+    size.shrink: null}
 batch_size=2 optimiser.learning_rate=5e-3:
   round1_student: {.batch_size: 2, .optimiser.learning_rate: 0.0005}
   round1_teacher: {.optimiser.learning_rate: 0.00075}
@@ -60,6 +63,7 @@ rounds=1:
     frozen_norm: true
     frozen_update: false
     halved: true
+    head_rate: 0.0
     iterations: null
     labels: teacher
     network: raft_small
@@ -72,6 +76,7 @@ rounds=1:
     share: 0.12
     shift: 2000
     size.fine_iterations: null
+    size.head: null
     size.shrink: null
     start: shipped
     steps: 50
@@ -125,6 +130,7 @@ rounds=1:
     frozen_norm: true
     frozen_update: false
     halved: false
+    head_rate: 0.001
     iterations: null
     labels: student
     network: fastflownet
@@ -220,10 +226,12 @@ student.name=raft offline=false:
     .unsupervised: 1.0
     enlarged: 0.0
     first_pairs: 24
+    head_rate: 0.0
     pair_every: 16
     plain: 0.0
     rate_share: 1.0
     size.fine_iterations: null
+    size.head: null
     size.shrink: null
 student.name=raft student.init=published:
   round1_student: {frozen_update: true, iterations: 4, network: raft, start: published}
@@ -242,6 +250,7 @@ teacher.init=untrained:
     .supervised.gamma: 0.7
     enlarged: 0.33
     frozen_norm: false
+    head_rate: 0.0
     one_decoder: true
     plain: 0.5
     rate_share: 1.0
@@ -258,6 +267,7 @@ teacher.name=ladderflow:
     .supervised.gamma: 0.55
     enlarged: 0.0
     first_pairs: 24
+    head_rate: 0.0
     network: ladderflow
     pair_every: 16
     plain: 0.125
@@ -277,6 +287,7 @@ teacher.name=ladderflow teacher.init=untrained student.init=teacher:
     enlarged: 0.0
     first_pairs: 24
     frozen_norm: false
+    head_rate: 0.0
     network: ladderflow
     pair_every: 16
     plain: 0.125
