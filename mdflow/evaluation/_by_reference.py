@@ -45,6 +45,7 @@ class Measured(NamedTuple):
     on_reliable: np.ndarray  # for each pair
     photometric: np.ndarray  # for each pair, in gray levels, on the small moving things alone
     flows: Sequence[np.ndarray]  # THINNED
+    on_moving: float | None = None  # the mean over all pixels of small moving things, if there are any
 
 
 class ByReference:
@@ -164,23 +165,33 @@ class ByReference:
         """Run networks by turns, so that what disturbs the machine disturbs all alike."""
         ways = [as_users_call(one, fit, self.pairs[0]) for one in networks]
 
-        def on(place: int, flow_of: FlowOf) -> tuple[float, float, float, float, float, np.ndarray]:
+        def on(place: int, flow_of: FlowOf) -> tuple[float, float, float, float, float, np.ndarray, float]:
             pair, reliable, weights = self.references[place], self.reliable[place], self.weights[place]
             began = time.perf_counter()
             flow = flow_of(pair.image1, pair.image2)
             seconds, error = time.perf_counter() - began, length(flow - pair.flow12)
             means = mean_over(error, pair.known1, weights), mean_over(error, reliable, weights)
-            photometric = photometric_error(pair, flow, pair.known1 & (weights > 1))
-            return seconds, error[pair.known1].mean(), *means, photometric, flow[THINNED].copy()
+            photometric = photometric_error(pair, flow, moving := self.moving(place))
+            return seconds, error[pair.known1].mean(), *means, photometric, flow[THINNED].copy(), error[moving].sum()
 
         places = range(len(self.pairs))[slice(None) if fit == "pad" else self.few]
         found = ranks._divided(lambda place: [on(place, way) for way in ways], places)
         self.errors = dict(list(self.errors.items())[-REMEMBERED:])
+        pixels = sum(self.moving(place).sum() for place in places)
         for network, own in zip(networks, zip(*found, strict=True), strict=True):
-            seconds, errors, valid, reliable, photometric, flows = zip(*own, strict=True)
+            seconds, errors, valid, reliable, photometric, flows, moving = zip(*own, strict=True)
             of_pairs = np.array(valid), np.array(reliable), np.array(photometric)
-            self.errors[digest_of(network), fit] = Measured(finite(np.mean(errors)), *of_pairs, flows)
+            on_moving = finite(sum(moving) / pixels) if pixels else None
+            self.errors[digest_of(network), fit] = Measured(finite(np.mean(errors)), *of_pairs, flows, on_moving)
             self.times[kind_of(network), fit] = float(np.quantile(seconds, 0.5, method="lower"))
+
+    def moving(self, place: int) -> np.ndarray:
+        """The mask of a pair's small things that move against their surroundings."""
+        return self.references[place].known1 & (self.weights[place] > 1)
+
+    def by_motion(self) -> list[Sample]:
+        """The held-out pairs, first those with the most pixels of small moving things."""
+        return [self.pairs[place] for place in sorted(range(len(self.pairs)), key=lambda one: -self.moving(one).sum())]
 
     def sizes(self, network: FlowNetwork, head: bool = False) -> list[Size]:
         """A FastFlowNet's sizes on these frames, the fastest first; with the head if it has one, or is to get one."""

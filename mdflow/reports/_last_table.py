@@ -28,6 +28,7 @@ COLUMNS = (
     Column(TIME, "time, DIS = 1", ".1f"),
     Column("score", "label-free score", ".3f"),
 )
+ON_MOVING = Column("moving", "EPE to reference on small moving things", ".3f")  # only the report has room for it
 
 
 class Learned(NamedTuple):
@@ -72,6 +73,9 @@ def figures_of(
     rows = rows_of(networks, validation)
     validation.measure([network for network, fit in rows.values() if fit == "pad" and not validation.knows(network)])
     figures = {name: {REFERENCE: validation.error(*row)} for name, row in rows.items()}
+    for name, row in rows.items():
+        if (on_moving := validation.measured(*row).on_moving) is not None:
+            figures[name][ON_MOVING.key] = on_moving
     for one in networks.values():
         before, after = next(names for names in pairwise(rows) if rows[names[1]][0] is one.result)
         figures[after][DECIDING], figures[before][DECIDING] = validation.compared(one.result, one.resized, one.fit)

@@ -11,14 +11,15 @@ from mdflow.evaluation.examine import Examiner, shrunk
 from mdflow.inference.outputs.visualize import flow_to_colour, panel, typical_speed
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports import _sections, page
-from mdflow.reports._last_table import Learned, columns_of, true_errors
+from mdflow.reports._last_table import ON_MOVING, Learned, columns_of, true_errors
 from mdflow.training.runs.history import read_metrics
 
 MEANING = (
     "Lower is better. The reference flow is the median of the presets fast and balanced and of good pseudo-labels, on "
     "held-out pairs of your video; so it flatters fast. The times are of these pairs. "
     "Validation decides between start and result: it counts the pixels where the reference is reliable, and in close "
-    "cases adds the distance from the network's own flow on mirrored frames."
+    "cases adds the distance from the network's own flow on mirrored frames. "
+    "The reference blurs small moving things, so only large differences on them count."
 )
 SCORE_MEANING = "Lower is better. The label-free score is a census distance between the frames of held-out pairs."
 TRUTH_MEANING = "Ground truth, where there is a column for it, was used neither for training nor for any choice."
@@ -55,11 +56,12 @@ def write_report(
 ) -> None:
     """Write report.html and before_after.png. `examiner` has made the curves; the first set `shown` is the video."""
     (*others, last), pairs = networks.values(), next(iter(shown.values()))
-    middle, marked = pairs[len(pairs) // 2], sum("--option" not in name for name in figures) - 1
+    columns = [*columns_of(figures), ON_MOVING]
+    first, marked = pairs[0], sum("--option" not in name for name in figures) - 1
     meaning = f"{MEANING if any(REFERENCE in row for row in figures.values()) else SCORE_MEANING} {TRUTH_MEANING}"
     body = [
         *map(page.note, remarks),
-        page.section("Figures", page.note(meaning), _sections.figure_table(figures, columns_of(figures), marked)),
+        page.section("Figures", page.note(meaning), _sections.figure_table(figures, columns, marked)),
     ]
     stages = read_metrics(folder) if (folder / "metrics.jsonl").exists() else {}
     if any(f"{stage}/held-out" in stages for stage in stages):  # a distillation may have left out every turn
@@ -67,9 +69,9 @@ def write_report(
     if examples:
         body.append(page.section("Pseudo-labels and the confidence mask", *(mask_picture(*one) for one in examples)))
     for student in others:
-        picture = page.picture(*_sections.comparison(middle, *student))
+        picture = page.picture(*_sections.comparison(first, *student))
         body.append(page.section("The student, before and after", picture))
     for name, dataset in shown.items():
         body.append(page.section(f"Before and after: {name}", *_sections.pictures(dataset, last.resized, last.result)))
-    write_image(folder / "before_after.png", _sections.comparison(middle, last.resized, last.result)[0])
+    write_image(folder / "before_after.png", _sections.comparison(first, last.resized, last.result)[0])
     page.write_page(folder / "report.html", page.page("Flow learned from unlabelled video", lead, body))

@@ -22,6 +22,7 @@ from mdflow.evaluation._validation import examiner_of, is_well_trained, labelled
 from mdflow.networks._own import check_crop
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports._last_table import Learned, figures_of, seconds_to_conclude, table_of
+from mdflow.reports._sections import SHOWN_PAIRS
 from mdflow.reports._training import label_free_figures, write_report
 from mdflow.system import _local_ranks, ranks
 from mdflow.system._spawning import is_portable
@@ -267,5 +268,6 @@ def conclude(
         pairs = _Pairs(validation.pairs if isinstance(validation, ByReference) else validation)
         examiner = examiner_of(pairs, config)
         figures = figures or label_free_figures(networks, examiner, judges)
-        write_report(folder.path, lead, remarks, networks, figures, examiner, {"your video": pairs, **judges}, examples)
+        video = _Pairs(validation.by_motion()[:SHOWN_PAIRS]) if isinstance(validation, ByReference) else pairs
+        write_report(folder.path, lead, remarks, networks, figures, examiner, {"your video": video, **judges}, examples)
         print(f"\n{table_of(figures)}\n", *remarks, f"Wrote {folder.path / 'report.html'}.", sep="\n")

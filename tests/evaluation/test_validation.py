@@ -124,6 +124,16 @@ def test_no_size_is_chosen_that_loses_small_moving_things():
     assert ByReference(walkers(3)).best_size(load("fastflownet"), {})["shrink"] == 1
 
 
+def test_the_error_on_small_moving_things_is_given_apart_and_their_pair_is_shown_first():
+    one, two = panning(1, size=(192, 256)).repeat(2, 0)
+    one[80:104, 100:124] = two[80:104, 103:127] = panning(1, seed=2, size=(24, 24))[0]
+    moving, still = Sample("", one, two), Sample("", one, one)
+    validation = ByReference([still, moving])
+    found = validation.measured(create("zero"))
+    assert found.error < 0.2 and 1 < found.on_moving < 3.5 and validation.by_motion()[0] is moving
+    assert ByReference([still]).measured(create("zero")).on_moving is None
+
+
 class Painted(Translation):
     """Gives one flow (H,W,2), whatever the frames are."""
 

@@ -121,7 +121,7 @@ def as_flag(key, value):
 
 # Of the usual plan, these cannot apply: they need files, minutes, other networks, or other weights.
 REFUSED = {"label_folder", "labels", "size", "one_decoder", "iterations", "level_weights", "uncertainty"}
-REFUSED |= {"frozen_update"}
+REFUSED |= {"frozen_update", "head_rate"}
 
 
 @pytest.mark.parametrize("way", ["flag", "file", pytest.param("flag beside a plan", marks=pytest.mark.slow)])

@@ -137,6 +137,7 @@ def test_a_lowered_frame_does_not_shrink_what_the_network_shrinks_itself(setting
 def test_a_size_is_chosen_on_the_real_frames_and_the_plan_repeats_the_run(tmp_path, capsys):
     written(tmp_path / "noisy", panning(3, step=8, noise=30, size=(520, 650)))
     settings = ["augment.crop=64x64", "score_pairs=1", "never_worse=false", "batch_size=2"]
+    settings += ["teacher.options.head=false"]  # the head makes this noise no reason to shrink
     teacher = mdflow.distill("noisy", "run", steps=1, student="ladderflow", settings=settings).network
     size = yaml.safe_load((tmp_path / "run/plan.yaml").read_text())["turns"][1]["size"]
     assert size["shrink"] == teacher.shrink == load("fastflownet", "run/teacher.safetensors").shrink == 2
