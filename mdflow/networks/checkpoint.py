@@ -18,7 +18,6 @@ from mdflow.errors import InputError
 from mdflow.networks import create
 from mdflow.networks._head import HEAD
 from mdflow.networks._own import OWN, holder_of_weights, is_code, refuse_own
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import NOTE, FlowNetwork
 from mdflow.networks.quantized import quantized_like
 from mdflow.networks.unnamed import all_options
@@ -43,7 +42,7 @@ def save_network(path: Path, network: FlowNetwork, half: bool = False) -> None:
 
 def _head_keys(network: FlowNetwork, state: dict[str, Tensor]) -> list[str]:
     """The keys of a FastFlowNet's refinement head."""
-    return [key for key in state if key.startswith(f"{HEAD}.")] if isinstance(network, FastFlowNet) else []
+    return [key for key in state if key.startswith(f"{HEAD}.")] if hasattr(network, "_set_head") else []
 
 
 def _head_in(metadata: dict[str, str], path: Path) -> dict[str, Tensor]:
