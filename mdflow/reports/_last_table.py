@@ -71,7 +71,9 @@ def figures_of(
 ) -> dict[str, Figures]:
     """Those of each row, by all ranks together."""
     rows = rows_of(networks, validation)
-    validation.measure([network for network, fit in rows.values() if fit == "pad" and not validation.knows(network)])
+    # Those with the head are quick, so they are timed again, by turns with DIS.
+    whole = [network for network, fit in rows.values() if fit == "pad"]
+    validation.measure([one for one in whole if size_of(one).get("head") or not validation.knows(one)])
     figures = {name: {REFERENCE: validation.error(*row)} for name, row in rows.items()}
     for name, row in rows.items():
         if (on_moving := validation.measured(*row).on_moving) is not None:
@@ -89,7 +91,7 @@ def seconds_to_conclude(networks: Mapping[str, Learned], validation: ByReference
     *others, last = networks.values()
     own, pairs = validation.seconds(last.resized, last.fit), len(validation.pairs)
     works = [work_at(size) / work_at(size_of(last.result)) for size in validation.sizes(last.result)]
-    table = ((sum(works) or 1) + 2 + size_of(last.result).get("head", 0)) * 1.1 * math.ceil(pairs / ranks.count())
+    table = ((sum(works) or 1) + 2 + 4 * size_of(last.result).get("head", 0)) * 1.1 * math.ceil(pairs / ranks.count())
     pictures = 4 * min(pairs, SHOWN_PAIRS) + 2
     return own * (table + pictures) + 2 * sum(validation.seconds(one.start, one.fit) for one in others)
 
