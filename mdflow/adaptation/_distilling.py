@@ -38,6 +38,11 @@ class Distiller:
         validation = ByReference(self.held_out, [raft], adapted=preset)
         return validation.labeller or preset, validation
 
+    def steps_of(self, stage: str) -> int | None:
+        """The steps of a turn; None if the clock ends it. A turn that an earlier release began by steps stays so."""
+        has_begun = any(self.folder.path.glob(f"checkpoints/last_{stage}*"))
+        return None if self.clock and (stage in self.clock.ends or not has_begun) else self.config.steps
+
     def taught(self, start: FlowNetwork, source: FlowNetwork, turn: Turn) -> FlowNetwork:
         """A copy of LadderFlow or FastFlowNet that has learned the pseudo-labels of a source."""
         networks = {"student": source, "teacher": copy.deepcopy(start).requires_grad_(True)}

@@ -44,7 +44,7 @@ def learn(run: "Turns", plan: Sequence[Planned], plain: FlowNetwork) -> list[Can
     only, found, kind, candidates = run.config.speed, run.found[ALIGNER], "clean", []
     for one in plan:
         if kind in one.shares and one.turn:
-            turn = one.turn.model_copy(update={"share": one.shares[kind], "steps": run.config.steps})
+            turn = one.turn.model_copy(update={"share": one.shares[kind], "steps": run.distiller.steps_of(one.stage)})
             if turn.network == plain.name:
                 candidates = run.train_plain(plain, turn)
             else:

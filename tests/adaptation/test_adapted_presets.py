@@ -164,6 +164,8 @@ def test_another_run_in_the_folder_is_ended_only_by_overwrite(command, tmp_path)
 def test_a_run_by_the_clock_keeps_its_minutes_when_resumed(command, tmp_path, two_threads):
     assert main([*command, "--minutes", "0.05", "--speed", "fast"]) == main([*command, "--resume"]) == 0
     assert yaml.safe_load((tmp_path / "run/footage/config.yaml").read_text())["minutes"] == 0.05
+    steps = yaml.safe_load((tmp_path / "run/footage/checkpoints/clock.json").read_text())["done"]
+    assert steps["round1_teacher"] < 100 and steps["round2_teacher"] < 100
 
 
 @pytest.mark.parametrize(
