@@ -49,6 +49,12 @@ def batch(*scenes):
     ]
 
 
+def assert_alike(found, expected):
+    """At a motion boundary the steps can amplify a rounding error in single cells."""
+    apart = (found - expected).abs()
+    assert apart.mean() < 1e-4 and apart.max() < 0.05
+
+
 def with_own_head():
     """A network whose head differs from the shipped one, as a trained head does."""
     network = load("fastflownet", **HALF, head=True)
@@ -85,8 +91,8 @@ def test_the_flow_in_tensors_is_the_kernels_and_a_batch_is_its_pairs(options):
         expected, second = network(*images)[-1], network(*(one[1:] for one in images))[-1]
         with without_kernels():
             found = network(*images)[-1]
-    assert (found - expected).abs().max() < 5e-3
-    assert (second - expected[1:]).abs().max() < 5e-3
+    assert_alike(found, expected)
+    assert_alike(second, expected[1:])
 
 
 @pytest.mark.parametrize("size", [(1, 1), (7, 45), (33, 31), (70, 129)])
@@ -102,8 +108,8 @@ def test_both_directions_have_the_head():
     network, (one, two) = load("fastflownet", **HALF, head=True), batch(scene())
     with torch.no_grad():
         forth, back = network.both_directions(one, two)
-        assert torch.allclose(forth[-1], network(one, two)[-1], atol=5e-3)
-        assert torch.allclose(back[-1], network(two, one)[-1], atol=5e-3)
+        assert_alike(forth[-1], network(one, two)[-1])
+        assert_alike(back[-1], network(two, one)[-1])
 
 
 def test_it_runs_on_a_gpu():
@@ -112,7 +118,7 @@ def test_it_runs_on_a_gpu():
         expected = network(*images)[-1]
         with pretended_gpus():
             found = network.to("cuda")(*(one.to("cuda") for one in images))[-1].cpu()
-    assert torch.allclose(found, expected, atol=5e-3)
+    assert_alike(found, expected)
 
 
 def test_a_gpu_gets_few_operations():
