@@ -50,14 +50,13 @@ def candidate_sizes(network: FlowNetwork, suitable: Sequence[Size], typed: Conta
 
 
 def first_near_best(errors: Sequence[np.ndarray]) -> int:
-    """The place of the first size whose error is within NEAR of every other's; `errors` has each size's on each pair.
+    """The place of the first size whose error is within NEAR of the least; `errors` has each size's on each pair.
 
-    Two sizes are compared by the median of the pairs' ratios, since one hard pair would decide a mean. If such medians
-    go round in a circle, the size that is least behind is taken.
+    Sizes are compared in the geometric mean. One hard pair would decide a plain mean, and a median would overlook the
+    few fast pairs whose motion a size loses altogether.
     """
-    logs = np.log(np.nan_to_num(errors, nan=1e9).clip(1e-9, 1e9))
-    behind = np.median(logs[:, None] - logs, axis=2).max(1)
-    return int(np.argmax(behind <= max(np.log(NEAR), behind.min())))
+    logs = np.log(np.nan_to_num(errors, nan=1e9).clip(1e-9, 1e9)).mean(1)
+    return int(np.argmax(logs <= logs.min() + np.log(NEAR)))
 
 
 def set_size(network: FlowNetwork, size: Size) -> None:

@@ -18,7 +18,7 @@ def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
         if turn.head_rate and turn.options().get("head", turn.size == "auto" and run.refiner):
             lines += [f"    A refinement head, if the chosen size has one, learns at a rate of {turn.head_rate:g}."]
         left *= 1 - turn.share
-    decides = "refuses worse pseudo-labels, and takes back a turn without gain"
+    decides = "refuses worse pseudo-labels, takes back a harmful turn, and averages an unclear one with its start"
     decides = decides if run.never_worse and run.reference_flow else "only reports"
     return "\n".join([*lines, f"  Validation {decides}."])
 

@@ -72,15 +72,22 @@ def test_the_reference_counts_where_its_flows_disagree_but_not_where_it_leaves_t
         ([3, 1, 1, 2, 1], (4, 1), [], 240, (1, 1)),
         ([1, 3, 3, 2, 1], (4, 1), [], 240, (4, 1)),
         ([3, 1, 1, 2, 1], (4, 1), ["shrink"], 240, (4, 1)),
-        ([9, 9, [1.2, 1.2, 10], 99, [1, 1, 20]], (1, 1), [], 480, (1, 1)),  # one hard pair does not decide
-        ([9, 99, [1, 1, 20], 99, [1.2, 1.2, 10]], (1, 1), [], 480, (2, 1)),
-        ([9, [1, 2, 3], [2, 3, 1], [3, 1, 2], 9], (1, 1), [], 480, (2, 0)),  # each is behind another
+        ([9, 9, [1.2] * 7 + [10], 99, [1] * 7 + [20]], (1, 1), [], 480, (1, 1)),  # one hard pair does not decide
+        ([9, 99, [1] * 7 + [20], 99, [1.2] * 7 + [10]], (1, 1), [], 480, (2, 1)),
+        # As measured on TartanAir, where the full size is better on most pairs and has twice the true error.
+        (
+            [9, 99, [2.9, 4, 1.5, 1.1, 3, 4.7, 2.7, 3.8], 99, [2.1, 2.5, 0.9, 1.1, 14, 7.1, 3.3, 2]],
+            (1, 1),
+            [],
+            480,
+            (2, 1),
+        ),
         ([9, math.nan, 2, 3, 3], (1, 1), [], 480, (2, 1)),
     ],
 )
 def test_the_fastest_size_near_the_least_error_is_chosen(validation, monkeypatch, errors, start, typed, side, chosen):
     monkeypatch.setattr(validation, "pairs", [Sample("", np.zeros((side, 999, 3)), None)])
-    found = [Measured(0, np.broadcast_to(one, 3), None, np.zeros(3), []) for one in errors]
+    found = [Measured(0, np.broadcast_to(one, 8), None, np.zeros(8), []) for one in errors]
     monkeypatch.setattr(validation, "measured", lambda one: found[SIZES.index(size_of(one))])
     network = create("fastflownet", shrink=start[0], fine_iterations=start[1])
     assert tuple(validation.best_size(network, dict.fromkeys(typed)).values()) == (*chosen, False)
