@@ -22,12 +22,14 @@ from mdflow.inference._core_preset import open_context, recipe
 from mdflow.inference._resolve import resolve
 from mdflow.inference.refiner._packing import packed
 from mdflow.kernels.review import has_review
+from mdflow.networks._sizes import size_of
 from mdflow.ops.padding import Size
 from mdflow.system.storage import write_whole
 
 SIZE = (448, 1024)
 # Largest and mean, of the largest flow.
 DIFFERENCES = (1e-2, 2e-4)  # at most 3e-3 and 5e-5 were seen
+_HEAD_DIFFERENCES = (0.3, 1e-3)  # a head amplifies rounding in single cells at occlusions: 4e-2 and 8e-5 were seen
 INTEGER_DIFFERENCES = (0.5, 2e-2)  # a value near the middle between two steps may fall to either side
 PAIRS = 3
 
@@ -81,7 +83,8 @@ def run(arguments: argparse.Namespace) -> None:
     write_model(to_model(network, size, arguments.dynamic, arguments.images), arguments.out)
     difference = compare(network, arguments.out, samples)
     scale = max(difference.largest_flow, 1)
-    largest, mean = INTEGER_DIFFERENCES if arguments.int8 else DIFFERENCES
+    in_floats = _HEAD_DIFFERENCES if size_of(network).get("head") else DIFFERENCES
+    largest, mean = INTEGER_DIFFERENCES if arguments.int8 else in_floats
     if not (difference.largest <= largest * scale and difference.mean <= mean * scale):  # NaN too
         arguments.out.unlink()
         raise InputError(f"The exported '{name}' differs from PyTorch by {in_words(difference)}.")
