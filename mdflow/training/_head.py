@@ -16,6 +16,7 @@ from mdflow.data.augment._head_crops import Example
 from mdflow.data.augment._small_objects import with_small_objects
 from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
+from mdflow.evaluation._reference import AGREED
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.networks._head import HEAD, trend_of
 from mdflow.networks._sizes import at_size
@@ -28,7 +29,6 @@ from mdflow.training.optimiser import make_optimiser
 EXPONENT = 0.8  # of the end-point error
 FLOOR = 0.05  # added to a crop's error, so that a crop that is nearly exact does not decide a step
 EARLIER = 0.3  # the weight of the flow before the last step
-AGREED = 1.0  # pixels between a pseudo-label and the head's flow, within which their mean is learned
 STILL = 0.25  # pixels: a pair whose median motion is smaller is taken to be of a fixed camera
 PIXELS_PER_OBJECT = 8000  # of such a pair, for each small object that is pasted
 
