@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.18)
-project(mdflow VERSION 0.1.0 LANGUAGES C CXX)
+project(mdflow VERSION 0.2.0 LANGUAGES C CXX)
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
@@ -71,7 +71,8 @@ install(TARGETS mdflow EXPORT mdflow)
 install(FILES include/mdflow.h TYPE INCLUDE)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/licenses/mdflow)
 install(EXPORT mdflow NAMESPACE mdflow:: FILE mdflowConfig.cmake DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/mdflow)
-write_basic_package_version_file(mdflowConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+# Programs of earlier releases keep working. The examples ask for 0.1, and so test that.
+write_basic_package_version_file(mdflowConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${PROJECT_BINARY_DIR}/mdflowConfigVersion.cmake DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/mdflow)
 file(RELATIVE_PATH MDFLOW_TO_INCLUDES ${CMAKE_INSTALL_FULL_LIBDIR} ${CMAKE_INSTALL_FULL_INCLUDEDIR})
 configure_file(cmake/mdflow.pc.in mdflow.pc @ONLY)

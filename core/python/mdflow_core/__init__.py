@@ -20,7 +20,7 @@ import numpy as np
 from ._binding import OUTPUTS, Context
 
 __all__ = ["BothWays", "DenseFlow"]
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 
 # What cv2.DISOpticalFlow has getters and setters for, as its preset MEDIUM has it.
 _DIS_SETTINGS: dict[str, object] = {

@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 49da0223e418d22d6abf7a15c97318a6e92d44fe214943dd5e237519d42c0c6b
+// Sources: 1fe0a19138a29e3461b7c3f90fe385cebc84b02476aa66732310e1161fbb9347
