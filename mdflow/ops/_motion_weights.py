@@ -8,6 +8,13 @@ from mdflow.ops._arrays import length
 CELLS = 12  # along the frame's shorter side; the median of 5×5 of them is the flow of a pixel's surroundings
 MOVING = 0.5  # pixels between a flow and that of its surroundings
 MOST = 10  # that is added to a pixel's weight
+STILL = 0.25  # pixels: a pair whose median motion is smaller is taken to be of a fixed camera
+
+
+def is_mostly_still(flow: np.ndarray, known: np.ndarray) -> bool:
+    """Whether most of the `known` pixels (H,W) of a flow (H,W,2) stand still, as before a fixed camera."""
+    speeds = length(flow[::4, ::4][known[::4, ::4]])
+    return bool(speeds.size and np.median(speeds) < STILL)
 
 
 def motion_weights(flow: np.ndarray) -> np.ndarray:

@@ -22,15 +22,14 @@ from mdflow.networks._head import HEAD, trend_of
 from mdflow.networks._sizes import at_size
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops._arrays import length, sampled
-from mdflow.ops._motion_weights import motion_weights
+from mdflow.ops._motion_weights import is_mostly_still, motion_weights
 from mdflow.ops.geometry import enlarge
 from mdflow.training.optimiser import make_optimiser
 
 EXPONENT = 0.8  # of the end-point error
 FLOOR = 0.05  # added to a crop's error, so that a crop that is nearly exact does not decide a step
 EARLIER = 0.3  # the weight of the flow before the last step
-STILL = 0.25  # pixels: a pair whose median motion is smaller is taken to be of a fixed camera
-PIXELS_PER_OBJECT = 8000  # of such a pair, for each small object that is pasted
+PIXELS_PER_OBJECT = 8000  # of a fixed camera's pair, for each small object that is pasted
 
 
 @torch.no_grad()
@@ -58,7 +57,7 @@ def camera_example(network: FlowNetwork, pair: Sample, are_estimated: bool, rng:
     if are_estimated:
         flow = improved(pair, flow, np.asarray(Predictor(network)(pair.image1, pair.image2)))
     pair = Sample(pair.name, pair.image1, pair.image2, flow, pair.known1)
-    if np.median(length(flow)) < STILL:
+    if is_mostly_still(flow, pair.known1):
         pair, _ = with_small_objects(pair, pair.known1.size // PIXELS_PER_OBJECT, rng)
     return example_of(network, pair, motion_weights(np.asarray(pair.flow12)))
 

@@ -1,5 +1,7 @@
 """What FastFlowNet's head learns from, and that it learns."""
 
+from dataclasses import replace
+
 import cv2
 import numpy as np
 import pytest
@@ -7,13 +9,17 @@ import torch
 from noisy import panning
 from torch.utils.data import default_collate
 
-from mdflow.config import OptimiserConfig
+from mdflow.config import AugmentConfig, DistillConfig, OptimiserConfig
+from mdflow.data._label_cache import LabelCache
 from mdflow.data.augment._head_crops import CROP, crop_of
+from mdflow.data.augment._label_samples import LabelSamples
 from mdflow.data.sample import Sample
 from mdflow.ops.geometry import enlarge, inside_frame, warp
 from mdflow.training._head import camera_example, head_loss, learning_head
+from mdflow.training._plan import plan_of
 from mdflow.training.devices import to_device
 from mdflow.training.optimiser import update
+from mdflow.training.pseudo_labels._offline import label_terms
 from teachers import load
 
 
@@ -48,6 +54,29 @@ def test_only_a_fixed_cameras_pair_gets_small_objects_and_they_count_more(networ
     assert (moving.flow12[:250, :330] == (-3, 0)).all() and moving.weight.max() == 1
     objects = fixed.flow12.any(2)
     assert 0.005 < objects.mean() < 0.3 and fixed.weight[objects].mean() > 3
+
+
+def test_sparse_labels_of_a_moving_camera_get_no_small_objects(network):
+    pair, known = pan(3), np.zeros((250, 330), bool)
+    known[150:] = True
+    example = camera_example(network, replace(pair, valid1=known), False, np.random.default_rng(0))
+    assert np.array_equal(example.image1[:250, :330], pair.image1)
+
+
+@pytest.mark.parametrize(("camera", "weight"), [(0, 11), (3, 1)])
+def test_the_network_itself_pays_more_for_a_walker_only_before_a_fixed_camera(network, tmp_path, camera, weight):
+    pair, cache = replace(pan(camera, (128, 192)), valid1=np.ones((128, 192), bool)), LabelCache(tmp_path)
+    pair.flow12[60:80, 90:100, 1], pair.valid1[60:64] = 2, False
+    cache[0] = pair
+    cache.write("0.head", camera_example(network, pair, False, np.random.default_rng(0))._asdict())
+    sample = LabelSamples(cache, AugmentConfig(crop=(128, 192)), 0, for_head=True)[0, 0, True]
+    assert torch.equal(sample["weight"], torch.where(sample["flow12"][1:] != 0, weight, 1.0) * sample["valid1"])
+
+    config, batch = DistillConfig(offline=True), to_device(default_collate([sample]), torch.device("cpu"))
+    unweighted = {key: one for key, one in batch.items() if key != "weight"}
+    turn = plan_of(config, ["student", "teacher"])[-1]
+    own, plain = (label_terms(turn, config, network.train(), one)["supervised"] for one in (batch, unweighted))
+    assert own > plain if weight > 1 else own == plain  # the frames show no walker, so the network misses it
 
 
 def test_pseudo_labels_do_not_undo_what_the_head_has_right(network):

@@ -13,6 +13,7 @@ from mdflow.data.augment._head_crops import Example, crop_of
 from mdflow.data.augment._plain_crops import SHIFT, enlarged_crop, plain_crop
 from mdflow.data.batches import Batch, cut, scaled
 from mdflow.data.sample import Sample, _Pairs
+from mdflow.ops._motion_weights import is_mostly_still, motion_weights
 
 FOR_HEAD = "head/"
 HALVED_FROM = 352  # pixels of the shorter side, from which a network sees half of the size before the refiner
@@ -31,7 +32,7 @@ class LabelSamples:
     seed: int
     enlarged: float = 0
     shrink: int | None = 1
-    for_head: bool = False  # whether a sample also has a crop for the refinement head, by keys that begin with FOR_HEAD
+    for_head: bool = False  # whether a sample also has a "weight", and the head's crop by keys with FOR_HEAD
 
     @property
     def flips(self) -> tuple[float, float]:
@@ -51,7 +52,9 @@ class LabelSamples:
         if not self.for_head:
             return self.for_network(*key)
         crop = crop_of(Example(**self.pairs.read(f"{place}.head")), np.random.default_rng([self.seed, number, 2]))
-        return self.for_network(*key) | {FOR_HEAD + name: one for name, one in crop.items()}
+        sample = self.for_network(*key)
+        sample["weight"] = weights_of(sample, self.pairs[place])
+        return sample | {FOR_HEAD + name: one for name, one in crop.items()}
 
     def for_network(self, number: int, place: int, is_plain: bool) -> Batch:
         """The part of a sample that the network itself learns from."""
@@ -66,6 +69,17 @@ class LabelSamples:
             crop, shrink = (enlarged_crop, 1) if shrink == 1 else (plain_crop, shrink // 2)
         pair = shrunk_part(pair, (height + SHIFT, width + SHIFT), shrink, rng) if shrink > 1 else pair
         return crop(pair, self.augment.crop, rng, self.flips) | {"plain": torch.tensor(True)}
+
+
+def weights_of(sample: Batch, pair: Sample) -> torch.Tensor:
+    """How much each label (1,H,W) of a sample counts: small moving things more, if its pair is of a fixed camera.
+
+    The head can sharpen only those things that the network has found.
+    """
+    valid = sample["valid1"].float()
+    if not is_mostly_still(np.asarray(pair.flow12), pair.known1):
+        return valid
+    return valid * torch.from_numpy(motion_weights(sample["flow12"].permute(1, 2, 0).contiguous().numpy()))
 
 
 def shrunk_part(pair: Sample, size: tuple[int, int], shrink: int, rng: np.random.Generator) -> Sample:

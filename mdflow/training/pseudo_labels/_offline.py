@@ -133,12 +133,13 @@ def label_terms(
     """The loss of a step: the distance from masked pseudo-labels, the teacher's terms on plain crops, the head's."""
     if turn.frozen_norm:
         freeze_batch_norm(network)
-    image1, image2, weight, plain = batch["image1"], batch["image2"], batch["valid1"].float(), batch["plain"]
+    image1, image2, valid, plain = batch["image1"], batch["image2"], batch["valid1"].float(), batch["plain"]
+    weight = batch.get("weight", valid)
     with fewer_iterations(network, turn.most_iterations()):
         distance, flow = _judged(network, image1, image2, batch["flow12"], weight, config.supervised)
     terms = {"supervised": config.labels * distance if turn.photometric else distance}
     if turn.photometric and config.unsupervised and plain.any():
-        own = _forward_terms(image1[plain], image2[plain], flow[plain], weight[plain], config.loss)
+        own = _forward_terms(image1[plain], image2[plain], flow[plain], valid[plain], config.loss)
         add_terms(terms, own, config.unsupervised * float(plain.float().mean()))
     if crops := {key.removeprefix(FOR_HEAD): one for key, one in batch.items() if key.startswith(FOR_HEAD)}:
         terms["head"] = head_loss(network.get_submodule(HEAD), crops)
