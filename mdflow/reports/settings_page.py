@@ -42,10 +42,13 @@ This page is made from `mdflow/config.py` by `make settings`.
 """
 _RECIPES = """## Recipes
 
-In `pretrain` and `distill` a [recipe](training.md#recipes) changes the defaults of the tables below, and
-[the device](training.md#what-follows-from-the-device) decides `batch_size`, `data.workers` and `pairs`.
-[The recipes](../configs/recipes) also have values for single roles and networks;
-`distill --dry-run` prints [what applies](training.md#the-plan).
+Every `pretrain` and `distill` follows a [recipe](training.md#recipes), whose values replace the general
+defaults. By default `pretrain` follows `scratch` with `fastflownet`, and `distill` follows `offline`.
+`optimiser.soap` stands for the optimiser SOAP, and `optimiser.orthogonal` for Muon.
+
+[The device](training.md#what-follows-from-the-device) decides `batch_size`, `data.workers` and `pairs`.
+The [recipes of `distill`](../configs/recipes/distill) also have values for single roles and networks, and
+`distill --dry-run` prints [those that apply](training.md#the-plan).
 """
 _COMMON = {
     "data.sources": ("--data", "to learn from your video"),
@@ -93,9 +96,11 @@ def _recipes() -> str:
     """The section on what `pretrain` and `distill` lay over the defaults."""
     rows = []
     for verb in ("pretrain", "distill"):
-        for name in config._recipes_of(verb):
-            usual = flat(config._recipe(verb, name))
-            rows.append(f"| `{verb} --recipe {name}` | {listed(usual) or 'nothing'} |")
+        for name, file in config._recipes_of(verb).items():
+            networks = {one: f" with `{one}`" for one in sorted(config._read_recipe(file).get("networks", {}))}
+            for network, words in (networks | {"": " with other networks" * bool(networks)}).items():
+                values = flat(config._recipe(verb, name, network))
+                rows.append(f"| `{verb} --recipe {name}`{words} | {listed(values) or 'nothing'} |")
     return "\n".join([_RECIPES, "| recipe | changes |", "|---|---|", *rows, ""])
 
 
@@ -114,10 +119,14 @@ def section(title: str, kind: type[Settings], after: str = "", above: str = "") 
 
 
 def _defaults_of(kind: type[Settings]) -> dict[str, Any]:
-    """The defaults of a class; of `adapt`, which takes no file of settings, those that it lays over them."""
+    """The defaults of a class; for a command, with the values that its default recipe lays over them."""
     base = config._ADAPTING | config._PRECONDITIONED if kind is AdaptConfig else {}
     if kind is config._AdaptPresetsConfig:
         base = config._recipe("adapt", "synthetic_pairs") | {"minutes": MINUTES}
+    elif kind is PretrainConfig:
+        base = config._recipe("pretrain", "scratch", NetworkConfig().name)
+    elif kind is DistillConfig:
+        base = config._recipe("distill", "offline")
     return build(kind, base=base).model_dump(mode="json")
 
 
@@ -164,6 +173,10 @@ def own_defaults(kind: type[RunConfig]) -> str:
         usual |= flat(group().model_dump(mode="json"), f"{key}.")
     changed = {key: value for key, value in flat(_defaults_of(kind)).items() if usual.get(key, value) != value}
     sentences = [f"Other defaults here: {listed(changed)}."] if changed else []
+    if kind in (PretrainConfig, DistillConfig):
+        plain, used = flat(kind().model_dump(mode="json")), flat(_defaults_of(kind))
+        others = {key: plain[key] for key in meanings_of(kind) if plain.get(key) != used.get(key)}
+        sentences.append(f"All defaults here include the default recipe. Without a recipe: {listed(others)}.")
     if kind is AdaptConfig:
         plain = {key: getattr(kind(), key) for key in config._PRECONDITIONED}
         sentences.append(

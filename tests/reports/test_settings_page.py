@@ -19,6 +19,12 @@ def test_the_defaults_of_adapt_are_those_that_it_uses(tmp_path):
     assert [key for key in own if f"| `{key}` | {shown(used[key])} |" not in page] == []
 
 
+def test_pretrain_is_shown_with_the_optimiser_and_the_decoder_that_it_uses():
+    section = settings_page().partition("## `pretrain`")[2].partition("\n## ")[0]
+    assert "| `one_decoder` | true |" in section
+    assert "`optimiser.soap` true" in section and "`optimiser.orthogonal` true" not in section
+
+
 def test_every_setting_has_a_meaning_and_a_row():
     for kind in (*groups(), *VERBS.values(), RunConfig):
         for name, meaning in meanings_of(kind).items():
