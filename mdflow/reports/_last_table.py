@@ -29,6 +29,15 @@ COLUMNS = (
     Column("score", "label-free score", ".3f"),
 )
 ON_MOVING = Column("moving", "EPE to reference on small moving things", ".3f")  # only the report has room for it
+MEANINGS = {
+    REFERENCE: (
+        "EPE to reference is the distance in pixels from an estimate of the flow on held-out pairs, not a true error.",
+        "That estimate is the median of the presets fast and balanced and of pseudo-labels, so it flatters fast.",
+    ),
+    DECIDING: ("The column validation decides whether training has gained. It leaves out unreliable pixels.",),
+    "score": ("The label-free score is the census distance between a held-out frame and its warped neighbour.",),
+}
+OTHER_SIZES = "A row with --option shows the result with that flag, which predict, evaluate and export take."
 
 
 class Learned(NamedTuple):
@@ -69,7 +78,7 @@ def rows_of(networks: Mapping[str, Learned], validation: ByReference) -> dict[st
 def figures_of(
     networks: Mapping[str, Learned], validation: ByReference, judges: Mapping[str, Dataset]
 ) -> dict[str, Figures]:
-    """Those of each row, by all ranks together."""
+    """The figures of each row of the table; all ranks measure together."""
     rows = rows_of(networks, validation)
     # Those with the head are quick, so they are timed again, by turns with DIS.
     whole = [network for network, fit in rows.values() if fit == "pad"]
@@ -102,10 +111,17 @@ def true_errors(judges: Mapping[str, Dataset], network: FlowNetwork, fit: str = 
 
 
 def columns_of(figures: Mapping[str, Figures]) -> list[Column]:
-    """The usual ones, and one for each set that judges."""
+    """The table's columns, with one for each set of --judge."""
     return [*COLUMNS, *(Column(key, key, ".2f") for key in next(iter(figures.values())) if key.startswith("EPE, "))]
 
 
 def table_of(figures: Mapping[str, Figures]) -> str:
-    """For the terminal."""
+    """The rows' figures as text for the terminal."""
     return tables.figure_table(["network"], [([name], one) for name, one in figures.items()], columns_of(figures))
+
+
+def legend_of(figures: Mapping[str, Figures]) -> list[str]:
+    """Sentences that explain the columns and rows which this table has."""
+    shown = [key for key in MEANINGS if any(key in row for row in figures.values())]
+    has_sizes = any("--option" in name for name in figures)
+    return ["Lower is better.", *(line for key in shown for line in MEANINGS[key]), *[OTHER_SIZES] * has_sizes]

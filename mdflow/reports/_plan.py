@@ -3,8 +3,15 @@
 from collections.abc import Sequence
 
 from mdflow.config import DistillConfig
+from mdflow.networks._sizes import Size, as_flags
 from mdflow.training._turn import Turn
 from mdflow.training.unsupervised import _PHOTOMETRIC
+
+DECIDES = """  Validation compares flows on held-out pairs, and refuses pseudo-labels that are clearly worse.
+    After a turn without a clear gain, it averages the old and the new weights.
+    If that average is worse than the old weights, it takes the turn back."""
+REPORTS = "  Validation only reports: every turn is kept."
+SCALES = {1: "their full size", 2: "half of their size", 4: "a quarter of their size"}
 
 
 def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
@@ -16,29 +23,40 @@ def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
         lines += [f"  The {turn.role}, {turn.network}, learns {whose} pseudo-labels for {length}."]
         lines += [f"    {line}" for line in method_lines(turn, turn.config(run))]
         if turn.head_rate and turn.options().get("head", turn.size == "auto" and run.refiner):
-            lines += [f"    A refinement head, if the chosen size has one, learns at a rate of {turn.head_rate:g}."]
+            lines += [f"    If the network has a refinement head, the head learns at a rate of {turn.head_rate:g}."]
         left *= 1 - turn.share
-    decides = "refuses worse pseudo-labels, takes back a harmful turn, and averages an unclear one with its start"
-    decides = decides if run.never_worse and run.reference_flow else "only reports"
-    return "\n".join([*lines, f"  Validation {decides}."])
+    return "\n".join([*lines, DECIDES if run.never_worse and run.reference_flow else REPORTS])
+
+
+def size_line(role: str, size: Size) -> str:
+    """The size that a FastFlowNet has been given, in words and as flags."""
+    scale = SCALES.get(size.get("shrink", 0))
+    head = ", and the refinement head sharpens its flow" * bool(size.get("head"))
+    words = f"The {role} sees the frames at {scale}{head}.\n" if scale else ""
+    return f"{words}The {role}'s file will store {as_flags(size)}."
 
 
 def method_lines(turn: Turn, config: DistillConfig) -> list[str]:
-    """Mask and losses; samples and optimiser."""
+    """A line each on a turn's confidence mask, losses, samples and optimiser."""
     mask, optimiser = config.confidence, config.optimiser
-    masks = ["occlusion"] * mask.occlusion
-    masks += [] if mask.quantile is None else [f"the best {100 * mask.quantile:g} % by census"]
-    masks += [] if mask.threshold is None else [f"census up to {mask.threshold:g}"]
-    masks = ["its own occlusion"] if turn.photometric and not config.offline else masks
-    losses = [f"pseudo-labels (exponent {config.supervised.exponent:g})"]
+    masks = ["are not occluded"] * mask.occlusion
+    masks += [] if mask.quantile is None else [f"are among the best {100 * mask.quantile:g} % by census distance"]
+    masks += [] if mask.threshold is None else [f"have a census distance up to {mask.threshold:g}"]
+    masks = (
+        ["are not occluded according to the learner's own flow"] if turn.photometric and not config.offline else masks
+    )
+    losses = [f"distance from the pseudo-labels (exponent {config.supervised.exponent:g})"]
     if turn.photometric and config.unsupervised and (turn.plain or not config.offline):
         losses += [name for name in sorted(_PHOTOMETRIC) if getattr(config.loss, name)]
         losses += ["smoothness"] * bool(config.loss.smooth1 or config.loss.smooth2)
     kind = "Muon" if optimiser.orthogonal else "SOAP" if optimiser.soap else "AdamW" if optimiser.decoupled else "Adam"
-    crops = f"{config.batch_size} crop(s) of {config.augment.crop[0]}x{config.augment.crop[1]} a step"
-    crops += f", {turn.most_iterations()} iterations at most" if turn.iterations else ""
-    crops += ", the update block frozen" * turn.frozen_update
+    (height, width), count = config.augment.crop, config.batch_size
+    crops = f"{count} crop{'s' * (count != 1)} of {height}x{width}"
+    limits = f" The network runs at most {turn.most_iterations()} iterations." if turn.iterations else ""
+    limits += " The update block is frozen." * turn.frozen_update
     return [
-        f"Mask: {', '.join(masks) or 'none'}. Losses: {', '.join(losses)}.",
-        f"{crops}, {100 * (1 - turn.plain):.0f} % augmented. {kind} at a rate of {optimiser.learning_rate:g}.",
+        f"Mask: keeps the pixels that {' and '.join(masks)}." if masks else "Mask: none.",
+        f"Losses: {', '.join(losses)}.",
+        f"Samples: {crops} a step, {100 * (1 - turn.plain):.0f} % augmented.",
+        f"Optimiser: {kind} at a rate of {optimiser.learning_rate:g}.{limits}",
     ]

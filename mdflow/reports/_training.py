@@ -5,23 +5,15 @@ from pathlib import Path
 
 from mdflow.data.io import write_image
 from mdflow.data.sample import Dataset, Sample
-from mdflow.evaluation._reference import REFERENCE
 from mdflow.evaluation._validation import Figures
 from mdflow.evaluation.examine import Examiner, shrunk
 from mdflow.inference.outputs.visualize import flow_to_colour, panel, typical_speed
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports import _sections, page
-from mdflow.reports._last_table import ON_MOVING, Learned, columns_of, true_errors
+from mdflow.reports._last_table import ON_MOVING, Learned, columns_of, legend_of, true_errors
 from mdflow.training.runs.history import read_metrics
 
-MEANING = (
-    "Lower is better. The reference flow is the median of the presets fast and balanced and of good pseudo-labels, on "
-    "held-out pairs of your video; so it flatters fast. The times are of these pairs. "
-    "Validation decides between start and result: it counts the pixels where the reference is reliable, and in close "
-    "cases adds the distance from the network's own flow on mirrored frames. "
-    "The reference blurs small moving things, so only large differences on them count."
-)
-SCORE_MEANING = "Lower is better. The label-free score is a census distance between the frames of held-out pairs."
+MOVING_MEANING = "The reference blurs small moving things, so only large differences on them count."
 TRUTH_MEANING = "Ground truth, where there is a column for it, was used neither for training nor for any choice."
 
 
@@ -58,7 +50,8 @@ def write_report(
     (*others, last), pairs = networks.values(), next(iter(shown.values()))
     columns = [*columns_of(figures), ON_MOVING]
     first, marked = pairs[0], sum("--option" not in name for name in figures) - 1
-    meaning = f"{MEANING if any(REFERENCE in row for row in figures.values()) else SCORE_MEANING} {TRUTH_MEANING}"
+    has_moving = any(ON_MOVING.key in row for row in figures.values())
+    meaning = " ".join([*legend_of(figures), *[MOVING_MEANING] * has_moving, TRUTH_MEANING])
     body = [
         *map(page.note, remarks),
         page.section("Figures", page.note(meaning), _sections.figure_table(figures, columns, marked)),

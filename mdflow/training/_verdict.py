@@ -37,7 +37,7 @@ def settle(
     if ratio(learner, before) >= GAIN:
         chosen, what = (
             copy.deepcopy(learner),
-            "keeps the mean of start and result, since validation found no clear gain",
+            "keeps the mean of the old and the new weights, since validation found no clear gain",
         )
         chosen.load_state_dict(mixed_weights(before.state_dict(), learner.state_dict(), 0.5))
         if ratio(chosen, before) >= LOSS:
@@ -50,6 +50,4 @@ def settle(
         return []
     refused = folder.save_network(f"checkpoints/refused_{turn.stage}", learner)
     learner.load_state_dict(chosen.state_dict())
-    return [
-        f"{turn.stage}: {what} on the held-out video; the trained weights are in checkpoints/{refused.name}.{advice}"
-    ]
+    return [f"{turn.stage}: {what} on the held-out video; the new weights are in checkpoints/{refused.name}.{advice}"]

@@ -182,11 +182,11 @@ class _Run:
 
     @property
     def decides(self) -> bool:
-        """Whether validation does."""
+        """Whether validation may refuse pseudo-labels and roll a turn back."""
         return bool(self.validation and self.config.never_worse)
 
     def is_ahead(self, network: FlowNetwork, other: FlowNetwork) -> bool:
-        """Whether it is nearer to the reference flow; always, where validation decides nothing."""
+        """Whether a network is nearer to the reference flow than the other; true if validation decides nothing."""
         by = self.validation
         return not (by and self.decides) or by.error(network) < by.error(other)
 
@@ -196,7 +196,7 @@ class _Run:
         return self.validation.compared(network, other, self.validation.fit(turn.halved))
 
     def ratio(self, turn: Turn, network: FlowNetwork, other: FlowNetwork) -> float:
-        """The first of these as a share of the second."""
+        """Validation's figure of a network as a share of the other's."""
         own, its = self.compared(turn, network, other)
         return 1 if own == its else own / max(its, 1e-9)
 

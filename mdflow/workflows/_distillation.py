@@ -5,10 +5,10 @@ from functools import partial
 
 from mdflow.config import UNTRAINED, DistillConfig
 from mdflow.networks._one_decoder import start_with_one_decoder
-from mdflow.networks._sizes import as_flags, set_size
+from mdflow.networks._sizes import set_size
 from mdflow.networks.checkpoint import load_weights, read_network
 from mdflow.reports._last_table import Learned, table_of, true_errors
-from mdflow.reports._plan import plan_lines
+from mdflow.reports._plan import plan_lines, size_line
 from mdflow.system import ranks
 from mdflow.training import distill
 from mdflow.training._checks import require_inputs
@@ -94,14 +94,14 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
             learned[role] = Learned(copy.deepcopy(network), network, validation.fit(is_halved) if validation else "pad")
             if own and own[0].options():
                 set_size(network, own[0].options())
-                _run.say(f"The {role} learns at the size {as_flags(own[0].options())}; its file will carry that.")
+                _run.say(size_line(role, own[0].options()))
         done.clock = _run.clock_of(config, folder, began, validation, learned)
         try:
             done.follow(turns)
         finally:
             _run.list_left_out(folder, dataset)
         _run.write_results(folder, networks, request)
-        remarks = [*done.remarks, *done.lines]
+        remarks = [*done.lines, *done.remarks]
         held_out, examples = validation or material.division.pairs, list(done.examples.items())
         _run.conclude(folder, config, lead, remarks, learned, held_out, request.judges, examples)
     return _run.Trained(config.out, list(networks.values())[-1], done.remarks, networks.get("student"))
