@@ -56,3 +56,16 @@ def test_pages_that_the_code_names_are_there():
     named = {name for path in code for name in re.findall(r"docs/\w+\.md", path.read_text())}
     assert named
     assert all((ROOT / name).exists() for name in named)
+
+
+def test_every_benchmark_is_in_the_index():
+    scripts = {path.name for path in (ROOT / "benchmarks").glob("*.py") if "__main__" in path.read_text()}
+    assert scripts
+    assert not scripts - set(LINK.findall((ROOT / "benchmarks" / "README.md").read_text()))
+
+
+def test_every_clip_of_the_shipped_recipes_has_its_source():
+    recipes = "".join(path.read_text() for path in (ROOT / "configs" / "shipped").glob("*.yaml"))
+    clips, page = set(re.findall(r"([\w-]+)\.mp4", recipes)), (ROOT / "benchmarks" / "README.md").read_text()
+    assert clips
+    assert [clip for clip in clips if f"| `{clip}` |" not in page] == []

@@ -1,6 +1,6 @@
 # The weights mdflow/networks/weights/head.safetensors, with which FastFlowNet's refinement head starts:
 # OMP_NUM_THREADS=1 python scripts/make_weights.py configs/shipped/head.yaml --videos CLIPS
-# The minutes are those of one core of an AMD EPYC. The videos: see teachers/weights/raft.md.
+# The minutes are those of one core of an AMD EPYC. The videos: see benchmarks/README.md.
 network: head
 textures: [02_cups.mp4, 03_blocks.mp4, 04_coffee.mp4, aerial_clouds.mp4, bedroom.mp4, bee.mp4, box_orbit.mp4,
            bunny.mp4, butterfly.mp4, camera_roll.mp4, camera_shake.mp4, car-detection.mp4, dog.mp4, drive_city.mp4,
