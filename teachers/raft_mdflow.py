@@ -7,7 +7,7 @@ from teachers.release import Release
 
 RELEASE = Release(
     network="raft",
-    # The release asks for PyTorch 1.2, whose grid_sample aligned corners by default.
+    # At their release these weights asked for PyTorch 1.2, whose grid_sample aligned corners by default.
     options={"preprocessing": "centred", "align_corners": True},
     source="https://github.com/ltkong218/MDFlow",
     licence="MIT",
