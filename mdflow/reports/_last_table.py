@@ -3,6 +3,7 @@
 import math
 from collections.abc import Mapping
 from itertools import pairwise
+from pathlib import Path
 from typing import NamedTuple
 
 from mdflow.data.sample import Dataset
@@ -32,9 +33,12 @@ ON_MOVING = Column("moving", "EPE to reference on small moving things", ".3f")  
 MEANINGS = {
     REFERENCE: (
         "EPE to reference is the distance in pixels from an estimate of the flow on held-out pairs, not a true error.",
-        "That estimate is the median of the presets fast and balanced and of pseudo-labels, so it flatters fast.",
+        "That estimate is the median of the presets fast and balanced and of pseudo-labels, so fast looks too good.",
     ),
-    DECIDING: ("The column validation decides whether training has gained. It leaves out unreliable pixels.",),
+    DECIDING: (
+        "The column validation is the score that compares a network before and after training.",
+        "It leaves out the estimate's unreliable pixels, and gives small moving things more weight.",
+    ),
     "score": ("The label-free score is the census distance between a held-out frame and its warped neighbour.",),
 }
 OTHER_SIZES = "A row with --option shows the result with that flag, which predict, evaluate and export take."
@@ -125,3 +129,10 @@ def legend_of(figures: Mapping[str, Figures]) -> list[str]:
     shown = [key for key in MEANINGS if any(key in row for row in figures.values())]
     has_sizes = any("--option" in name for name in figures)
     return ["Lower is better.", *(line for key in shown for line in MEANINGS[key]), *[OTHER_SIZES] * has_sizes]
+
+
+def outcome_of(figures: Mapping[str, Figures], file: Path) -> str:
+    """Which file to use, and how training changed its validation score. That network's scores are the table's last."""
+    scores = [row[DECIDING] for row in figures.values() if DECIDING in row][-2:]
+    change = f" In training, its validation score went from {scores[0]:.3f} to {scores[1]:.3f}." if scores else ""
+    return f"The network to use is {file}.{change}"

@@ -21,7 +21,7 @@ from mdflow.evaluation._by_reference import ByReference
 from mdflow.evaluation._validation import examiner_of, is_well_trained, labelled_size, validated_size
 from mdflow.networks._own import check_crop
 from mdflow.networks.network import FlowNetwork
-from mdflow.reports._last_table import Learned, figures_of, legend_of, seconds_to_conclude, table_of
+from mdflow.reports._last_table import Learned, figures_of, legend_of, outcome_of, seconds_to_conclude, table_of
 from mdflow.reports._sections import SHOWN_PAIRS
 from mdflow.reports._training import label_free_figures, write_report
 from mdflow.system import _local_ranks, ranks
@@ -271,4 +271,5 @@ def conclude(
         video = _Pairs(validation.by_motion()[:SHOWN_PAIRS]) if isinstance(validation, ByReference) else pairs
         write_report(folder.path, lead, remarks, networks, figures, examiner, {"your video": video, **judges}, examples)
         print("", table_of(figures), "", *legend_of(figures), "", sep="\n")
-        print(*remarks, f"Wrote {folder.path / 'report.html'}.", sep="\n")
+        outcome = outcome_of(figures, folder.path / f"{list(networks)[-1]}.safetensors")
+        print(*remarks, outcome, f"Wrote {folder.path / 'report.html'}.", sep="\n")

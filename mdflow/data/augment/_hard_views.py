@@ -14,6 +14,7 @@ from mdflow.data.augment.distractors import waves
 from mdflow.data.batches import either_way
 from mdflow.data.sample import UNKNOWN_FLOW, Dataset, Sample, known_pixels
 
+# Real pairs stay among the samples: with warps of single frames alone, slow scenes get much worse.
 EXACT = 0.3  # share of the samples that show one frame twice: their flow is exact, on blank surfaces too
 ZOOM = 0.65  # the smallest view, as a share of the largest that fits into a frame
 PACES = 0.003, 0.1  # the slowest and the fastest added motion, as shares of the view's width
