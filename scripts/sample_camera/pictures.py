@@ -1,22 +1,41 @@
-"""Make the manual's pictures of the sample clip, docs/flow.jpg and docs/applications.jpg."""
+"""Make the manual's pictures of the sample clip, docs/flow.gif and docs/applications.jpg.
 
+python scripts/sample_camera/pictures.py run/teacher.safetensors
+
+The argument is the result of the README's `distill` from the shipped weights.
+"""
+
+import sys
+from itertools import product
 from pathlib import Path
 
 import cv2
 import numpy as np
+from PIL import Image
 
 import mdflow
-from mdflow.data.sample import Dataset
-from mdflow.inference.outputs.visualize import panel, typical_speed
+from mdflow.data.sample import Dataset, Sample
+from mdflow.inference.outputs.visualize import panel
+from teachers import load
 
 ROOT = Path(__file__).parents[2]
+FULL_COLOUR = 20  # pixels a frame
+ARROWS = 32  # pixels between two arrows
 
 
-def flows(clip: Dataset) -> np.ndarray:
-    """Four frames above their flow by the default preset."""
-    pairs, predictor = [clip[index] for index in (4, 20, 81, 98)], mdflow.Predictor(speed="balanced")
-    found = [np.asarray(predictor(pair.image1, pair.image2)) for pair in pairs]
-    return panel([[pair.image1 for pair in pairs], [mdflow.flow_to_colour(one, typical_speed(one)) for one in found]])
+def beside_its_flow(pair: Sample, predictor: mdflow.Predictor) -> Image.Image:
+    """A frame of the animation: the video, and its flow as colours and arrows."""
+    flow = np.asarray(predictor(pair.image1, pair.image2))
+    colours = np.ascontiguousarray(mdflow.flow_to_colour(flow, FULL_COLOUR))
+    for y, x in product(*(range(ARROWS // 2, side, ARROWS) for side in flow.shape[:2])):
+        end = np.rint(flow[y, x] + (x, y)).astype(int).tolist()
+        cv2.arrowedLine(colours, (x, y), end, (50, 50, 50), 1, cv2.LINE_AA, tipLength=0.3)
+    return Image.fromarray(smaller(np.hstack([pair.image1, colours]))).quantize(255, dither=Image.Dither.NONE)
+
+
+def smaller(picture: np.ndarray) -> np.ndarray:
+    """A picture at the manual's scale."""
+    return cv2.resize(picture, None, fx=0.75, fy=0.75, interpolation=cv2.INTER_AREA)
 
 
 def applications(clip: Dataset) -> np.ndarray:
@@ -33,7 +52,8 @@ def applications(clip: Dataset) -> np.ndarray:
 
 
 if __name__ == "__main__":
-    for name, draw in (("flow", flows), ("applications", applications)):
-        whole = draw(mdflow.open_dataset(ROOT / "data" / "room.mp4"))
-        smaller = cv2.resize(whole, None, fx=0.75, fy=0.75, interpolation=cv2.INTER_AREA)
-        cv2.imwrite(str(ROOT / "docs" / f"{name}.jpg"), smaller[..., ::-1], (cv2.IMWRITE_JPEG_QUALITY, 85))
+    room = mdflow.open_dataset(ROOT / "data" / "room.mp4")
+    distilled = mdflow.Predictor(load("fastflownet", sys.argv[1]))
+    opening, *later = (beside_its_flow(room[index], distilled) for index in range(4, 28, 2))
+    opening.save(ROOT / "docs" / "flow.gif", save_all=True, append_images=later, duration=150, loop=0)
+    Image.fromarray(smaller(applications(room))).save(ROOT / "docs" / "applications.jpg", quality=85)
