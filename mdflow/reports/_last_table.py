@@ -132,7 +132,7 @@ def legend_of(figures: Mapping[str, Figures]) -> list[str]:
 
 
 def outcome_of(figures: Mapping[str, Figures], file: Path) -> str:
-    """Which file to use, and how training changed its validation score. That network's scores are the table's last."""
+    """The result's file, and how training changed its validation score. That network's scores are the table's last."""
     scores = [row[DECIDING] for row in figures.values() if DECIDING in row][-2:]
     change = f" In training, its validation score went from {scores[0]:.3f} to {scores[1]:.3f}." if scores else ""
-    return f"The network to use is {file}.{change}"
+    return f"The result is {file}.{change}"

@@ -17,7 +17,7 @@ def test_the_outcome_is_the_teachers_and_not_the_students():
     scores = {"student at the start": 0.9, "student": 0.8, "teacher at the start": 0.4, "teacher": 0.3}
     figures = {name: {"deciding": score} for name, score in scores.items()} | {"teacher, --option shrink=2": {}}
     assert outcome_of(figures, Path("teacher.safetensors")).endswith("from 0.400 to 0.300.")
-    assert outcome_of({"teacher": {"score": 9.0}}, Path("file")) == "The network to use is file."
+    assert outcome_of({"teacher": {"score": 9.0}}, Path("file")) == "The result is file."
 
 
 def test_a_size_is_told_in_words_as_far_as_the_plan_sets_it():
