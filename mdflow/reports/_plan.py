@@ -42,9 +42,8 @@ def method_lines(turn: Turn, config: DistillConfig) -> list[str]:
     masks = ["are not occluded"] * mask.occlusion
     masks += [] if mask.quantile is None else [f"are among the best {100 * mask.quantile:g} % by census distance"]
     masks += [] if mask.threshold is None else [f"have a census distance up to {mask.threshold:g}"]
-    masks = (
-        ["are not occluded according to the learner's own flow"] if turn.photometric and not config.offline else masks
-    )
+    if turn.photometric and not config.offline:
+        masks = ["are not occluded according to the learner's own flow"]
     losses = [f"distance from the pseudo-labels (exponent {config.supervised.exponent:g})"]
     if turn.photometric and config.unsupervised and (turn.plain or not config.offline):
         losses += [name for name in sorted(_PHOTOMETRIC) if getattr(config.loss, name)]

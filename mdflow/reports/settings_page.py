@@ -171,10 +171,11 @@ def own_defaults(kind: type[RunConfig]) -> str:
     usual = flat(RunConfig().model_dump(mode="json"))
     for key, group in groups_in(kind):
         usual |= flat(group().model_dump(mode="json"), f"{key}.")
-    changed = {key: value for key, value in flat(_defaults_of(kind)).items() if usual.get(key, value) != value}
+    used = flat(_defaults_of(kind))
+    changed = {key: value for key, value in used.items() if usual.get(key, value) != value}
     sentences = [f"Other defaults here: {listed(changed)}."] if changed else []
     if kind in (PretrainConfig, DistillConfig):
-        plain, used = flat(kind().model_dump(mode="json")), flat(_defaults_of(kind))
+        plain = flat(kind().model_dump(mode="json"))
         others = {key: plain[key] for key in meanings_of(kind) if plain.get(key) != used.get(key)}
         sentences.append(f"All defaults here include the default recipe. Without a recipe: {listed(others)}.")
     if kind is AdaptConfig:

@@ -48,17 +48,18 @@ class LabelSamples:
 
     def __getitem__(self, key: tuple[int, int, bool]) -> Batch:
         """The sample of a number, from the pair at a place, plain or not."""
-        number, place, _ = key
+        number, place, is_plain = key
+        pair = self.pairs[place]
+        sample = self.for_network(number, pair, is_plain)
         if not self.for_head:
-            return self.for_network(*key)
+            return sample
         crop = crop_of(Example(**self.pairs.read(f"{place}.head")), np.random.default_rng([self.seed, number, 2]))
-        sample = self.for_network(*key)
-        sample["weight"] = weights_of(sample, self.pairs[place])
+        sample["weight"] = weights_of(sample, pair)
         return sample | {FOR_HEAD + name: one for name, one in crop.items()}
 
-    def for_network(self, number: int, place: int, is_plain: bool) -> Batch:
+    def for_network(self, number: int, pair: Sample, is_plain: bool) -> Batch:
         """The part of a sample that the network itself learns from."""
-        pair, rng = self.pairs[place], np.random.default_rng([self.seed, number, 1])
+        rng = np.random.default_rng([self.seed, number, 1])
         shrink, (height, width) = self.shrink or labelling_shrink(pair.image1), self.augment.crop
         if not is_plain:
             largest = max(2 * height, VIEWED[0]), max(2 * width, VIEWED[1])
