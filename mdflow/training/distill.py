@@ -1,4 +1,4 @@
-"""Mutual distillation, MDFlow's stages 2 and 3 (Kong & Yang, TCSVT 2022). `_take` is the whole method.
+"""Mutual distillation, MDFlow's stages 2 and 3 (Kong & Yang, TCSVT 2022). `_take` and its steps are the method.
 
 The teacher is the light network that is deployed. It teaches a stronger student, which then teaches it back. Either can
 get ahead of the one that taught it, because the labels are refined and masked, and the samples harder than the video.
@@ -56,30 +56,50 @@ from mdflow.training.runs.folder import RunFolder
 
 def _take(run: "_Run", turn: Turn) -> bool:
     """One network learns from the other; whether it has gained."""
-    config, learner = turn.config(run.config), run.networks[turn.role]
-    # Who labels: the other network, unless its pseudo-labels are clearly worse than the learner's own.
-    if not (by := run.labelling(turn)):
+    if not (by := run.labelling(turn)):  # the other network, unless its pseudo-labels are clearly worse
         return False
-    source, before = run.networks[by], copy.deepcopy(learner)
+    source, learner = run.networks[by], run.networks[turn.role]
+    before = copy.deepcopy(learner)
     earlier = kept(run.folder, turn.stage, turn.role, learner) if run.decides else None
     if run.shares_weights and (turn.role == "student" or run.is_ahead(source, learner)):
         learner.load_state_dict(source.state_dict())
-    if config.offline:
-        # Label and mask: its flow through the refiner, without what is occluded or fits the frames worst.
-        flow_of = RefinedFlow(source, config.refiner)
-        with closing(run.window(turn, config, flow_of, before)) as window:
-            # Augment: camera motion, pasted objects, shadows, colour, blur and noise; some crops stay plain.
-            stream = partial(window.batches, turn, learner)
-            # Step: towards the labels; the teacher also by the photometric and smoothness losses, and with its head.
-            run.train(turn, before, partial(label_terms, turn, config, learner), stream)
-        run.note(turn, by, flow_of.refiner)
-    else:  # The paper does these four within each step.
-        previous = config.multi_frame > 0 and not turn.photometric
-        stream = partial(batches, run.material.video, config, labels=False, shift=turn.shift, previous=previous)
-        run.train(turn, before, partial(paper_step, turn, source, learner, config), stream)
-    # Validate: a turn that did harm on the held-out video is rolled back, and an unclear one averaged with its start.
-    if not run.decides:
-        return True
+    (_learn_offline if run.config.offline else _learn_as_in_paper)(run, turn, by, before)
+    return not run.decides or _validate(run, turn, before, earlier)
+
+
+def _learn_offline(run: "_Run", turn: Turn, by: str, before: FlowNetwork) -> None:
+    """Label and mask pairs as the turn goes on, make augmented samples of them, and train on those."""
+    config, learner = turn.config(run.config), run.networks[turn.role]
+    flow_of = RefinedFlow(run.networks[by], config.refiner)
+    with closing(run.window(turn, flow_of, before, partial(_label_and_mask, run, turn, flow_of, before))) as window:
+        augmented, loss = partial(window.batches, turn, learner), partial(label_terms, turn, config, learner)
+        run.train(turn, before, loss, augmented)
+    run.note(turn, by, flow_of.refiner)
+
+
+def _label_and_mask(run: "_Run", turn: Turn, flow_of: RefinedFlow, before: FlowNetwork, place: int) -> Sample:
+    """The pair at a place of the video, with pseudo-labels where they are reliable."""
+    labeller = run.material.labeller
+    pair = labeller.unmasked(flow_of, place)
+    run.examples[turn.role] = reliable = masked(pair, turn.config(run.config).confidence, labeller.device)
+    if turn.trains_head(before):
+        network = for_shrunk_frames(before, not labeller.is_whole(flow_of)).eval()
+        rng = np.random.default_rng([run.config.seed, place])
+        run.cache(turn).write(f"{place}.head", camera_example(network, pair, not labeller.files, rng)._asdict())
+    return reliable
+
+
+def _learn_as_in_paper(run: "_Run", turn: Turn, by: str, before: FlowNetwork) -> None:
+    """Train by `paper_step`, which labels, masks and augments each batch itself."""
+    config = turn.config(run.config)
+    previous = config.multi_frame > 0 and not turn.photometric
+    stream = partial(batches, run.material.video, config, labels=False, shift=turn.shift, previous=previous)
+    run.train(turn, before, partial(paper_step, turn, run.networks[by], run.networks[turn.role], config), stream)
+
+
+def _validate(run: "_Run", turn: Turn, before: FlowNetwork, earlier: FlowNetwork | None) -> bool:
+    """Roll back a turn that did harm, and average an unclear one with its start; whether the learner has gained."""
+    learner = run.networks[turn.role]
     run.remarks += settle(turn, learner, before, earlier, partial(run.ratio, turn), run.folder)
     ratio = run.ratio(turn, learner, before)
     run.student_start = before if turn.role == "student" and ratio >= GAIN else None
@@ -236,24 +256,16 @@ class _Run:
         self.remarks.append(f"{turn.stage}: left out, since the student {reason}")
         return None
 
-    def window(self, turn: Turn, config: DistillConfig, flow_of: RefinedFlow, before: FlowNetwork) -> Window:
-        """The pairs of a turn, with this flow or that of the files. A head starts from the flow of `before`."""
-        labeller, cache = (
-            self.material.labeller,
-            LabelCache(self.folder.path / LABELS / f"{turn.stage}_{ranks.number()}"),
-        )
+    def cache(self, turn: Turn) -> LabelCache:
+        """Where this rank keeps a turn's labelled pairs."""
+        return LabelCache(self.folder.path / LABELS / f"{turn.stage}_{ranks.number()}")
+
+    def window(self, turn: Turn, flow_of: RefinedFlow, before: FlowNetwork, label: Callable[[int], Sample]) -> Window:
+        """The pairs of a turn, which go on behind those of the turns before."""
+        config, labeller, cache = turn.config(self.config), self.material.labeller, self.cache(turn)
         config = config.model_copy(update={"pairs": self.material.pairs_that_fit(config.pairs, cache.folder.parent)})
 
-        is_whole = labeller.size_for(flow_of) != config.data.frame
-
-        def label(place: int) -> Sample:
-            pair = labeller.unmasked(flow_of, place)
-            if turn.trains_head(before):
-                network, rng = for_shrunk_frames(before, not is_whole), np.random.default_rng([config.seed, place])
-                cache.write(f"{place}.head", camera_example(network.eval(), pair, not labeller.files, rng)._asdict())
-            self.examples[turn.role] = pair = masked(pair, config.confidence, labeller.device)
-            return pair
-
+        is_whole = labeller.is_whole(flow_of)
         return Window(config, cache, lambda number: labeller.place_of(self.labelled + number), label, is_whole)
 
     def train(self, turn: Turn, before: FlowNetwork, step: Step, stream: Callable[[int], Iterator[Batch]]) -> None:

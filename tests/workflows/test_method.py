@@ -33,7 +33,7 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
         assert torch.allclose(terms_of(turn, config, network, spoilt)["supervised"], terms["supervised"])
         return terms
 
-    monkeypatch.setattr(_offline, "masked", mask)
+    monkeypatch.setattr(distill, "masked", mask)
     monkeypatch.setattr(distill, "label_terms", step)
     compose, flags = colour.albumentations.Compose, "--size 64x64 --set data.frame=64x64 --set score_pairs=1 --steps 4"
     with (
@@ -56,6 +56,7 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
         assert changed and not [key for key in changed if "running" in key]
     moved = {key for key, value in load("raft").state_dict().items() if not torch.equal(value, steps[3][2][key])}
     assert {key.partition(".")[0] for key in moved} == {"features", "context", "upsampling"}  # not the update block
+    assert labels
     for pair in labels:  # what leaves the frame is dropped, and a tenth of the rest
         assert not pair.valid1[:, :7].any() and 0.85 < pair.valid1[3:-3, 12:-3].mean() < 0.99
         assert np.median(pair.flow12, (0, 1)) == pytest.approx([-8, 0], abs=0.2)

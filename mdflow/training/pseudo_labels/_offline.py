@@ -88,6 +88,10 @@ class Labeller:
         """What frames are shrunk to cover."""
         return self.size if flow_of.refiner or self.files else self.frame
 
+    def is_whole(self, flow_of: RefinedFlow) -> bool:
+        """Whether labelled pairs have the size at which the network will see the video."""
+        return self.size_for(flow_of) != self.frame
+
     def own_video(self) -> ForTraining:
         """The video with this thread's decoders: reaching a pair can take longer than a GPU needs to label it."""
         if not hasattr(self.local, "video"):
