@@ -12,6 +12,8 @@ def pooled(maps: Tensor) -> Tensor:
     if _is_any_size(maps):
         return pooled_rows(pooled_rows(maps).transpose(2, 3)).transpose(2, 3)
     odd = [int(side) % 2 for side in maps.shape[-2:]]
+    if any(odd) and maps.requires_grad:  # with padding and channels last, CUDA's gradient is wrong (pytorch#188344)
+        maps = maps.contiguous()
     return F.avg_pool2d(maps, [2 + one for one in odd], 2, odd, count_include_pad=False)
 
 

@@ -1,7 +1,11 @@
 """How settings are read and checked: defaults, a YAML file, then flags, then key.sub=value."""
 
+import sys
 from collections import Counter
 from collections.abc import Mapping
+from functools import cache, reduce
+from itertools import chain
+from operator import getitem
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -81,8 +85,29 @@ def _typed(file: Path | dict[str, Any] | None, overrides: list[str] | None, flag
             put(values, key.split("__"), value)
     for override in overrides or []:
         key, text = split_setting(override)
-        put(values, key.split("."), parse_value(override, text))
+        if kept := _merge(values, key.split("."), parse_value(override, text)):
+            _warn_once(
+                f"'{override}' keeps the earlier {', '.join(kept)}; give --set '{key}={{}}' first to clear the group."
+            )
     return values
+
+
+def _merge(values: dict[str, Any], path: list[str], value: Any) -> list[str]:
+    """`put` a value, and return the keys that its group has kept from before."""
+
+    def kept(merged: Any, new: Any, above: str) -> list[str]:
+        names = merged if isinstance(new, dict) else ()
+        found = (kept(merged[one], new[one], f"{above}.{one}") if one in new else [f"{above}.{one}"] for one in names)
+        return list(chain.from_iterable(found))
+
+    put(values, path, value)
+    return kept(reduce(getitem, path, values), value, ".".join(path))
+
+
+@cache
+def _warn_once(sentence: str) -> None:
+    """Print a warning once, although a command reads its settings several times."""
+    print(f"Warning: {sentence}", file=sys.stderr, flush=True)
 
 
 def split_setting(override: str) -> tuple[str, str]:
@@ -121,8 +146,8 @@ def with_plain_keys(values: Any) -> Any:
     if not isinstance(values, dict):
         return values
     keys = [plain_key(key) if isinstance(key, str) else key for key in values]
-    if twice := [key for key, count in Counter(keys).items() if count > 1]:
-        raise InputError(f"The setting '{twice[0]}' is given twice, in two spellings; keep one of them.")
+    for twice in (key for key, count in Counter(keys).items() if count > 1):
+        _warn_once(f"the setting '{twice}' is given twice, in two spellings; the last value counts.")
     return dict(zip(keys, map(with_plain_keys, values.values()), strict=True))
 
 
@@ -132,15 +157,14 @@ def plain_key(key: str) -> str:
 
 
 class _UniqueKeys(yaml.SafeLoader):
-    """Refuses a key that stands twice in a mapping, of which PyYAML would keep only the last value."""
+    """Warns of a key that stands twice in a mapping, of which PyYAML keeps only the last value."""
 
     def construct_mapping(self, node: yaml.MappingNode, deep: bool = False) -> dict[Any, Any]:
         seen = set()
         for key, _ in node.value if isinstance(node, yaml.MappingNode) else ():
             if (name := str(key.value)) in seen:
-                raise yaml.YAMLError(
-                    f"the key '{name}' stands a second time in line {key.start_mark.line + 1}; keep one"
-                )
+                line = key.start_mark.line + 1
+                _warn_once(f"the key '{name}' stands a second time in line {line}; the last value counts.")
             seen.add(name)
         return super().construct_mapping(node, deep)
 
@@ -166,15 +190,19 @@ def parse_value(override: str, text: str) -> Any:
 
 
 def put(values: dict[str, Any], path: list[str], value: Any) -> None:
-    """Set a nested key. A group is laid over the values that the key has already."""
+    """Set a nested key. A group is laid over the values that the key has already; an empty group clears them."""
     for key in path[:-1]:
         if isinstance(values.get(key), str):
             values[key] = {NAME: values[key]}
         values = values.setdefault(key, {})
         if not isinstance(values, dict):
             raise InputError(f"'{'.'.join(path)}' is inside '{key}', which is a single value.")
-    earlier = values.get(path[-1])
-    values[path[-1]] = overlay(earlier, value) if isinstance(earlier, dict) and isinstance(value, dict) else value
+    if not (isinstance(value, dict) and value and isinstance(earlier := values.get(path[-1]), dict)):
+        values[path[-1]] = value
+        return
+    values[path[-1]] = merged = overlay(earlier, value)
+    for key in (key for key, one in value.items() if isinstance(one, dict)):
+        put(merged, [key], value[key])
 
 
 def overlay(defaults: dict[str, Any], values: dict[str, Any]) -> dict[str, Any]:

@@ -16,14 +16,14 @@ from mdflow.errors import InputError
 from mdflow.networks._modes import fewer_iterations
 from mdflow.networks._one_decoder import has_one_decoder
 from mdflow.networks._own import check_crop
-from mdflow.networks._sizes import size_of
+from mdflow.networks._sizes import at_size, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.raft import RAFT
 from mdflow.ops.losses import output_weights
 from mdflow.system import ranks
+from mdflow.system.settings import _warn_once
 from mdflow.training._paper import without_effect
 from mdflow.training._plan import LONG_MINUTES, LONG_STEPS
-from mdflow.training._start import check_training_crop
 from mdflow.training._turn import FIXED, PER_TURN, SCHEDULE, Turn
 from mdflow.training.devices import pick_device
 from mdflow.training.pseudo_labels.uncertainty import foretelling
@@ -110,14 +110,9 @@ def check_turn(turn: Turn, recipe: Turn, network: FlowNetwork, run: DistillConfi
     Values that are the default, or as in the `recipe`'s turn, pass: a recipe has them for many networks.
     """
     config, about = turn.config(run), f"{turn.role}_turn"
-    if (turn.labels == "files") != bool(run.label_folder):
-        advice = "set it to files, or leave out --labels" if run.label_folder else "give --labels FOLDER, or a role"
-        raise InputError(f"{about}.labels is {turn.labels}, and label_folder is {run.label_folder}; {advice}.")
-    if not (turn.steps or run.minutes):
-        raise InputError(f"{about}.steps is none, and the run has no minutes; give a number of steps, or --minutes.")
     try:
         key = "augment.crop"
-        check_training_crop(network, config.augment.crop)
+        yield from check_crop_of(turn, network)
         if turn.values()[key := LEVELS]:
             output_weights(count_of_flows(turn, network, run), config.supervised)
         if turn.values()[key := "supervised.uncertainty"] and (run.offline or not turn.photometric):
@@ -126,13 +121,32 @@ def check_turn(turn: Turn, recipe: Turn, network: FlowNetwork, run: DistillConfi
         raise InputError(f"{str(error).rstrip('.')} ({about}.{key}).") from error
     blank = Turn.model_validate(recipe.model_dump(include=FIXED | SCHEDULE))  # with the defaults
     for key in sorted(turn.differences(recipe).keys() & turn.differences(blank).keys()):
-        if reason := why_refused(key.partition(".")[0], turn, network, config):
-            raise InputError(f"{about}.{key} cannot apply: {reason}; leave it out.")
-        if reason := why_without_effect(key, turn, network, config):
+        if (reason := why_refused(key.partition(".")[0], turn, network, config)) or (reason := why_without_effect(key, turn, network, config)):
             yield f"{about}.{key} has no effect: {reason}."
     for key, value in turn.options().items():
         if getattr(run, turn.role).options.get(key, value) != value:
             yield f"{turn.role}.options.{key} has no effect: {about}.size.{key} replaces it."
+
+
+def check_crop_of(turn: Turn, network: FlowNetwork) -> Iterator[str]:
+    """InputError unless a turn's crop fits its network at an input scale that the turn may have."""
+    crop = turn.values()["augment.crop"]
+    fitting = [shrink for shrink, stride in network._strides.items() if math.gcd(*crop) % stride == 0]
+    if turn.size != "auto" or not fitting:
+        check_crop(at_size(network, turn.options()), crop)
+    elif len(fitting) < len(network._strides):
+        yield f"The {turn.role}'s augment.crop fits only shrink={fitting[0]}, and is rounded at another input scale."
+
+
+def runnable(turn: Turn, run: DistillConfig) -> Turn:
+    """The turn with other labels or steps, and a warning, where the run cannot give it those that it names."""
+    changes: dict[str, Any] = {} if turn.steps or run.minutes else {"steps": run.steps}
+    if (turn.labels == "files") != bool(run.label_folder):
+        changes["labels"] = "files" if run.label_folder else turn.role
+    for key, value in changes.items():
+        reason = "the run has no minutes" if key == "steps" else f"label_folder is {run.label_folder or 'none'}"
+        _warn_once(f"{turn.role}_turn.{key} has no effect, and becomes {value}: {reason}.")
+    return turn.model_copy(update=changes)
 
 
 def why_refused(key: str, turn: Turn, network: FlowNetwork, config: DistillConfig) -> str:
@@ -184,6 +198,6 @@ def with_fitting_weights(turns: Sequence[Turn], networks: Mapping[str, FlowNetwo
 @torch.no_grad()
 def count_of_flows(turn: Turn, network: FlowNetwork, run: DistillConfig) -> int:
     """How many flows a network gives in a training step of a turn."""
-    images = torch.zeros(2, 3, *turn.config(run).augment.crop, device=pick_device(run.device))
-    with fewer_iterations(network := copy.deepcopy(network).train(), turn.most_iterations()):
+    images = torch.zeros(2, 3, *turn.sized(turn.size, network).config(run).augment.crop, device=pick_device(run.device))
+    with fewer_iterations(network := copy.deepcopy(at_size(network, turn.options())).train(), turn.most_iterations()):
         return len(network(images, images))

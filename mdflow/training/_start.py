@@ -1,6 +1,5 @@
 """What a training starts from, by its config: the network and the data."""
 
-import copy
 import logging
 from collections.abc import Sequence
 
@@ -56,18 +55,6 @@ def warn_of_slow_start(config: NetworkConfig, run: RunConfig) -> None:
             "Warning: from nothing, LightFlow stays at zero flow for hours of a CPU. Start it from the shipped "
             "weights: --init shipped, or for a student --student-init shipped."
         )
-
-
-def check_training_crop(network: FlowNetwork, crop: tuple[int, int]) -> None:
-    """InputError unless the network can learn from crops of this height and width, at every input scale.
-
-    A FastFlowNet that shrinks frames also takes crops that leave a level with odd sides, but the gradient of its
-    pooling is then reported wrong on CUDA (pytorch#188344).
-    """
-    if network._strides:
-        network = copy.copy(network)
-        network.stride = max(network._strides.values())
-    check_crop(network, crop)
 
 
 def is_trained(network: FlowNetwork) -> bool:

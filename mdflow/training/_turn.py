@@ -8,13 +8,13 @@ from pydantic import Field, NonNegativeInt
 
 from mdflow.config import Count, DistillConfig, Positive, Share, Weight
 from mdflow.errors import InputError, hint
-from mdflow.networks._sizes import size_of
+from mdflow.networks._sizes import at_size, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.settings import Settings, _validated, build, overlay, put
 from mdflow.training.runs.folder import flat
 
-RATE = "optimiser.learning_rate"
+RATE, CROP = "optimiser.learning_rate", "augment.crop"
 FIXED = {"stage", "role", "network", "start", "settings"}  # what `ROLE_turn` does not set
 SCHEDULE = {"steps", "share", "shift", "labels"}  # what differs between the rounds of a role
 PHOTOMETRIC = "loss.", "unsupervised", "labels"  # how the settings begin that only a photometric turn reads
@@ -77,6 +77,12 @@ class Turn(Settings):
     def options(self) -> dict[str, int]:
         """The options that the turn's `size` gives the network."""
         return self.size.model_dump(exclude_none=True) if isinstance(self.size, Size) else {}
+
+    def sized(self, size: Literal["auto"] | Size, network: FlowNetwork) -> "Turn":
+        """The turn with a size, and with its crop rounded down to the stride that the network has at that size."""
+        turn = self.model_copy(update={"size": size})
+        stride = at_size(network, turn.options()).stride if size_of(network) else 1
+        return turn.changed({CROP: [max(side // stride, 1) * stride for side in self.values()[CROP]]})
 
     def trains_head(self, learner: FlowNetwork) -> bool:
         """Whether the network has a refinement head that learns in this turn."""

@@ -166,7 +166,7 @@ class _Run:
             role: self.chosen_size(turn)
             for role, turn in {one.role: one for one in turns if one.size == "auto"}.items()
         }
-        turns = [turn.model_copy(update={"size": sizes[turn.role]}) if turn.size == "auto" else turn for turn in turns]
+        turns = [one.sized(sizes[one.role], self.networks[one.role]) if one.size == "auto" else one for one in turns]
         turns = [turn.changed({"size.head": False}) if self.loses_head(turn) else turn for turn in turns]
         others = beside_turns(self.config.model_dump(mode="json"), turns)
         store_plan(self.folder, recipe_of(self.config), turns, self.material.division, others)

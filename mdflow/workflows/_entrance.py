@@ -12,7 +12,7 @@ from mdflow.training._paper import without_effect
 from mdflow.training._plan import OTHER, is_per_turn
 from mdflow.training._start import start_of
 from mdflow.training._turn import RATE, Turn, nested
-from mdflow.training.runs._planned import beside_turns
+from mdflow.training.runs._planned import ANEW, beside_turns
 from mdflow.training.runs.folder import flat
 from mdflow.workflows import _run
 from mdflow.workflows._request import Request
@@ -38,6 +38,11 @@ def translated(request: Request) -> Asked:
     values, flags = flat(request.file_values()), request.typed_flags()
     if len(left := {key: one for key, one in values.items() if not is_beaten(key, flags)}) < len(values):
         request = replace(request, values=nested(left))
+    if request.goes_on(config := request.config(DistillConfig)):
+        record, values = flat(read_yaml(config.out / "config.yaml")), flat(request.file_values())
+        if ignored := [key for key in values if "_turn." in key and record.get(key) != values[key]]:
+            _run.warn(f"--resume keeps the stored turns, and ignores the file's {', '.join(ignored)}. {ANEW}")
+            request = replace(request, values=nested({key: values[key] for key in values if key not in ignored}))
     typed = request.typed()
     request = replace(request, values=overlay(implied, request.file_values()))
     return Asked(request, base_of(request), typed, stored)
@@ -86,20 +91,24 @@ def read_plan(file: Path, by_steps: bool) -> tuple[dict[str, Any], dict[str, Any
             raise InputError("it needs turns, each with a stage of its own that ends in its role")
         if len({(one.role, one.network, one.start) for one in turns}) > len({one.role for one in turns}):
             raise InputError("all turns of a role need the same network and start")
-        if stray := [key for one in turns for key in flat(one.settings) if not is_per_turn(key, offline)]:
-            raise InputError(f"a turn of its recipe has no setting '{stray[0]}'; move it to the plan's own `settings`")
+        stray = {
+            key: value for one in turns for key, value in flat(one.settings).items() if not is_per_turn(key, offline)
+        }
         values = plan.get("settings") or beside_turns(read_yaml(record) if record.exists() else {}, turns)
         others = plan.keys() - {"mdflow", "recipe", "split", "turns", "settings"}
-        values = nested(flat(values) | flat({key: plan[key] for key in others}))
+        values = nested(flat(values) | flat({key: plan[key] for key in others}) | stray)
     except (InputError, TypeError, AttributeError, KeyError) as error:
         raise InputError(f"'{file}' is not a plan of distill: {str(error).rstrip('.')}.") from error
+    if stray:
+        _run.warn(f"A turn cannot have its own {', '.join(stray)}, so the value counts for the whole run.")
     for one in (one for one in turns if one != one.trimmed()):
         _run.warn(f"{one.stage} is not photometric, so its loss, unsupervised and labels have no effect.")
     implied = {"offline": offline, "rounds": max(one.round for one in turns), "minutes": values.pop("minutes", None)}
     if implied["minutes"] and all(one.steps for one in turns):
         if "steps" in values:
-            raise InputError(f"'{file}' has both minutes and steps among its settings; leave out one of them.")
-        values["minutes"] = implied["minutes"]
+            _run.warn(f"'{file}' has both minutes and steps among its settings; the steps count.")
+        else:
+            values["minutes"] = implied["minutes"]
     if by_steps := by_steps or "steps" in values:
         implied["minutes"] = None
     for role in OTHER:

@@ -5,11 +5,11 @@ from typing import Any
 
 from mdflow.config import SHIPPED, UNTRAINED, DistillConfig
 from mdflow.system.settings import build, overlay
-from mdflow.training._checks import OFFLINE_ONLY, check_settings, check_turns, unread, with_fitting_weights
+from mdflow.training._checks import OFFLINE_ONLY, check_settings, check_turns, runnable, unread, with_fitting_weights
 from mdflow.training._plan import OTHER, in_rounds, recipe_turn, row_of, steps_of
 from mdflow.training._start import start_of
 from mdflow.training._turn import PER_TURN, RATE, SCHEDULE, Turn, nested
-from mdflow.training.runs._planned import check_unchanged, edited_settings, resumed_turns
+from mdflow.training.runs._planned import edited_settings, resumed_turns, unheeded
 from mdflow.training.runs._resuming import CACHE
 from mdflow.training.runs.folder import flat
 from mdflow.workflows import _entrance, _run
@@ -34,7 +34,9 @@ def planned(request: Request) -> tuple[DistillConfig, tuple[Turn, ...]]:
     recipe = {role: recipe_turn(starts, role, role in trained, defaults[role]) for role in steps_of(starts)}
     typed = flat(config.model_dump(mode="json")) if goes_on and not stored else _entrance.for_turns(asked, last)
     turns = in_rounds([turn.steered(typed) for turn in recipe.values()], starts)
-    turns = [turn.trimmed() for turn in (from_plan(asked, turns, config.offline) if stored else turns)]
+    turns = [
+        runnable(turn.trimmed(), config) for turn in (from_plan(asked, turns, config.offline) if stored else turns)
+    ]
     wanted, turns = turns, list(resumed_turns(config.out, turns)) if goes_on else turns
 
     # 3. Each turn is checked against its network.
@@ -44,7 +46,7 @@ def planned(request: Request) -> tuple[DistillConfig, tuple[Turn, ...]]:
     edits = {key: one for key, one in asked.typed.items() if stored and key not in CACHE} | request.typed_flags()
     warnings = [*unread(edits, turns, config), *check_turns(turns, recipe, networks, starts, goes_on)]
     if goes_on and stored:
-        check_unchanged(config, turns, with_fitting_weights(wanted, networks, starts))
+        warnings += unheeded(config, turns, with_fitting_weights(wanted, networks, starts))
     elif goes_on and (edited := edited_settings(config.out)):
         warnings.append(f"--resume does not read the settings in plan.yaml; give {', '.join(edited)} by --set.")
     for sentence in dict.fromkeys(warnings):

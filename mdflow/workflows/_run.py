@@ -31,7 +31,6 @@ from mdflow.training._clock import Clock, compile_kernels, seconds_of_step
 from mdflow.training._material import Material, affordable, set_up
 from mdflow.training._plan import is_new, owner_of_start
 from mdflow.training._start import (
-    check_training_crop,
     is_trained,
     open_sources,
     origin_of,
@@ -104,7 +103,7 @@ def network_of(role: str, config: RunConfig, request: Request) -> FlowNetwork:
 def only_network(config: RunConfig, request: Request) -> FlowNetwork:
     """The network of a run that trains just one; InputError if it cannot learn from the run's crops."""
     network = network_of("network", config, request)
-    (check_crop if request.goes_on(config) else check_training_crop)(network, config.augment.crop)
+    check_crop(network, config.augment.crop)
     return network
 
 

@@ -45,6 +45,11 @@ def test_both_forms_of_pooling_are_the_adaptive_one(size):
     torch.testing.assert_close([pooled(maps), pooled_rows(pooled_rows(maps).mT).mT], [wanted, wanted])
 
 
+def test_padded_pooling_learns_in_the_layout_whose_gradient_is_right_on_cuda():
+    maps = torch.rand(2, 4, 6, 9).contiguous(memory_format=torch.channels_last).requires_grad_()
+    assert pooled(maps).grad_fn._saved_self.is_contiguous()
+
+
 @pytest.mark.slow
 def test_a_file_for_any_size_has_the_flow_at_even_and_odd_levels(tmp_path):
     network = load("fastflownet", shrink=2)

@@ -17,8 +17,9 @@ from mdflow.errors import InputError
 from mdflow.networks import create
 from mdflow.networks._one_decoder import start_with_one_decoder
 from mdflow.networks.checkpoint import save_network
-from mdflow.system.settings import build, dump, put
+from mdflow.system.settings import _warn_once, dump, put
 from mdflow.training._plan import recipe_of
+from mdflow.training._turn import Size
 from mdflow.training.optimiser import make_optimiser
 from mdflow.training.runs._planned import beside_turns, store_plan
 from mdflow.training.runs.folder import flat, open_run
@@ -58,6 +59,7 @@ OTHERS = {
 @pytest.fixture(autouse=True)
 def quickly(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
+    _warn_once.cache_clear()
     monkeypatch.setattr("mdflow.training._start.load", cache(load))
 
 
@@ -119,9 +121,8 @@ def as_flag(key, value):
     return f"{key}={yaml.safe_dump(value, default_flow_style=True).splitlines()[0]}"
 
 
-# Of the usual plan, these cannot apply: they need files, minutes, other networks, or other weights.
-REFUSED = {"label_folder", "labels", "size", "one_decoder", "iterations", "level_weights", "uncertainty"}
-REFUSED |= {"frozen_update", "head_rate"}
+# Of the usual plan, these cannot apply: they need another role or other networks.
+REFUSED = {"label_folder", "level_weights", "uncertainty"}
 
 
 @pytest.mark.parametrize("way", ["flag", "file", pytest.param("flag beside a plan", marks=pytest.mark.slow)])
@@ -138,7 +139,7 @@ def test_every_key_of_a_plan_applies_or_is_named(way, capsys):
             assert path[-1] in str(error) and REFUSED & set(path), key
             continue
         warned = capsys.readouterr().err
-        assert value_at(path, *found) == value or (path[-1] == "share" and "share" in warned), key
+        assert value_at(path, *found) == value or (path[-1] in ("share", "labels") and path[-1] in warned), key
         tried += 1
     assert tried > 100
 
@@ -157,15 +158,7 @@ def test_every_key_of_a_plan_that_is_edited_before_resume_applies_or_is_named(ca
     ("settings", "words"),
     [
         ("teacher_turn.augment.crop=100x100", "multiples of 64 .teacher_turn.augment.crop"),
-        ("teacher.options.shrink=2 augment.crop=96x96", "multiples of 64"),
-        ("teacher_turn.labels=files", "teacher_turn.labels is files.*--labels"),
-        ("label_folder=flow teacher_turn.labels=student", "teacher_turn.labels is student"),
-        ("teacher.name=ladderflow teacher_turn.size.shrink=2", "teacher_turn.size.shrink cannot apply"),
-        ("teacher_turn.iterations=3", "teacher_turn.iterations cannot apply"),
-        ("student_turn.one_decoder=true", "student_turn.one_decoder cannot apply"),
-        ("teacher.name=ladderflow teacher_turn.frozen_update=true", "teacher_turn.frozen_update cannot apply"),
-        ("offline=false teacher_turn.plain=1", "teacher_turn.plain cannot apply"),
-        ("teacher_turn.steps=none", "teacher_turn.steps is none"),
+        ("teacher_turn.size.shrink=1 augment.crop=96x96", "multiples of 64"),
         ("teacher_turn.supervised.level_weights=[1,1]", "teacher_turn.supervised.level_weights"),
     ],
 )
@@ -190,6 +183,14 @@ def test_a_value_that_cannot_apply_is_refused_before_the_earlier_run_is_touched(
         "teacher_turn.one_decoder=true",
         "student_turn.plain=0 student_turn.photometric=true",
         "teacher_turn.size.shrink=2 teacher.options.shrink=1",
+        "teacher_turn.labels=files",
+        "label_folder=flow teacher_turn.labels=student",
+        "teacher.name=ladderflow teacher_turn.size.shrink=2",
+        "teacher_turn.iterations=3",
+        "student_turn.one_decoder=true",
+        "teacher.name=ladderflow teacher_turn.frozen_update=true",
+        "offline=false teacher_turn.plain=1",
+        "teacher_turn.steps=none",
     ],
 )
 def test_a_value_without_effect_is_named_in_a_warning(settings, capsys):
@@ -234,17 +235,30 @@ def test_a_plan_for_random_weights_warns_of_its_rate_for_trained_ones(capsys):
     assert "--set teacher_turn.optimiser.learning_rate=0.00015" in capsys.readouterr().err
 
 
-def test_a_setting_of_the_run_within_a_turn_is_refused():
-    with pytest.raises(InputError, match="no setting 'minutes'"):
-        planned(file=written(begun(USUAL), ("turns", 0, "settings", "minutes"), 5))
+def test_a_setting_of_the_run_within_a_turn_counts_for_the_run(capsys):
+    assert planned(file=written(begun(USUAL), ("turns", 0, "settings", "seed"), 5))[0].seed == 5
+    assert "its own seed" in capsys.readouterr().err
+
+
+def test_of_minutes_and_steps_in_a_plan_the_steps_count(capsys):
+    config, turns = planned(file=written(begun(USUAL), ("settings",), {"minutes": 5, "steps": 7}))
+    assert (config.minutes, turns[0].steps) == (None, 7) and "the steps count" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("size", ["teacher.options.shrink=2", "teacher_turn.size.shrink=2", ""])
+def test_a_crop_needs_to_fit_only_the_input_scale_that_is_taken(size):
+    turn = planned(file=written(begun(f"{size} augment.crop=64x96")))[1][-1]
+    crops = [turn.sized(Size(shrink=shrink), create("fastflownet")).values()["augment.crop"] for shrink in (1, 2)]
+    assert crops == [[64, 64], [64, 96]]
 
 
 def test_resume_names_an_edited_value_that_it_does_not_follow(tmp_path, capsys):
     plan = begun(f"{USUAL} teacher_turn.plain=1")
-    with pytest.raises(InputError, match=r"optimiser\.learning_rate 0\.00015 -> 1e-05"):
-        planned(file=written(plan, ("turns", 1, "settings", "optimiser", "learning_rate"), 1e-5), resume=True)
-    assert main(["distill", "--config", str(written({"teacher_turn": {"plain": 0.5}})), "--resume", "--dry-run"]) != 0
-    assert "teacher_turn.plain 1 -> 0.5" in capsys.readouterr().err
+    edited = written(plan, ("turns", 1, "settings", "optimiser", "learning_rate"), 1e-5)
+    assert planned(file=edited, resume=True)[1] == planned(resume=True)[1]
+    assert "ignores optimiser.learning_rate 0.00015 -> 1e-05" in capsys.readouterr().err
+    assert main(["distill", "--config", str(written({"teacher_turn": {"plain": 0.5}})), "--resume", "--dry-run"]) == 0
+    assert "ignores the file's teacher_turn.plain" in capsys.readouterr().err
     (tmp_path / written(plan, ("settings", "seed"), 5)).rename("runs/run/plan.yaml")
     planned(resume=True)
     assert "give seed by --set" in capsys.readouterr().err
@@ -318,11 +332,28 @@ def test_a_typed_batch_size_of_one_role_is_not_raised_to_fill_the_cores(monkeypa
         assert _run.processes_of(config, Request({}), turns) == processes
 
 
-@pytest.mark.parametrize("text", ["steps: 3\nsteps: 4\n", "data: {workers: 1, workers: 2}\n", "keep: 3\nKeep: 4\n"])
-def test_a_key_that_stands_twice_in_a_file_is_refused(text, tmp_path):
+@pytest.mark.parametrize(
+    ("text", "key"),
+    [("steps: 3\nsteps: 4", "steps"), ("data: {workers: 1, workers: 4}", "data.workers"), ("keep: 3\nKeep: 4", "keep")],
+)
+def test_of_two_equal_keys_in_a_file_the_last_counts(text, key, tmp_path, capsys):
     (file := tmp_path / "mine.yaml").write_text(text)
-    with pytest.raises(InputError, match=r"'(steps|workers|keep)' (stands a second time|is given twice)"):
-        build(DistillConfig, file)
+    assert flat(planned(file=file)[0].model_dump())[key] == 4
+    assert capsys.readouterr().err.count("the last value counts") == 1
+
+
+@pytest.mark.parametrize(
+    ("setting", "options"),
+    [
+        ("teacher.options={}", {}),
+        ("teacher={options: {}}", {}),
+        ("teacher.options={shrink: 4}", {"shrink": 4}),
+        ("teacher.options={head: false}", {"shrink": 2, "head": False}),
+    ],
+)
+def test_an_empty_group_clears_that_of_the_file_and_another_names_what_it_keeps(setting, options, capsys):
+    assert planned([setting], file=written({"teacher": {"options": {"shrink": 2}}}))[0].teacher.options == options
+    assert ("keeps the earlier teacher.options.shrink" in capsys.readouterr().err) == (len(options) > 1)
 
 
 def test_the_config_of_a_run_from_an_edited_plan_gives_its_turns_again(tmp_path):

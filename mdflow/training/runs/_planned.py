@@ -1,6 +1,6 @@
 """A run's plan.yaml, which --resume follows and --config repeats."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -19,6 +19,7 @@ from mdflow.training.runs._resuming import DIVISION, PLAN, STEPS
 from mdflow.training.runs.folder import RunFolder, flat
 
 AnyTurn = TypeVar("AnyTurn", bound=Settings)
+ANEW = "To change them, start another -o from its weights with --init."
 NOTE = """# `mdflow distill --config` takes this file, or an edited copy. `split` only tells what the settings gave.
 # A turn's learning_rate is the one that applies; its rate_share scales only a typed optimiser.learning_rate.
 """
@@ -71,18 +72,15 @@ def resumed_turns(run: Path, fresh: Sequence[Turn]) -> tuple[Turn, ...]:
     return tuple(turns)
 
 
-def check_unchanged(run: DistillConfig, stored: Sequence[Turn], wanted: Sequence[Turn]) -> None:
-    """InputError if the plan that is given to a resumed run differs from the stored one in more than its length."""
+def unheeded(run: DistillConfig, stored: Sequence[Turn], wanted: Sequence[Turn]) -> Iterator[str]:
+    """A warning if the plan that is given to a resumed run differs from the stored one in more than its length."""
     by_stage = {one.stage: one for one in stored}
     for turn, old in ((one, by_stage[one.stage]) for one in wanted if one.stage in by_stage):
         free = ["steps", *["share"] * bool(turn.steps), *["size"] * (turn.size == "auto")]
         before = flat(old.config(run).model_dump(mode="json") | old.model_dump(exclude={"settings"}))
         new = {key: value for key, value in turn.differences(old, free).items() if before.get(key, ...) != value}
         if changed := [f"{key} {before.get(key, old.size)} -> {value}" for key, value in new.items()]:
-            raise InputError(
-                f"'{run.out}' was started with other values in {turn.stage}: {', '.join(changed[:3])}; undo these to "
-                "resume, or start another -o from its weights with --init."
-            )
+            yield f"--resume keeps the stored values of {turn.stage}, and ignores {', '.join(changed)}. {ANEW}"
 
 
 def edited_settings(run: Path) -> list[str]:
