@@ -100,10 +100,24 @@ def main(arguments: Sequence[str] | None = None) -> int:
             file=sys.stderr,
         )
         return STATUS
+    except RuntimeError as error:
+        if type(error).__name__ != "OutOfMemoryError" or parsed.debug:  # by name, since torch may not be loaded
+            raise
+        print(f"mdflow {verb}: The GPU is out of memory. {_to_save_memory(error, parsed)}", file=sys.stderr)
+        return 2
     except KeyboardInterrupt:
         print(f"\nmdflow {verb}: interrupted.", file=sys.stderr)
         return INTERRUPTED
     return 0
+
+
+def _to_save_memory(error: RuntimeError, parsed: argparse.Namespace) -> str:
+    """The advice that a training has noted on the error, or else the flags that this command has for it."""
+    flags = {"batch_size": "a smaller --batch-size", "fit": "--fit half", "device": "--device cpu"}
+    flags |= {} if "fit" in parsed else {"size": "a smaller --size"}
+    ways = ["Close other programs that use it", *(f"give {flag}" for name, flag in flags.items() if name in parsed)]
+    advice = ", or ".join(ways) + "." + " With --resume the run goes on where it stopped." * ("resume" in parsed)
+    return str(getattr(error, "__notes__", [advice])[0])
 
 
 def _print_anything() -> None:

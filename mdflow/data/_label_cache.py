@@ -16,13 +16,15 @@ from mdflow.system.storage import write_whole, writing
 
 PARTS = "flow12", "flow21", "image1", "image2", "valid1", "valid2"  # floats first, which keeps them aligned
 PIXEL_BYTES = 24  # of all parts
+HEAD_BYTES = 19  # for each pixel, of the head's file: 18 for frames, flow and weight, and at most 1 for its start
 MOST_BYTES = 16 << 30  # of a cache by default
 
 
 def room_at(path: Path) -> int:
     """The bytes that labels may take in a folder: half of what is free there without them."""
     there = next(one for one in (path.absolute(), *path.absolute().parents) if one.exists())
-    return (shutil.disk_usage(there).free + sum(file.stat().st_size for file in path.glob("*/*.pair"))) // 2
+    labels = *path.glob("*/*.pair"), *path.glob("*/*.head")
+    return (shutil.disk_usage(there).free + sum(file.stat().st_size for file in labels)) // 2
 
 
 @dataclass(frozen=True)

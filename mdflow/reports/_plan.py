@@ -3,7 +3,9 @@
 from collections.abc import Sequence
 
 from mdflow.config import DistillConfig
-from mdflow.networks._sizes import Size, as_flags
+from mdflow.evaluation._by_reference import ByReference
+from mdflow.networks._sizes import Size, as_flags, size_of
+from mdflow.reports._last_table import Learned
 from mdflow.training._turn import Turn
 from mdflow.training.unsupervised import _PHOTOMETRIC
 
@@ -34,6 +36,21 @@ def size_line(role: str, size: Size) -> str:
     head = ", and the refinement head sharpens its flow" * bool(size.get("head"))
     words = f"The {role} sees the frames at {scale}{head}.\n" if scale else ""
     return f"{words}The {role}'s file will store {as_flags(size)}."
+
+
+def lost_head(role: str, learned: Learned, validation: ByReference | None) -> list[str]:
+    """A closing remark if the starting weights had a refinement head, and the result has none."""
+    if not size_of(learned.start).get("head") or size_of(learned.result)["head"]:
+        return []
+    effect = "so its flow may be worse"
+    if validation:
+        before, after = (validation.error(one, learned.fit) for one in (learned.start, learned.result))
+        verdict = "and its flow is worse" if after > before else "but its flow is as good"
+        effect = f"{verdict}: the EPE to reference went from {before:.3f} to {after:.3f} px"
+    return [
+        f"The {role} no longer has the refinement head of its starting weights, {effect}. "
+        f"--set {role}.options.head=true keeps the head, and distill's default recipe also trains it."
+    ]
 
 
 def method_lines(turn: Turn, config: DistillConfig) -> list[str]:

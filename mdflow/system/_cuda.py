@@ -1,5 +1,6 @@
 """Why an NVIDIA GPU that is there cannot be used by the installed PyTorch, and what to install."""
 
+import os
 import re
 import shutil
 
@@ -9,11 +10,19 @@ import torch
 def cuda_problem(device: torch.device) -> str | None:
     """The sentence; None if the GPU works, or nothing says that there is one."""
     if not torch.cuda.is_available():
-        if torch.backends.cuda.is_built() or not shutil.which("nvidia-smi"):
-            return None  # of a driver that is too old PyTorch warns itself
+        if not shutil.which("nvidia-smi") or os.environ.get("CUDA_VISIBLE_DEVICES") in ("", "-1"):
+            return None
+        if (torch.version.cuda or "").startswith(("11.", "12.")) and torch.backends.cuda.is_built():
+            return None  # no other build would help, and PyTorch warns itself
+        if torch.backends.cuda.is_built():
+            return (
+                f"PyTorch {torch.__version__} finds no GPU that it can use, and needs NVIDIA's driver 580 or later. If "
+                f"nvidia-smi shows an older one, update it or run `{install_line('cu126')}`."
+            )
         return (
             f"This machine has NVIDIA's driver, but PyTorch {torch.__version__} was built without CUDA, as pip's is on "
-            f"Windows; for the GPU run `{install_line('cu130')}` (cu126 for a V100, a GTX 10xx or older)."
+            f"Windows; for the GPU run `{install_line('cu130')}` (cu126 for a driver before 580, and for a V100, a "
+            "GTX 10xx or older)."
         )
     built = [int(number) for number in re.findall(r"(?:sm|compute)_(\d+)", " ".join(torch.cuda.get_arch_list()))]
     if not built or (own := torch.cuda.get_device_capability(device)) >= divmod(min(built), 10):

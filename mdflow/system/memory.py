@@ -5,6 +5,7 @@ import gc
 import os
 import shutil
 import sys
+from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
@@ -66,8 +67,15 @@ def _shareable_bytes() -> int:
     with suppress(OSError):
         limits.append(shutil.disk_usage("/dev/shm").free)
     with suppress(OSError):
-        group = Path(Path("/proc/self/cgroup").read_text(encoding="utf-8").rpartition("::/")[2].strip())
-        for folder in (group, *group.parents):
-            with suppress(OSError, ValueError):  # "max": no limit
-                limits.append(int(Path("/sys/fs/cgroup", folder, "memory.max").read_bytes()) // 2)
+        limits += [limit // 2 for limit in _cgroup_limits(Path("/"))]
     return min(limits)
+
+
+def _cgroup_limits(root: Path) -> Iterator[int]:
+    """The memory limits in bytes of this process's control group and of those above it, by cgroup v1 or v2."""
+    for line in (root / "proc/self/cgroup").read_text(encoding="utf-8").splitlines():
+        controllers, _, group = line.partition(":")[2].partition(":/")
+        name = "memory.limit_in_bytes" if controllers else "memory.max"  # v2 names no controllers
+        for folder in (group, *Path(group).parents):
+            with suppress(OSError, ValueError):  # another controller than memory, or "max" for no limit
+                yield int((root / "sys/fs/cgroup" / controllers / folder / name).read_bytes())

@@ -121,7 +121,9 @@ def check_turn(turn: Turn, recipe: Turn, network: FlowNetwork, run: DistillConfi
         raise InputError(f"{str(error).rstrip('.')} ({about}.{key}).") from error
     blank = Turn.model_validate(recipe.model_dump(include=FIXED | SCHEDULE))  # with the defaults
     for key in sorted(turn.differences(recipe).keys() & turn.differences(blank).keys()):
-        if (reason := why_refused(key.partition(".")[0], turn, network, config)) or (reason := why_without_effect(key, turn, network, config)):
+        if (reason := why_refused(key.partition(".")[0], turn, network, config)) or (
+            reason := why_without_effect(key, turn, network, config)
+        ):
             yield f"{about}.{key} has no effect: {reason}."
     for key, value in turn.options().items():
         if getattr(run, turn.role).options.get(key, value) != value:

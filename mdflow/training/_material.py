@@ -9,7 +9,7 @@ from pathlib import Path
 
 from mdflow.config import DataConfig, DistillConfig, RunConfig
 from mdflow.data._division import AS_IT_IS, LARGEST, Division, ForTraining, divide, read_division
-from mdflow.data._label_cache import PIXEL_BYTES, room_at
+from mdflow.data._label_cache import HEAD_BYTES, PIXEL_BYTES, room_at
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.evaluation._by_reference import ByReference
@@ -20,6 +20,7 @@ from mdflow.system import ranks
 from mdflow.training._turn import Turn
 from mdflow.training.devices import pick_device
 from mdflow.training.pseudo_labels._offline import Labeller
+from mdflow.training.pseudo_labels._renewal import AHEAD
 from mdflow.training.runs._resuming import DIVISION
 
 VALIDATED = 400_000  # pixels of held-out pairs for each minute of a core, which take about a sixth of it
@@ -45,18 +46,34 @@ class Material:
         """On the held-out pairs, with these networks' pseudo-labels as they are now."""
         return ByReference(self.division.pairs, labellers, getattr(self.config, "refiner", True))
 
-    def pairs_that_fit(self, wanted: int, cache: Path) -> int:
-        """How many of the wanted labelled pairs have room in a folder; InputError if hardly any."""
-        each = PIXEL_BYTES * max(math.prod(pair.image1.shape[:2]) for pair in self.division.pairs)
-        fitting = ranks.from_first(room_at(cache)) // each
-        if fitting < min(wanted, least := FEWEST * ranks.count()):
+    def within_disk(self, turn: Turn, config: DistillConfig, learner: FlowNetwork, cache: Path) -> DistillConfig:
+        """A turn's config with as many pairs and workers as a folder has room for; InputError if for hardly any."""
+        sides = max((pair.image1.shape[:2] for pair in self.division.pairs), key=math.prod)
+        padded = math.prod(side + -side % learner.stride for side in sides)
+        each = PIXEL_BYTES * math.prod(sides) + HEAD_BYTES * padded * turn.trains_head(learner)
+        room, least = ranks.from_first(room_at(cache)), min(config.pairs, FEWEST * ranks.count())
+        if room < least * PIXEL_BYTES * math.prod(sides):  # the head's files may then take the disk's other half
             raise InputError(
                 f"The disk of '{cache}' has no room for pseudo-labels, which take {each / 1e6:.1f} MB a pair; free "
                 f"{math.ceil(2 * least * each / 1e6)} MB or more, and give --resume."
             )
-        if fitting < wanted and ranks.number() == 0:
-            logging.getLogger(__name__).warning("The disk has room for %d of the %d labelled pairs.", fitting, wanted)
-        return min(wanted, fitting)
+        fitting, workers = max(room // each, least), config.data.workers
+        while workers and fitting - held_by(workers, turn) < min(config.pairs, fitting / 2):
+            workers -= 1
+        pairs = min(config.pairs, fitting - held_by(workers, turn))
+        if (pairs, workers) != (config.pairs, config.data.workers) and ranks.number() == 0:
+            logging.getLogger(__name__).warning(
+                "The disk has room for %d of the %d labelled pairs, with %d loader worker(s).",
+                pairs,
+                config.pairs,
+                workers,
+            )
+        return config.model_copy(update={"pairs": pairs, "data": config.data.model_copy(update={"workers": workers})})
+
+
+def held_by(workers: int, turn: Turn) -> int:
+    """The most pairs on disk beyond the setting `pairs`: those labelled ahead, and old ones that workers still read."""
+    return ranks.count() * (workers + turn.entered(AHEAD * workers) + 1) if workers else 0
 
 
 def set_up(

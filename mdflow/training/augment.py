@@ -61,9 +61,9 @@ class Geometry:
 
 def transform(matrix: Tensor, points: Tensor) -> Tensor:
     """Points (B,2,h,w) through affine matrices (B,3,3)."""
-    with torch.autocast(points.device.type, enabled=False):  # 8 bits are too few for a coordinate
-        moved = torch.einsum("bij,bjhw->bihw", matrix[:, :2, :2], points)
-    return moved + matrix[:, :2, 2, None, None]
+    # No matrix product: under autocast or TF32 it keeps 8 or 11 bits, which are too few for a coordinate.
+    along_x, along_y, offset = matrix[:, :2, :, None, None].unbind(2)
+    return torch.addcmul(along_x * points[:, :1], along_y, points[:, 1:]) + offset
 
 
 @torch.autocast("cpu", enabled=False)

@@ -12,7 +12,7 @@ from mdflow.config import RunConfig
 from mdflow.data.batches import Batch
 from mdflow.errors import InputError
 from mdflow.inference._host import float32_by_default, processor_by_default
-from mdflow.system import processor
+from mdflow.system import processor, ranks
 from mdflow.system._cuda import cuda_problem
 
 
@@ -65,6 +65,23 @@ def same_bits(wanted: bool) -> Iterator[None]:
         yield
     finally:
         torch.use_deterministic_algorithms(before[0], warn_only=before[1])
+
+
+@contextmanager
+def _advice_on_memory(config: RunConfig) -> Iterator[None]:
+    """Within, PyTorch's OutOfMemoryError gets a note with the batch size and the crop to try."""
+    try:
+        yield
+    except torch.OutOfMemoryError as error:
+        batch, crop = config.batch_size // (2 * ranks.count()) * ranks.count(), config.augment.crop
+        height, width = (min(max(side * 3 // 4 // 64, 1) * 64, side) for side in crop)  # 64 suits every network
+        flags = [f"--batch-size {batch}"] * bool(batch) + [f"--size {height}x{width}"] * ((height, width) != crop)
+        remedy = " or ".join(flags) or "--device cpu"
+        error.add_note(
+            f"A step has {config.batch_size} crop(s) of {crop[0]}x{crop[1]}; try {remedy}. "
+            "With --resume the run goes on from its last checkpoint."
+        )
+        raise
 
 
 @contextmanager

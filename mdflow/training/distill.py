@@ -263,7 +263,7 @@ class _Run:
     def window(self, turn: Turn, flow_of: RefinedFlow, before: FlowNetwork, label: Callable[[int], Sample]) -> Window:
         """The pairs of a turn, which go on behind those of the turns before."""
         config, labeller, cache = turn.config(self.config), self.material.labeller, self.cache(turn)
-        config = config.model_copy(update={"pairs": self.material.pairs_that_fit(config.pairs, cache.folder.parent)})
+        config = self.material.within_disk(turn, config, before, cache.folder.parent)
 
         is_whole = labeller.is_whole(flow_of)
         return Window(config, cache, lambda number: labeller.place_of(self.labelled + number), label, is_whole)

@@ -23,7 +23,7 @@ from mdflow.system.stopping import Stopped, stop_signal
 from mdflow.training._bar import progress_bar
 from mdflow.training._clock import UNKNOWN, Pace
 from mdflow.training.async_steps import TwinStep, learn_overlapped, overlapping
-from mdflow.training.devices import _training_modes, pick_device, precision, same_bits, to_device
+from mdflow.training.devices import _advice_on_memory, _training_modes, pick_device, precision, same_bits, to_device
 from mdflow.training.optimiser import (
     _set_rate_at,
     descend,  # noqa: F401 (imported from here too)
@@ -87,6 +87,7 @@ def train(
     bar = progress_bar(stage, start, None if replan else steps, shown=folder.writes)
     with (
         stop_signal() as asked_to_stop,
+        _advice_on_memory(config),
         same_bits(config.deterministic),
         bar,
         logging_redirect_tqdm(),

@@ -8,7 +8,7 @@ from mdflow.networks._one_decoder import start_with_one_decoder
 from mdflow.networks._sizes import set_size
 from mdflow.networks.checkpoint import load_weights, read_network
 from mdflow.reports._last_table import Learned, table_of, true_errors
-from mdflow.reports._plan import plan_lines, size_line
+from mdflow.reports._plan import lost_head, plan_lines, size_line
 from mdflow.system import ranks
 from mdflow.training import distill
 from mdflow.training._checks import require_inputs
@@ -16,7 +16,7 @@ from mdflow.training._material import size_for
 from mdflow.training._plan import is_outmatched, recipe_of
 from mdflow.training._start import open_training_data, origin_of
 from mdflow.training._turn import Turn
-from mdflow.training.devices import _training_modes
+from mdflow.training.devices import _advice_on_memory, _training_modes
 from mdflow.training.runs._resuming import ended_without_plan
 from mdflow.training.runs.folder import check_run, open_run
 from mdflow.workflows import _run
@@ -77,7 +77,7 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
     material.labeller.place_of(0)  # flow files are refused before an earlier run is replaced
     require_inputs(turns, networks, dataset)
     steps = {role: sum(turn.steps or 0 for turn in turns if turn.role == role) for role in networks}
-    with open_run(asked, request.resume, request.overwrite) as folder:
+    with open_run(asked, request.resume, request.overwrite) as folder, _advice_on_memory(config):
         lead = _run.announce(folder, config, [(getattr(config, role), steps[role]) for role in networks])
         _run.say(summary(config, turns, request))
         networks = dict(zip(networks, folder.keep_start(**networks), strict=True))
@@ -101,6 +101,7 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         finally:
             _run.list_left_out(folder, dataset)
         _run.write_results(folder, networks, request)
+        done.remarks += [line for role in learned for line in lost_head(role, learned[role], validation)]
         remarks = [*done.lines, *done.remarks]
         held_out, examples = validation or material.division.pairs, list(done.examples.items())
         _run.conclude(folder, config, lead, remarks, learned, held_out, request.judges, examples)

@@ -9,7 +9,7 @@ from mdflow.training._checks import OFFLINE_ONLY, check_settings, check_turns, r
 from mdflow.training._plan import OTHER, in_rounds, recipe_turn, row_of, steps_of
 from mdflow.training._start import start_of
 from mdflow.training._turn import PER_TURN, RATE, SCHEDULE, Turn, nested
-from mdflow.training.runs._planned import edited_settings, resumed_turns, unheeded
+from mdflow.training.runs._planned import edited_settings, lowered, resumed_turns, unheeded
 from mdflow.training.runs._resuming import CACHE
 from mdflow.training.runs.folder import flat
 from mdflow.workflows import _entrance, _run
@@ -37,7 +37,7 @@ def planned(request: Request) -> tuple[DistillConfig, tuple[Turn, ...]]:
     turns = [
         runnable(turn.trimmed(), config) for turn in (from_plan(asked, turns, config.offline) if stored else turns)
     ]
-    wanted, turns = turns, list(resumed_turns(config.out, turns)) if goes_on else turns
+    wanted, turns = turns, lowered(resumed_turns(config.out, turns), config) if goes_on else turns
 
     # 3. Each turn is checked against its network.
     networks = networks_of(starts, request, download=False)

@@ -13,13 +13,14 @@ from mdflow.evaluation._validation import affordable_pixels
 from mdflow.networks._one_decoder import has_one_decoder, start_with_one_decoder
 from mdflow.networks._sizes import set_size, size_of
 from mdflow.reports._last_table import Learned
+from mdflow.reports._plan import lost_head
 from mdflow.system import ranks
 from mdflow.system.settings import overlay
 from mdflow.training import pretrain
 from mdflow.training._checks import long_with_one_decoder
 from mdflow.training._material import size_for
 from mdflow.training._start import open_training_data, start_of
-from mdflow.training.devices import _training_modes
+from mdflow.training.devices import _advice_on_memory, _training_modes
 from mdflow.training.runs._resuming import DIVISION
 from mdflow.training.runs.folder import open_run
 from mdflow.workflows import _run
@@ -63,7 +64,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
     # A run that began without a split goes on with the same batches.
     is_older = request.goes_on(config) and ranks.from_first(not (config.out / DIVISION).exists())
     material = _run.material_of(config, dataset, request, size_for(config, [network]))
-    with open_run(config, request.resume, request.overwrite) as folder:
+    with open_run(config, request.resume, request.overwrite) as folder, _advice_on_memory(config):
         lead = _run.announce(folder, config, [(config.network, config.steps)])
         _run.say(described(recipe, request, config))
         (network,) = folder.keep_start(network=network)
@@ -91,7 +92,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         if validation and chooses_size and material.size == AS_IT_IS:
             set_size(network, validation.best_size(network, config.network.options))
         _run.write_results(folder, {"network": network}, request)
-        remarks = []
+        remarks = lost_head("network", learned, validation)
         if validation and not validation.ratio(network, learned.resized) < 1:
             remarks.append(f"{NO_GAIN} {advice_for(validation.references)}")
         held_out = validation or material.division.pairs

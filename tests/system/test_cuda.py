@@ -8,6 +8,7 @@ from mdflow.training.devices import pick_device
 
 
 def pretend(monkeypatch, capability, driver="nvidia-smi"):
+    monkeypatch.delenv("CUDA_VISIBLE_DEVICES", raising=False)
     monkeypatch.setattr("shutil.which", lambda _: driver)
     monkeypatch.setattr(torch.backends.cuda, "is_built", lambda: bool(capability))
     monkeypatch.setattr(torch.cuda, "is_available", lambda: bool(capability))
@@ -28,3 +29,15 @@ def test_the_run_says_once_what_to_install(monkeypatch, caplog, capability, buil
 def test_nothing_is_said_without_a_gpu_or_of_one_that_works(monkeypatch, caplog, capability, device):
     pretend(monkeypatch, capability, driver=None)
     assert pick_device("auto").type == device and not caplog.text
+
+
+@pytest.mark.parametrize(
+    ("cuda", "visible", "is_told"), [("13.0", "", False), ("12.6", "0", False), ("13.0", "0", True)]
+)
+def test_an_older_driver_is_told_the_build_for_it(monkeypatch, caplog, cuda, visible, is_told):
+    pretend(monkeypatch, None)
+    monkeypatch.setattr(torch.backends.cuda, "is_built", lambda: True)
+    monkeypatch.setattr(torch.version, "cuda", cuda)
+    monkeypatch.setenv("CUDA_VISIBLE_DEVICES", visible)
+    assert pick_device("auto").type == "cpu"
+    assert ("driver 580" in caplog.text and "whl/cu126" in caplog.text) == is_told

@@ -101,3 +101,19 @@ def test_a_c_library_without_the_setting_is_left_as_it_is(monkeypatch):
     monkeypatch.setattr("sys.platform", "linux")
     monkeypatch.setattr("ctypes.CDLL", lambda name: object())
     assert keep_pages() is False
+
+
+@pytest.mark.parametrize(
+    ("groups", "file"),
+    [
+        ("0::/job/step", "job/memory.max"),
+        ("5:cpu,cpuacct:/other\n4:memory:/job/step\n0::/", "memory/job/memory.limit_in_bytes"),
+        ("4:memory:/docker/abc", "memory/memory.limit_in_bytes"),  # a container sees its own group as the top
+    ],
+)
+def test_the_limit_of_either_version_of_cgroups_is_read(groups, file, tmp_path):
+    files = {"proc/self/cgroup": groups, f"sys/fs/cgroup/{file}": "4096\n", "sys/fs/cgroup/memory.max": "max\n"}
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text)
+    assert list(memory._cgroup_limits(tmp_path)) == [4096]

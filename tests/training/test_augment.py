@@ -2,10 +2,11 @@ import pytest
 import torch
 import torch.nn.functional as F
 from pictures import constant_flow, texture
+from torch.utils.flop_counter import FlopCounterMode
 
 from mdflow.config import AugmentConfig
 from mdflow.ops.geometry import warp
-from mdflow.training.augment import draw_geometry, draw_window, erase
+from mdflow.training.augment import draw_geometry, draw_window, erase, transform
 
 FRAME, CROP, CPU = (72, 96), (48, 64), torch.device("cpu")
 PLAIN = {
@@ -270,3 +271,11 @@ def test_a_crop_that_is_neither_scaled_nor_turned_has_the_frame_s_own_pixels():
         mirrored = torch.stack([crop, crop.flip(1), crop.flip(2), crop.flip(1, 2)])
         nearest = min(float((parts - one).abs().amax((2, 3, 4)).min()) for one in mirrored)
         assert nearest < 1e-3
+
+
+def test_coordinates_pass_through_no_matrix_product_which_tf32_would_round():
+    matrix, points = torch.randn(2, 3, 3), 1000 * torch.rand(2, 2, 4, 5)
+    with FlopCounterMode(display=False) as products:
+        moved = transform(matrix, points)
+    exact = torch.einsum("bij,bjhw->bihw", matrix[:, :2].double(), F.pad(points, (0, 0, 0, 0, 0, 1), value=1).double())
+    assert products.get_total_flops() == 0 and (moved - exact).abs().max() < 1e-3

@@ -90,9 +90,11 @@ def test_a_plan_from_before_the_head_repeats_without_it():
     assert weights("again") == weights("run")
 
 
-def test_pretrain_and_the_papers_recipe_give_a_network_without_it():
+def test_pretrain_and_the_papers_recipe_give_a_network_without_it_and_say_so(capsys):
     save_network(start := Path("start.safetensors"), load("fastflownet", fine_iterations=0, head=True))
     small = ["augment.crop=64x64", "data.frame=64x64", "batch_size=1", "score_pairs=1", "data.workers=0"]
     mdflow.pretrain("clip", "first", steps=1, init=start, settings=small)
+    assert "no longer has the refinement head of its starting weights, and its flow is worse" in capsys.readouterr().out
     distilled("second", *small, steps=1, init=start, recipe="paper")
+    assert "The teacher no longer has the refinement head" in capsys.readouterr().out
     assert not any(load("fastflownet", one).head for one in ("first/network.safetensors", "second/teacher.safetensors"))

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, TypeVar
 
+import numpy as np
 import yaml
 
 from mdflow import __version__
@@ -15,7 +16,7 @@ from mdflow.system.settings import Settings, read_yaml
 from mdflow.system.storage import write_whole
 from mdflow.training._plan import OTHER
 from mdflow.training._turn import PER_TURN, SCHEDULE, Size, Turn, nested
-from mdflow.training.runs._resuming import DIVISION, PLAN, STEPS
+from mdflow.training.runs._resuming import DIVISION, MEMORY, PLAN, STEPS
 from mdflow.training.runs.folder import RunFolder, flat
 
 AnyTurn = TypeVar("AnyTurn", bound=Settings)
@@ -70,6 +71,14 @@ def resumed_turns(run: Path, fresh: Sequence[Turn]) -> tuple[Turn, ...]:
         model = by_role.get(one.role, one.model_copy(update=older))
         turns.append(model.model_copy(update=one.model_dump(include={"stage", *SCHEDULE})))
     return tuple(turns)
+
+
+def lowered(turns: Sequence[Turn], run: DistillConfig) -> list[Turn]:
+    """The turns of a resumed run, with at most the batch size and the crop that it has been given anew."""
+    now, file = flat(run.model_dump(mode="json")), run.out / "config.yaml"
+    before = ranks.from_first(flat(read_yaml(file)) if ranks.number() == 0 and file.exists() else now)
+    keys = [key for key in MEMORY if now[key] != before.get(key)]
+    return [one.changed({key: np.minimum(one.values()[key], now[key]).tolist() for key in keys}) for one in turns]
 
 
 def unheeded(run: DistillConfig, stored: Sequence[Turn], wanted: Sequence[Turn]) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""What may differ when a run is resumed: its machine and label cache, where its files lie, and its length, upwards."""
+"""What may differ when a run is resumed: its machine, label cache and paths, a greater length, smaller batches."""
 
 import hashlib
 import json
@@ -6,6 +6,8 @@ from collections.abc import Iterable, Iterator
 from itertools import islice
 from pathlib import Path
 from typing import Any
+
+import numpy as np
 
 from mdflow.config import RunConfig
 from mdflow.data import DATASETS
@@ -19,6 +21,7 @@ CLOCK, FINGERPRINTS = "checkpoints/clock.json", ".fingerprints.json"
 PLAN, DIVISION, LABELS = "plan.yaml", "checkpoints/start_held_out.npz", "label_cache"
 MACHINE = ("out", "device", "data.workers", "checkpoint_every")
 CACHE = "pairs", "renew"  # of a distillation
+MEMORY = "batch_size", "augment.crop"  # may be lowered, for a GPU whose memory has run out
 STEPS = ("steps", "student_steps", "teacher_steps")
 PATHS = ("sources", "held_out", "textures", "init", "label_folder")  # how the keys of such settings end
 WORDS = "", "auto", "shipped", "published", "teacher", "untrained"  # where else a path stands
@@ -30,6 +33,8 @@ def may_change(key: str, before: dict[str, Any], now: dict[str, Any], run: Path)
     old, new = before.get(key), now.get(key)
     if key in ("minutes", "rounds") or (key in STEPS and not before.get("minutes")):
         return bool(old and new and new > old)
+    if key in MEMORY:
+        return bool(np.less_equal(now[key], before[key]).all())
     if key.endswith(PATHS):
         known = read_note(run / FINGERPRINTS).get(key) or fingerprints(old, run)
         found = fingerprints(new, run)
