@@ -4,9 +4,9 @@ These are the refiner's steps, without its search, candidate fusion and camera m
 tensor operations do. On a CPU the core's kernel computes the same in a fraction of the time.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import NamedTuple, cast
+from typing import Any, NamedTuple, cast
 
 import numpy as np
 import torch
@@ -22,6 +22,10 @@ from mdflow.ops.geometry import enlarge
 HEAD = "refinement"  # the name of a FastFlowNet's submodule, with which the keys of the head's weights begin
 SHIPPED = Path(__file__).with_name("weights") / "head.safetensors"
 TREND_CELL, TREND_CELLS = 32, 5  # the trend of a flow is its mean over 5×5 cells of 32 pixels
+# What `held_still` takes for texture and for change, in gray levels on cells of 4 pixels; for motion, in pixels; and
+# for moving surroundings, as a share of their texture. Each counts from the first value on, and fully from the second.
+STILL_LIMITS = (1.0, 3.0), (0.0, 0.25), (0.125, 0.375), (0.125, 0.375)
+NEAR, WIDER = 512, 64  # the weights of the texture within 80 and 160 pixels, where that of the whole frame has 1
 
 
 class Shape(NamedTuple):
@@ -59,17 +63,40 @@ class HeadStep(VariationalStep):
 
 
 class Head(nn.Module):
-    """The steps, from coarse cells to fine ones, with 22,736 weights in all."""
+    """The steps, from coarse cells to fine ones, with 22,736 weights in all.
+
+    Stored heads keep their flow. Those of release 0.2.0 have no `still_limits`: they do not hold blank areas still, and
+    at full scale they follow the finest decoder, where later heads replace it.
+    """
 
     def __init__(self, shapes: Sequence[Shape] = STEPS) -> None:
         super().__init__()
         self.steps = nn.ModuleList(map(HeadStep, shapes))
+        self.register_buffer("still_limits", torch.tensor(STILL_LIMITS))
 
-    def forward(self, image1: Tensor, image2: Tensor, flow: Tensor, trend: Tensor, cell: int) -> list[Tensor]:
+    def limits(self) -> Tensor | None:
+        """The limits of `held_still`; None in a head of release 0.2.0."""
+        return self._buffers.get("still_limits")
+
+    def prepare_for(self, state: Mapping[str, Tensor], prefix: str) -> None:
+        """Become the kind of head whose weights are in a state dict, under keys with this prefix."""
+        if f"{prefix}still_limits" not in state:
+            self._buffers.pop("still_limits", None)
+        elif self.limits() is None:
+            self.register_buffer("still_limits", next(self.parameters()).new_tensor(STILL_LIMITS))
+
+    def _load_from_state_dict(self, state_dict: dict[str, Tensor], prefix: str, *more: Any, **named: Any) -> None:
+        self.prepare_for(state_dict, prefix)
+        super()._load_from_state_dict(state_dict, prefix, *more, **named)
+
+    def forward(
+        self, image1: Tensor, image2: Tensor, flow: Tensor, trend: Tensor, cell: int, whole: bool = False
+    ) -> list[Tensor]:
         """The flow after each step, in pixels of its own grid.
 
         The images are (B,3,H,W) in [0,1]. The given flow and its `trend_of` lie on cells of `cell` pixels a side; steps
-        on coarser cells than these are left out. A gradient reaches the flow, but not the images.
+        on coarser cells than these are left out. A gradient reaches the flow, but not the images. If the images are
+        `whole` frames and no crops, the last flow is `held_still`.
         """
         flows = []
         with torch.autocast(flow.device.type, enabled=False):
@@ -80,13 +107,21 @@ class Head(nn.Module):
                     flow, trend = enlarge(times * flow, times), enlarge(times * trend, times)
                 if step.shape.cell == cell:
                     flows.append(flow := step.take(frames, flow, trend))
+            if whole and flows and (limits := self.limits()) is not None:
+                flows[-1] = held_still(flow, grays_of(frames), limits)
         return flows
 
 
-def shipped_head() -> Head:
-    """A head with the shipped weights, on the CPU. Making it draws no random number."""
+def empty_head() -> Head:
+    """A head to load weights into, on the CPU. Making it draws no random number."""
     with torch.random.fork_rng(devices=[]), torch.device("cpu"):
-        head = Head()
+        return Head()
+
+
+def shipped_head() -> Head:
+    """A head with the shipped weights, on the CPU."""
+    head = empty_head()
+    with torch.device("cpu"):
         # Through NumPy, since `mdflow profile` builds networks of tensors that have no values.
         head.load_state_dict({key: torch.tensor(one) for key, one in load_file(SHIPPED).items()})
     return head
@@ -99,3 +134,30 @@ def trend_of(flow: Tensor, cell: int) -> Tensor:
     """
     coarse = F.pad(F.avg_pool2d(flow, TREND_CELL // cell), (TREND_CELLS // 2,) * 4, mode="replicate")
     return enlarge(F.avg_pool2d(coarse, TREND_CELLS, 1), TREND_CELL // cell)
+
+
+def grays_of(frames: TensorFrames | KernelFrames) -> Tensor:
+    """The mean of red, green and blue on cells of 4 pixels, (2B,1,h,w): the first frames, then the second ones."""
+    if isinstance(frames, TensorFrames):
+        return frames.at(4).mean(1, keepdim=True)
+    return torch.from_numpy(np.concatenate(np.stack(frames.at(4), 1)))[:, None, ..., :3].float().mean(-1)
+
+
+def held_still(flow: Tensor, grays: Tensor, limits: Tensor) -> Tensor:
+    """A flow (B,2,h,w) on cells of 2 pixels, without motion in blank areas around which the texture stands still.
+
+    Nothing in a blank area shows how it moves, and the network guesses about a pixel. So a blank wall keeps its flow
+    if the camera moves, and a fixed camera's sky loses it. Texture that changes between the frames keeps its flow.
+    """
+
+    def ramp(values: Tensor, row: int) -> Tensor:
+        return ((values - limits[row, 0]) / (limits[row, 1] - limits[row, 0])).clamp(0, 1)
+
+    padded = F.pad(grays, (0, 1, 0, 1), mode="replicate")
+    slopes = (padded[..., :-1, 1:] - grays).abs() + (padded[..., 1:, :-1] - grays).abs()
+    textured = ramp(F.avg_pool2d(torch.maximum(*slopes.chunk(2)), 2), 0)
+    changed = textured * ramp(F.avg_pool2d(torch.sub(*grays.chunk(2)).abs(), 2), 1)
+    moving = changed * ramp(2 * F.avg_pool2d(flow.detach(), 4).abs().sum(1, keepdim=True), 2)
+    near = trend_of(both := torch.cat([moving, textured], 1), 8)
+    around = NEAR * near + WIDER * trend_of(near, 8) + both.mean((2, 3), keepdim=True)
+    return flow * enlarge(changed.maximum(ramp(around[:, :1] / (around[:, 1:] + 2**-13), 3)), 4)

@@ -85,6 +85,8 @@ def for_shrunk_frames(network: FlowNetwork, shrunk: bool = True) -> FlowNetwork:
 
 def work_at(size: Size) -> float:
     """Roughly the time at a size, where the published network's is 1."""
+    if size == WITH_HEAD[-1]:  # without the finest decoder
+        return 0.75
     return (1 + 3.3 * size["fine_iterations"]) / size["shrink"] ** 2 + 0.1 * size["head"]
 
 

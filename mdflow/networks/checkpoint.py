@@ -16,8 +16,9 @@ from torch import Tensor
 
 from mdflow.errors import InputError
 from mdflow.networks import create
-from mdflow.networks._head import HEAD
+from mdflow.networks._head import HEAD, Head, empty_head
 from mdflow.networks._own import OWN, holder_of_weights, is_code, refuse_own
+from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import NOTE, FlowNetwork
 from mdflow.networks.quantized import quantized_like
 from mdflow.networks.unnamed import all_options
@@ -94,7 +95,7 @@ def restore(
     refuse_own(name)
     chosen = {**recorded, **options}
     try:
-        network = create(name, **chosen)
+        network = _created_for(state, name, chosen)
     except (TypeError, ValueError) as error:
         reason = str(error).rstrip(".")
         if chosen == recorded:
@@ -110,6 +111,21 @@ def restore(
         own = ", ".join(f"{key}={recorded.get(key)}" for key in options if options[key] != recorded.get(key))
         raise InputError(f"{error} They were trained with {own}; keep that, or start from 'untrained'.") from error
     return network
+
+
+def _created_for(state: dict[str, Tensor], name: str, options: dict[str, object]) -> FlowNetwork:
+    """A network to load `state` into. If that has a head of its own, the shipped head is not opened."""
+    if options.get("head") is not True or not _has_head(state):
+        return create(name, **options)
+    network = cast(FastFlowNet, create(name, **options | {"head": False}))
+    network._set_head(True, empty_head())
+    network.options["head"] = True
+    return network
+
+
+def _has_head(state: dict[str, Tensor]) -> bool:
+    """Whether a FastFlowNet's state dict has the weights of a refinement head."""
+    return any(key.startswith(f"{HEAD}.steps.") for key in state)
 
 
 def _read_file(path: Path) -> tuple[dict[str, str], dict[str, Tensor]]:
@@ -175,6 +191,8 @@ def load_weights(network: FlowNetwork, state: dict[str, Tensor], path: Path) -> 
     holder = holder_of_weights(network)
     state, refiners = _without_refiners(state)
     quantized_like(cast(FlowNetwork, holder), state)
+    if isinstance(head := getattr(holder, HEAD, None), Head) and _has_head(state):
+        head.prepare_for(state, f"{HEAD}.")
     expected = holder.state_dict(keep_vars=True)
     given, own = _head_keys(network, state), _head_keys(network, expected)
     if not (given and own):  # the option `head` was changed: a new head keeps the shipped weights

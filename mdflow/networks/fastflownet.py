@@ -1,16 +1,17 @@
 """FastFlowNet (Kong, Shen & Yang, ICRA 2021): the light network that mdflow deploys."""
 
 import math
+import warnings
 from collections.abc import Iterator
 from itertools import islice
-from typing import Any, ClassVar
+from typing import Any, ClassVar, cast
 
 import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
 from mdflow.errors import InputError
-from mdflow.networks._head import HEAD, shipped_head, trend_of
+from mdflow.networks._head import HEAD, Head, shipped_head, trend_of
 from mdflow.networks._pooling import on_grid, pooled
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import (
@@ -84,10 +85,12 @@ class FastFlowNet(FlowNetwork):
     then real pixels. `border`: "constant" upsamples flows by the published transposed convolutions, whose zero padding
     takes a quarter off each border cell; "replicate" interpolates. `head`: in evaluation a refinement head goes on from
     the last flow, on the frames at their own size (mdflow.networks._head). It has shipped weights until others are
-    loaded, and a FastFlowNet without a head passes over a head's weights.
+    loaded, and a FastFlowNet without a head passes over a head's weights. At full scale and without fine iterations the
+    head replaces the finest decoder.
     """
 
     stride = 64
+    _needs_float32 = True
     div_flow = 20.0  # the decoders work in units of 20 pixels of the full image
     windowed = True
     _strides: ClassVar[dict[int, int]] = {1: 64, 2: 32, 4: 64}  # so the coarse levels of shrunk frames may be odd
@@ -151,15 +154,16 @@ class FastFlowNet(FlowNetwork):
             start_as_bilinear(getattr(self, f"up{level}"))
         self._set_head(head)
 
-    def _set_head(self, wanted: bool) -> None:
-        """Add the shipped head unless there is one, or remove the head."""
+    def _set_head(self, wanted: bool, head: Head | None = None) -> None:
+        """Add a `head`, by default the shipped one, unless there is one; or remove the head."""
         self.head = wanted
         self._modules = dict(self._modules)  # a shallow copy of the network shares them, and must keep its own head
         if not wanted:
             self._modules.pop(HEAD, None)
         elif HEAD not in self._modules:
             # Frozen, because training goes without the head: mdflow.training._head trains it apart.
-            head, like = shipped_head().requires_grad_(False).train(self.training), self.get_parameter("up3.weight")
+            head = (head or shipped_head()).requires_grad_(False).train(self.training)
+            like = self.get_parameter("up3.weight")
             self.add_module(HEAD, head if like.is_cpu and like.dtype == torch.float32 else head.to(like))
 
     def _load_from_state_dict(self, state_dict: dict[str, Tensor], prefix: str, *more: Any, **named: Any) -> None:
@@ -167,6 +171,12 @@ class FastFlowNet(FlowNetwork):
         keys = [key for key in state_dict if key.startswith(f"{prefix}{HEAD}.")]
         if self.head and not keys:
             state_dict.update(self.get_submodule(HEAD).state_dict(prefix=f"{prefix}{HEAD}."))
+        if keys and not self.head:
+            warnings.warn(
+                "These weights have a refinement head, which this FastFlowNet leaves out, so its flow is less "
+                "accurate. Make the network with head=True and the weights' shrink, or open them by teachers.load.",
+                stacklevel=2,
+            )
         for key in [] if self.head else keys:
             del state_dict[key]
         super()._load_from_state_dict(state_dict, prefix, *more, **named)
@@ -195,6 +205,19 @@ class FastFlowNet(FlowNetwork):
 
     def _runs_head(self) -> bool:
         return self.head and not self.training
+
+    def _head_cell(self) -> int | None:
+        """The pixels a side of the cells from which the head goes on; None without a head or with fine iterations.
+
+        At full scale the head is as accurate from level 3 as from level 2, in 0.7 of the time.
+        """
+        if not self.head or self.fine_iterations or self.finest_iterations:
+            return None
+        is_old = cast(Head, self.get_submodule(HEAD)).limits() is None
+        return 2**FINEST * max(self.shrink, 1 if is_old else 2)
+
+    def _head_replaces_decoder(self) -> bool:
+        return self._runs_head() and self.shrink == 1 and self._head_cell() == 2 ** (FINEST + 1)
 
     def _shrunk_by(self) -> int:
         return 1 if self.training else self.shrink
@@ -248,19 +271,28 @@ class FastFlowNet(FlowNetwork):
         """Flows at 1/64, 1/32, 1/16, 1/8, 1/4, of fine iterations at 1/2, of finest at 1/1, and full resolution.
 
         Before them those of the coarse passes, from 1/64 to 1/4 of the smaller frames. The head's flow at 1/2 takes no
-        place of its own: the last flow is made of it.
+        place of its own: the last flow is made of it. Where the head replaces the finest decoder, the flow at 1/4 is
+        the head's.
         """
-        pyramids1, enlarged1 = self.by_frame_size(features1)
-        pyramids2, enlarged2 = self.by_frame_size(features2)
-        found = list(self.decode_passes(pyramids1, pyramids2))
-        found += [(FINEST, finer) for finer in self.refine(enlarged1, enlarged2, found[-1][1])]
-        flows = [flow * (self.div_flow / 2**level) for level, flow in found]
+        flows, cell = self._decoded(features1, features2)
         height, width = (side * 2**FINEST * self._shrunk_by() for side in features1[0].shape[-2:])
         last = flows[-1]
         if self._runs_head():
-            cell = 2**FINEST * self.shrink // max([1, *(size for size, _ in self.fine_stages()[: len(enlarged1)])])
-            last = [last, *self.get_submodule(HEAD)(features1[-1], features2[-1], last, trend_of(last, cell), cell)][-1]
+            steps = self.get_submodule(HEAD)(features1[-1], features2[-1], last, trend_of(last, cell), cell, whole=True)
+            flows += steps[-2:-1] if self._head_replaces_decoder() else []
+            last = [last, *steps][-1]
         return [*flows, resize_flow(last, (height, width))]
+
+    def _decoded(self, features1: Features, features2: Features) -> tuple[list[Tensor], int]:
+        """The decoders' flows, each in pixels of its own grid, and the pixels a side of the last one's cells."""
+        pyramids1, enlarged1 = self.by_frame_size(features1)
+        pyramids2, enlarged2 = self.by_frame_size(features2)
+        count = LEVELS * len(pyramids1) - (1 if self._head_replaces_decoder() else 0)
+        found = list(islice(self.decode_passes(pyramids1, pyramids2), count))
+        found += [(FINEST, finer) for finer in self.refine(enlarged1, enlarged2, found[-1][1])]
+        enlarged_by = max([1, *(size for size, _ in self.fine_stages()[: len(enlarged1)])])
+        cell = 2 ** found[-1][0] * self._shrunk_by() // enlarged_by
+        return [flow * (self.div_flow / 2**level) for level, flow in found], cell
 
     def sketch(self, image1: Tensor, image2: Tensor) -> Tensor:
         """The flow at 1/8, in half of the time; where fine iterations are asked for, theirs. The head does not run."""

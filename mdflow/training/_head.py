@@ -5,6 +5,7 @@ The network's flow of a whole pair is computed once. The head is local, so it ca
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from typing import cast
 
 import cv2
 import numpy as np
@@ -19,7 +20,7 @@ from mdflow.data.sample import Sample
 from mdflow.evaluation._reference import AGREED
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.networks._head import HEAD, trend_of
-from mdflow.networks._sizes import at_size
+from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops._arrays import length, sampled
 from mdflow.ops._motion_weights import is_mostly_still, motion_weights
@@ -34,15 +35,16 @@ PIXELS_PER_OBJECT = 8000  # of a fixed camera's pair, for each small object that
 
 @torch.no_grad()
 def example_of(network: FlowNetwork, pair: Sample, weight: np.ndarray) -> Example:
-    """A labelled pair with weights (H,W), padded to the network's stride, with the network's flow before any head."""
+    """A labelled pair with weights (H,W), padded to the network's stride, with the network's flow before its head."""
     assert pair.flow12 is not None  # it is labelled
     margins = *((0, -side % network.stride) for side in weight.shape), (0, 0)
     labels = np.where(pair.known1[..., None], pair.flow12, 0), (weight * pair.known1)[..., None]
     flow12, weights = (np.pad(one.astype(np.float32), margins) for one in labels)
     images = [np.pad(one, margins, "edge") for one in (pair.image1, pair.image2)]
     device = next(network.parameters()).device
-    flow = at_size(network, {"head": False})(*(image_tensor(one).to(device) for one in images))[-2]
-    start = torch.cat([flow, trend_of(flow, len(flow12) // flow.shape[2])], 1)
+    features = network.encode_pair(*(image_tensor(one).to(device) for one in images))
+    (*_, flow), cell = cast(FastFlowNet, network)._decoded(*features)
+    start = torch.cat([flow, trend_of(flow, cell)], 1)
     return Example(start[0].permute(1, 2, 0).contiguous().cpu().numpy(), flow12, weights, *images)
 
 

@@ -208,3 +208,43 @@ def test_its_cost_is_counted_and_grows_as_the_pixels_do():
 
     (weights, small), (_, large) = added((128, 256)), added((256, 512))
     assert weights == 22_736 and large == pytest.approx(4 * small, rel=0.01) and small > 0
+
+
+def as_released(network):
+    """The network with its head as release 0.2.0 stored one."""
+    network.load_state_dict({key: one for key, one in network.state_dict().items() if "still_limits" not in key})
+    return network
+
+
+@pytest.mark.parametrize("shrink", [1, 2, 4])
+def test_blank_areas_stand_still_unless_the_texture_around_them_moves(shrink):
+    predictor, rng = (
+        Predictor(load("fastflownet", shrink=shrink, fine_iterations=0, head=True)),
+        np.random.default_rng(0),
+    )
+    one, two, _ = scene(192, 256)
+    assert not predictor(0 * one, 0 * one).any()
+    fixed = np.stack([(one + rng.normal(0, 2, one.shape)).clip(0, 255).astype("u1") for _ in range(2)])
+    fixed[:, :90] = 255
+    assert np.abs(predictor(*fixed)[:75]).max() < 0.05
+    one[125:175, 150:200] = two[125:175, 152:202] = 255
+    assert predictor(one, two)[140:160, 165:185].mean((0, 1)) == pytest.approx([2, 0], abs=0.5)
+
+
+def test_at_full_scale_a_new_head_replaces_the_finest_decoder_and_a_stored_one_follows_it(tmp_path):
+    new, images, runs = load("fastflownet", fine_iterations=0, head=True), batch(scene()), []
+    save_network(path := tmp_path / "old.safetensors", as_released(copy.deepcopy(new)))
+    old = load_network(path).eval()
+    for network in (new, old):
+        network.decoder2.register_forward_hook(lambda module, *_: runs.append(module))
+    with torch.no_grad():
+        assert [one.shape for one in new(*images)] == [one.shape for one in old(*images)] and runs == [old.decoder2]
+        assert old(*(0 * one for one in images))[-1].any()
+        old.load_state_dict(new.state_dict())
+        assert torch.equal(old(*images)[-1], new(*images)[-1])
+
+
+def test_a_file_with_a_head_opens_without_the_shipped_one(tmp_path, monkeypatch):
+    save_network(path := tmp_path / "own.safetensors", network := with_own_head())
+    monkeypatch.setattr("mdflow.networks._head.SHIPPED", tmp_path / "missing")
+    assert load_network(path).options == network.options

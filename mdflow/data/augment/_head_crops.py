@@ -2,6 +2,7 @@
 
 from typing import NamedTuple
 
+import cv2
 import numpy as np
 
 from mdflow.data.batches import Batch, planes
@@ -28,6 +29,13 @@ class Example(NamedTuple):
     def cell(self) -> int:
         """The pixels a side of the start's cells."""
         return len(self.image1) // len(self.start)
+
+    def on_cells(self, cell: int | None) -> "Example":
+        """The example with its start on cells of this size; a resumed run may have stored it for another head."""
+        if cell is None or cell == self.cell:
+            return self
+        times = self.cell / cell
+        return self._replace(start=np.float32(times) * cv2.resize(self.start, None, fx=times, fy=times))
 
 
 def crop_of(example: Example, rng: np.random.Generator) -> Batch:
