@@ -8,7 +8,7 @@ from mdflow.config import SHIPPED
 from mdflow.errors import InputError, hint
 from mdflow.networks import NETWORKS, create, options_of
 from mdflow.networks._own import is_code, refuse_own
-from mdflow.networks.checkpoint import _says_fine_tuned, described_in, load_weights, read_network, restore
+from mdflow.networks.checkpoint import _has_head, _says_fine_tuned, described_in, load_weights, read_network, restore
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.unnamed import all_options
 from mdflow.system.values import named
@@ -236,6 +236,14 @@ def load_release(name: str, path: Path, options: dict[str, object]) -> FlowNetwo
 
 def _load_unnamed(name: str, state: State, options: dict[str, object], path: Path) -> FlowNetwork:
     """The network of tensors that do not say its options."""
+    if name == "fastflownet" and _has_head(state) and "head" not in options:
+        options = {"head": True, "fine_iterations": 0} | options  # as `distill` leaves it
+        if "shrink" not in options:
+            logging.getLogger(__name__).warning(
+                "'%s' has a refinement head, but does not say its input scale, so the network runs with shrink=1. Give "
+                "the options shrink and border that it was trained with, or take the run's .safetensors file.",
+                path,
+            )
     release = RELEASES[name]
     preprocessing, guess = _origin.preprocessing_of(name, path)
     published = all_options(release.network, release.options | release.evaluated_with | preprocessing | options)

@@ -2,7 +2,7 @@
 
 import warnings
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from functools import partial
 from pathlib import Path
 
@@ -25,6 +25,8 @@ from mdflow.inference.refiner.pipeline import Grid, grid_of, reviewed
 from mdflow.inference.refiner.refinement import gray_levels, refine_planes
 from mdflow.kernels._core import binding
 from mdflow.kernels.review import has_review
+from mdflow.networks._calling import HIGHEST, LOWEST, remedy_for
+from mdflow.networks._modes import evaluating
 from mdflow.networks._own import as_flow_network
 from mdflow.networks._sizes import for_shrunk_frames
 from mdflow.networks.network import FlowNetwork
@@ -34,7 +36,6 @@ from mdflow.ops.padding import FITS, Fit, Size, resize
 from mdflow.system.processor import require_bfloat16
 
 Image = np.ndarray | Tensor
-LOWEST, HIGHEST = -0.5, 2  # of a float image: resampling may leave [0,1]
 PRECISIONS = {"float32": torch.float32, "bfloat16": torch.bfloat16}
 
 
@@ -56,14 +57,14 @@ class Predictor:
         speed: the preset, "fastest", "fast", "balanced" or "best". It settles what the other arguments leave open.
         refine: add a plain variational refinement; 2 does more. In a preset, False or a number replaces the refiner.
         review: add the refiner (docs/review.md), or leave it out. A preset has it behind LadderFlow and FastFlowNet.
-        checkpoint: a folder of `mdflow adapt` or a file, in place of the preset's shipped weights.
+        checkpoint: a file of weights, such as a result of `distill`. With a preset also a folder of `mdflow adapt`.
         background: whether the refiner holds a blank background "still", or leaves it "moving" with the things on it.
 
     A preset takes LadderFlow; with `fit`, `size` or `compile`, or without the refiner, it takes FastFlowNet. Weights of
     the checkpoint that go unused are a warning. A network that was cast, as by .half(), runs as a copy in float32.
     Flows have no gradient: for that call the network itself.
 
-    Raises InputError for an unknown `speed`, `fit`, `precision` or `background`, with neither a network nor a speed,
+    Raises InputError for an unknown `speed`, `fit`, `precision` or `background`, with no network, speed or checkpoint,
     for bfloat16 where the device has none, a `size` with another fit than "resize", or a `checkpoint` beside a
     network.
     """
@@ -87,8 +88,8 @@ class Predictor:
             raise InputError(
                 f"A network has its weights already; give a preset in its place, or leave out '{checkpoint}'."
             )
-        if network is None and speed is None:
-            raise InputError("A predictor needs a network or a preset; give for example speed='balanced'.")
+        if network is None and speed is None and checkpoint is None:
+            raise InputError("A predictor needs a network or a preset; give speed='balanced', or checkpoint=FILE.")
         setup = resolve(
             speed,
             network,
@@ -160,7 +161,9 @@ class Predictor:
             )
         with torch.no_grad(), float32_by_default(), processor_by_default():
             self._follow_network()
-            yield
+            # The program that owns the network may have put it in training mode since.
+            with evaluating(self._running) if _is_training(self._running) else nullcontext():
+                yield
 
     def __call__(self, image1: Image, image2: Image, before: Image | None = None) -> Image:
         """Flow from image1 to image2 in pixels, of the images' size.
@@ -311,10 +314,15 @@ def image_tensor(image: Image) -> Tensor:
     return image.float()
 
 
+def _is_training(network: torch.nn.Module) -> bool:
+    """Whether a network is in training mode, or the module that it wraps or shares its layers with."""
+    return isinstance(network, torch.nn.Module) and any(one.training for one in (network, *network.children()))
+
+
 def _out_of_range(low: float, high: float) -> str:
     if not np.isfinite([low, high]).all():
         return "The image has NaN or infinite pixels; fill them first, for example by torch.nan_to_num."
-    remedy = "divide by 255" if high > HIGHEST else "add 1 and halve it" if low >= -1 else "undo its normalisation"
+    remedy = remedy_for(low, high)
     return f"Expected a tensor of uint8, or of floats in [0,1]; this one has {low:.3g} to {high:.3g}: {remedy}."
 
 

@@ -4,12 +4,16 @@ import logging
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from functools import cache, partial
+from typing import TypeVar
 
 from torch import Tensor, nn
 from torch.nn.modules.batchnorm import _BatchNorm, _NormBase
 
 FROZEN = "_mdflow_frozen"  # an attribute of the layer itself, so that copies and later trainings have it too
+MEANT = "_mdflow_trains"  # an attribute of a network, until its mode is set again: see `for_training`
 FEWEST = 3  # values of a channel: PyTorch refuses to normalise one, and two always become −1 and 1
+
+Network = TypeVar("Network", bound=nn.Module)
 
 log = logging.getLogger(__name__)
 
@@ -21,9 +25,16 @@ def note_frozen(network: nn.Module) -> None:
             vars(layer)[FROZEN] = not layer.training
 
 
+def for_training(network: Network, mode: bool = True) -> Network:
+    """network.train(mode) for mdflow's own training, where the mode holds for a frozen network too."""
+    network.train(mode)
+    setattr(network, MEANT, mode)
+    return network
+
+
 def start_training(network: nn.Module) -> None:
     """network.train(), but for the layers of `note_frozen` and normalisations whose weights are all frozen."""
-    network.train()
+    for_training(network)
     for layer in network.modules():
         learns = [weight.requires_grad for weight in layer.parameters()] if isinstance(layer, _NormBase) else []
         if vars(layer).get(FROZEN) or (learns and not any(learns)):
@@ -33,12 +44,13 @@ def start_training(network: nn.Module) -> None:
 @contextmanager
 def evaluating(network: nn.Module) -> Iterator[None]:
     """Within, the network is in evaluation mode; afterwards each layer has the mode that it had."""
-    modes = [(layer, layer.training) for layer in network.modules()]
+    modes, meant = [(layer, layer.training) for layer in network.modules()], getattr(network, MEANT, False)
     network.eval()
     try:
         yield
     finally:
         network.train(modes[0][1])  # the user's method may switch more than modes
+        setattr(network, MEANT, meant)
         for layer, mode in modes:
             layer.training = mode
 

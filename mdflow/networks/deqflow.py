@@ -63,6 +63,7 @@ class DEQFlow(FlowNetwork):
     """
 
     stride = FACTOR
+    _needs_float32 = True
     radius = 4
     align_corners = True
 

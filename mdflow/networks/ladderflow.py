@@ -57,6 +57,7 @@ class LadderFlow(FlowNetwork):
     """
 
     stride = 8
+    _needs_float32 = True
     stepwise = True
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {"slow": ("half", "quarter", "eighth")}  # the encoder
 

@@ -34,6 +34,7 @@ class LiteFlowNet2(FlowNetwork):
     """
 
     stride = 32
+    _needs_float32 = True
     div_flow = 20.0  # flow inside the network is in units of 20 pixels of the full image
 
     def __init__(self, variant: str = "M3S3R3", normalize: bool = True) -> None:

@@ -3,13 +3,15 @@
 import json
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
-from typing import Any, ClassVar
+from typing import Any, ClassVar, Self
 
 import numpy as np
 import torch
 from torch import Tensor, nn
 
 from mdflow.errors import InputError
+from mdflow.networks._calling import called
+from mdflow.networks._modes import MEANT
 
 Features = list[Tensor]
 
@@ -25,7 +27,7 @@ class FlowNetwork(nn.Module, ABC):
     images (mean subtraction, BGR, div_flow) happens inside. `stepwise`: no gradient passes from one flow of the list to
     those before it, so each has to be judged. `name` and `options` say how
     mdflow.networks.create made it; a state dict carries them in its metadata, which torch.save keeps and
-    load_state_dict passes over.
+    load_state_dict passes over. A network whose weights are all frozen computes as in evaluation mode, in either mode.
 
     For fine-tuning (`adapt --network`), `parameter_groups` says how the names of a group's parameters begin: "coarse"
     finds large motion, "features" feeds the "finest" level, and "slow" forgets more than it gains. A network names
@@ -46,6 +48,12 @@ class FlowNetwork(nn.Module, ABC):
     _trained_on: tuple[str, ...] = ()
     # Whether its weights are shipped or published ones, or were fine-tuned from well-trained ones. Its file says so.
     _fine_tuned = False
+    _needs_float32 = False  # whether it computes in float32 even if it was cast, as by .half()
+
+    def train(self, mode: bool = True) -> Self:
+        """Set the mode, as of any module."""
+        setattr(self, MEANT, False)
+        return super().train(mode)
 
     def description(self) -> dict[str, str]:
         """The name and all options in text, as every file of weights has them."""
@@ -95,12 +103,15 @@ class FlowNetwork(nn.Module, ABC):
     def forward(self, image1: Tensor, image2: Tensor, last_only: bool = False) -> list[Tensor]:
         """Flows from image1 to image2, the last at full resolution; `last_only`: a list of that one."""
         estimate = self.estimate_last if last_only else self.estimate
-        return estimate(*self.encode_pair(image1, image2))
+        return called(self, lambda *images: estimate(*self.encode_pair(*images)), image1, image2)
 
     def both_directions(
         self, image1: Tensor, image2: Tensor, last_only: bool = False
     ) -> tuple[list[Tensor], list[Tensor]]:
         """Flows of both temporal directions (flows12, flows21), each image encoded once."""
+        return called(self, lambda one, two: self._both_directions(one, two, last_only), image1, image2)
+
+    def _both_directions(self, image1: Tensor, image2: Tensor, last_only: bool) -> tuple[list[Tensor], list[Tensor]]:
         estimate = self.estimate_last if last_only else self.estimate
         features1, features2 = self.encode_pair(image1, image2)
         forward = [torch.cat([a, b]) for a, b in zip(features1, features2, strict=True)]

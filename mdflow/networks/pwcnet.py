@@ -66,6 +66,7 @@ class PWCNet(FlowNetwork):
     """
 
     stride = 64
+    _needs_float32 = True
     div_flow = 20.0  # flow inside the network is in units of 20 pixels of the full image
     centred = False  # of a module that was pickled before it had this option
 

@@ -92,6 +92,7 @@ class RAFT(FlowNetwork):
     """
 
     stride = FACTOR
+    _needs_float32 = True
 
     def __init__(
         self,

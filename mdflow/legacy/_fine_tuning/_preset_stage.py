@@ -25,6 +25,7 @@ from mdflow.legacy._fine_tuning.deadline import Deadline
 from mdflow.legacy._fine_tuning.ensemble import Confirmed, Labelled
 from mdflow.legacy._fine_tuning.known_motion import KnownMotion, with_camera
 from mdflow.legacy._fine_tuning.projected_muon import optimiser_for
+from mdflow.networks._modes import for_training
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import build
@@ -76,7 +77,7 @@ def learn_speeds(
         left = plan.left() - REPORTING * (time.monotonic() - judging)
         deadline = Deadline(left, config.steps, footage.FEWEST, footage.MOST)
     shrinks = sketching.shrinks_for(speeds, len(data.training[0].image1) / len(learned[0].image1))
-    first = copy.deepcopy(network).train().requires_grad_(False)
+    first = for_training(copy.deepcopy(network)).requires_grad_(False)
     with on_time(config, deadline):
         train(
             learner=network,

@@ -30,6 +30,7 @@ from mdflow.legacy._fine_tuning.known_motion import MovedFrames
 from mdflow.legacy._fine_tuning.projected_muon import optimiser_for, spares
 from mdflow.legacy._fine_tuning.rehearsal import drift, lacks_speed, rehearsals
 from mdflow.legacy._fine_tuning.views import view_losses, views
+from mdflow.networks._modes import for_training
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import lanes
 from mdflow.training._clock import seconds_of_step
@@ -179,7 +180,7 @@ def run(
     deadline: Deadline | None = None,
 ) -> None:
     """Train `network` in place on labelled footage, with pictures of `held_out`."""
-    start = copy.deepcopy(network).train().requires_grad_(False) if rehearses(config) else None
+    start = for_training(copy.deepcopy(network)).requires_grad_(False) if rehearses(config) else None
     if lanes.opened.get():  # they read their own batches, and leave a loader's workers no core
         config = config.model_copy(update={"data": config.data.model_copy(update={"workers": 0})})
 

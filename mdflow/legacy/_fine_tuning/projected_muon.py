@@ -23,6 +23,7 @@ from mdflow.config import AdaptConfig
 from mdflow.data.batches import Batch
 from mdflow.legacy._fine_tuning.freezing import feature_weights, finest_weights, resting, slow_weights
 from mdflow.legacy._fine_tuning.rehearsal import rehearsals
+from mdflow.networks._modes import for_training
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.lanes import side_by_side
 from mdflow.training.devices import to_device
@@ -128,7 +129,7 @@ def input_moments(network: FlowNetwork, scenes: Iterable[Batch]) -> dict[str, Te
 @torch.no_grad()
 def moments_in(network: FlowNetwork, scene: Batch) -> list[tuple[str, Tensor]]:
     """The sum of x x' in each call of such a layer; an enlarged scene goes without the fine iterations."""
-    twin, found = copy.deepcopy(network).train(bool(scene["old_large"])), []
+    twin, found = for_training(copy.deepcopy(network), bool(scene["old_large"])), []
     chance = torch.Generator().manual_seed(0)
     names = {layer: name for name, layer in twin.named_modules() if isinstance(layer, nn.Conv2d)}
 

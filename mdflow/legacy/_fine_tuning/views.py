@@ -20,6 +20,7 @@ from mdflow.data.sample import Dataset, Sample
 from mdflow.legacy._fine_tuning.freezing import rests_but_for_detail
 from mdflow.legacy._fine_tuning.hard_examples import Disputed, around
 from mdflow.legacy._fine_tuning.windows import Coarse, fair
+from mdflow.networks._modes import for_training
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import inside_frame
 from mdflow.ops.losses import supervised_loss
@@ -113,5 +114,5 @@ def view_losses(network: FlowNetwork, config: AdaptConfig, batch: Batch, detail:
         image1, image2, flow, known = (batch[f"close_{part}"] for part in PARTS)
         weight = known * inside_frame(flow)
         terms["close"] = config.close * judged_loss(network.eval(), image1, image2, flow, weight, last)
-        network.train()
+        for_training(network)
     return terms
