@@ -5,10 +5,20 @@ from functools import cache
 from pathlib import Path
 from typing import Annotated, Any, Literal
 
-from pydantic import Field, NonNegativeInt
+from pydantic import Field, NonNegativeInt, ValidationError, ValidatorFunctionWrapHandler, WrapValidator
+from pydantic_core import PydanticCustomError
 
 from mdflow.errors import InputError, hint
 from mdflow.system.settings import Settings, overlay, read_yaml
+
+
+def _one_error(value: Any, check: ValidatorFunctionWrapHandler) -> Any:
+    """The checked value of `reference_flow`; pydantic would give an error for each of its two types."""
+    try:
+        return check(value)
+    except ValidationError as error:
+        raise PydanticCustomError("reference_flow", "It must be true, false or classical") from error
+
 
 Weight = Annotated[float, Field(ge=0)]
 Share = Annotated[float, Field(ge=0, le=1)]
@@ -21,6 +31,8 @@ Seed = Annotated[int, Field(ge=0, lt=2**32)]
 # Words for weights to start from, where else a file is named.
 UNTRAINED, SHIPPED, AUTO = "untrained", "shipped", "auto"
 _FROM_TEACHER = "teacher"
+_CLASSICAL = "classical"  # as `reference_flow`
+_Reference = Annotated[Literal["classical"] | bool, WrapValidator(_one_error)]
 
 
 class SyntheticConfig(Settings):
@@ -381,8 +393,8 @@ class PretrainConfig(RunConfig):
     """Weight of staying near it where the other frame shows the pixel."""
     one_decoder: bool = False
     """Whether a new FastFlowNet learns with one decoder for all levels, and then gets the size that suits the video."""
-    reference_flow: bool = True
-    """Whether the presets' flow validates the result and chooses its size; false: only label-free scores are shown."""
+    reference_flow: _Reference = True
+    """Whether the presets' flow validates and chooses the size; classical: DIS's does; false: nothing does."""
     minutes: _Minutes | None = None
     """How long the run takes by the clock, in place of its steps; such a run cannot be repeated bit for bit."""
 
@@ -411,8 +423,8 @@ class DistillConfig(RunConfig):
     """How long the run takes by the clock, in place of its steps; such a run cannot be repeated bit for bit."""
     never_worse: bool = False
     """Whether validation refuses pseudo-labels that are clearly worse, and takes back a turn that did harm."""
-    reference_flow: bool = True
-    """Whether the presets' flow validates and chooses the size; false: every turn is taken and kept."""
+    reference_flow: _Reference = True
+    """As in `pretrain`; false: every turn is taken and kept; classical: an added head starts from random weights."""
     offline: bool = False
     """Whether pseudo-labels are made once for a pair, refined, and learned many times under augmentation."""
     pairs: Count = 256
@@ -432,6 +444,11 @@ class DistillConfig(RunConfig):
         """The steps of a round in which the student learns, and the teacher."""
         student, teacher = (self.steps if own is None else own for own in (self.student_steps, self.teacher_steps))
         return student, teacher
+
+    @property
+    def _may_add_head(self) -> bool:
+        """Whether FastFlowNet may get a head: the shipped one comes with the refiner, since both are supervised."""
+        return self.refiner or self.reference_flow == _CLASSICAL
 
 
 # The defaults above are what stored runs and Python programs build on; a recipe says how it differs from them.

@@ -65,7 +65,7 @@ class ByReference:
         adapted: AtSpeed | None = None,
     ) -> None:
         self.pairs, self.refiner = pairs, refiner
-        self.preset = predictor_of(adapted) if adapted else Predictor(speed="balanced")
+        self.preset = predictor_of(adapted) if adapted else self.estimator()
         self.few = slice(None, None, 2 if len(pairs) > FEW and not adapted else 1)
         self.errors: dict[tuple[bytes, str], Measured] = {}
         self.mirrored: dict[bytes, list[float]] = {}
@@ -80,12 +80,20 @@ class ByReference:
         self.references, self.reliable = self.without_presets(good) if adapted else self.vote(balanced, visible, good)
         self.weights = [motion_weights(np.asarray(one.flow12)) for one in self.references]
 
+    def estimator(self) -> Predictor:
+        """What gives the first estimate of the flow, and finds the occluded pixels."""
+        return Predictor(speed="balanced")
+
+    def voters(self, own: Sequence[np.ndarray], labels: Sequence[np.ndarray] | None) -> list[Sequence[np.ndarray]]:
+        """Three estimates of all pairs' flows: that of `fast`, the estimator's `own`, and pseudo-labels."""
+        labels = labels or self.flows(RefinedFlow(load("fastflownet"), refiner=True))
+        return [self.flows(Predictor(speed="fast")), own, labels]
+
     def vote(
         self, balanced: Sequence[np.ndarray], visible: Sequence[np.ndarray], labels: Sequence[np.ndarray] | None
     ) -> tuple[list[Sample], list[np.ndarray]]:
-        """For each pair the median of `fast`, `balanced` and pseudo-labels, and the mask of its reliable pixels."""
-        labels = labels or self.flows(RefinedFlow(load("fastflownet"), refiner=True))
-        flows = list(zip(self.flows(Predictor(speed="fast")), balanced, labels, strict=True))
+        """For each pair the median of the `voters`, and the mask of its reliable pixels."""
+        flows = list(zip(*self.voters(balanced, labels), strict=True))
         references = list(map(_reference.inside_frame, map(_reference.with_median, self.pairs, flows)))
         return references, list(map(_reference.reliable, references, visible, flows))
 

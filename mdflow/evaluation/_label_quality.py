@@ -16,15 +16,22 @@ CLEARLY, MARGIN = 1.5, 0.02  # labels are clearly worse than others with so many
 
 
 class RefinedFlow:
-    """The flow of a network's present weights after the `refiner`, or else after a plain variational step."""
+    """The flow of a network's present weights after the `refiner`, or else after a plain variational step.
 
-    def __init__(self, network: FlowNetwork, refiner: bool) -> None:
-        self.refiner, network = refiner and has_review(), for_shrunk_frames(copy.deepcopy(network))
+    With `own_size`, the plain step follows the network at its own input scale, on frames of the video's size.
+    """
+
+    def __init__(self, network: FlowNetwork, refiner: bool, own_size: bool = False) -> None:
+        self.refiner = refiner and has_review()
+        self.own_size = own_size and not self.refiner
+        network = for_shrunk_frames(copy.deepcopy(network), not self.own_size)
         if isinstance(network, AtSpeed):
             self.predictors = dict.fromkeys(FITS, Predictor(network.network, speed=network.speed))
         elif self.refiner:
             network.coarsen()
             self.predictors = {by: Predictor(network, fit, speed="balanced", review=True) for by, fit in FITS.items()}
+        elif self.own_size:
+            self.predictors = dict.fromkeys(FITS, Predictor(network, refine=2))
         else:
             self.predictors = {by: Predictor(network, FITS[max(by // 2, 1)], refine=2) for by in FITS}
 

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from mdflow.data.sample import Dataset
 from mdflow.evaluation._by_reference import ByReference
+from mdflow.evaluation._classical import ByClassicalReference
 from mdflow.evaluation._reference import REFERENCE
 from mdflow.evaluation._validation import Figures
 from mdflow.evaluation.at_speed import AtSpeed
@@ -21,6 +22,7 @@ from mdflow.reports import tables
 from mdflow.reports._sections import SHOWN_PAIRS
 from mdflow.reports.tables import Column
 from mdflow.system import ranks
+from mdflow.training._new_head import has_new_head
 
 DECIDING, TIME, DIS, FAST = "deciding", "time", "OpenCV's DIS", "--speed fast (in the reference)"
 COLUMNS = (
@@ -41,6 +43,7 @@ MEANINGS = {
     ),
     "score": ("The label-free score is the census distance between a held-out frame and its warped neighbour.",),
 }
+CLASSICAL = "That estimate is made of DIS's flow, so DIS looks too good, and a gain beyond DIS hardly shows."
 OTHER_SIZES = "A row with --option shows the result with that flag, which predict, evaluate and export take."
 
 
@@ -62,16 +65,18 @@ def rows_of(networks: Mapping[str, Learned], validation: ByReference) -> dict[st
     rows = (
         {DIS: (create("dis"), "pad")} if all(min(one.image1.shape[:2]) >= SMALLEST for one in validation.pairs) else {}
     )
-    rows[FAST] = AtSpeed(Predictor(speed="fast").network, "fast"), "pad"
+    if not isinstance(validation, ByClassicalReference):
+        rows[FAST] = AtSpeed(Predictor(speed="fast").network, "fast"), "pad"
     for role, one in networks.items():
         first, last = ("start", "trained") if role == "network" else (f"{role} at the start", role)
         flag = "" if one.fit == "pad" else f", --fit {one.fit}"
-        rows[first + flag] = one.start, one.fit
-        gets_head = size_of(one.result).get("head") and not size_of(one.start)["head"]
-        if (resized := at_size(one.resized, {"head": False}) if gets_head else one.resized) is not one.start:
+        start = at_size(one.start, {"head": False}) if has_new_head(one.start) else one.start
+        rows[first + flag] = start, one.fit
+        gets_head = size_of(one.result).get("head") and not size_of(start)["head"]
+        if size_of(resized := at_size(one.resized, {"head": False}) if gets_head else one.resized) != size_of(start):
             rows[f"{first}, at the chosen size"] = resized, one.fit
         if gets_head:
-            rows[f"{first}, with the shipped head"] = one.resized, one.fit
+            rows[f"{first}, with the {'shipped' if start is one.start else 'untrained'} head"] = one.resized, one.fit
         rows[last + flag] = one.result, one.fit
     for size in (*validation.sizes(one.result), *[{"head": False}] * bool(size_of(one.result).get("head"))):
         if other := {name: value for name, value in size.items() if size_of(one.result)[name] != value}:
@@ -128,7 +133,8 @@ def legend_of(figures: Mapping[str, Figures]) -> list[str]:
     """Sentences that explain the columns and rows which this table has."""
     shown = [key for key in MEANINGS if any(key in row for row in figures.values())]
     has_sizes = any("--option" in name for name in figures)
-    return ["Lower is better.", *(line for key in shown for line in MEANINGS[key]), *[OTHER_SIZES] * has_sizes]
+    meanings = MEANINGS if FAST in figures else MEANINGS | {REFERENCE: (MEANINGS[REFERENCE][0], CLASSICAL)}
+    return ["Lower is better.", *(line for key in shown for line in meanings[key]), *[OTHER_SIZES] * has_sizes]
 
 
 def outcome_of(figures: Mapping[str, Figures], file: Path) -> str:

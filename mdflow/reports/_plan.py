@@ -24,7 +24,7 @@ def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
         whose = {"files": "the files'", turn.role: "its own"}.get(turn.labels, f"the {turn.labels}'s")
         lines += [f"  The {turn.role}, {turn.network}, learns {whose} pseudo-labels for {length}."]
         lines += [f"    {line}" for line in method_lines(turn, turn.config(run))]
-        if turn.head_rate and turn.options().get("head", turn.size == "auto" and run.refiner):
+        if turn.head_rate and turn.options().get("head", turn.size == "auto" and run._may_add_head):
             lines += [f"    If the network has a refinement head, the head learns at a rate of {turn.head_rate:g}."]
         left *= 1 - turn.share
     return "\n".join([*lines, DECIDES if run.never_worse and run.reference_flow else REPORTS])

@@ -232,6 +232,8 @@ def in_words(schema: dict[str, Any]) -> str:
     """What a setting takes, by its JSON schema."""
     if "anyOf" in schema:
         return ", ".join("none" if one.get("type") == "null" else in_words(one) for one in schema["anyOf"])
+    if "const" in schema:
+        return str(schema["const"])
     if "enum" in schema:
         return ", ".join(schema["enum"])
     if schema.get("type") == "array":

@@ -167,7 +167,7 @@ def why_refused(key: str, turn: Turn, network: FlowNetwork, config: DistillConfi
 def why_without_effect(key: str, turn: Turn, network: FlowNetwork, config: DistillConfig) -> str:
     """Why a turn's other values or its weights leave a key of the turn no effect; empty if they do not."""
     has_norm, optimiser = any(isinstance(one, _BatchNorm) for one in network.modules()), config.optimiser
-    may_add = turn.size == "auto" and config.refiner and "head" not in getattr(config, turn.role).options
+    may_add = turn.size == "auto" and config._may_add_head and "head" not in getattr(config, turn.role).options
     has_head = may_add or (size_of(network) | turn.options()).get("head")
     fails, reason = {
         "head_rate": (not has_head, "the network has no head"),

@@ -7,12 +7,13 @@ from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 
-from mdflow.config import DataConfig, DistillConfig, RunConfig
+from mdflow.config import _CLASSICAL, DataConfig, DistillConfig, RunConfig
 from mdflow.data._division import AS_IT_IS, LARGEST, Division, ForTraining, divide, read_division
 from mdflow.data._label_cache import HEAD_BYTES, PIXEL_BYTES, room_at
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.evaluation._by_reference import ByReference
+from mdflow.evaluation._classical import ByClassicalReference
 from mdflow.evaluation._validation import labelled_size
 from mdflow.networks._sizes import size_of
 from mdflow.networks.network import FlowNetwork
@@ -44,7 +45,8 @@ class Material:
 
     def validation(self, labellers: Iterable[FlowNetwork] = ()) -> ByReference:
         """On the held-out pairs, with these networks' pseudo-labels as they are now."""
-        return ByReference(self.division.pairs, labellers, getattr(self.config, "refiner", True))
+        kind = ByClassicalReference if getattr(self.config, "reference_flow", True) == _CLASSICAL else ByReference
+        return kind(self.division.pairs, labellers, getattr(self.config, "refiner", True))
 
     def within_disk(self, turn: Turn, config: DistillConfig, learner: FlowNetwork, cache: Path) -> DistillConfig:
         """A turn's config with as many pairs and workers as a folder has room for; InputError if for hardly any."""

@@ -17,9 +17,10 @@ import numpy as np
 from torch import nn
 
 from mdflow import _AlsoAWorkflow
-from mdflow.config import _FROM_TEACHER, DistillConfig
+from mdflow.config import _CLASSICAL, _FROM_TEACHER, DistillConfig
 from mdflow.data._division import AS_IT_IS, is_same
 from mdflow.data._label_cache import LabelCache
+from mdflow.data.augment._label_samples import packed
 from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation._by_reference import ByReference
@@ -30,13 +31,14 @@ from mdflow.evaluation.examine import Examination
 from mdflow.networks._modes import frozen_update
 from mdflow.networks._one_decoder import one_decoder
 from mdflow.networks._own import as_flow_network
-from mdflow.networks._sizes import for_shrunk_frames, set_size, size_of
+from mdflow.networks._sizes import WITH_HEAD, at_size, for_shrunk_frames, set_size, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training._checks import check_settings, require_inputs, with_fitting_weights
 from mdflow.training._clock import Clock
 from mdflow.training._head import camera_example, learning_head
 from mdflow.training._material import Material, set_up, size_for
+from mdflow.training._new_head import add_new_head, examples_of
 from mdflow.training._paper import paper_step
 from mdflow.training._paper import teach_student as teach_student
 from mdflow.training._paper import teach_teacher as teach_teacher
@@ -70,7 +72,7 @@ def _take(run: "_Run", turn: Turn) -> bool:
 def _learn_offline(run: "_Run", turn: Turn, by: str, before: FlowNetwork) -> None:
     """Label and mask pairs as the turn goes on, make augmented samples of them, and train on those."""
     config, learner = turn.config(run.config), run.networks[turn.role]
-    flow_of = RefinedFlow(run.networks[by], config.refiner)
+    flow_of = RefinedFlow(run.networks[by], config.refiner, own_size=run.is_classical)
     with closing(run.window(turn, flow_of, before, partial(_label_and_mask, run, turn, flow_of, before))) as window:
         augmented, loss = partial(window.batches, turn, learner), partial(label_terms, turn, config, learner)
         run.train(turn, before, loss, augmented)
@@ -79,13 +81,17 @@ def _learn_offline(run: "_Run", turn: Turn, by: str, before: FlowNetwork) -> Non
 
 def _label_and_mask(run: "_Run", turn: Turn, flow_of: RefinedFlow, before: FlowNetwork, place: int) -> Sample:
     """The pair at a place of the video, with pseudo-labels where they are reliable."""
-    labeller = run.material.labeller
+    config, labeller = turn.config(run.config), run.material.labeller
     pair = labeller.unmasked(flow_of, place)
-    run.examples[turn.role] = reliable = masked(pair, turn.config(run.config).confidence, labeller.device)
+    run.examples[turn.role] = reliable = masked(pair, config.confidence, labeller.device)
     if turn.trains_head(before):
         network = for_shrunk_frames(before, not labeller.is_whole(flow_of)).eval()
         rng = np.random.default_rng([run.config.seed, place])
-        run.cache(turn).write(f"{place}.head", camera_example(network, pair, not labeller.files, rng)._asdict())
+        if run.is_classical:
+            examples = examples_of(network, reliable, config.augment, rng)
+        else:
+            examples = [camera_example(network, pair, not labeller.files, rng)]
+        run.cache(turn).write(f"{place}.head", packed(examples))
     return reliable
 
 
@@ -168,16 +174,27 @@ class _Run:
         }
         turns = [one.sized(sizes[one.role], self.networks[one.role]) if one.size == "auto" else one for one in turns]
         turns = [turn.changed({"size.head": False}) if self.loses_head(turn) else turn for turn in turns]
+        for turn in (turn for turn in turns if turn.options().get("head")):
+            self.start_head(self.networks[turn.role])
         others = beside_turns(self.config.model_dump(mode="json"), turns)
         store_plan(self.folder, recipe_of(self.config), turns, self.material.division, others)
         return turns
 
     def chosen_size(self, turn: Turn) -> Size:
-        """The best size on the held-out video. The head's start is supervised, so it comes only with the refiner."""
+        """The best size on the held-out video."""
         if not (self.validation and self.material.size == AS_IT_IS):
             return Size()
         network, typed = self.networks[turn.role], getattr(self.config, turn.role).options
-        return Size.model_validate(self.validation.best_size(network, typed, head=self.config.refiner))
+        if self.is_classical and "head" not in typed and self.start_head(network):
+            # The size that it came with was chosen without a head, and is not preferred.
+            network = at_size(network, {name: value for name, value in WITH_HEAD[-1].items() if name not in typed})
+        return Size.model_validate(self.validation.best_size(network, typed, head=self.config._may_add_head))
+
+    def start_head(self, network: FlowNetwork) -> bool:
+        """Add a head from random weights, where `set_size` must not add the shipped one; whether it was added."""
+        if is_due := self.is_classical and not size_of(network).get("head", True):
+            add_new_head(network, self.material.division.pairs, self.config.seed)
+        return is_due
 
     def loses_head(self, turn: Turn) -> bool:
         """Whether the recipe paper takes off a head that the starting weights have, and that nobody has asked for."""
@@ -199,6 +216,11 @@ class _Run:
     def shares_weights(self) -> bool:
         """Whether both are one architecture, so that each turn can go on from the weights of the one before."""
         return str(self.config.student.init) == _FROM_TEACHER
+
+    @property
+    def is_classical(self) -> bool:
+        """Whether validation and the head go without shipped weights."""
+        return self.config.reference_flow == _CLASSICAL
 
     @property
     def decides(self) -> bool:
@@ -229,7 +251,7 @@ class _Run:
 
     def labelling(self, turn: Turn) -> str | None:
         """The role whose flow is learned. The paper has no refiner, so without a better network it has no turn."""
-        if turn.labels != (other := OTHER[turn.role]):
+        if turn.labels != (other := OTHER[turn.role]) or other not in self.networks:
             return turn.role
         if not (self.validation and self.decides) or (self.shares_weights and other == "teacher"):
             return other

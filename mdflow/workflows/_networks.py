@@ -4,7 +4,7 @@ import copy
 from pathlib import Path
 from typing import Any
 
-from mdflow.config import _FROM_TEACHER, AUTO, UNTRAINED, DistillConfig
+from mdflow.config import _CLASSICAL, _FROM_TEACHER, AUTO, UNTRAINED, DistillConfig
 from mdflow.errors import InputError
 from mdflow.networks import NETWORKS, create
 from mdflow.networks._own import is_code
@@ -35,7 +35,13 @@ def resolved(config: DistillConfig, request: Request) -> DistillConfig:
 
 
 def roles_of(config: DistillConfig) -> list[str]:
-    """The networks that take part: both, but with labels from files only those that learn."""
+    """The networks that take part: both, but with labels from files only those that learn.
+
+    Without shipped weights, a student that keeps its random ones has nothing to teach.
+    """
+    is_idle = start_of(config.student) == UNTRAINED and list(steps_of(config)) == ["teacher"]
+    if is_idle and config.offline and config.reference_flow == _CLASSICAL and not is_code(config.student.name):
+        return ["teacher"]
     return list((config.label_folder and steps_of(config)) or OTHER)
 
 

@@ -116,8 +116,9 @@ def starts_trained(role: str, config: PretrainConfig | DistillConfig, request: R
         if is_new(config, role):
             return False
         network = network_of(role, config, request)
-        # `is_trained` also compares with the shipped weights.
-        return is_trained(network) if config.reference_flow else network._fine_tuned or is_well_trained(network)
+        if config.reference_flow is True:  # `is_trained` also compares with the shipped weights
+            return is_trained(network)
+        return network._fine_tuned or is_well_trained(network)
     return True
 
 

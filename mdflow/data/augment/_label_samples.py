@@ -1,5 +1,6 @@
 """The training samples that are made of pairs with pseudo-labels."""
 
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
@@ -53,7 +54,8 @@ class LabelSamples:
         sample = self.for_network(number, pair, is_plain)
         if not self.for_head:
             return sample
-        crop = crop_of(Example(**self.pairs.read(f"{place}.head")), np.random.default_rng([self.seed, number, 2]))
+        examples = unpacked(self.pairs.read(f"{place}.head"))
+        crop = crop_of(examples[number % len(examples)], np.random.default_rng([self.seed, number, 2]))
         sample["weight"] = weights_of(sample, pair)
         return sample | {FOR_HEAD + name: one for name, one in crop.items()}
 
@@ -70,6 +72,17 @@ class LabelSamples:
             crop, shrink = (enlarged_crop, 1) if shrink == 1 else (plain_crop, shrink // 2)
         pair = shrunk_part(pair, (height + SHIFT, width + SHIFT), shrink, rng) if shrink > 1 else pair
         return crop(pair, self.augment.crop, rng, self.flips) | {"plain": torch.tensor(True)}
+
+
+def packed(examples: Sequence[Example]) -> dict[str, np.ndarray]:
+    """A pair's examples for the head as the arrays of one file; all but the first have a number behind their names."""
+    return {f"{name}{place or ''}": part for place, one in enumerate(examples) for name, part in one._asdict().items()}
+
+
+def unpacked(arrays: Mapping[str, np.ndarray]) -> list[Example]:
+    """The opposite of `packed`."""
+    places = range(len(arrays) // len(Example._fields))
+    return [Example(*(arrays[f"{name}{place or ''}"] for name in Example._fields)) for place in places]
 
 
 def weights_of(sample: Batch, pair: Sample) -> torch.Tensor:

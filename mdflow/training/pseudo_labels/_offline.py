@@ -41,7 +41,7 @@ class Labeller:
     """Goes round the training pairs of a video, in an order that is spread over it, and labels them.
 
     Of several ranks each labels its share of the pairs, and learns from that. Without config.renew the round has only
-    config.pairs of them. Frames are shrunk to cover `size`, and without the refiner data.frame.
+    config.pairs of them. Frames are shrunk to cover `size`, or data.frame where `size_for` says so.
     """
 
     def __init__(self, video: ForTraining, config: DistillConfig, size: tuple[int, int] = AS_IT_IS) -> None:
@@ -86,7 +86,7 @@ class Labeller:
 
     def size_for(self, flow_of: RefinedFlow) -> tuple[int, int]:
         """What frames are shrunk to cover."""
-        return self.size if flow_of.refiner or self.files else self.frame
+        return self.size if flow_of.refiner or flow_of.own_size or self.files else self.frame
 
     def is_whole(self, flow_of: RefinedFlow) -> bool:
         """Whether labelled pairs have the size at which the network will see the video."""

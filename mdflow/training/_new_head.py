@@ -1,0 +1,78 @@
+"""A refinement head that starts from random weights, and what it learns from.
+
+Its last layers are zero, so it begins as a classical variational method. The pseudo-labels come from such a method too.
+The head gets ahead of them on augmented views, whose pasted objects have exact motion boundaries and occlusions.
+"""
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import cast
+
+import numpy as np
+import torch
+from torch.utils.data import default_collate
+
+from mdflow.config import AugmentConfig
+from mdflow.data.augment._hard_views import HardViews
+from mdflow.data.augment._head_crops import Example, crop_of
+from mdflow.data.augment._label_samples import shrunk_part
+from mdflow.data.sample import Sample, _Pairs
+from mdflow.kernels.settling import CLUES
+from mdflow.networks._head import HEAD, Head, HeadStep
+from mdflow.networks._head_frames import frames_for
+from mdflow.networks._sizes import set_size, size_of
+from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.network import FlowNetwork
+from mdflow.ops.geometry import resize_flow
+from mdflow.system import ranks
+from mdflow.training._head import camera_example, example_of
+from mdflow.training.devices import to_device
+
+MEASURED_PAIRS, MEASURED_CROPS = 3, 4  # the inputs' mean and deviation come from so many pairs, and crops of each
+LEAST_DEVIATION = 0.1
+VIEWS = 3  # augmented views of each labelled pair
+VIEW, VIEWED = (256, 320), (384, 512)  # the size of a view, and of the largest part of a frame that it shows
+
+
+def add_new_head(network: FlowNetwork, pairs: Sequence[Sample], seed: int) -> None:
+    """Give a FastFlowNet without a head one from random weights, whose inputs are normalised on these pairs."""
+    with torch.random.fork_rng(devices=[]):
+        torch.default_generator.manual_seed(seed)
+        head = Head()
+    normalise_inputs(head, network.eval(), pairs[:MEASURED_PAIRS], np.random.default_rng(seed))
+    head.load_state_dict(ranks.from_first(head.state_dict()))
+    cast(FastFlowNet, network)._set_head(True, head)
+    set_size(network, {"head": True})
+
+
+def has_new_head(network: FlowNetwork) -> bool:
+    """Whether it is a FastFlowNet whose head has not learned yet."""
+    if not size_of(network).get("head"):
+        return False
+    steps = cast(Iterable[HeadStep], cast(Head, network.get_submodule(HEAD)).steps)
+    return not any(step.last.weight.any() for step in steps)
+
+
+def normalise_inputs(head: Head, network: FlowNetwork, pairs: Sequence[Sample], rng: np.random.Generator) -> None:
+    """Set the mean and deviation of each step's inputs to those behind the network's flow of unlabelled pairs."""
+    crops = []
+    for pair in pairs:
+        zero = np.zeros((*pair.image1.shape[:2], 2), np.float32)
+        example = example_of(network, replace(pair, flow12=zero), zero[..., 0])
+        crops += [crop_of(example, rng) for _ in range(MEASURED_CROPS)]
+    batch = to_device(default_collate(crops), torch.device("cpu"))
+    frames, (height, width) = frames_for(batch["image1"], batch["image2"]), batch["image1"].shape[2:]
+    for step in cast(Iterable[HeadStep], head.steps):
+        cell = step.shape.cell
+        flow, trend = (resize_flow(one, (height // cell, width // cell)) for one in batch["start"].chunk(2, 1))
+        clues = frames.evidence(cell, flow, trend)[:CLUES].flatten(1)
+        step.mean, step.deviation = clues.mean(1), clues.std(1) + LEAST_DEVIATION
+
+
+def examples_of(network: FlowNetwork, pair: Sample, augment: AugmentConfig, rng: np.random.Generator) -> list[Example]:
+    """What a new head learns from a pair with masked pseudo-labels: the pair itself, and augmented views of it."""
+    parts = _Pairs(shrunk_part(pair, VIEWED, 1, rng) for _ in range(VIEWS))
+    flips = augment.flip_horizontal, augment.flip_vertical
+    views = HardViews(parts, VIEW, int(rng.integers(2**31)), colour=0, flips=flips)
+    hard = [example_of(network, views.sample(number), np.ones(VIEW, np.float32)) for number in range(VIEWS)]
+    return [camera_example(network, pair, False, rng), *hard]
