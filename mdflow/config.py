@@ -217,6 +217,8 @@ class UnsupervisedConfig(Settings):
     """Weight of second-order smoothness: the flow changes evenly."""
     smooth_at: Count = 4
     """Smoothness is measured on a grid of 1/this of the image."""
+    smooth_native: bool = False
+    """Whether a pyramid's own flow on that grid is measured (UFlow); false: the last flow, shrunk and so blurred."""
     smooth_in_pixels: bool = True
     """Whether it is measured in pixels (UFlow); false: in shares of the shorter side (ARFlow)."""
     smooth_until: Share = 1.0

@@ -11,7 +11,10 @@ import yaml
 
 from mdflow.commands import main
 from mdflow.config import DistillConfig, PretrainConfig, SuperviseConfig
+from mdflow.ops.geometry import resize_flow
+from mdflow.ops.losses import supervised_loss
 from mdflow.system.settings import build
+from mdflow.training.augment import draw_geometry
 from mdflow.training.unsupervised import Crops, unsupervised_loss
 
 CONFIGS = Path(__file__).parents[1] / "configs"
@@ -97,3 +100,38 @@ def test_arflow_asks_for_as_much_smoothness_as_published(name):
     order, weight = (2, 75) if name == "arflow_kitti" else (1, 50 / 2)
     published = weight * sum((flow / 64).diff(n=order, dim=axis).abs().mean() / 2 for axis in (2, 3))
     assert float(terms[f"smooth{order}"]) == pytest.approx(float(published), rel=0.1)
+
+
+def config_of(name: str) -> PretrainConfig | DistillConfig:
+    return build(KINDS[verb_of(CONFIGS / f"{name}.yaml")], CONFIGS / f"{name}.yaml")
+
+
+@pytest.mark.parametrize("name", ["uflow_{}", "mdflow_{}", "mdflow/{}_stage1", "mdflow/{}_stages2_3"])
+@pytest.mark.parametrize(("data", "order", "weight"), [("sintel", 1, 4), ("kitti", 2, 2)])
+def test_smoothness_is_uflows_unless_a_stored_config_lacks_the_setting(name, data, order, weight):
+    loss, image = config_of(name.format(data)).loss, torch.full((1, 3, 64, 80), 0.5)
+    quarter = torch.rand(1, 2, 16, 20, generator=torch.Generator().manual_seed(0))
+    flows, stored = [quarter, resize_flow(quarter, (64, 80))], type(loss)(**loss.model_dump(exclude={"smooth_native"}))
+    new, old = (unsupervised_loss(Crops.whole(image, image), flows, flows, one)[0] for one in (loss, stored))
+    published = weight * sum(quarter.diff(n=order, dim=axis).abs().mean() / 2 for axis in (2, 3))
+    assert float(new[f"smooth{order}"]) == pytest.approx(float(published), rel=1e-3)
+    assert old[f"smooth{order}"] < 0.9 * published
+
+
+@pytest.mark.parametrize("data", ["sintel", "kitti"])
+@pytest.mark.parametrize(
+    ("name", "published", "times"),
+    [("arflow_{}", 0.01 * 0.51**0.4, 1.05), ("mdflow/{}_stage1", 0.01 * 0.51**0.4, 2), ("uflow_{}", 0.6 / 4, 1.5)],
+)
+def test_self_supervision_is_about_as_strong_as_published(name, published, times, data):
+    """Each flow of a pyramid is off by half a pixel in x and in y."""
+    config, flow = config_of(name.format(data)), torch.full((1, 2, 64, 64), 0.5)
+    flows = [resize_flow(flow, (side, side)) for side in (1, 2, 4, 8, 16, 64)]
+    term = config.self_weight * supervised_loss(flows, 0 * flow, torch.ones(1, 1, 64, 64), config.self_loss)
+    assert published / times < term < published * times
+
+
+@pytest.mark.parametrize("name", ["arflow_kitti", "mdflow_kitti", "mdflow/kitti_stage1", "mdflow/kitti_stages2_3"])
+def test_kitti_stays_upright(name):
+    maps = draw_geometry(64, (384, 1280), config_of(name).augment, torch.device("cpu")).to_source1
+    assert (maps[:, 1, 1] > 50 * maps[:, 0, 1].abs()).all()

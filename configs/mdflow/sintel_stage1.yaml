@@ -23,6 +23,7 @@ network:
     shrink: 1
     head: false
 optimiser: {learning_rate: 1.0e-4}
-loss: {census: 1.0, smooth1: 4.0, smooth_at: 4, edge: 150.0}
-self_weight: 0.1  # of the second pass, on augmented frames, which the release's figure shows
+loss: {census: 1.0, smooth1: 4.0, smooth_at: 4, smooth_native: true, edge: 150.0}
+# The release's figure shows a second pass on augmented frames. Its loss sums six flows; ARFlow has 0.01 for one.
+self_weight: 0.005
 self_from: 0.4

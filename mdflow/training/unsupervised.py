@@ -138,6 +138,13 @@ def smoothness_terms(flow: Tensor, image: Tensor, config: UnsupervisedConfig) ->
     }
 
 
+def _before_enlarging(flows: list[Tensor], size: Sequence[int], factor: int) -> Tensor:
+    """The last flow; or the one before it, if the last has the full `size` and that one has 1/factor of it."""
+    sizes = [tuple(flow.shape[-2:]) for flow in flows[-2:]]
+    is_enlarged = factor > 1 and sizes == [(size[0] // factor, size[1] // factor), tuple(size)]
+    return flows[-2 if is_enlarged else -1].float()
+
+
 def _forward_terms(
     image1: Tensor, image2: Tensor, flow12: Tensor, visible1: Tensor, config: UnsupervisedConfig
 ) -> dict[str, Tensor]:
@@ -198,6 +205,9 @@ def unsupervised_loss(
         flow = torch.cat([flow12, flow21])
         terms = photometric_at_sizes(sizes, flow, torch.cat(masks), config)
         if number >= rough and (progress < config.smooth_until or config.smooth_until == 1):
+            if config.smooth_native:
+                end = len(flows12) - len(chosen) + number + 1
+                flow = torch.cat([_before_enlarging(one[:end], size, config.smooth_at) for one in (flows12, flows21)])
             terms |= smoothness_terms(flow, image, config)
         add_terms(total, terms, factor)
     if stepwise:
