@@ -169,6 +169,11 @@ class ByReference:
             self.measure([network], fit)
         return self.times[kind_of(network), fit]
 
+    def warm_seconds(self, network: FlowNetwork) -> float:
+        """The network's time after a first call, in which a GPU chooses and compiles kernels."""
+        Predictor(network)(self.pairs[0].image1, self.pairs[0].image2)
+        return self.seconds(network)
+
     def measure(self, networks: Sequence[FlowNetwork], fit: str = "pad") -> None:
         """Run networks by turns, so that what disturbs the machine disturbs all alike."""
         ways = [as_users_call(one, fit, self.pairs[0]) for one in networks]
@@ -215,9 +220,16 @@ class ByReference:
         sizes = candidate_sizes(network, self.sizes(network, head and "head" not in typed), typed)
         if len(sizes) == 1:
             return sizes[0]
+        if is_on_cuda(network):  # there the head's many small operations can take longer than a larger input scale
+            sizes.sort(key=lambda size: self.warm_seconds(at_size(network, size)))
         found = [self.measured(at_size(network, size)) for size in sizes]
         allowed = SHARPER * np.min([one.photometric for one in found], 0).clip(1)  # less is rounding
         return sizes[first_near_best([one.on_valid * np.maximum(one.photometric / allowed, 1) for one in found])]
+
+
+def is_on_cuda(network: FlowNetwork) -> bool:
+    """Whether its weights are on a CUDA device."""
+    return next(network.parameters()).is_cuda
 
 
 def with_visible(preset: Predictor, pair: Sample) -> tuple[np.ndarray, np.ndarray]:

@@ -8,6 +8,7 @@ import torch
 
 from mdflow.config import RunConfig
 from mdflow.kernels import _core, native
+from mdflow.networks._modes import for_training
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training.devices import pick_device, precision
@@ -111,7 +112,7 @@ def compile_kernels() -> None:
 
 def seconds_of_step(network: FlowNetwork, config: RunConfig) -> float:
     """How long a copy of the network takes forward and backward with this rank's share of a batch."""
-    network, device = copy.deepcopy(network).train(), pick_device(config.device)
+    network, device = for_training(copy.deepcopy(network)), pick_device(config.device)
     images = torch.full((len(ranks.share(config.batch_size)), 3, *config.augment.crop), 0.5, device=device)
     for _ in range(2):  # the first also finds its memory
         began = time.monotonic()

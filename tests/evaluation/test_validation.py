@@ -117,6 +117,17 @@ def test_the_head_is_taken_unless_it_is_clearly_worse(validation, monkeypatch, e
     assert tuple(validation.best_size(network, dict.fromkeys(typed), head=True).values()) == chosen
 
 
+@pytest.mark.parametrize(("on_cuda", "error", "head"), [(False, 1, True), (True, 1, False), (True, 2, True)])
+def test_on_a_gpu_the_measured_time_decides_between_sizes_of_equal_error(validation, monkeypatch, on_cuda, error, head):
+    def measured(one):
+        return Measured(0, np.full(3, 1 if one.head else error), None, np.zeros(3), [])
+
+    monkeypatch.setattr("mdflow.evaluation._by_reference.is_on_cuda", lambda _: on_cuda)
+    monkeypatch.setattr(validation, "measured", measured)
+    monkeypatch.setattr(validation, "seconds", lambda one: 1 + one.head)
+    assert validation.best_size(create("fastflownet", fine_iterations=1), {}, head=True)["head"] == head
+
+
 def walkers(count):
     """A noisy camera that stands still above a faint floor, over which six small things move by 3 pixels a frame."""
     rng, frames = np.random.default_rng(1), panning(1, size=(336, 352)).repeat(count, 0) / 8 + 100

@@ -34,6 +34,7 @@ class LabelSamples:
     enlarged: float = 0
     shrink: int | None = 1
     for_head: bool = False  # whether a sample also has a "weight", and the head's crop by keys with FOR_HEAD
+    head_cell: int | None = None  # the pixels a side of the cells from which the head starts; none: as stored
 
     @property
     def flips(self) -> tuple[float, float]:
@@ -55,7 +56,8 @@ class LabelSamples:
         if not self.for_head:
             return sample
         examples = unpacked(self.pairs.read(f"{place}.head"))
-        crop = crop_of(examples[number % len(examples)], np.random.default_rng([self.seed, number, 2]))
+        example = examples[number % len(examples)].on_cells(self.head_cell)
+        crop = crop_of(example, np.random.default_rng([self.seed, number, 2]))
         sample["weight"] = weights_of(sample, pair)
         return sample | {FOR_HEAD + name: one for name, one in crop.items()}
 

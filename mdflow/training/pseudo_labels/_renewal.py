@@ -7,6 +7,7 @@ import math
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from itertools import count
+from typing import cast
 
 import numpy as np
 
@@ -16,6 +17,7 @@ from mdflow.data.augment._label_samples import LabelSamples
 from mdflow.data.batches import Batch, _loaded
 from mdflow.data.sample import Sample
 from mdflow.networks._sizes import size_of
+from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training._turn import Turn
@@ -48,9 +50,9 @@ class Window:
         shrink = size_of(learner).get("shrink", 1) if self.is_whole else 1
         enlarged = turn.enlarged if learner._skips_fine_iterations() else 0
         by = None if turn.halved and self.config.refiner else shrink
-        samples = LabelSamples(
-            self.cache, self.config.augment, self.config.seed, enlarged, by, turn.trains_head(learner)
-        )
+        for_head = turn.trains_head(learner)
+        cell = cast(FastFlowNet, learner)._head_cell() if for_head else None
+        samples = LabelSamples(self.cache, self.config.augment, self.config.seed, enlarged, by, for_head, cell)
         return _loaded(samples, self.keys(turn, start), self.config.data.workers, AHEAD)
 
     def keys(self, turn: Turn, start: int) -> Iterator[list[tuple[int, int, bool]]]:
