@@ -8,7 +8,7 @@ from mdflow.adaptation._windows import SMALLEST
 from mdflow.config import AugmentConfig, DistillConfig, Share, _AdaptPresetsConfig, _recipe_turns
 from mdflow.system.settings import Settings, build
 from mdflow.training._plan import plan_of, row_of
-from mdflow.training._turn import Size, Turn
+from mdflow.training._turn import RATE, Size, Turn
 
 RECIPE = "synthetic_pairs"
 TURNS = _recipe_turns("adapt", RECIPE)
@@ -32,7 +32,8 @@ def turns_of(config: _AdaptPresetsConfig) -> tuple[Planned, ...]:
         if own := TURNS.get(stage):
             turns = plan_of(distillation(config, own["network"]), ["teacher"])
             turn = next(turn for turn in turns if turn.stage == stage).model_copy(update=own | {"size": Size()})
-            turn.settings["optimiser"]["learning_rate"] = rate = float(f"{turn.rate_share * rate:g}")
+            turn = turn.at_rate(rate)
+            rate = turn.values()[RATE]
         found.append(Planned(stage=stage, shares=one["shares"], rate=rate, turn=turn))
     return tuple(found)
 

@@ -105,7 +105,7 @@ def long_with_one_decoder(key: str, steps: int, minutes: float | None) -> Iterat
 
 
 def check_turn(turn: Turn, recipe: Turn, network: FlowNetwork, run: DistillConfig) -> Iterator[str]:
-    """Raise InputError for a value that cannot apply, and give a warning for each that other values leave no effect.
+    """Raise InputError for a value that cannot run, and give a warning for each that has no effect.
 
     Values that are the default, or as in the `recipe`'s turn, pass: a recipe has them for many networks.
     """
@@ -121,9 +121,7 @@ def check_turn(turn: Turn, recipe: Turn, network: FlowNetwork, run: DistillConfi
         raise InputError(f"{str(error).rstrip('.')} ({about}.{key}).") from error
     blank = Turn.model_validate(recipe.model_dump(include=FIXED | SCHEDULE))  # with the defaults
     for key in sorted(turn.differences(recipe).keys() & turn.differences(blank).keys()):
-        if (reason := why_refused(key.partition(".")[0], turn, network, config)) or (
-            reason := why_without_effect(key, turn, network, config)
-        ):
+        if reason := why_without_effect(key, turn, network, config):
             yield f"{about}.{key} has no effect: {reason}."
     for key, value in turn.options().items():
         if getattr(run, turn.role).options.get(key, value) != value:
@@ -151,25 +149,18 @@ def runnable(turn: Turn, run: DistillConfig) -> Turn:
     return turn.model_copy(update=changes)
 
 
-def why_refused(key: str, turn: Turn, network: FlowNetwork, config: DistillConfig) -> str:
-    """Why a turn's network or recipe has no use for a key of the turn; empty if it has."""
-    fails, reason = {
-        **dict.fromkeys(OFFLINE_ONLY, (not config.offline, "only the recipe offline has it")),
-        "size": (not size_of(network), f"only FastFlowNet has a size, and {turn.network} takes {turn.role}.options"),
-        "one_decoder": (not size_of(network), f"only FastFlowNet has that choice, and this is {turn.network}"),
-        "head_rate": (not (config.offline and size_of(network)), "only FastFlowNet in the recipe offline has a head"),
-        "frozen_update": (not isinstance(network, RAFT), f"only RAFT has that choice, and this is {turn.network}"),
-        "iterations": (not hasattr(network, "iterations"), f"{turn.network} has no iterations"),
-    }.get(key, (False, ""))
-    return reason * fails
-
-
 def why_without_effect(key: str, turn: Turn, network: FlowNetwork, config: DistillConfig) -> str:
-    """Why a turn's other values or its weights leave a key of the turn no effect; empty if they do not."""
+    """Why the recipe, the network or other values leave a key of the turn no effect; empty if they do not."""
+    if key in OFFLINE_ONLY and not config.offline:
+        return "only the recipe offline has it"
+    if key.startswith(("size", "one_decoder", "head_rate")) and not size_of(network):
+        return f"only FastFlowNet has it, and this is {turn.network}"
     has_norm, optimiser = any(isinstance(one, _BatchNorm) for one in network.modules()), config.optimiser
     may_add = turn.size == "auto" and config._may_add_head and "head" not in getattr(config, turn.role).options
     has_head = may_add or (size_of(network) | turn.options()).get("head")
     fails, reason = {
+        "frozen_update": (not isinstance(network, RAFT), f"only RAFT has that choice, and this is {turn.network}"),
+        "iterations": (not hasattr(network, "iterations"), f"{turn.network} has no iterations"),
         "head_rate": (not has_head, "the network has no head"),
         "one_decoder": (turn.start != UNTRAINED and not has_one_decoder(network), "the weights have five decoders"),
         "enlarged": (not (turn.plain and size_of(network)), "it needs plain crops and FastFlowNet's fine iterations"),

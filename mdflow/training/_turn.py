@@ -106,14 +106,14 @@ class Turn(Settings):
 
     def changed(self, values: Mapping[str, Any]) -> "Turn":
         """The turn with other values, by keys such as "plain" or "augment.crop"; InputError for a wrong one."""
-        own, settings, known = self.model_dump(), flat(self.settings), self.values()
+        own, settings = self.model_dump(), flat(self.settings)
         for key, value in values.items():
             if key in settings and not (key == "labels" and str(value).isalpha()):  # a weight, or a role
                 settings[key] = value
             elif key.partition(".")[0] in Turn.model_fields.keys() - FIXED:
                 own = overlay(own, nested({key: value}))
             else:
-                raise InputError(f"Unknown setting '{self.role}_turn.{key}': {hint(key, known)}")
+                raise InputError(f"Unknown setting '{self.role}_turn.{key}': {hint(key, self.values())}")
         checked = flat(build(DistillConfig, base=nested(settings)).model_dump(mode="json"))
         turn = _validated(Turn, own | {"settings": nested({key: checked[key] for key in settings})})
         if "rate_share" in values and RATE not in values:

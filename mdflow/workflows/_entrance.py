@@ -12,7 +12,7 @@ from mdflow.training._paper import without_effect
 from mdflow.training._plan import OTHER, is_per_turn
 from mdflow.training._start import start_of
 from mdflow.training._turn import RATE, Turn, nested
-from mdflow.training.runs._planned import ANEW, beside_turns
+from mdflow.training.runs._planned import ANEW, beside_turns, stored_settings
 from mdflow.training.runs.folder import flat
 from mdflow.workflows import _run
 from mdflow.workflows._request import Request
@@ -38,14 +38,22 @@ def translated(request: Request) -> Asked:
     values, flags = flat(request.file_values()), request.typed_flags()
     if len(left := {key: one for key, one in values.items() if not is_beaten(key, flags)}) < len(values):
         request = replace(request, values=nested(left))
-    if request.goes_on(config := request.config(DistillConfig)):
-        record, values = flat(read_yaml(config.out / "config.yaml")), flat(request.file_values())
-        if ignored := [key for key in values if "_turn." in key and record.get(key) != values[key]]:
-            _run.warn(f"--resume keeps the stored turns, and ignores the file's {', '.join(ignored)}. {ANEW}")
-            request = replace(request, values=nested({key: values[key] for key in values if key not in ignored}))
+    request = without_edited_turns(request)
     typed = request.typed()
     request = replace(request, values=overlay(implied, request.file_values()))
     return Asked(request, base_of(request), typed, stored)
+
+
+def without_edited_turns(request: Request) -> Request:
+    """A resumed run keeps its turns, so a file's other values for them are dropped with a warning."""
+    values = flat(request.file_values())
+    own = [key for key in values if "_turn." in key]
+    if not (own and request.goes_on(config := request.config(DistillConfig))):
+        return request
+    record = stored_settings(config)
+    if ignored := [key for key in own if record.get(key) != values[key]]:
+        _run.warn(f"--resume keeps the stored turns, and ignores the file's {', '.join(ignored)}. {ANEW}")
+    return replace(request, values=nested({key: values[key] for key in values if key not in ignored}))
 
 
 def is_beaten(key: str, flags: Mapping[str, Any]) -> bool:
@@ -130,8 +138,9 @@ def for_turns(asked: Asked, defaults: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def without_unused(config: DistillConfig, request: Request) -> DistillConfig:
-    """A resumed run, or one with --labels, cannot change to the recipe paper for a setting that only that has."""
-    if "offline" in request.typed() or not (unused := without_effect(config)):
+    """Drop the settings that only the recipe paper has from a run that stays offline, unless flags insist on them."""
+    unused = without_effect(config)
+    if not unused or ("offline" in request.typed() and unused.keys() & request.typed_flags()):
         return config
     _run.warn(f"{', '.join(unused)} has no effect in the recipe offline; --recipe paper uses it.")
     return DistillConfig(**overlay(config.model_dump(), nested(unused)))

@@ -114,3 +114,9 @@ def test_all_learn_with_the_census_mask_and_a_trained_fastflownet_with_its_own_l
     recipe, config = config_of(Request({}, overrides=settings))
     assert (recipe, config.confidence.occlusion, config.confidence.quantile) == ("offline", True, quantile)
     assert (config.supervised.exponent, config.supervised.gamma) == loss
+
+
+def test_the_recipe_offline_drops_a_files_settings_that_it_lacks(tmp_path, capsys):
+    (file := tmp_path / "mine.yaml").write_text("augment: {rotation: 5}")
+    assert method(file=file, recipe="offline") == method()
+    assert "augment.rotation has no effect" in capsys.readouterr().err

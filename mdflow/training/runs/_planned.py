@@ -8,7 +8,7 @@ import numpy as np
 import yaml
 
 from mdflow import __version__
-from mdflow.config import DistillConfig
+from mdflow.config import DistillConfig, RunConfig
 from mdflow.data._division import Division
 from mdflow.errors import InputError
 from mdflow.system import ranks
@@ -75,8 +75,7 @@ def resumed_turns(run: Path, fresh: Sequence[Turn]) -> tuple[Turn, ...]:
 
 def lowered(turns: Sequence[Turn], run: DistillConfig) -> list[Turn]:
     """The turns of a resumed run, with at most the batch size and the crop that it has been given anew."""
-    now, file = flat(run.model_dump(mode="json")), run.out / "config.yaml"
-    before = ranks.from_first(flat(read_yaml(file)) if ranks.number() == 0 and file.exists() else now)
+    now, before = flat(run.model_dump(mode="json")), stored_settings(run)
     keys = [key for key in MEMORY if now[key] != before.get(key)]
     return [one.changed({key: np.minimum(one.values()[key], now[key]).tolist() for key in keys}) for one in turns]
 
@@ -99,6 +98,12 @@ def edited_settings(run: Path) -> list[str]:
     settings, record = read_yaml(run / PLAN).get("settings"), flat(read_yaml(run / "config.yaml"))
     own = flat(settings) if isinstance(settings, dict) else {}
     return [key for key, value in own.items() if record.get(key) != value and not key.endswith((".name", ".init"))]
+
+
+def stored_settings(run: RunConfig) -> dict[str, Any]:
+    """The settings in a resumed run's config.yaml, by keys such as "data.frame"; without that file, the given ones."""
+    has_file = ranks.number() == 0 and (run.out / "config.yaml").exists()
+    return ranks.from_first(flat(read_yaml(run.out / "config.yaml") if has_file else run.model_dump(mode="json")))
 
 
 def stored_turns(run: Path, kind: type[AnyTurn]) -> list[AnyTurn]:
