@@ -32,13 +32,7 @@ def run(request: Request) -> _run.Trained:
     """Train, then write teacher.safetensors, student.safetensors and report.html into the run folder."""
     ranks.join()
     config, turns = planned(request)
-    if not config.offline and is_outmatched(resolved(config, request)):
-        _run.warn(
-            f"the student {config.student.name} starts from scratch and will not get ahead of a trained teacher in "
-            "this budget, so by the recipe paper the teacher will gain nothing. To train the student alone, give --set "
-            "teacher_steps=0. For a trained one, give --student-init shipped, published or FILE, or --student "
-            "torchvision:raft_large."
-        )
+    warn_of_new_student(resolved(config, request))
     results = {role: config.out / f"{role}.safetensors" for role in roles_of(config)}
     if request.goes_on(config) and ranks.from_first(ended_without_plan(config, results.values())):
         check_run(config, resume=True)
@@ -58,8 +52,20 @@ def dry_run(request: Request) -> None:
     starts, processes = resolved(config, request), _run.processes_of(config, request, turns)
     if request.goes_on(config):
         check_run(config, resume=True)
+    warn_of_new_student(starts)
     print(*(f"The {role} starts {origin_of(getattr(starts, role))}." for role in roles_of(config)))
     print(summary(config, turns, request, processes), plan_lines(turns, config), sep="\n")
+
+
+def warn_of_new_student(config: DistillConfig) -> None:
+    """Warn if the recipe paper will leave the teacher as it is."""
+    if not config.offline and is_outmatched(config):
+        _run.warn(
+            f"the student {config.student.name} starts from scratch and will not get ahead of a trained teacher in "
+            "this budget, so by the recipe paper the teacher will gain nothing. To train the student alone, give --set "
+            "teacher_steps=0. For a trained one, give --student-init shipped, published or FILE, or --student "
+            "torchvision:raft_large."
+        )
 
 
 def summary(config: DistillConfig, turns: tuple[Turn, ...], request: Request, processes: int = 1) -> str:

@@ -5,7 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from mdflow.config import _FROM_TEACHER, DistillConfig, _recipe
+from mdflow.config import _FROM_TEACHER, SHIPPED, DistillConfig, _recipe
 from mdflow.errors import InputError
 from mdflow.system.settings import _validated, overlay, read_yaml, with_plain_keys
 from mdflow.training._paper import without_effect
@@ -15,6 +15,7 @@ from mdflow.training._turn import RATE, Turn, nested
 from mdflow.training.runs._planned import ANEW, beside_turns, stored_settings
 from mdflow.training.runs.folder import flat
 from mdflow.workflows import _run
+from mdflow.workflows._networks import resolved
 from mdflow.workflows._request import Request
 
 
@@ -71,7 +72,10 @@ def base_of(request: Request) -> dict[str, Any]:
     may_switch = "offline" not in typed and not (asked.label_folder or request.goes_on(asked))
     if may_switch and (needed := without_effect(asked)):
         _run.say(f"Only the recipe paper has {', '.join(needed)}, so this run takes it.")
+        _run.warn("the recipe paper uses neither the refiner nor the head; give --recipe paper if you want that.")
         base["offline"] = False
+    if may_switch and not base["offline"]:
+        base |= kept_starts(asked, request)
     if asked.label_folder:
         named = {key.partition(".")[0] for key in typed} & set(OTHER) or {"teacher"}
         if len(named) > 1 and all(asked.turns()):
@@ -83,6 +87,17 @@ def base_of(request: Request) -> dict[str, Any]:
     if start_of(asked.student) == _FROM_TEACHER:
         base["student"] = {"name": asked.teacher.name}
     return base
+
+
+def kept_starts(config: DistillConfig, request: Request) -> dict[str, Any]:
+    """The shipped weights that a run keeps if its settings, and not --recipe, have chosen the recipe paper.
+
+    A file that has a method and names a network is a published training, which starts as the paper does.
+    """
+    usual, paper = (resolved(config.model_copy(update={"offline": one}), request) for one in (True, False))
+    published = request.file_values() if request.file_has_method() else {}
+    roles = [role for role in OTHER if role not in published and getattr(usual, role) != getattr(paper, role)]
+    return {role: {"init": SHIPPED} for role in roles}
 
 
 def read_plan(file: Path, by_steps: bool) -> tuple[dict[str, Any], dict[str, Any], list[Turn]]:

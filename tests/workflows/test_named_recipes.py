@@ -5,10 +5,11 @@ from pathlib import Path
 import pytest
 from pretended_gpu import pretended_gpus
 
+from mdflow.commands import main
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.errors import InputError
 from mdflow.networks.checkpoint import save_network
-from mdflow.system.settings import build
+from mdflow.system.settings import build, dump
 from mdflow.training._plan import recipe_of
 from mdflow.workflows import _pretraining
 from mdflow.workflows._planning import planned
@@ -120,3 +121,31 @@ def test_the_recipe_offline_drops_a_files_settings_that_it_lacks(tmp_path, capsy
     (file := tmp_path / "mine.yaml").write_text("augment: {rotation: 5}")
     assert method(file=file, recipe="offline") == method()
     assert "augment.rotation has no effect" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("text", "settings", "start"),
+    [
+        ("", "student.name=raft augment.rotation=5", "shipped"),
+        ("student: pwcnet", "confidence.soft=10", "shipped"),
+        ("augment: {rotation: 5}", "student.name=raft", "shipped"),
+        ("", "student.name=raft augment.rotation=5 student.init=untrained", "untrained"),
+        ("", "student.name=raft augment.rotation=5 student.options.context_norm=instance", "untrained"),
+        ("", "student.name=raft augment.rotation=5 offline=false", "untrained"),
+        ("{student: raft, loss: {census: 2}}", "", "untrained"),
+    ],
+)
+def test_a_change_of_recipe_that_nobody_asked_for_keeps_the_shipped_weights(text, settings, start, tmp_path):
+    (file := tmp_path / "mine.yaml").write_text(text)
+    config, turns = planned(Request({}, file=file, overrides=settings.split()))
+    assert (config.offline, turns[0].start) == (False, start)
+    file.write_text(dump(config))
+    assert planned(Request({}, file=file))[1] == turns
+
+
+@pytest.mark.parametrize(
+    ("flag", "words"), [("--set=augment.rotation=5", "neither the refiner"), ("--recipe=paper", "will gain nothing")]
+)
+def test_a_dry_run_warns_of_what_the_recipe_paper_costs(flag, words, capsys):
+    assert main(["distill", "--student", "raft", "--minutes", "5", "--dry-run", flag]) == 0
+    assert words in capsys.readouterr().err
