@@ -13,12 +13,11 @@ from mdflow.config import UNTRAINED, DistillConfig
 from mdflow.data.previous import require_previous
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
-from mdflow.networks._modes import fewer_iterations
+from mdflow.networks._modes import fewer_iterations, for_training
 from mdflow.networks._one_decoder import has_one_decoder
 from mdflow.networks._own import check_crop
-from mdflow.networks._sizes import at_size, size_of
+from mdflow.networks._sizes import size_of
 from mdflow.networks.network import FlowNetwork
-from mdflow.networks.raft import RAFT
 from mdflow.ops.losses import output_weights
 from mdflow.system import ranks
 from mdflow.system.settings import _warn_once
@@ -133,7 +132,7 @@ def check_crop_of(turn: Turn, network: FlowNetwork) -> Iterator[str]:
     crop = turn.values()["augment.crop"]
     fitting = [shrink for shrink, stride in network._strides.items() if math.gcd(*crop) % stride == 0]
     if turn.size != "auto" or not fitting:
-        check_crop(at_size(network, turn.options()), crop)
+        check_crop(turn.without_head(network), crop)
     elif len(fitting) < len(network._strides):
         yield f"The {turn.role}'s augment.crop fits only shrink={fitting[0]}, and is rounded at another input scale."
 
@@ -159,7 +158,7 @@ def why_without_effect(key: str, turn: Turn, network: FlowNetwork, config: Disti
     may_add = turn.size == "auto" and config._may_add_head and "head" not in getattr(config, turn.role).options
     has_head = may_add or (size_of(network) | turn.options()).get("head")
     fails, reason = {
-        "frozen_update": (not isinstance(network, RAFT), f"only RAFT has that choice, and this is {turn.network}"),
+        "frozen_update": ("update" not in dict(network.named_children()), f"{turn.network} has no update block"),
         "iterations": (not hasattr(network, "iterations"), f"{turn.network} has no iterations"),
         "head_rate": (not has_head, "the network has no head"),
         "one_decoder": (turn.start != UNTRAINED and not has_one_decoder(network), "the weights have five decoders"),
@@ -192,5 +191,5 @@ def with_fitting_weights(turns: Sequence[Turn], networks: Mapping[str, FlowNetwo
 def count_of_flows(turn: Turn, network: FlowNetwork, run: DistillConfig) -> int:
     """How many flows a network gives in a training step of a turn."""
     images = torch.zeros(2, 3, *turn.sized(turn.size, network).config(run).augment.crop, device=pick_device(run.device))
-    with fewer_iterations(network := copy.deepcopy(at_size(network, turn.options())).train(), turn.most_iterations()):
+    with fewer_iterations(network := for_training(copy.deepcopy(turn.without_head(network))), turn.most_iterations()):
         return len(network(images, images))

@@ -57,9 +57,9 @@ def warn_of_slow_start(config: NetworkConfig, run: RunConfig) -> None:
         )
 
 
-def is_trained(network: FlowNetwork) -> bool:
+def is_trained(network: FlowNetwork, may_open_shipped: bool = True) -> bool:
     """Whether weights are only fine-tuned. Those whose file does not say how they were trained are tried."""
-    return network._fine_tuned or _is_near_shipped(network) or is_well_trained(network)
+    return network._fine_tuned or (may_open_shipped and _is_near_shipped(network)) or is_well_trained(network)
 
 
 def start_of(config: NetworkConfig) -> str:

@@ -81,8 +81,12 @@ class Turn(Settings):
     def sized(self, size: Literal["auto"] | Size, network: FlowNetwork) -> "Turn":
         """The turn with a size, and with its crop rounded down to the stride that the network has at that size."""
         turn = self.model_copy(update={"size": size})
-        stride = at_size(network, turn.options()).stride if size_of(network) else 1
+        stride = turn.without_head(network).stride if size_of(network) else 1
         return turn.changed({CROP: [max(side // stride, 1) * stride for side in self.values()[CROP]]})
+
+    def without_head(self, network: FlowNetwork) -> FlowNetwork:
+        """The network at the turn's size, but without a head, whose weights would have to be read."""
+        return at_size(network, self.options() | {"head": False})
 
     def trains_head(self, learner: FlowNetwork) -> bool:
         """Whether the network has a refinement head that learns in this turn."""

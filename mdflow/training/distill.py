@@ -132,7 +132,8 @@ def run(
     check_settings(config)
     networks = {"student": as_flow_network(student), "teacher": as_flow_network(teacher)}
     given = {role: {"name": one.description()["network"], "init": GIVEN} for role, one in networks.items()}
-    trained = [role for role, one in networks.items() if (is_trained(one) if config.offline else one._fine_tuned)]
+    is_good = partial(is_trained, may_open_shipped=config.reference_flow is True)
+    trained = [role for role, one in networks.items() if (is_good(one) if config.offline else one._fine_tuned)]
     turns = resumed_turns(folder.path, plan_of(DistillConfig.model_validate(config.model_dump() | given), trained))
     require_inputs(turns, networks, dataset)
     # The paper's recipe learns from all that its caller gives it.

@@ -188,7 +188,7 @@ def test_a_value_that_cannot_apply_is_refused_before_the_earlier_run_is_touched(
         "teacher.name=ladderflow teacher_turn.size.shrink=2",
         "teacher_turn.iterations=3",
         "student_turn.one_decoder=true",
-        "teacher.name=ladderflow teacher_turn.frozen_update=true",
+        "teacher_turn.frozen_update=true",
         "offline=false teacher_turn.plain=1",
         "teacher_turn.steps=none",
     ],
