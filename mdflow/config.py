@@ -63,7 +63,7 @@ class SyntheticConfig(Settings):
     texture_count: Count = 96
     """Number of textures that the scenes share."""
     still: Share = 0.0
-    """Share of the scenes whose flow is zero because nothing moves, or nothing that could be seen to."""
+    """Share of the scenes with zero flow, in which nothing visible moves."""
 
 
 class DataConfig(Settings):
@@ -72,7 +72,7 @@ class DataConfig(Settings):
     sources: tuple[str, ...] = ("synthetic",)
     """Videos, folders of frames, data sets or `synthetic`; a weight may follow each (`clips:0.7`)."""
     held_out: tuple[str, ...] = ()
-    """What the run is judged on; if empty, unseen synthetic scenes, or held-out parts (`supervise`: the data)."""
+    """Validation data. If empty, unseen synthetic scenes or held-out frames serve; `supervise` takes its own data."""
     frame: Size = (256, 320)
     """Height and width of the part that is cut out of a frame before augmentation; at least `augment.crop`."""
     resize: bool = True
@@ -82,7 +82,7 @@ class DataConfig(Settings):
     unreadable: Share = 0.01
     """Share of the samples that may be skipped as unreadable before the run stops."""
     workers: NonNegativeInt = 1
-    """Loader processes, which read and augment frames; 0: the training's own."""
+    """Number of processes that read and augment frames; with 0 the training process does that itself."""
     synthetic: SyntheticConfig = SyntheticConfig()
 
 
@@ -123,17 +123,17 @@ class OptimiserConfig(Settings):
     warm_up: Share = 0.02
     """Share of the run in which the rate rises from 0."""
     constant: Share = 0.6
-    """Share of the run after which the rate falls; the same as `warm_up`: the one-cycle schedule."""
+    """Share of the run after which the rate falls. Set it to `warm_up` for the one-cycle schedule."""
     final: Share = 0.05
     """What is left of the rate at the end, as a share of the highest."""
     halve_at: tuple[Share, ...] = ()
     """Shares of the run at each of which the rate is halved."""
     decoupled: bool = True
-    """false: Adam instead of AdamW, with weight decay as a part of the gradient."""
+    """Whether weight decay is decoupled (AdamW); false adds it to the gradient (Adam)."""
     orthogonal: bool = False
-    """Whether convolutions learn by Muon in place of AdamW, at the same learning rates; false alone chooses AdamW."""
+    """Whether convolutions learn by Muon, at the same rates as by AdamW. Setting only this to false chooses AdamW."""
     soap: bool = False
-    """Unless `orthogonal`: whether all weights learn by SOAP, which suits about three times the learning rate."""
+    """Whether all weights learn by SOAP, best at about three times the rate. `orthogonal` takes precedence."""
     decay_biases: bool = True
     """Whether biases decay too."""
     clip: Annotated[float, Field(gt=0)] = 1.0
@@ -158,7 +158,7 @@ class RunConfig(Settings):
     precision: Literal["auto", "float32", "bfloat16"] = "auto"
     """auto: bfloat16 on GPUs that have it, else float32."""
     deterministic: bool = False
-    """Whether only operations are used that give the same bits again, where there are such; slower."""
+    """Whether PyTorch takes its deterministic, slower algorithms where it has them."""
     checkpoint_every: Count = 500
     """Steps between checkpoints, beside one every 30 seconds; a stopped run goes on from the last."""
     keep: Count = 2
@@ -166,7 +166,7 @@ class RunConfig(Settings):
     panel_every: Count = 250
     """Steps between pictures of held-out pairs."""
     score_every: Count = 250
-    """Steps between judgements on held-out pairs."""
+    """Steps between validations on held-out pairs."""
     score_pairs: Count = 8
     """Number of held-out pairs; unless you set it, a short `pretrain` or `distill` on a CPU takes fewer."""
     data: DataConfig = DataConfig()
@@ -198,19 +198,19 @@ class UnsupervisedConfig(Settings):
     l1: Weight = 0.0
     """Weight of the absolute difference of colours."""
     charbonnier: Weight = 0.0
-    """Weight of its smooth form, the Charbonnier distance."""
+    """Weight of the Charbonnier distance, a smooth form of the absolute difference."""
     ssim: Weight = 0.0
     """Weight of the structural difference (SSIM)."""
     census: Weight = 1.0
     """Weight of the census distance, which ignores changes of brightness."""
     census_radius: Count = 3
-    """Radius of its window: 3 compares 7×7 pixels."""
+    """Radius of the census window: 3 compares 7×7 pixels."""
     ternary: Weight = 0.0
     """Weight of ARFlow's census distance, the mean of 3×3 pixels."""
     reduced: tuple[Count, ...] = (2, 4, 8)
     """The photometric terms also count on frames reduced by each of these factors: large motion is found sooner."""
     reduced_until: Share = 0.5
-    """Share of the run after which they no longer do."""
+    """Share of the run after which the `reduced` frames no longer count."""
     smooth1: Weight = 4.0
     """Weight of first-order smoothness: neighbours move alike."""
     smooth2: Weight = 0.0
@@ -232,7 +232,7 @@ class UnsupervisedConfig(Settings):
     gamma: Annotated[float, Field(gt=0, le=1)] = 0.8
     """Each earlier flow counts this much of the next one."""
     occlusion: Literal["none", "range_map", "forward_backward"] = "forward_backward"
-    """How pixels are found that the other frame does not show, which do not count."""
+    """How occluded pixels are found, which the photometric loss then leaves out."""
     mask_from: Share = 0.2
     """Share of the run before which all pixels inside the frame count."""
     forward_backward_from: Share = 0.5
@@ -311,9 +311,9 @@ class AdaptConfig(RunConfig):
     wide: Weight = 1.0
     """Weight of the loss on a nearly whole frame at its own size, in each step."""
     close: Weight = 4.0
-    """Weight of the loss on small windows of one, through FastFlowNet's fine iterations."""
+    """Weight of the loss on small windows of a frame, which pass through FastFlowNet's fine iterations."""
     detail: Share = 0.25
-    """Share of the steps that have those windows and train the finest level; all without `wide` or `coarse`."""
+    """Share of the steps that train the finest level on small windows; all do if `wide` or `coarse` is off."""
     crops: Share = 0.05
     """Share of FastFlowNet's steps that have crops of shrunk frames too; other networks have them in all."""
     focus: Share = 0.7
@@ -321,25 +321,25 @@ class AdaptConfig(RunConfig):
     exact: Share = 0.6
     """Share of the whole frames with copy-paste augmentation; half of these are also a synthetic warp."""
     shaken: Share = 0.6
-    """Share of the samples with synthetic camera motion, if the video's camera is steady; half without `wide`."""
+    """Share of a steady camera's samples that get synthetic camera motion. It is halved if `wide` is 0."""
     near: Weight = 0.7
     """If FastFlowNet's EPE to the pseudo-labels starts below this, `wide` is 0 and `coarse` false."""
     coarse: bool = True
-    """Whether its three coarsest decoders learn; on slow video they only forget large motion."""
+    """Whether FastFlowNet's three coarsest decoders learn; on slow video they only forget large motion."""
     features: Share = 1.0
-    """Share of the steps in which its encoder and its level at 1/8 learn; `near` lowers it."""
+    """Share of the steps in which FastFlowNet's encoder and its level at 1/8 learn; `near` lowers it."""
     overview: Share = 0.0
-    """Share of those steps that have a whole frame under synthetic camera motion, even without `wide`."""
+    """Share of the encoder's steps that have a whole frame under synthetic camera motion, even if `wide` is 0."""
     scenes: Annotated[float, Field(ge=0, lt=1)] = 0.5
-    """Share of synthetic scenes among the crops, half of it among windows and the presets' steps; 0: none at all."""
+    """Share of synthetic scenes among the crops. Windows and the presets' steps get half that share."""
     rehearsal: Weight = 2.0
-    """Weight of replay: staying at the start's flow on synthetic scenes, with `sparing` in a few steps."""
+    """Weight of replay, which keeps the starting flow on synthetic scenes. With `sparing` only a few steps have it."""
     sparing: Weight = 0.0
-    """Above 0: Muon preconditioned against forgetting synthetic scenes, at so many times the learning rate."""
+    """Factor on the learning rate of a Muon that is preconditioned not to forget synthetic scenes; 0 turns it off."""
     fading: Share = 0.0
-    """Decay towards the start (L2-SP): the share of its change that a weight gives up in such a step."""
+    """With `sparing`, the share of its change from the start that a weight loses in each step (L2-SP)."""
     slow_pace: Share = 1.0
-    """Layer-wise learning rate in such steps: the factor for the encoder and FastFlowNet's two coarsest levels."""
+    """With `sparing`, the factor on the learning rate of the encoder and of FastFlowNet's two coarsest levels."""
     moved: Annotated[float, Field(ge=0, lt=1)] = 0.25
     """Share of the crops and windows that are a synthetic warp of one frame; half of it for whole frames."""
     speeds: Annotated[float, Field(ge=0, lt=1)] = 0.25
@@ -387,12 +387,12 @@ class PretrainConfig(RunConfig):
     self_weight: Weight = 0.1
     """Weight of the distance between the flow on augmented frames and that on unchanged ones (ARFlow)."""
     self_from: Share = 0.6
-    """Share of the run after which this weight rises from 0, for a tenth of the run."""
+    """Share of the run after which `self_weight` is phased in, over a tenth of the run."""
     self_loss: SupervisedConfig = SupervisedConfig()
     anchor: Weight = 0.0
-    """Weight of staying near the flow of the starting weights where the other frame shows nothing."""
+    """Weight of the distance from the starting weights' flow on occluded pixels."""
     labels: Weight = 0.0
-    """Weight of staying near it where the other frame shows the pixel."""
+    """Weight of the distance from the starting weights' flow on visible pixels."""
     one_decoder: bool = False
     """Whether a new FastFlowNet learns with one decoder for all levels, and then gets the size that suits the video."""
     reference_flow: _Reference = True
@@ -402,21 +402,21 @@ class PretrainConfig(RunConfig):
 
 
 class DistillConfig(RunConfig):
-    """`mdflow distill`: a light and a strong network teach each other without labels (MDFlow)."""
+    """`mdflow distill`: a small teacher and a larger student teach each other without labels (MDFlow)."""
 
     teacher: PartnerConfig = PartnerConfig(name="fastflownet")
     student: PartnerConfig = PartnerConfig(name="raft_small")
     rounds: Count = 1
-    """How often both learn, the strong one first."""
+    """Most rounds; in each the student learns first, and then the teacher."""
     teacher_steps: NonNegativeInt | None = None
-    """Steps of a round in which the light network learns; none: `steps`; 0: it does not."""
+    """The teacher's steps in each round. With none it takes `steps`, and with 0 it does not learn."""
     student_steps: NonNegativeInt | None = None
-    """Steps of a round in which the strong one learns; none: `steps`; 0: it does not."""
+    """The student's steps in each round. With none it takes `steps`, and with 0 it does not learn."""
     loss: UnsupervisedConfig = UnsupervisedConfig(reduced=(), mask_from=0.0, forward_backward_from=0.0)
     unsupervised: Weight = 1.0
-    """Weight of the loss without labels while the light network learns."""
+    """Weight of the photometric and smoothness losses in the teacher's turn."""
     labels: Weight = 1.0
-    """Weight of the strong network's labels while the light one learns."""
+    """Weight of the distance from the pseudo-labels in the teacher's turn."""
     multi_frame: Weight = 0.0
     """Weight of labels for pixels that the next frame hides, from the frame before (SMURF); needs video."""
     supervised: SupervisedConfig = SupervisedConfig()
@@ -430,9 +430,9 @@ class DistillConfig(RunConfig):
     offline: bool = False
     """Whether pseudo-labels are made once for a pair, refined, and learned many times under augmentation."""
     pairs: Count = 256
-    """Most pairs that get pseudo-labels in such a turn; with `renew`, most that are kept at once."""
+    """Most pairs that get pseudo-labels in an offline turn; with `renew`, the most that are kept at once."""
     renew: bool = False
-    """Whether new pairs replace the oldest while a turn goes on; the recipe's way, unless you set `pairs`."""
+    """Whether new pairs replace the oldest during a turn. The default recipe does so unless you set `pairs`."""
     refiner: bool = False
     """Whether pseudo-labels may go through the refiner, which learned from synthetic truth; false: a plain step."""
     label_folder: Path | None = None
@@ -440,7 +440,7 @@ class DistillConfig(RunConfig):
     student_turn: dict[str, Any] = Field(default_factory=dict)
     """Values of the student's turns alone, named as in `plan.yaml`: `student_turn.iterations=8`."""
     teacher_turn: dict[str, Any] = Field(default_factory=dict)
-    """The same for the teacher. `teacher_turn.optimiser.learning_rate` is the rate that applies."""
+    """Values of the teacher's turns alone. A learning rate that is given here is not scaled for fine-tuning."""
 
     def turns(self) -> tuple[int, int]:
         """The steps of a round in which the student learns, and the teacher."""

@@ -12,10 +12,10 @@ from mdflow.workflows._request import Request
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """The flags of `mdflow distill`."""
+    parser.add_argument("--teacher", metavar="NAME", help="the small network that you keep (default fastflownet)")
     parser.add_argument(
-        "--teacher", metavar="NAME", help="the light network, which starts as the teacher (default fastflownet)"
+        "--student", metavar="NAME", help="the larger network, used only in training (default raft_small)"
     )
-    parser.add_argument("--student", metavar="NAME", help="the strong network (default raft_small)")
     parser.add_argument(
         "--student-init",
         type=Path,

@@ -30,13 +30,14 @@ VERBS: dict[str, type[RunConfig]] = {
 }
 OPENING = """# Settings
 
-Every setting of `mdflow adapt`, `pretrain`, `distill`, `supervise` and `quantize --stage qat`, given one by one or in a
-file (not for `adapt`):
+This page lists every setting of `mdflow adapt`, `pretrain`, `distill`, `supervise` and `quantize --stage qat`.
+Give a setting by `--set`. All of these commands but `adapt` also read settings from a YAML file:
 
     mdflow pretrain --config mine.yaml --set augment.crop=192x256 --set data.sources=[clips,more/clips]
 
 Flags override the file, and `--set` overrides both. A run folder's `config.yaml` holds all settings of that run.
-Write values as you like: `192x256`, `2e3`, `5%`, `~/clips`.
+Values may be written as `192x256`, `2e3`, `5%` or `~/clips`. If a file has a key twice, the last value counts.
+A group such as `--set 'network.options={iterations: 6}'` is merged with the file's, and `network.options={}` clears it.
 
 This page is made from `mdflow/config.py` by `make settings`.
 """
@@ -57,9 +58,9 @@ _COMMON = {
     "steps": ("--steps", "for a run that can be repeated"),
     "network.name": ("--network", "to train another network"),
     "network.init": ("--init", "to go on from trained weights"),
-    "teacher.name": ("--teacher", "to the light network that you will deploy"),
+    "teacher.name": ("--teacher", "to the small network that you will deploy"),
     "teacher.init": ("--init", "to the result of `pretrain`"),
-    "student.name": ("--student", "to the strongest network that you can afford"),
+    "student.name": ("--student", "to a network that is accurate on your video"),
     "student.init": ("--student-init", "to trained weights: a new student is slow to get ahead"),
     "label_folder": ("--labels", "to learn another program's flow"),
     "device": ("--device", "to choose a GPU"),
@@ -70,7 +71,7 @@ _COMMON = {
     "data.workers": ("", "up if a GPU waits for batches"),
     "data.held_out": ("", "to validate on other video"),
     "data.unreadable": ("", "up for a collection with many broken files"),
-    "pairs": ("", "down to save disk space, with `renew=true`: alone it ends the labelling after so many"),
+    "pairs": ("", "down to save disk space; add `renew=true`, or only that many pairs are ever labelled"),
     "optimiser.learning_rate": ("", "down if the loss is not finite"),
     "loss.smooth1": ("", "down if pretraining stays at zero flow, up if its flow is noisy"),
     "precision": ("", "to bfloat16 on processors with AMX"),
@@ -173,22 +174,27 @@ def own_defaults(kind: type[RunConfig]) -> str:
         usual |= flat(group().model_dump(mode="json"), f"{key}.")
     used = flat(_defaults_of(kind))
     changed = {key: value for key, value in used.items() if usual.get(key, value) != value}
-    sentences = [f"Other defaults here: {listed(changed)}."] if changed else []
+    sentences = [f"This command changes these defaults of the other tables: {listed(changed)}."] if changed else []
     if kind in (PretrainConfig, DistillConfig):
         plain = flat(kind().model_dump(mode="json"))
         others = {key: plain[key] for key in meanings_of(kind) if plain.get(key) != used.get(key)}
-        sentences.append(f"All defaults here include the default recipe. Without a recipe: {listed(others)}.")
+        sentences.append(
+            f"The table below includes the default recipe. Without any recipe it would have {listed(others)}."
+        )
     if kind is AdaptConfig:
         plain = {key: getattr(kind(), key) for key in config._PRECONDITIONED}
         sentences.append(
-            "Unless they are given, the clock decides the steps, and the video's shape the crop and `data.frame`. "
-            f"With another network than FastFlowNet, without Muon, or with `scenes` or `sparing` 0: {listed(plain)}."
+            "Unless you set them, the number of steps follows from the minutes, and the crop and `data.frame` from the "
+            "video's shape. The table below holds for FastFlowNet with Muon. With another network or optimiser, or if "
+            f"`scenes` or `sparing` is 0, the defaults are {listed(plain)}."
         )
     if kind is DistillConfig:
         online = ", ".join(f"`{key}`" for key in config._ONLINE_ONLY)
         both = ", ".join(f"`{key}`" for key in config._OFFLINE_TOO)
-        sentences.append(f"Only the recipe `paper` reads {online}; but both read {both}.")
-    return " ".join(sentences)
+        sentences.append(
+            f"Only the recipe `paper` reads {online}. The exceptions, which both recipes read, are {both}."
+        )
+    return "\n\n".join(sentences)
 
 
 def listed(settings: dict[str, Any]) -> str:

@@ -76,7 +76,7 @@ def distill(
     resume: bool = False,
     overwrite: bool = False,
 ) -> Trained:
-    """Let a light `teacher` and a stronger `student` teach each other on unlabelled video, into the run folder `out`.
+    """Let a small `teacher` and a larger `student` teach each other on unlabelled video, into the run folder `out`.
 
         second = mdflow.distill("clips", "second", minutes=15, teacher=first.network, student_init="teacher")
         predict = mdflow.Predictor(second.network)
