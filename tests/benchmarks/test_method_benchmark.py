@@ -1,0 +1,58 @@
+"""The rows of benchmarks.method differ in what they name, and its intervals hold what they say."""
+
+import numpy as np
+import pytest
+from noisy import panning, written
+
+from benchmarks import method
+from mdflow.commands import main
+from mdflow.data.sample import Sample
+from mdflow.workflows._planning import planned
+from mdflow.workflows._request import Request
+
+CHANGED = {
+    "no_mask": {"confidence.occlusion": False, "confidence.quantile": None},
+    "no_augmentation": {"plain": 1, "unsupervised": 0.25, "augment.flip_horizontal": 0, "augment.flip_vertical": 0},
+    "no_unsupervised": {"unsupervised": 0},
+    "raft_labels": {"labels": "student"},
+}
+
+
+def turn_of(row):
+    _, (turn,) = planned(Request({"teacher__init": "untrained"}, file=method.PLANS / f"{row}.yaml"))
+    return turn
+
+
+@pytest.mark.parametrize("row", CHANGED)
+def test_a_row_changes_only_what_it_names(row):
+    assert (turn := turn_of(row)).steps == 1800 and turn.differences(turn_of(method.BASE), ()) == CHANGED[row]
+
+
+@pytest.mark.parametrize(("of_seeds", "of_pairs"), [(0.1, 0.001), (0.001, 0.3)])
+def test_nineteen_of_twenty_intervals_hold_the_true_ratio(of_seeds, of_pairs):
+    rng, held = np.random.default_rng(0), []
+    for _ in range(300):
+        base = rng.lognormal(0, 2, (3, 30))
+        own = 1.2 * base * rng.lognormal(0, of_seeds, (3, 1)) * rng.lognormal(0, of_pairs, 30)
+        _, low, high = method.ratio_of(own, base)
+        held.append(low < 1.2 < high)
+    assert 0.91 < np.mean(held) < 0.99
+
+
+@pytest.mark.slow
+def test_a_repeated_command_trains_only_what_is_missing(tmp_path, monkeypatch, capsys):
+    frames, verbs = panning(4), []
+
+    def run(words, check):
+        verbs.append(words[3])
+        assert main([*words[3:], "--size", "64x64", "--set", "data.frame=64x64", "--set", "score_pairs=1"]) == 0
+
+    truth = np.full((64, 128, 2), (-2, 0), np.float32)
+    monkeypatch.setattr(method, "pairs_at", lambda _: [Sample("", *frames[one : one + 2], truth) for one in (0, 2)])
+    monkeypatch.setattr("benchmarks.cameras.subprocess", type("InProcess", (), {"run": run}))
+    words = [str(written(tmp_path / "clip", frames)), "-o", str(tmp_path / "out"), "--on", "set", "--seeds", "1"]
+    for row in ("distillation", "pretraining"):
+        method.main([*words, "--steps", "1", "--rows", row])
+    assert verbs == ["pretrain", "distill", "pretrain"] and "2 pairs, one seed" in capsys.readouterr().out
+    with pytest.raises(SystemExit):
+        method.main([*words, "--steps", "2"])
