@@ -3,23 +3,31 @@
 python scripts/pack_presets.py
 
 Run it after a change of LadderFlow's weights, of a plan or of a plan's weights. The flows are those of the reference
-steps in Python.
+steps in Python. It also writes the FastFlowNets of the core's tests, with PyTorch's flows.
 """
 
 from pathlib import Path
+from typing import Any
 
 import cv2
 import numpy as np
 
-from mdflow import Predictor
+from mdflow import Predictor, read_image
 from mdflow.inference._core_preset import recipe
+from mdflow.inference.predictor import image_tensor
 from mdflow.inference.presets import DEFAULT, SKETCHERS, shipped_network
 from mdflow.inference.refiner._packing import packed
 from mdflow.inference.refiner.pipeline import reviewed
+from teachers import load
 
 CORE = Path(__file__).resolve().parents[1] / "core"
 WEIGHTS, RECORDED = CORE / "weights" / "presets.mdflow", CORE / "tests" / "recorded"
 EVERY = 3  # rows and columns of a flow that are kept, as core/tests/flows.cpp reads them
+_FASTFLOWNETS: dict[str, dict[str, Any]] = {  # the options of each, by its name in core/tests/testing.h
+    "half": {"shrink": 2, "fine_iterations": 0, "head": True},
+    "full": {"shrink": 1, "fine_iterations": 0, "head": True, "border": "replicate"},
+    "headless": {"shrink": 2, "fine_iterations": 1, "coarse_passes": 1},
+}
 
 
 def presets() -> bytes:
@@ -40,11 +48,21 @@ def reference_flow(speed: str) -> np.ndarray:
     return flow.transpose(1, 2, 0)[::EVERY, ::EVERY].astype("<f4")
 
 
+def _record_fastflownets() -> None:
+    networks: dict[str, Any] = {name: load("fastflownet", **options) for name, options in _FASTFLOWNETS.items()}
+    (RECORDED / "fastflownet.mdflow").write_bytes(packed(networks))
+    images = [image_tensor(read_image(RECORDED / name)) for name in ("1.ppm", "2.ppm")]
+    for name, network in networks.items():
+        flow = np.asarray(Predictor(network)(*images))[0].transpose(1, 2, 0)
+        (RECORDED / f"{name}.f32").write_bytes(flow[::EVERY, ::EVERY].astype("<f4").tobytes())
+
+
 def main() -> None:
     """Write them all."""
     WEIGHTS.write_bytes(presets())
     for speed in SKETCHERS:
         (RECORDED / f"{speed}.f32").write_bytes(reference_flow(speed).tobytes())
+    _record_fastflownets()
     print(f"Wrote {WEIGHTS} and the flows in {RECORDED}.")
 
 

@@ -74,7 +74,8 @@ const Target &target_of(const char *name)
 #ifdef MDFLOW_DISPATCH
     __builtin_cpu_init();
     if (__builtin_cpu_supports("avx2") && __builtin_cpu_supports("fma")) usable.push_back(&AVX2);
-    if (usable.size() > 1 && __builtin_cpu_supports("avx512f")) usable.push_back(&AVX512);
+    if (usable.size() > 1 && __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512bw"))
+        usable.push_back(&AVX512);
 #endif
     if (!name) return *usable.back();
     std::string names;

@@ -18,7 +18,7 @@ namespace mdflow {
 namespace {
 
 constexpr char MAGIC[] = "MDFLOW\r\n";
-constexpr int VERSION = 2, NAME = 16;
+constexpr int VERSION = 3, NAME = 16;
 constexpr size_t HEADER = 20, LARGEST_FILE = 64 << 20;
 
 template <class... Values> Failure bad(const char *format, Values... values)
@@ -28,7 +28,7 @@ template <class... Values> Failure bad(const char *format, Values... values)
 
 void require(bool holds, const char *what)
 {
-    if (!holds) throw bad("The weights are not valid: %s. Export them again with `mdflow export --speed`.", what);
+    if (!holds) throw bad("The weights are not valid: %s. Export them again with `mdflow export`.", what);
 }
 
 struct Reader {
@@ -52,8 +52,8 @@ struct Reader {
     {
         const Number value = any<Number>();
         if (value >= low && value <= high) return value;
-        throw bad("The weights have %g as %s, expected %g to %g. Export them again with `mdflow export --speed`.",
-                  double(value), name, double(low), double(high));
+        throw bad("The weights have %g as %s, expected %g to %g. Export them again with `mdflow export`.", double(value),
+                  name, double(low), double(high));
     }
 };
 
@@ -68,7 +68,7 @@ void check_header(Reader &file)
 {
     const size_t size = file.left;
     if (size < HEADER || size > LARGEST_FILE || std::memcmp(file.take(8), MAGIC, 8))
-        throw bad("These %lu bytes are no .mdflow file; `mdflow export --speed fast -o NAME.mdflow` writes one.",
+        throw bad("These %lu bytes are no .mdflow file; `mdflow export ... -o NAME.mdflow` writes one.",
                   (unsigned long)size);
     const unsigned long version = file.any<uint32_t>(), whole = file.any<uint32_t>(), sum = file.any<uint32_t>();
     if (version < 1 || version > VERSION)
@@ -110,6 +110,17 @@ Array read_array(Reader &file)
     return {bits, count, file.take((count * bits / 8 + 3) / 4 * 4)};
 }
 
+FastFlowNet::Options read_options(Reader &file)
+{
+    return {file.within(0, 1, "normalize"),
+            file.within(0, 1, "activate_costs"),
+            file.within(0, 1, "preprocessing"),
+            file.within(0, 1, "border"),
+            file.within(-1, 8, "coarse_passes"),
+            file.within(0, 32, "fine_iterations"),
+            file.within(0, 1, "the mark of the finest decoder")};
+}
+
 // What follows a step's cell and array; returns how many weights it needs.
 size_t read_settings(Reader &file, Step &step)
 {
@@ -139,6 +150,8 @@ size_t read_settings(Reader &file, Step &step)
             step.softness = file.within(1e-6f, 1e6f, "a softness");
             return 0;
         case MEET: step.last = file.within(0, 1, "the mark of the last meeting"); return 0;
+        case FASTFLOWNET: step.options = read_options(file); return FastFlowNet::parameters();
+        case STILL: return 8;
     }
     return 0;
 }
@@ -149,6 +162,7 @@ void check_order(const std::vector<Step> &steps, bool large)
     bool matches = false, back = false, back_matches = false;
     for (const Step &step : steps) {
         require((step.kind == INITIAL) == (&step == &steps[0]), "a plan has not one initial flow, at its start");
+        require(step.kind <= MEET, "a preset has a step of FastFlowNet");
         if (large && step.cell == 1) continue;
         if (step.kind == REVERSE) back = true, back_matches = false;
         if (step.kind == VOTE) require(matches && (back_matches || !back), "a vote comes before any search");
@@ -158,27 +172,45 @@ void check_order(const std::vector<Step> &steps, bool large)
     }
 }
 
+void check_fastflownet(const std::vector<Step> &steps)
+{
+    require(steps[0].cell <= 4, "FastFlowNet's shrink is not 1, 2 or 4");
+    require(steps[0].options.finest_decoder || !steps[0].options.fine_iterations, "fine iterations lack their decoder");
+    for (size_t i = 1; i < steps.size(); i++) {
+        const Step &step = steps[i];
+        const int cell_before = i == 1 ? 8 : steps[i - 1].cell;
+        require(step.planar || (step.kind == STILL && cell_before == 2), "a head has a step that it cannot take");
+        require(step.cell >= 2 && step.cell <= cell_before, "a head's cells do not go from 8 pixels down to 2");
+    }
+}
+
 // Its weights are read only if it is `wanted`.
 std::vector<Step> read_plan(Reader &file, const std::vector<Array> &arrays, bool wanted)
 {
     std::vector<Step> steps(file.within(1, 128, "a count of steps"));
     std::map<int, std::shared_ptr<const Network>> networks;
     for (Step &step : steps) {
-        step.kind = Kind(file.within<int>(INITIAL, MEET, "a kind of step"));
+        step.kind = Kind(file.within<int>(INITIAL, file.version > 2 ? STILL : MEET, "a kind of step"));
         step.cell = file.within(1, COARSEST, "a cell");
         require((step.cell & (step.cell - 1)) == 0, "a cell is no power of two");
         const int array = file.within(-1, int(arrays.size()) - 1, "an array");
         const size_t count = read_settings(file, step);
         require(count == (array < 0 ? 0 : arrays[array].count), "a step has not as many as it needs");
         if (!wanted || !count) continue;
-        if (step.kind == VOTE || step.kind == SETTLE) {
+        if (step.kind == FASTFLOWNET) {
+            require(&step == &steps[0], "FastFlowNet is not at the start of its plan");
+            step.fastflownet = std::make_shared<FastFlowNet>(arrays[array].numbers());
+        } else if (step.kind == VOTE || step.kind == SETTLE || step.kind == STILL) {
             step.weights = arrays[array].numbers();
         } else {
             if (!networks[array]) networks[array] = std::make_shared<Network>(arrays[array].numbers());
             step.network = networks[array];
         }
     }
-    check_order(steps, false), check_order(steps, true);
+    if (steps[0].kind == FASTFLOWNET)
+        check_fastflownet(steps);
+    else
+        check_order(steps, false), check_order(steps, true);
     return steps;
 }
 

@@ -8,6 +8,9 @@
 //     VOTE: hidden, calm (a float), candidates; each: field, right, down
 //     SETTLE: hidden, depth, sweeps, planar (from version 2 on)
 //     SOLVE: points, sweeps, softness (a float)
+// From version 3 on, a plan may instead be a FastFlowNet and its head (mdflow/inference/_core_network.py):
+//     FASTFLOWNET, whose cell is its shrink: the fields of FastFlowNet::Options
+//     then any planar SETTLE steps on cells of 8 to 2, the coarsest first; then perhaps STILL, whose array has its limits
 
 #pragma once
 
@@ -20,7 +23,7 @@
 namespace mdflow {
 
 // INITIAL: LadderFlow's flow of frames that are shrunk until a pixel is a cell.
-enum Kind { INITIAL, SEARCH, VOTE, SETTLE, SOLVE, REVERSE, MEET };
+enum Kind { INITIAL, SEARCH, VOTE, SETTLE, SOLVE, REVERSE, MEET, FASTFLOWNET, STILL };
 enum { FLOW, MATCHES, CAMERA, EARLIER, NETWORK, PLANAR, FIELDS };  // the flows that candidates are taken from
 
 constexpr int COARSEST = 256;             // cell
@@ -40,6 +43,8 @@ struct Step {
     std::vector<Candidate> candidates;
     std::vector<float> weights;
     std::shared_ptr<const Network> network;
+    std::shared_ptr<const FastFlowNet> fastflownet;
+    FastFlowNet::Options options;
 };
 
 struct Model {

@@ -18,6 +18,8 @@ struct Shape {
     int length() const { return side * padded(inputs, 2); }  // of a line
     int units() const { return padded(outputs, PANEL) * lines(); }
     int weights() const { return outputs * inputs * side * side; }
+    int terms() const { return filtered() ? inputs : 9 * padded(inputs, 4); }  // of a FloatLayer
+    int floats() const { return padded(outputs, PANEL) * (filtered() ? 36 : 1) * terms(); }
 };
 
 constexpr Shape SHAPES[] = {{16, 3, 3, 2, 1},  {16, 16, 3, 1, 1},     {32, 16, 3, 2, 1},          {32, 32, 3, 1, 1},
@@ -26,10 +28,19 @@ constexpr Shape SHAPES[] = {{16, 3, 3, 2, 1},  {16, 16, 3, 1, 1},     {32, 16, 3
                             {96, 32, 3, 1, 3}, {HIDDEN, 96, 3, 1, 1}, {32, HIDDEN, 3, 1, 1},      {2, 32, 3, 1, 1}};
 static_assert(std::size(SHAPES) * sizeof(Layer) == sizeof(Layers));
 
+// FastFlowNet has LadderFlow's encoder and context layers, and for each level these.
+constexpr Shape DECODER[] = {{96, 87, 3, 1, 1}, {96, 32, 3, 1, 3}, {96, 32, 3, 1, 3}, {96, 32, 3, 1, 3},
+                             {64, 96, 3, 1, 1}, {32, 64, 3, 1, 1}, {2, 32, 3, 1, 1}};
+static_assert((1 + std::size(DECODER)) * sizeof(FloatLayer) == sizeof(FastFlowNet::Decoder));
+constexpr int ENCODER = 8;  // layers
+
+// Winograd's six lines, from the three of a kernel.
+constexpr double IN_24THS[6][3] = {{6, 0, 0}, {-4, -4, -4}, {-4, 4, -4}, {1, 2, 4}, {1, -2, 4}, {0, 0, 24}};
+constexpr size_t LINE = 64;  // bytes: no register of weights lies in two of the cache's lines
+
 // A line (side, inputs) of one output's kernel.
 std::vector<double> line_of(const Shape &shape, const float *kernel, int line)
 {
-    constexpr double IN_24THS[6][3] = {{6, 0, 0}, {-4, -4, -4}, {-4, 4, -4}, {1, 2, 4}, {1, -2, 4}, {0, 0, 24}};
     std::vector<double> values(shape.length());
     for (int y = 0; y < shape.side; y++) {
         const double share = shape.filtered() ? IN_24THS[line][y] / 24 : y == line;
@@ -56,7 +67,72 @@ void round_layer(const Shape &shape, const float *weights, int16_t *integers, fl
         }
 }
 
+std::vector<Shape> fastflownet_shapes()
+{
+    std::vector<Shape> shapes(SHAPES, SHAPES + ENCODER);
+    for (int level = 0; level < FastFlowNet::LEVELS; level++) {
+        shapes.push_back(SHAPES[ENCODER + (level > 0)]);
+        for (const Shape &shape : DECODER) shapes.push_back(shape);
+    }
+    return shapes;
+}
+
+// The 6x6 places of a kernel of 3x3, which lie so many numbers `apart`.
+void transform_kernel(const float *kernel, float *to, int apart)
+{
+    for (const auto &down : IN_24THS) {
+        double line[3];
+        for (int x = 0; x < 3; x++)
+            line[x] = (down[0] * kernel[x] + down[1] * kernel[3 + x] + down[2] * kernel[6 + x]) * (1. / 24 / 24);
+        for (const auto &across : IN_24THS)
+            *to = float(across[0] * line[0] + across[1] * line[1] + across[2] * line[2]), to += apart;
+    }
+}
+
+// As FloatLayer::weights.
+void arrange_layer(const Shape &shape, const float *weights, float *arranged)
+{
+    const int of_panel = shape.floats() / padded(shape.outputs, PANEL) * PANEL;
+    for (int input = 0; input < shape.inputs; input++)
+        for (int output = 0; output < shape.outputs; output++) {
+            const float *kernel = weights + 9 * (output * shape.inputs + input);
+            float *to = arranged + output / PANEL * of_panel + input * PANEL + output % PANEL;
+            if (shape.filtered())
+                transform_kernel(kernel, to, shape.terms() * PANEL);
+            else
+                for (int i = 0; i < 9; i++) to[i * shape.terms() / 9 * PANEL] = kernel[i];
+        }
+}
+
 }  // namespace
+
+size_t FastFlowNet::parameters()
+{
+    size_t count = (LEVELS - 1) * sizeof(Upsampling) / sizeof(float);
+    for (const Shape &shape : fastflownet_shapes()) count += shape.weights() + shape.outputs;
+    return count;
+}
+
+FastFlowNet::FastFlowNet(const std::vector<float> &parameters)
+{
+    const std::vector<Shape> shapes = fastflownet_shapes();
+    size_t count = LINE;
+    for (const Shape &shape : shapes) count += shape.floats() + padded(shape.outputs, PANEL);
+    numbers.resize(count);
+    float *to = numbers.data() + -reinterpret_cast<uintptr_t>(numbers.data()) % LINE / sizeof(float);
+    const float *from = parameters.data();
+    std::vector<FloatLayer> table;
+    for (const Shape &shape : shapes) {
+        const int outputs = padded(shape.outputs, PANEL);
+        arrange_layer(shape, from, to);
+        std::copy_n(from + shape.weights(), shape.outputs, to + shape.floats());
+        table.push_back({to, to + shape.floats(), shape.terms(), outputs / PANEL, shape.groups, shape.stride});
+        from += shape.weights() + shape.outputs, to += shape.floats() + outputs;
+    }
+    std::memcpy(&encoder, table.data(), sizeof encoder);
+    std::memcpy(decoders, &table[ENCODER], sizeof decoders);
+    std::memcpy(upsamplings, from, sizeof upsamplings);
+}
 
 size_t Network::parameters()
 {
@@ -67,7 +143,6 @@ size_t Network::parameters()
 
 Network::Network(const std::vector<float> &parameters) : upsampling((2 + HIDDEN) * MIXES)
 {
-    constexpr size_t LINE = 64;  // bytes: no register of weights lies in two of the cache's lines
     size_t wholes = LINE, floats = 0;
     for (const Shape &shape : SHAPES)
         wholes += shape.units() * shape.length(), floats += shape.units() + padded(shape.outputs, PANEL);

@@ -1,4 +1,4 @@
-// LadderFlow's weights as the convolutions in 16-bit integers read them (kernels/conv_int16.h).
+// The weights of LadderFlow and FastFlowNet, as kernels/conv_int16.h and kernels/conv_float.h read them.
 
 #pragma once
 
@@ -20,10 +20,23 @@ struct Layer {
     int64_t inputs, outputs, groups, side, stride;  // inputs: of a group
 };
 
-struct Layers {
-    Layer quarter[5], eighth[3], context_finest, context, motion1, motion2, motion3, update, head1, head2;
+// A kernel of 3x3. With stride 1 it has the 6x6 places of Winograd's F(4x4, 3x3), each of which sums over a group's inputs.
+// With stride 2 it has one place, which sums over rows, columns and inputs, these padded to a multiple of 4.
+struct FloatLayer {
+    const float *weights, *biases;  // (panels, places, terms, PANEL), (panels, PANEL)
+    int terms, panels, groups, stride;
 };
 
+template <class AnyLayer> struct Encoder {
+    AnyLayer quarter[5], eighth[3];
+};
+
+struct Layers {
+    Encoder<Layer> encoder;
+    Layer context_finest, context, motion1, motion2, motion3, update, head1, head2;
+};
+
+// LadderFlow.
 class Network {
     std::vector<int16_t> integers;
     std::vector<float> numbers;
@@ -36,6 +49,32 @@ class Network {
     // Of each layer in the order of `Layers`, then of the upsampling: weights (outputs, inputs, side, side), biases.
     explicit Network(const std::vector<float> &parameters);
     Network(const Network &) = delete;
+};
+
+class FastFlowNet {
+    std::vector<float> numbers;
+
+  public:
+    static constexpr int LEVELS = 5;
+    // As mdflow/networks/fastflownet.py explains them; coarse_passes is -1 where the frames' size decides.
+    struct Options {
+        int normalize, activate_costs, bgr, replicate, coarse_passes, fine_iterations, finest_decoder;
+    };
+    struct Decoder {
+        FloatLayer context, first, shuffled[3], narrowing[2], last;
+    };
+    struct Upsampling {
+        float weights[2][2][4][4], biases[2];  // of a transposed convolution: inputs, outputs, rows, columns
+    };
+
+    Encoder<FloatLayer> encoder;
+    Decoder decoders[LEVELS];            // the finest first
+    Upsampling upsamplings[LEVELS - 1];  // by the level that they lead to
+
+    static size_t parameters();
+    // As LadderFlow's, in the order of the three members.
+    explicit FastFlowNet(const std::vector<float> &parameters);
+    FastFlowNet(const FastFlowNet &) = delete;
 };
 
 }  // namespace mdflow

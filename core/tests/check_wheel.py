@@ -31,6 +31,10 @@ class Wheel(unittest.TestCase):
             assert np.linalg.norm(flow - recorded, axis=2).mean() < 0.01
         assert "torch" not in sys.modules
 
+    def test_an_exported_network(self):
+        flow = DenseFlow(weights=HERE / "recorded" / "fastflownet.mdflow").both(*BGR).flow[::3, ::3]
+        assert np.abs(flow.ravel() - np.fromfile(HERE / "recorded" / "half.f32", "<f4")).mean() < 0.001
+
     def test_layouts_files_and_copies_give_the_same(self):
         file = HERE.parent / "weights" / "presets.mdflow"
         for other in (

@@ -1,4 +1,4 @@
-// Every preset, by all instructions that run here, against the flows of the reference in Python.
+// Every preset and three FastFlowNets, by all instructions that run here, against the flows of the reference in Python.
 // $MDFLOW_EXPECT: the instructions that must be chosen.
 
 #include <cmath>
@@ -23,9 +23,11 @@ int main()
     const Frames frames;
     const char *expected = std::getenv("MDFLOW_EXPECT");
     CHECK(!expected || !std::strcmp(expected, mdflow_instructions(Context("fast").context)));
+    std::vector<const char *> names(PRESETS, std::end(PRESETS));
+    for (const char *network : NETWORKS) names.push_back(network);
     int compared = 0;
     for (const char *instructions : {"scalar", "sse2", "avx2", "avx512", "neon", "simd128"})
-        for (const char *preset : PRESETS) {
+        for (const char *preset : names) {
             Context alone(preset, 1, instructions);
             if (alone.status == MDFLOW_BAD_ARGUMENT) break;
             const std::vector<float> flow = alone.flow(frames.one, frames.two);
@@ -34,5 +36,5 @@ int main()
             CHECK(off < 0.01);
             CHECK(Context(preset, 2 + compared++ % 2, instructions).flow(frames.one, frames.two) == flow);
         }
-    CHECK(compared >= 4 && compared % 4 == 0);
+    CHECK(compared >= 7 && compared % 7 == 0);
 }

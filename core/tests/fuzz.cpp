@@ -15,10 +15,11 @@ using Bytes = std::vector<uint8_t>;
 // AS_IT_IS: a file. MENDED: the same, and its size and checksum are put right.
 // LISTED: two words, a place among the shipped arrays and a mask that flips bits there, and then the presets behind those
 // arrays; none of them is asked for. COMPUTED: the same, and the first is asked for.
+// The byte's next bit chooses between the arrays of the presets and those of a FastFlowNet.
 enum Use : uint8_t { AS_IT_IS, MENDED, LISTED, COMPUTED, USES };
 constexpr size_t HEADER = 20, FLIP = 8, NAME = 16;
 
-Bytes arrays;  // the shipped file up to its presets
+Bytes all_arrays[2];  // each of the two files up to its plans
 
 uint32_t word(const uint8_t *bytes)
 {
@@ -36,7 +37,7 @@ __attribute__((no_sanitize("address", "undefined"))) void mend(uint8_t *file, si
 }
 
 // In a block of just its size, so that a byte read behind it is noticed.
-Bytes file_of(Use use, const uint8_t *input, size_t size)
+Bytes file_of(const Bytes &arrays, Use use, const uint8_t *input, size_t size)
 {
     if (use < LISTED || size < FLIP) return Bytes(input, input + size);
     Bytes file(arrays.size() + size - FLIP);
@@ -46,37 +47,44 @@ Bytes file_of(Use use, const uint8_t *input, size_t size)
     return file;
 }
 
-void seed(const std::string &path, Use use, const Bytes &bytes)
+void seed(const std::string &path, int use, const Bytes &bytes)
 {
     std::FILE *file = std::fopen((path + char('0' + use)).c_str(), "wb");
     CHECK(file && std::fputc(use, file) == use && std::fwrite(bytes.data(), bytes.size(), 1, file) && !std::fclose(file));
+}
+
+template <class Names> void prepare(int which, const char *path, const Names &names)
+{
+    Bytes &arrays = all_arrays[which];
+    const Bytes shipped = content<uint8_t>(path);
+    const uint8_t *next = &shipped[HEADER + 4], *const end = shipped.data() + shipped.size();
+    for (uint32_t left = word(&shipped[HEADER]); left; left--) next += 8 + (word(next) / 8 * word(next + 4) + 3) / 4 * 4;
+    arrays.assign(shipped.data(), next);
+    const char *corpus = std::getenv("MDFLOW_CORPUS");
+    if (!corpus) return;
+    std::vector<const uint8_t *> starts{end};
+    for (std::string name : names) name.resize(NAME), starts.push_back(std::search(next, end, name.begin(), name.end()));
+    std::sort(starts.begin(), starts.end());
+    for (size_t i = 0; i + 1 < starts.size(); i++) {
+        Bytes alone(FLIP + 4);
+        alone[FLIP] = 1, alone.insert(alone.end(), starts[i], starts[i + 1]);
+        Bytes whole = file_of(arrays, COMPUTED, alone.data(), alone.size());
+        mend(whole.data(), whole.size());
+        CHECK(Context({nullptr, nullptr, whole.data(), whole.size(), 1}).status == MDFLOW_OK);
+        for (Use use : {LISTED, COMPUTED})
+            seed(std::string(corpus) + "/" + (const char *)starts[i], use + USES * which, alone);
+    }
+    Bytes small(shipped.begin(), shipped.begin() + HEADER);  // one array of two halves, and the start of the presets
+    small.insert(small.end(), {1, 0, 0, 0, 16, 0, 0, 0, 2, 0, 0, 0, 0, 60, 0, 60});
+    small.insert(small.end(), next, next + 256);
+    for (Use use : {AS_IT_IS, MENDED}) seed(std::string(corpus) + "/small", use + USES * which, small);
 }
 
 }  // namespace
 
 extern "C" int LLVMFuzzerInitialize(int *, char ***)
 {
-    const Bytes shipped = content<uint8_t>("../weights/presets.mdflow");
-    const uint8_t *next = &shipped[HEADER + 4], *const end = shipped.data() + shipped.size();
-    for (uint32_t left = word(&shipped[HEADER]); left; left--) next += 8 + (word(next) / 8 * word(next + 4) + 3) / 4 * 4;
-    arrays.assign(shipped.data(), next);
-    const char *corpus = std::getenv("MDFLOW_CORPUS");
-    if (!corpus) return 0;
-    std::vector<const uint8_t *> starts{end};
-    for (std::string name : PRESETS) name.resize(NAME), starts.push_back(std::search(next, end, name.begin(), name.end()));
-    std::sort(starts.begin(), starts.end());
-    for (size_t i = 0; i + 1 < starts.size(); i++) {
-        Bytes alone(FLIP + 4);
-        alone[FLIP] = 1, alone.insert(alone.end(), starts[i], starts[i + 1]);
-        Bytes whole = file_of(COMPUTED, alone.data(), alone.size());
-        mend(whole.data(), whole.size());
-        CHECK(Context({nullptr, nullptr, whole.data(), whole.size(), 1}).status == MDFLOW_OK);
-        for (Use use : {LISTED, COMPUTED}) seed(std::string(corpus) + "/" + (const char *)starts[i], use, alone);
-    }
-    Bytes small(shipped.begin(), shipped.begin() + HEADER);  // one array of two halves, and the start of the presets
-    small.insert(small.end(), {1, 0, 0, 0, 16, 0, 0, 0, 2, 0, 0, 0, 0, 60, 0, 60});
-    small.insert(small.end(), next, next + 256);
-    for (Use use : {AS_IT_IS, MENDED}) seed(std::string(corpus) + "/small", use, small);
+    prepare(0, "../weights/presets.mdflow", PRESETS), prepare(1, NETWORKS_FILE, NETWORKS);
     return 0;
 }
 
@@ -100,7 +108,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t *input, size_t size)
 {
     if (size < 2) return 0;
     const Use use = Use(input[0] % USES);
-    Bytes file = file_of(use, input + 1, size - 1);
+    Bytes file = file_of(all_arrays[input[0] / USES % 2], use, input + 1, size - 1);
     if (use != AS_IT_IS && file.size() >= HEADER) mend(file.data(), file.size());
     Context made({use == LISTED ? "none" : nullptr, nullptr, file.data(), file.size(), 1});
     const bool accepted = made.status == MDFLOW_OK;

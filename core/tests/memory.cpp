@@ -26,7 +26,7 @@ int main()
     const auto compute = [&](Context &by, const Frames &pair) {
         return mdflow_compute(by.context, &pair.one, &pair.two, nullptr, &outputs, &by.error);
     };
-    for (const char *preset : {"fast", "best"}) {
+    for (const char *preset : {"fast", "best", "half"}) {
         Context context(preset, 2);
         CHECK(compute(context, frames) == MDFLOW_OK);
         const long before = allocations;

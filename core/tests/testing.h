@@ -13,6 +13,16 @@
 #define CHECK(holds) ((holds) ? void() : (std::printf("%s:%d: not %s\n", __FILE__, __LINE__, #holds), std::exit(1)))
 
 inline const char *const PRESETS[] = {"fastest", "fast", "balanced", "best"};
+inline const char *const NETWORKS[] = {"half", "full", "headless"};  // the FastFlowNets in this file:
+inline const char NETWORKS_FILE[] = "recorded/fastflownet.mdflow";
+
+// The file of a preset or a network; `presets` is null for the built-in ones.
+inline const char *file_with(const char *name, const char *presets = nullptr)
+{
+    for (const char *network : NETWORKS)
+        if (name && !std::strcmp(name, network)) return NETWORKS_FILE;
+    return presets;
+}
 
 template <class Number> std::vector<Number> content(const std::string &path)
 {
@@ -45,7 +55,7 @@ struct Context {
 
     explicit Context(const mdflow_options &options) : status(mdflow_create(&options, &context, &error)) {}
     explicit Context(const char *preset, int threads = 1, const char *instructions = nullptr)
-        : Context(mdflow_options{preset, nullptr, nullptr, 0, threads, MDFLOW_STILL, instructions})
+        : Context(mdflow_options{preset, file_with(preset), nullptr, 0, threads, MDFLOW_STILL, instructions})
     {
     }
     ~Context() { mdflow_destroy(context); }

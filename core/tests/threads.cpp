@@ -11,7 +11,7 @@ using Results = std::vector<std::vector<float>>;
 Results life(const char *preset, int threads)
 {
     const Frames frames(131, 97), smaller(40, 33);
-    Context made({preset, "../weights/presets.mdflow", nullptr, 0, threads});
+    Context made({preset, file_with(preset, "../weights/presets.mdflow"), nullptr, 0, threads});
     const size_t pixels = frames.one.width * frames.one.height;
     std::vector<float> flow(2 * pixels), confidence(pixels);
     std::vector<uint8_t> occlusion(pixels);
@@ -27,7 +27,7 @@ Results life(const char *preset, int threads)
 
 int main()
 {
-    for (const char *preset : PRESETS) {
+    for (const char *preset : {"fastest", "fast", "balanced", "best", "half"}) {
         Results one, two;  // together first, so that whatever is set up at a first call is raced for
         std::thread first([&] { one = life(preset, 2); }), second([&] { two = life(preset, 3); });
         first.join(), second.join();

@@ -20,8 +20,9 @@ from mdflow.demo_page.desk import Desk, Networks, numbered
 from mdflow.demo_page.upload import Limits
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError, missing
-from mdflow.inference._core_preset import recipe
-from mdflow.inference._resolve import resolve
+from mdflow.inference._core_network import obstacle
+from mdflow.inference._core_preset import open_context, recipe
+from mdflow.inference._resolve import has_core, resolve
 from mdflow.inference.adapted import is_run
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.refiner._packing import Recipe
@@ -43,7 +44,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         action="append",
         metavar="NAME[=FILE]",
         help="a network to choose from, with its checkpoint, a folder of stages that mdflow quantize wrote, an .onnx "
-        "file, or 'untrained'; repeat it (default: dis, beside all presets)",
+        "file, with --static a .mdflow file, or 'untrained'; repeat it (default: dis, beside all presets)",
     )
     parser.add_argument(
         "--static",
@@ -101,19 +102,34 @@ def write_static(arguments: argparse.Namespace) -> None:
     from mdflow.demo_page.static_page import write_page
 
     networks: dict[str, FlowNetwork] = {}
+    exported: dict[str, bytes] = {}
     for text in arguments.network or []:
         name, file = name_and_checkpoint(text, None)
+        if (path := Path(file or name)).suffix == ".mdflow":
+            exported[numbered(path.name, exported)] = _read_exported(path)
+            continue
         network = open_network(name, file, [])
         if isinstance(network, OnnxPredictor):
             raise InputError(f"'{text}' is an ONNX file; --static takes a network, which it exports itself.")
         networks[numbered(name if file is None else f"{name}, {Path(file).stem}", networks)] = network
     checkpoint = getattr(arguments, "checkpoint", None)
     usual = _ADAPTED_SPEEDS if checkpoint else _STATIC_SPEEDS
-    speeds = arguments.speed or (() if networks else usual)
+    speeds = arguments.speed or (() if networks or exported else usual)
     presets = {speed: _recipe_at(speed, checkpoint) for speed in speeds}
     require_empty_folder(arguments.static, arguments.overwrite)
-    write_page(arguments.static, networks, arguments.size, arguments.runtime, presets)
+    write_page(arguments.static, networks, arguments.size, arguments.runtime, presets, _exported=exported)
+    if not all(map(obstacle, networks.values())):
+        print("A FastFlowNet is much faster on the page if you export it to a .mdflow file and give that as --network.")
     print(f"Wrote the page to {arguments.static}. Try it: python -m http.server -d {arguments.static}")
+
+
+def _read_exported(path: Path) -> bytes:
+    """The bytes of a .mdflow file; InputError if it is missing, or the core refuses it."""
+    if not path.is_file():
+        raise InputError(f"'{path}' does not exist; `mdflow export --network fastflownet=FILE -o {path}` writes it.")
+    if has_core():
+        open_context(path)
+    return path.read_bytes()
 
 
 def _recipe_at(speed: str, checkpoint: str | None) -> Recipe:
@@ -132,6 +148,8 @@ def _recipe_at(speed: str, checkpoint: str | None) -> Recipe:
 def _check_checkpoint(arguments: argparse.Namespace) -> None:
     """Raise InputError for a --checkpoint that no speed would take."""
     given = arguments.checkpoint
+    if Path(given).suffix == ".mdflow":
+        raise InputError(f"'{given}' is an exported file; give it as --static FOLDER --network {given}.")
     if arguments.network and not arguments.speed:
         raise InputError("--checkpoint is for the presets; add --speed, or give a network's as --network NAME=FILE.")
     if not is_run(given) and not (Path(given).is_file() and Path(given).suffix == ".safetensors"):

@@ -1,7 +1,10 @@
-"""Export a network to one ONNX file from two images to their flow, or a preset to a file for the C library."""
+"""Export a network to ONNX, or a FastFlowNet or a preset to a .mdflow file for the C library."""
 
 import argparse
 from pathlib import Path
+from typing import cast
+
+import numpy as np
 
 from mdflow.commands.predictor import (
     _open_weights,
@@ -18,11 +21,15 @@ from mdflow.deployment.export import Difference, _longest_side, compare, to_onnx
 from mdflow.deployment.frame import WHITE
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.errors import InputError
+from mdflow.inference._core_network import obstacle
 from mdflow.inference._core_preset import open_context, recipe
 from mdflow.inference._resolve import resolve
+from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.inference.refiner._packing import packed
 from mdflow.kernels.review import has_review
 from mdflow.networks._sizes import size_of
+from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.network import FlowNetwork
 from mdflow.ops.padding import Size
 from mdflow.system.storage import write_whole
 
@@ -70,12 +77,15 @@ def run(arguments: argparse.Namespace) -> None:
         _export_preset(arguments)
         return
     if not arguments.network:
-        raise InputError("Nothing to export; give --network NAME for an ONNX file, or --speed for the C library.")
+        raise InputError("Nothing to export; give --network NAME=FILE for a network, or --speed for a preset.")
     require_new_file(arguments.out, arguments.overwrite)
     name, checkpoint = name_and_checkpoint(arguments.network, arguments.checkpoint)
     network = open_weights(name, checkpoint, arguments.option)
+    if arguments.out.suffix == ".mdflow":
+        _export_to_core(network, arguments)
+        return
     if arguments.out.suffix != ".onnx":
-        raise InputError(f"'{arguments.out}' is not a valid name for an ONNX file; it must end in .onnx.")
+        raise InputError(f"'{arguments.out}' is not a valid name; it must end in .onnx, or .mdflow for the C library.")
     size = tuple(arguments.size)
     samples = images_of(arguments.data, size, arguments.dynamic)
     print(f"Exporting {name}, which may take minutes.", flush=True)
@@ -105,8 +115,7 @@ def _export_preset(arguments: argparse.Namespace) -> None:
     speed, out = arguments.speed, arguments.out
     if out.suffix != ".mdflow":
         raise InputError(f"A --speed is exported to a .mdflow file, not to '{out}'; for ONNX give --network alone.")
-    if arguments.int8 or arguments.dynamic or tuple(arguments.size) != SIZE or arguments.images != "uint8":
-        raise InputError("A .mdflow file takes bytes of any size; leave out --int8, --dynamic, --size and --images.")
+    _refuse_onnx_flags(arguments)
     require_new_file(out, arguments.overwrite)
     name, checkpoint = name_and_checkpoint(arguments.network or "", arguments.checkpoint)
     if checkpoint and not name and not Path(checkpoint).exists():
@@ -117,7 +126,7 @@ def _export_preset(arguments: argparse.Namespace) -> None:
     if found is None:
         raise InputError(
             f"The C library computes ladderflow with its usual hidden, fine_steps and shrink, not this {name}; "
-            f"`mdflow adapt --speed {speed}` makes such weights, and --network {name} without --speed an ONNX file."
+            f"`mdflow adapt --speed {speed}` makes such weights, and --network {name} alone exports the network."
         )
     content = packed({speed: found})
     if has_review():
@@ -126,6 +135,46 @@ def _export_preset(arguments: argparse.Namespace) -> None:
     print(
         f"Wrote {out}, {len(content) / 2**20:.1f} MiB: the preset {speed} with {checkpoint or 'the shipped weights'}."
     )
+    _say_how_to_load(out)
+
+
+def _export_to_core(network: FlowNetwork, arguments: argparse.Namespace) -> None:
+    """Write a FastFlowNet for the C library, after comparing the library's flow with PyTorch's."""
+    _refuse_onnx_flags(arguments)
+    if reason := obstacle(network):
+        raise InputError(
+            f"The C library runs FastFlowNet and the presets of --speed, but not {reason}; export to .onnx instead."
+        )
+    content, out = packed({"fastflownet": cast(FastFlowNet, network)}), arguments.out
+    compared = "There is no C++ compiler here, so it was not compared with PyTorch."
+    if has_review():
+        samples = images_of(arguments.data, (256, 384), any_size=True)
+        difference = _core_difference(network, content, samples)
+        if not difference.mean <= _HEAD_DIFFERENCES[1] * max(difference.largest_flow, 1):  # NaN too
+            raise InputError(f"The C library differs from PyTorch by {in_words(difference)}; export to .onnx instead.")
+        compared = f"On {len(samples)} pairs of {arguments.data} it differs from PyTorch by {in_words(difference)}."
+    write_whole(out, content)
+    print(f"Wrote {out}, {len(content) / 2**20:.1f} MiB, for frames of any size.\n{compared}")
+    _say_how_to_load(out)
+
+
+def _core_difference(network: FlowNetwork, content: bytes, samples: list[Sample]) -> Difference:
+    """How far the flow of a .mdflow file is from that of its network in float32."""
+    context, predictor, figures = open_context(content), Predictor(network), []
+    for pair in ((one.image1, one.image2) for one in samples):
+        expected = np.asarray(predictor(*map(image_tensor, pair)))[0].transpose(1, 2, 0)
+        apart = np.abs(context.compute(pair, False)[0] - expected)
+        figures.append((apart.max(), apart.mean(), np.abs(expected).max()))
+    largest, means, flows = np.transpose(figures)
+    return Difference(largest=largest.max(), mean=means.mean(), largest_flow=flows.max())
+
+
+def _refuse_onnx_flags(arguments: argparse.Namespace) -> None:
+    if arguments.int8 or arguments.dynamic or tuple(arguments.size) != SIZE or arguments.images != "uint8":
+        raise InputError("A .mdflow file takes bytes of any size; leave out --int8, --dynamic, --size and --images.")
+
+
+def _say_how_to_load(out: Path) -> None:
     print(f"Load it by mdflow_core.DenseFlow(weights={str(out)!r}), or as the `file` of mdflow_options in C.")
 
 

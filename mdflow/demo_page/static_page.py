@@ -1,7 +1,7 @@
 """A page that any web server can hand out, and that computes in the visitor's browser.
 
-Presets run in the core as WebAssembly (presets/mdflow.wasm, which scripts/build_page_module.sh makes), other networks
-in ONNX Runtime's web build.
+Presets and .mdflow files run in the core as WebAssembly (presets/mdflow.wasm, which scripts/build_page_module.sh
+makes), other networks in ONNX Runtime's web build.
 """
 
 import json
@@ -34,6 +34,8 @@ def write_page(
     size: tuple[int, int],
     runtime: Path | None,
     presets: Mapping[str, Recipe] | None = None,
+    *,
+    _exported: Mapping[str, bytes] | None = None,  # .mdflow files, by the names that the page shows
 ) -> None:
     """Write the page into `folder`, with the networks by the names that it shows, and the presets by their speeds.
 
@@ -42,16 +44,20 @@ def write_page(
     network that cannot be exported.
     """
     make_folder(folder)
-    if networks or not presets:
+    if networks or not (presets or _exported):
         copy_runtime(folder, runtime)
     listed = []
     for number, (name, network) in enumerate(networks.items(), start=1):
         file = f"network{number}.onnx"
         write_model(to_onnx(network, size), folder / file)
         listed.append({"name": name, "file": file, "size": list(size)})
+    for number, (name, content) in enumerate((_exported or {}).items(), start=1):
+        (folder / (file := f"network{number}.mdflow")).write_bytes(content)
+        listed.append({"name": name, "weights": file, "size": list(size)})
     if presets:
         listed += [{"name": speed, "preset": speed, "size": list(size)} for speed in presets]
         (folder / "presets.mdflow").write_bytes(packed(presets))
+    if presets or _exported:
         _copy_parts("presets", folder)
     (folder / "networks.json").write_text(json.dumps(listed), encoding="utf-8")
     _copy_parts("static", folder)

@@ -1,6 +1,7 @@
-"""A preset computed by the core, with the weights that its network has at the time of each call."""
+"""A preset or a FastFlowNet computed by the core, with the weights that the network has at the time of each call."""
 
 from collections.abc import Sequence
+from pathlib import Path
 from typing import Any
 
 import numpy as np
@@ -8,11 +9,13 @@ import torch
 from torch import Tensor
 
 from mdflow.errors import InputError
+from mdflow.inference._core_network import obstacle, options_of
 from mdflow.inference._host import float32_by_default, processor_by_default
 from mdflow.inference.refiner._packing import Recipe, packed, parameters_of
 from mdflow.inference.refiner.pipeline import _plan_of
 from mdflow.kernels import _core
 from mdflow.kernels.kept import same
+from mdflow.networks.fastflownet import FastFlowNet
 
 SHRINK = {"half": 2, "quarter": 4, "eighth": 8}  # the fits that the core has
 
@@ -23,6 +26,12 @@ def recipe(speed: str, network: Any, fit: str | None) -> Recipe | None:
     if fit not in SHRINK or not weights or not weights[0].is_cpu:
         return None
     return Recipe(network, SHRINK[fit], *_plan_of(speed, network))
+
+
+def runs_in_core(network: Any) -> bool:
+    """Whether a Predictor gives a network to the core: a FastFlowNet on the CPU whose head needs the core anyway."""
+    has_head = isinstance(network, FastFlowNet) and network.head
+    return has_head and next(network.parameters()).is_cpu and _core.available() and not obstacle(network)
 
 
 class CorePreset:
@@ -37,7 +46,11 @@ class CorePreset:
         return CorePreset, (self.background,)
 
     def __call__(
-        self, recipe: Recipe, images: Sequence[np.ndarray], wanted: Sequence[str], before: np.ndarray | None = None
+        self,
+        recipe: Recipe | FastFlowNet,
+        images: Sequence[np.ndarray],
+        wanted: Sequence[str],
+        before: np.ndarray | None = None,
     ) -> list[np.ndarray]:
         """The `wanted` fields of mdflow_outputs (core/include/mdflow.h) for two RGB images."""
         threads = min(torch.get_num_threads(), _core.binding.MAX_THREADS)
@@ -51,17 +64,20 @@ class CorePreset:
         idle.append(context)
         return found
 
-    def _idle_contexts(self, recipe: Recipe, threads: int) -> list[Any]:
-        network, kept = recipe.network, self._kept
-        settings = _core.library(), threads, recipe.shrink, recipe.plan, network.coarse_steps, network.finest_steps
-        weights = parameters_of(network)
-        if settings != kept[0] or recipe.weights is not kept[3] or not all(map(same, weights, kept[1])):
-            kept = self._kept = settings, [one.detach().clone() for one in weights], [], recipe.weights
+    def _idle_contexts(self, recipe: Recipe | FastFlowNet, threads: int) -> list[Any]:
+        if isinstance(recipe, Recipe):
+            weights, refiner = parameters_of(recipe.network), recipe.weights
+            options: object = recipe.plan, recipe.network.coarse_steps, recipe.network.finest_steps
+        else:
+            weights, refiner, options = [*recipe.parameters(), *recipe.buffers()], None, options_of(recipe)
+        settings, kept = (_core.library(), threads, recipe.shrink, options, len(weights)), self._kept
+        if settings != kept[0] or refiner is not kept[3] or not all(map(same, weights, kept[1])):
+            kept = self._kept = settings, [one.detach().clone() for one in weights], [], refiner
         return kept[2]
 
 
-def open_context(weights: bytes, threads: int = 1, background: str = "still") -> Any:
-    """A context of the core for the bytes of a .mdflow file; InputError if it refuses them."""
+def open_context(weights: bytes | Path, threads: int = 1, background: str = "still") -> Any:
+    """A context of the core for a .mdflow file or its bytes; InputError if it refuses them."""
     try:
         return _core.binding.Context(_core.library(), None, weights, threads, background)
     except ValueError as error:

@@ -2,7 +2,7 @@
 
 import warnings
 from collections.abc import Iterator
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager, nullcontext, suppress
 from functools import partial
 from pathlib import Path
 
@@ -13,7 +13,7 @@ from torch import Tensor
 
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.errors import InputError
-from mdflow.inference._core_preset import CorePreset, recipe
+from mdflow.inference._core_preset import CorePreset, recipe, runs_in_core
 from mdflow.inference._host import float32_by_default, in_float32, processor_by_default
 from mdflow.inference._resolve import resolve
 from mdflow.inference._setup import SHRUNK_TO, Setup
@@ -180,6 +180,8 @@ class Predictor:
             (image1, image2), fit = self._prepare(image1, image2)
             if whole := self._for_core(fit):
                 return self._by_core(whole, [image1, image2], *flows_before(before, (1, 2, *fit.original)))
+            if found := self._network_by_core([image1, image2], fit, ["flow"]):
+                return found[0]
         with self._predicting(image1, image2):
             pair, fit = self._prepare(image1, image2)
             if self.review and has_review():
@@ -197,11 +199,11 @@ class Predictor:
 
     def _both(self, image1: Image, image2: Image) -> JudgedDirections:
         pair, fit = self._prepare(image1, image2)
-        if not isinstance(image1, Tensor) and (whole := self._for_core(fit)):
-            *flows, hidden1, hidden2 = self._core(
-                whole, pair, ("flow", "backward_flow", "occlusion", "backward_occlusion")
-            )
-            return JudgedDirections.of(BothDirections(*flows, hidden1 == 0, hidden2 == 0), *pair)
+        if not isinstance(pair[0], Tensor):
+            whole, wanted = self._for_core(fit), ["flow", "backward_flow", "occlusion", "backward_occlusion"]
+            if found := self._core(whole, pair, wanted) if whole else self._network_by_core(pair, fit, wanted):
+                *flows, hidden1, hidden2 = found
+                return JudgedDirections.of(BothDirections(*flows, hidden1 == 0, hidden2 == 0), *pair)
         if self.review and has_review():
             flow12, flow21 = self._reviewed(pair, fit), self._reviewed(pair[::-1], fit)
         else:
@@ -255,6 +257,15 @@ class Predictor:
         """Network and review as the core takes them; None where the steps in Python must do."""
         usable = self.review and has_review() and binding.takes(*fit.original)
         return recipe(self.review, self._running, self._core_fit) if usable else None
+
+    def _network_by_core(self, pair: list[Image], fit: Fit, wanted: list[str]) -> list[np.ndarray]:
+        """The core's outputs for two arrays, by a FastFlowNet with a head and nothing behind it; else none."""
+        is_plain = not (self.review or self.refine or self._compile) and self._setup.precision == "float32"
+        is_padded = fit == FITS["pad"](fit.original, self.network.stride) and binding.takes(*fit.original)
+        if is_plain and is_padded and runs_in_core(self._running):
+            with suppress(InputError):  # the core refuses weights that are no numbers, which PyTorch runs
+                return self._core(self._running, pair, wanted)
+        return []
 
     def _by_core(self, whole: Recipe, images: list[Image], before: np.ndarray | None) -> np.ndarray:
         """The flow (H,W,2) of two arrays; `before` is (2,H,W)."""

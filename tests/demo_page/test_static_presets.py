@@ -129,6 +129,19 @@ def test_adapted_weights_give_their_own_flow(page, tmp_path, run):
         assert distance(flow, own) < distance(flow, shipped) / 3
 
 
+def test_an_exported_network_gives_its_flow_beside_a_preset(page, tmp_path):
+    exported = RECORDED / "fastflownet.mdflow"
+    assert main(["demo", "--static", str(tmp_path / "page"), "--network", str(exported), "--speed", "fast"]) == 0
+    found = dict(flows(page, tmp_path, [exported.name, "fast"]))
+    assert (
+        distance(
+            found[exported.name][::3, ::3].reshape(-1, 2), np.fromfile(RECORDED / "half.f32", "<f4").reshape(-1, 2)
+        )
+        < 0.01
+    )
+    assert distance(found["fast"], Predictor(speed="fast")(*PAIR)) < 0.01
+
+
 def test_the_camera_shows_its_motion_until_it_is_stopped(page, tmp_path):
     written(tmp_path / "page", "--speed", "fast", "--size", f"{HEIGHT}x{WIDTH}")
     page.add_init_script(KEEP_STREAM)

@@ -1,4 +1,4 @@
-"""mdflow's presets with NumPy alone, in place of OpenCV's DIS flow.
+"""mdflow's presets and trained networks with NumPy alone, in place of OpenCV's DIS flow.
 
 dis = mdflow_core.DenseFlow(speed="fast")
 flow = dis.calc(previous, next, None)
@@ -55,8 +55,8 @@ class DenseFlow:
     """Dense flow between uint8 images in gray (H,W), BGR (H,W,3) or BGRA; with `rgb`, red comes first.
 
     speed: "fastest", "fast", "balanced" or "best"; by default "balanced", or the one that `weights` has.
-    weights: a file of `mdflow export --speed`, or its bytes. threads: 0 for one for each allowed core, up to 8.
-    background: whether one of an even colour stands "still" or is "moving" with the things on it.
+    weights: a .mdflow file of `mdflow export`, or its bytes. threads: 0 for one for each allowed core, up to 8.
+    background: for presets, whether one of an even colour stands "still" or is "moving" with the things on it.
     levels: black and white of gray images in 16 bits or floats, which are stretched to 8 bits; by default the range
     that each pair uses.
     Raises ValueError for bad arguments and weights, MemoryError where memory runs out.

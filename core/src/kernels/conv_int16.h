@@ -3,30 +3,10 @@
 
 #pragma once
 
-#include "arithmetic.h"
+#include "map.h"
 
 namespace mdflow {
 namespace {
-
-// Channels lie last; a row has a multiple of 8 numbers, and at least 16 where a convolution reads it.
-struct Map {
-    int height = 0, width = 0, channels = 0;
-    Buffer<float> numbers;
-    float largest = 0;  // of their sizes; 0: not known
-
-    Map() = default;
-    Map(int height, int width, int channels) : height(height), width(width), channels(channels), numbers(size()) {}
-    static Map zeros(int height, int width, int channels)
-    {
-        Map map(height, width, channels);
-        std::fill_n(map[0], map.size(), 0.0f);
-        return map;
-    }
-    Index cells() const { return Index(height) * width; }
-    Index size() const { return cells() * channels; }
-    float *operator[](Index cell) const { return numbers.get() + cell * channels; }
-    float *at(Index y, Index x) const { return (*this)[y * width + x]; }
-};
 
 // A map as whole numbers of at most LARGEST, with zeros around it. `filtered`: each four rows as the six lines of
 // Winograd's F(4, 3), which halves the products of a 3x3 convolution (Lavin & Gray, CVPR 2016).
@@ -37,18 +17,20 @@ class Rounded {
     static float largest_of(const Map &map)
     {
         if (map.largest > 0) return map.largest;
-        Few most[MDFLOW_MAX_THREADS] = {};
+        Channels most[MDFLOW_MAX_THREADS] = {};
         const int parts = map.size() < 20000 ? 1 : std::min(threads(), map.height);
         parallel(parts, [&](int part) {
             const float *end = map.at(map.height * (part + 1) / parts, 0);
-            Few two[2] = {};
-            for (const float *from = map.at(map.height * part / parts, 0); from < end; from += 2 * FEW)
+            Channels two[2] = {};
+            for (const float *from = map.at(map.height * part / parts, 0); from < end; from += 2 * ABREAST)
                 for (int i = 0; i < 2; i++)
-                    two[i] = larger((Few)((Ints)few(std::min(from + i * FEW, end - FEW)) & 0x7fffffff), two[i]);
+                    two[i] = larger(
+                        (Channels)((ChannelInts)read<Channels>(std::min(from + i * ABREAST, end - ABREAST)) & 0x7fffffff),
+                        two[i]);
             most[part] = larger(two[0], two[1]);
         });
         float largest = 1e-20f;
-        for (int i = 0; i < parts * FEW; i++) largest = std::max(most[i / FEW][i % FEW], largest);
+        for (int i = 0; i < parts * ABREAST; i++) largest = std::max(most[i / ABREAST][i % ABREAST], largest);
         return largest;
     }
 
@@ -62,9 +44,10 @@ class Rounded {
     {
         const float *from = map.at(y, 0), scale = 1 / unit;
         int16_t *to = start(y + 1);
-        for (Index next = 0, end = line; next < end; next += 2 * FEW) {
-            const Index i = std::min(next, end - 2 * FEW);
-            write(to + i, narrowed(nearest(scale * few(from + i)), nearest(scale * few(from + i + FEW))));
+        for (Index next = 0, end = line; next < end; next += 2 * ABREAST) {
+            const Index i = std::min(next, end - 2 * ABREAST);
+            write(to + i,
+                  narrowed(nearest(scale * read<Channels>(from + i)), nearest(scale * read<Channels>(from + i + ABREAST))));
         }
         frame(y + 1);
     }
@@ -76,13 +59,14 @@ class Rounded {
         for (int i = 0, y = 4 * tile - 1; i < 6; i++, y++)
             rows[i] = map.at(std::clamp(y, 0, map.height - 1), 0), scales[i] = y >= 0 && y < map.height ? 1 / unit : 0;
         int16_t *to = start(6 * tile);
-        for (Index i = 0, end = line, step = stride; i < end; i += 2 * FEW) {
-            Ints two[2][6];
+        for (Index next = 0, end = line, step = stride; next < end; next += 2 * ABREAST) {
+            const Index i = std::min(next, end - 2 * ABREAST);
+            ChannelInts two[2][6];
             for (int half = 0; half < 2; half++) {
-                const auto row = [&](int which) { return scales[which] * few(rows[which] + i + half * FEW); };
-                const Few a = row(0), b = row(1), c = row(2), d = row(3), e = row(4);
-                const Few lines[] = {4 * a - 5 * c + e,   d + e - 4 * (b + c), e - d + 4 * (b - c),
-                                     e - c + 2 * (d - b), e - c - 2 * (d - b), 4 * b - 5 * d + row(5)};
+                const auto row = [&](int which) { return scales[which] * read<Channels>(rows[which] + i + half * ABREAST); };
+                const Channels a = row(0), b = row(1), c = row(2), d = row(3), e = row(4);
+                const Channels lines[] = {4 * a - 5 * c + e,   d + e - 4 * (b + c), e - d + 4 * (b - c),
+                                          e - c + 2 * (d - b), e - c - 2 * (d - b), 4 * b - 5 * d + row(5)};
                 for (int place = 0; place < 6; place++) two[half][place] = nearest(lines[place]);
             }
             for (int place = 0; place < 6; place++) write(to + place * step + i, narrowed(two[0][place], two[1][place]));
@@ -109,7 +93,7 @@ class Rounded {
 };
 
 class Convolution : Layer {
-    static constexpr int PARTS = PANEL / FEW, CELLS = 12 / PARTS;  // registers and cells whose sums stay in registers
+    static constexpr int PARTS = PANEL / ABREAST, CELLS = 12 / PARTS;  // registers and cells whose sums stay in registers
 
   public:
     // With LeakyReLU of a slope behind it.
@@ -129,18 +113,18 @@ class Convolution : Layer {
     {
         const Rounded rounded(map, rows > 1);
         const int panels = outputs / PANEL, tasks = parts_of(result.height, rows) * panels;
-        const Buffer<Few> sizes(tasks);
+        const Buffer<Channels> sizes(tasks);
         in_bands(tasks, result.width * rows * side * side * inputs, [&](int first, int last) {
             for (int task = first; task < last; task++)
                 sizes[task] = panel<rows>(rounded, result, task / panels * rows, task % panels * PANEL, slope);
         });
         for (int task = 1; task < tasks; task++) sizes[0] = larger(sizes[task], sizes[0]);
         result.largest = 1e-20f;
-        for (int i = 0; i < FEW; i++) result.largest = std::max(sizes[0][i], result.largest);
+        for (int i = 0; i < ABREAST; i++) result.largest = std::max(sizes[0][i], result.largest);
     }
 
     // Returns the largest sizes that it has written.
-    template <int rows> Few panel(const Rounded &rounded, const Map &result, Index y, Index output, float slope) const
+    template <int rows> Channels panel(const Rounded &rounded, const Map &result, Index y, Index output, float slope) const
     {
         const Index lines = rows > 1 ? 6 : side, group = output * groups / outputs * inputs, width = result.width;
         const Index below = width * outputs, kept = std::min<Index>(rows, result.height - y),
@@ -148,48 +132,48 @@ class Convolution : Layer {
         const int16_t *start = group + rounded.at(rows > 1 ? y / 4 * 6 : y * stride + (side == 1), side == 1);
         const float unit = rounded.unit, *own_biases = biases + output;
         float *to = result.at(y, 0) + output;
-        Few most = {};
+        Channels most = {};
         for (Index x = 0, channels = outputs; x < width; x += CELLS) {
             const int16_t *corners[CELLS];
             for (Index i = 0; i < CELLS; i++) corners[i] = start + std::min(x + i, width - 1) * next;
-            Few sums[6][PARTS * CELLS];
+            Channels sums[6][PARTS * CELLS];
             const auto sum = width - x > 2 * CELLS / 3 ? &Convolution::sum<CELLS>
                              : width - x > CELLS / 3   ? &Convolution::sum<2 * CELLS / 3>
                                                        : &Convolution::sum<CELLS / 3>;
             for (Index line = 0; line < lines; line++)
                 (this->*sum)(corners, line * rounded.stride, output * lines + line * PANEL, sums[line]);
             for (size_t i = 0, end = PARTS * std::min<Index>(CELLS, width - x); i < end; i++) {
-                Few found[rows];
+                Channels found[rows];
                 join<rows>(sums, i, found);
 #pragma GCC unroll 4
                 for (Index row = 0; row < rows; row++) {
                     if (row == kept) break;
-                    const Few value = unit * found[row] + few(own_biases + i % PARTS * FEW),
-                              active = larger(value, slope * value);
-                    write(to + row * below + (x + i / PARTS) * channels + i % PARTS * FEW, active);
-                    most = larger((Few)((Ints)active & 0x7fffffff), most);
+                    const Channels value = unit * found[row] + read<Channels>(own_biases + i % PARTS * ABREAST),
+                                   active = larger(value, slope * value);
+                    write(to + row * below + (x + i / PARTS) * channels + i % PARTS * ABREAST, active);
+                    most = larger((Channels)((ChannelInts)active & 0x7fffffff), most);
                 }
             }
         }
         return most;
     }
 
-    template <int rows> INLINED void join(const Few (*sums)[PARTS * CELLS], int i, Few *to) const
+    template <int rows> INLINED void join(const Channels (*sums)[PARTS * CELLS], int i, Channels *to) const
     {
         if constexpr (rows == 1) {
             *to = side == 1 ? sums[0][i] : sums[0][i] + sums[1][i] + sums[2][i];
         } else {
-            const Few a = sums[1][i] + sums[2][i], b = sums[1][i] - sums[2][i];
-            const Few c = sums[3][i] + sums[4][i], d = sums[3][i] - sums[4][i];
+            const Channels a = sums[1][i] + sums[2][i], b = sums[1][i] - sums[2][i];
+            const Channels c = sums[3][i] + sums[4][i], d = sums[3][i] - sums[4][i];
             to[0] = sums[0][i] + a + c, to[1] = b + 2 * d, to[2] = a + 4 * c, to[3] = b + 8 * d + sums[5][i];
         }
     }
 
     // Over one line of the kernel, which begins at `start` behind each corner; `first`: of its units.
     template <int cells> __attribute__((noinline)) void sum(const int16_t *const *corners, Index start, Index first,
-                                                            Few *to) const
+                                                            Channels *to) const
     {
-        Products sums[PARTS * cells] = {};
+        ChannelProducts sums[PARTS * cells] = {};
         const int16_t *weight = weights + first * side * inputs;
         const Index together = groups == 1 ? side : 1;  // columns whose inputs follow one another
         for (Index x = 0; x < side; x += together) {
@@ -198,16 +182,18 @@ class Convolution : Layer {
             do {
 #pragma GCC unroll 12
                 for (int j = 0; j < PARTS * cells; j++)
-                    sums[j].add((Shorts)(Ints{} + read<int>(corners[j / PARTS] + i)),
-                                read<Shorts>(weight + j % PARTS * 2 * FEW));
+                    sums[j].add((ChannelShorts)(ChannelInts{} + read<int>(corners[j / PARTS] + i)),
+                                read<ChannelShorts>(weight + j % PARTS * 2 * ABREAST));
                 weight += 2 * PANEL;
             } while ((i += 2) < end);
         }
 #pragma GCC unroll 12
         for (int i = 0; i < PARTS * cells; i++)
-            to[i] = __builtin_convertvector(sums[i].sum(), Few) * few(units + first + i % PARTS * FEW);
+            to[i] = __builtin_convertvector(sums[i].sum(), Channels) * read<Channels>(units + first + i % PARTS * ABREAST);
     }
 };
+
+inline Map convolved(const Layer &layer, const Map &map, float slope = 0.1f) { return Convolution::of(layer, map, slope); }
 
 }  // namespace
 }  // namespace mdflow

@@ -49,14 +49,14 @@
 #ifdef __clang__
 #define MDFLOW_END_OF_TARGET _Pragma("clang attribute pop")
 #if defined(MDFLOW_FOR_AVX512)
-#pragma clang attribute push(__attribute__((target("avx2,fma,avx512f"))), apply_to = function)
+#pragma clang attribute push(__attribute__((target("avx2,fma,avx512f,avx512bw"))), apply_to = function)
 #elif defined(MDFLOW_FOR_AVX2)
 #pragma clang attribute push(__attribute__((target("avx2,fma"))), apply_to = function)
 #endif
 #else
 #define MDFLOW_END_OF_TARGET
 #if defined(MDFLOW_FOR_AVX512)
-#pragma GCC target("avx2,fma,avx512f")
+#pragma GCC target("avx2,fma,avx512f,avx512bw")
 #elif defined(MDFLOW_FOR_AVX2)
 #pragma GCC target("avx2,fma")
 #endif
@@ -68,7 +68,7 @@ namespace mdflow {
 namespace {
 
 #ifdef WITH_AVX2
-constexpr int REGISTER = 32;  // bytes, for whole numbers and the channels of the network
+constexpr int REGISTER = 32;  // bytes, for whole numbers and the channels of the cost volume
 #else
 constexpr int REGISTER = 16;
 #endif
@@ -319,6 +319,31 @@ INLINED Lanes larger(Lanes a, Lanes b) { return a > b ? a : b; }
 INLINED Lanes smaller(Lanes a, Lanes b) { return a < b ? a : b; }
 INLINED bool any(Wholes holds) { return any(read<Ints>(&holds) | read<Ints>((const char *)&holds + REGISTER)); }
 #endif
+
+// The registers of the convolutions, which with AVX-512 are twice as wide as those of other work on whole numbers.
+#if !defined(MDFLOW_SCALAR) && (defined(MDFLOW_FOR_AVX512) || defined(__AVX512BW__))
+typedef Lanes Channels;
+typedef Wholes ChannelInts;
+typedef uint16_t ChannelShorts __attribute__((vector_size(64)));
+// These take a full mask, since GCC 12 warns of the forms without one.
+INLINED Wholes nearest(Lanes values) { return (Wholes)_mm512_maskz_cvtps_epi32(0xffff, values); }
+INLINED ChannelShorts narrowed(Wholes a, Wholes b)
+{
+    return (ChannelShorts)_mm512_maskz_permutexvar_epi64(0xff, __m512i{0, 2, 4, 6, 1, 3, 5, 7},
+                                                         _mm512_packs_epi32((__m512i)a, (__m512i)b));
+}
+struct ChannelProducts {
+    uint32_t __attribute__((vector_size(64))) sums;
+    INLINED void add(ChannelShorts a, ChannelShorts b) { sums += (decltype(sums))_mm512_madd_epi16((__m512i)a, (__m512i)b); }
+    INLINED Wholes sum() const { return (Wholes)sums; }
+};
+#else
+typedef Few Channels;
+typedef Ints ChannelInts;
+typedef Shorts ChannelShorts;
+typedef Products ChannelProducts;
+#endif
+constexpr int ABREAST = sizeof(Channels) / sizeof(float);
 
 }  // namespace
 }  // namespace mdflow

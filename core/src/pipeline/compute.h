@@ -3,6 +3,7 @@
 #pragma once
 
 #include "ambiguities.h"
+#include "distilled.h"
 #include "lighting.h"
 #include "refiner.h"
 #include "reliability.h"
@@ -15,8 +16,11 @@ inline void compute(const Request &request)
     Frame one(request.image1), two(request.image2);
     const mdflow_outputs &outputs = request.outputs;
     Buffer<float> own[2];  // flows that the caller needs but does not want
+    std::optional<Distilled> distilled;
+    if (request.model.steps[0].kind == FASTFLOWNET) distilled.emplace(request.model.steps, one.whole(), two.whole());
     const auto flow_of = [&](Frame &first, Frame &second, const float *before, float *result, Buffer<float> &otherwise) {
         if (!result) result = (otherwise = Buffer<float>(Index(2) * one.height * one.width)).get();
+        if (distilled) return distilled->give(&first == &two, result), result;
         auto lit = evenly_lit(first, second);
         Frame &from = lit[0] ? *lit[0] : first, &to = lit[1] ? *lit[1] : second;
         follow(request.model.steps, from, to, before, result);

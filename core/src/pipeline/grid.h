@@ -123,20 +123,22 @@ inline Grid enlarged(const Grid &grid, int rows, int columns, int cell)
     return result;
 }
 
-// Into the caller's array (height, width, 2), in pixels.
-inline void give_pixels(const Grid &flow, int height, Index width, float *result)
+// Into the caller's array (height, width, 2), in pixels; without so many pixels above and on the left.
+inline void give_pixels(const Grid &flow, int height, Index width, float *result, int top = 0, int left = 0)
 {
     in_bands(height, 2 * width, [&, width](int first, int last) {
         const auto give = [=](int y, auto value) {
             float *__restrict to = result + 2 * y * width;
-            for (Index x = 0; x < width; x++) to[2 * x] = value(0, x), to[2 * x + 1] = value(1, x);
+            for (Index x = 0; x < width; x++) to[2 * x] = value(0, left + x), to[2 * x + 1] = value(1, left + x);
         };
         if (flow.cell > 1) {
             Enlarger enlarger(flow, 1);
-            for (int y = first; y < last; y++) give(y, enlarger[y]);
+            for (int y = first; y < last; y++) give(y, enlarger[top + y]);
         } else {
             for (int y = first; y < last; y++)
-                give(y, [row = flow.row(0, y), cells = flow.cells()](int plane, Index x) { return row[plane * cells + x]; });
+                give(y, [row = flow.row(0, top + y), cells = flow.cells()](int plane, Index x) {
+                    return row[plane * cells + x];
+                });
         }
     });
 }

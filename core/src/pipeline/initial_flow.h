@@ -46,14 +46,7 @@ inline Grid upsampled(const Climb &climb, const float *weights)
 inline Grid network_flow(const Step &step, const Picture &one, const Picture &two, int left, int top)
 {
     const int height = 8 * parts_of(one.height, 8), width = 8 * parts_of(one.width, 8);
-    const auto padded = [&](const Picture &picture) {
-        return Picture::of(height, width, 1, [&](int y, uint32_t *to) {
-            const uint32_t *from = picture.row(y - top);
-            std::fill_n(to, left, from[0]);
-            std::fill(std::copy_n(from, picture.width, to + left), to + width, from[picture.width - 1]);
-        });
-    };
-    const Picture both[] = {padded(one), padded(two)};
+    const Picture both[] = {padded(one, height, width, top, left), padded(two, height, width, top, left)};
     const Index pixels = Index(height) * width;
     uint64_t sum = 0;
     for (const Picture &picture : both)

@@ -77,6 +77,16 @@ inline Picture picture_of(const mdflow_image &image)
     });
 }
 
+// At a larger size, with its border repeated: by so much above and on the left, and by the rest behind.
+inline Picture padded(const Picture &picture, int height, int width, int top, int left)
+{
+    return Picture::of(height, width, 1, [&](int y, uint32_t *to) {
+        const uint32_t *from = picture.row(y - top);
+        std::fill_n(to, left, from[0]);
+        std::fill(std::copy_n(from, picture.width, to + left), to + width, from[picture.width - 1]);
+    });
+}
+
 // make(x) gives the register of pixels from x on. Nothing is written behind the row, which may be another thread's.
 template <class Make> INLINED void fill_row(uint32_t *to, Index width, Make make)
 {

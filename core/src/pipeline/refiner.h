@@ -3,13 +3,13 @@
 #pragma once
 
 #include "../kernels/fusion.h"
-#include "../kernels/learned_variational.h"
 #include "../kernels/patchmatch.h"
 #include "../kernels/planar_flow.h"
 #include "../kernels/variational.h"
 #include "camera.h"
 #include "carrying.h"
 #include "frame.h"
+#include "head.h"
 #include "initial_flow.h"
 #include "special_cases.h"
 
@@ -76,19 +76,7 @@ class Refiner {
     Grid settled(const Step &step, const Grid &start)
     {
         if (std::min(start.rows, start.columns) < 2) return start;
-        const Grid planes = step.planar ? planar(step.cell) : Grid();
-        const Frames frames{one.pixels(2 * step.cell).row(0),
-                            two.pixels(2 * step.cell).row(0),
-                            one.rimmed(step.cell),
-                            two.rimmed(step.cell),
-                            start[0],
-                            camera(start).factors,
-                            start.rows,
-                            start.columns,
-                            step.planar ? planes[0] : nullptr};
-        const Grid result = start.alike();
-        settle_flow(frames, step.weights.data(), step.hidden, step.depth, step.sweeps, result[0]);
-        return result;
+        return variational_step(step, one, two, start, camera(start).factors, step.planar ? planar(step.cell) : Grid());
     }
 
     static bool solvable(const Grid &start) { return std::min(start.rows, start.columns) >= 16; }

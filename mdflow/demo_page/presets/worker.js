@@ -3,7 +3,8 @@
 importScripts("mdflow.js");
 
 const RGBA = 3, ERROR_BYTES = 512;
-let core, weights, current = { preset: null, context: 0 }; // one context: it keeps its working memory
+const files = new Map(); // the bytes of each file of weights
+let core, current = { key: null, context: 0 }; // one context: it keeps its working memory
 
 async function fetched(name) {
   const response = await fetch(name);
@@ -12,11 +13,11 @@ async function fetched(name) {
 }
 
 async function start() {
-  const [wasmBinary, bytes] = await Promise.all(["mdflow.wasm", "presets.mdflow"].map(fetched));
+  const wasmBinary = await fetched("mdflow.wasm");
   if (!WebAssembly.validate(wasmBinary)) {
     throw new Error("mdflow.wasm is damaged, or this browser's WebAssembly lacks SIMD or exceptions and needs an update");
   }
-  [core, weights] = [await createMdflow({ wasmBinary }), bytes];
+  core = await createMdflow({ wasmBinary });
   return {};
 }
 
@@ -44,20 +45,24 @@ function withMemory(work) {
   }
 }
 
-function contextOf(preset) {
-  if (preset === current.preset) return current.context;
+// Without a preset, the file's first plan runs.
+async function contextOf(file, preset) {
+  const key = `${file} ${preset}`;
+  if (key === current.key) return current.context;
+  if (!files.has(file)) files.set(file, await fetched(file));
+  const weights = files.get(file);
   core._mdflow_destroy(current.context);
-  current = { preset: null, context: 0 };
+  current = { key: null, context: 0 };
   return withMemory(({ copy, call, struct }) => {
-    const name = copy(new TextEncoder().encode(`${preset}\0`)), place = struct(0);
+    const name = preset ? copy(new TextEncoder().encode(`${preset}\0`)) : 0, place = struct(0);
     call(core._mdflow_create, struct(name, 0, copy(weights), weights.length, 1, 0, 0), place);
-    current = { preset, context: core.HEAPU32[place / 4] };
+    current = { key, context: core.HEAPU32[place / 4] };
     return current.context;
   });
 }
 
-function compute({ preset, width, height, frames }) {
-  const context = contextOf(preset), count = 2 * width * height;
+async function compute({ preset, weights, width, height, frames }) {
+  const context = await contextOf(weights, preset), count = 2 * width * height;
   return withMemory(({ room, copy, call, struct }) => {
     const images = frames.map((pixels) => struct(copy(pixels), width, height, 4 * width, RGBA));
     const flow = room(4 * count), begin = performance.now();

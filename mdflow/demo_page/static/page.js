@@ -5,8 +5,8 @@ import { open } from "./frames.js";
 const SCALE_MEMORY = 0.95; // of the speed that has full colour, from one of a camera's pairs to the next
 
 const find = (id) => document.getElementById(id);
-const networks = await (await fetch("networks.json")).json(); // [{name, preset or file, size: [height, width]}]
-const kindOf = (network) => (network.preset ? "preset" : "network");
+const networks = await (await fetch("networks.json")).json(); // [{name, preset or weights or file, size: [height, width]}]
+const kindOf = (network) => (network.file ? "network" : "preset"); // by ONNX Runtime, or by the core
 const chosen = () => networks[find("network").selectedIndex];
 const HINT = find("vector").textContent, START = find("camera").textContent;
 const runners = {};
@@ -19,7 +19,7 @@ for (const kind of new Set(networks.map(kindOf))) {
 }
 for (const { name } of networks) find("network").add(new Option(name));
 find("choice").hidden = networks.length < 2;
-find("camera").hidden = !chosen().preset;
+find("camera").hidden = kindOf(chosen()) === "network";
 if (!runners.network) find("kind").textContent = "Speed";
 
 function say(text, wrong = false) {
@@ -119,7 +119,7 @@ const again = () => source && !camera && show().catch(complain);
 find("files").addEventListener("change", (event) => take(event.target.files).catch(complain));
 find("time").addEventListener("change", again);
 find("network").addEventListener("change", () => {
-  find("camera").hidden = !chosen().preset; // a network takes seconds
+  find("camera").hidden = kindOf(chosen()) === "network"; // a network takes seconds
   if (find("camera").hidden) stopCamera();
   again();
 });

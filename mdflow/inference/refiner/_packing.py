@@ -1,4 +1,4 @@
-"""Presets as the bytes of a .mdflow file, which every build of the core loads; core/src/model.h has the layout."""
+"""Presets and FastFlowNets as the bytes of a .mdflow file, which the core loads; core/src/model.h has the layout."""
 
 import struct
 import zlib
@@ -8,14 +8,16 @@ from typing import Any, NamedTuple
 import numpy as np
 from torch import Tensor
 
+from mdflow.inference._core_network import steps_of
 from mdflow.inference.refiner.backward import adviser
 from mdflow.inference.refiner.plans import _PLANAR, Meet, Reverse, Search, Settle, Solve, Step, Vote, _PlanarSettle
 from mdflow.kernels.ladder import HIDDEN, LAYERS
 from mdflow.networks.convolution import Convolution
+from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.layers import Activated
 
-MAGIC, VERSION = b"MDFLOW\r\n", 2
+MAGIC, VERSION = b"MDFLOW\r\n", 3
 KINDS = (LadderFlow, Search, Vote, Settle, Solve, Reverse, Meet)
 
 
@@ -40,19 +42,25 @@ def parameters_of(network: Any) -> list[Tensor]:
     return [layer._parameters[name] for layer in layers for name in ("weight", "bias")]
 
 
-def packed(presets: Mapping[str, Recipe]) -> bytes:
+def packed(presets: Mapping[str, Recipe | FastFlowNet]) -> bytes:
     """The file; what presets share is in it once, and the first is the default.
 
     It has the oldest version that can hold them, so that a library which is already deployed reads it.
     """
-    version = max((_version_of(step) for one in presets.values() for step in one.plan), default=1)
+    version = max(map(_version_for, presets.values()), default=1)
     arrays: dict[bytes, int] = {}
     plans = [
-        struct.pack("<16si", name.encode(), 1 + len(one.plan)) + _plan(one, arrays, version)
+        struct.pack("16s", name.encode())
+        + (_plan(one, arrays, version) if isinstance(one, Recipe) else _network_plan(one, arrays))
         for name, one in presets.items()
     ]
     body = b"".join([_wholes(len(arrays)), *arrays, _wholes(len(plans)), *plans])
     return MAGIC + struct.pack("<3I", version, len(MAGIC) + 12 + len(body), zlib.adler32(body)) + body
+
+
+def _version_for(one: Recipe | FastFlowNet) -> int:
+    """The first version of the format that can hold it: 3 added FastFlowNet."""
+    return max(map(_version_of, one.plan), default=1) if isinstance(one, Recipe) else 3
 
 
 def _version_of(step: Step) -> int:
@@ -69,7 +77,7 @@ def _plan(recipe: Recipe, arrays: dict[bytes, int], version: int) -> bytes:
         weights = np.concatenate([one.detach().float().cpu().numpy().ravel() for one in parameters_of(network)])
         return _wholes(place_of(weights), network.coarse_steps, network.finest_steps)
 
-    parts = [_wholes(KINDS.index(LadderFlow), recipe.shrink), of_network(recipe.network)]
+    parts = [_wholes(1 + len(recipe.plan), KINDS.index(LadderFlow), recipe.shrink), of_network(recipe.network)]
     for place, step in enumerate(recipe.plan):
         parts.append(_wholes(KINDS.index(Settle if isinstance(step, Settle) else type(step)), step.cell))
         if isinstance(step, Reverse):
@@ -77,6 +85,14 @@ def _plan(recipe: Recipe, arrays: dict[bytes, int], version: int) -> bytes:
         else:
             parts += [_wholes(place_of(recipe.weights.get(str(place)))), _settings(step, version)]
     return b"".join(parts)
+
+
+def _network_plan(network: FastFlowNet, arrays: dict[bytes, int]) -> bytes:
+    steps = [
+        _wholes(kind, cell, arrays.setdefault(_array(weights.float().cpu().numpy()), len(arrays)), *settings)
+        for kind, cell, weights, settings in steps_of(network)
+    ]
+    return b"".join([_wholes(len(steps)), *steps])
 
 
 def _settings(step: Search | Vote | Settle | Solve | Meet, version: int) -> bytes:

@@ -1,0 +1,140 @@
+"""FastFlowNet and its head in the core, against PyTorch: from a Predictor, and as an exported file."""
+
+import struct
+import zlib
+from pathlib import Path
+
+import cv2
+import numpy as np
+import pytest
+import torch
+
+from mdflow import InputError, Predictor, read_image
+from mdflow.commands import main
+from mdflow.inference._core_preset import open_context
+from mdflow.inference.predictor import image_tensor
+from mdflow.inference.refiner._packing import packed
+from mdflow.kernels.review import has_review
+from mdflow.networks.checkpoint import save_network
+from teachers import load
+
+pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
+RECORDED = Path(__file__).parents[2] / "core" / "tests" / "recorded"
+PAIR = [read_image(RECORDED / name) for name in ("1.ppm", "2.ppm")]
+
+
+def result(**options):
+    return load("fastflownet", **{"shrink": 2, "fine_iterations": 0, "head": True} | options)
+
+
+def by_pytorch(network, pair):
+    return Predictor(network)(*map(image_tensor, pair))[0].permute(1, 2, 0).numpy()
+
+
+def assert_alike(network, *pairs):
+    context = open_context(packed({"own": network}))
+    for pair in pairs:
+        expected = by_pytorch(network, pair)
+        assert np.abs(context.compute(pair, False)[0] - expected).mean() < 5e-4 * max(np.abs(expected).mean(), 1)
+
+
+@pytest.mark.parametrize("head", [True, False])
+@pytest.mark.parametrize("shrink", [1, 2, 4])
+def test_every_scale_has_the_flow_of_pytorch_at_every_frame_size(shrink, head):
+    sizes = (1, 1), (9, 203), (150, 20), (96, 128), (150, 203)
+    assert_alike(result(shrink=shrink, head=head), *([one[:height, :width] for one in PAIR] for height, width in sizes))
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"shrink": 1, "fine_iterations": 1},
+        {"shrink": 4, "fine_iterations": 2, "border": "replicate", "head": False},
+        {"shrink": 1, "coarse_passes": 2},
+        {"coarse_passes": 1, "head": False},
+        {"preprocessing": "bgr", "activate_costs": False, "head": False},
+        {"normalize": False, "head": False},
+    ],
+    ids=str,
+)
+def test_options_have_the_flow_of_pytorch(options):
+    assert_alike(result(**options), PAIR)
+
+
+@pytest.mark.slow
+def test_frames_of_720p_get_a_coarse_pass():
+    pair = [cv2.resize(one, (1280, 720)) for one in PAIR]
+    assert np.array_equal(*(Predictor(result(shrink=1, coarse_passes=passes))(*pair) for passes in (None, 1)))
+
+
+def test_blank_areas_are_as_in_pytorch_with_a_new_head_and_with_a_stored_one():
+    network, sky = result(shrink=1), np.stack([PAIR[0], PAIR[0] ^ 1])
+    sky[:, :70] = 255
+    sky[1, 110:, :80] = PAIR[1][110:, :80]
+    assert_alike(network, list(sky))
+    network.load_state_dict({key: one for key, one in network.state_dict().items() if "still_limits" not in key})
+    assert_alike(network, list(sky), PAIR)
+
+
+def test_a_predictor_takes_the_core_both_ways_and_follows_its_weights():
+    predictor = Predictor(network := result())
+    both, expected = predictor.both(*PAIR), predictor.both(*map(image_tensor, PAIR))
+    assert np.array_equal(both.flow12, open_context(packed({"own": network}), 3).compute(PAIR, False)[0])
+    assert np.array_equal(both.flow21, predictor(*PAIR[::-1]))
+    assert (both.visible1 == expected.visible1[0, 0].numpy()).mean() > 0.995 > both.visible1.mean()
+    network.refinement.steps[3].mean += 3
+    assert np.array_equal(predictor(*PAIR), Predictor(network)(*PAIR))
+    assert not np.array_equal(predictor(*PAIR), both.flow12)
+
+
+def test_hooks_and_broken_weights_stay_with_pytorch():
+    predictor, calls = Predictor(network := result()), []
+    with network.decoder3.register_forward_hook(lambda *_: calls.append(1)):
+        predictor(*PAIR)
+    network.decoder2.conv7.bias.data[:] = torch.nan
+    assert calls == [1] and np.isnan(predictor(*PAIR)).all()
+
+
+@pytest.mark.slow
+def test_an_exported_file_has_the_trained_weights(tmp_path, capsys):
+    network, out = result(), tmp_path / "mine.mdflow"
+    network.refinement.steps[3].last.bias += 0.3
+    network.decoder2.conv7.bias.data += 0.01
+    save_network(tmp_path / "teacher.safetensors", network)
+    assert main(["export", "--network", f"fastflownet={tmp_path}/teacher.safetensors", "-o", str(out)]) == 0
+    assert "differs from PyTorch by" in capsys.readouterr().out
+    assert np.abs(open_context(out).compute(PAIR, False)[0] - by_pytorch(network, PAIR)).mean() < 5e-4
+
+
+@pytest.mark.parametrize(
+    ("flags", "words"),
+    [
+        ("fastflownet --option finest_iterations=1", "finest_iterations=1"),
+        ("fastflownet --option coarse_passes=9", "coarse_passes=9"),
+        ("fastflownet --int8", "leave out --int8"),
+        ("raft_small", "not the network raft_small"),
+    ],
+)
+def test_what_the_core_cannot_run_is_refused_by_name(flags, words, tmp_path, capsys):
+    assert main(["export", "--network", *flags.split(), "-o", str(tmp_path / "mine.mdflow")]) == 2
+    assert words in capsys.readouterr().err and not list(tmp_path.iterdir())
+
+
+@pytest.mark.parametrize(
+    ("word", "value", "words"),
+    [
+        (1, 8, "shrink is not 1, 2 or 4"),
+        (2, 1, "not as many as it needs"),
+        (7, 99, "99 as coarse_passes"),
+        (11, 16, "cells do not go"),
+        (16, 0, "a step that it cannot take"),
+        (32, 4, "a step that it cannot take"),
+        (39, 1, "cells do not go"),
+    ],
+)
+def test_a_damaged_plan_is_refused(word, value, words):
+    content = bytearray((RECORDED / "fastflownet.mdflow").read_bytes())
+    struct.pack_into("<i", content, content.rindex(b"half\0") + 20 + 4 * word, value)
+    struct.pack_into("<I", content, 16, zlib.adler32(content[20:]))
+    with pytest.raises(InputError, match=words):
+        open_context(bytes(content))
