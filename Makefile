@@ -8,7 +8,7 @@ CPP = $(shell find mdflow/kernels core/include core/src core/tests examples/c ex
 # Many tests start Python anew; where it may write no bytecode, each would compile the project again.
 # A test's second thread must not spin on the other process's core (mdflow/system/threads.py).
 RUN_TESTS = $(BIN)/python -m compileall -q mdflow teachers benchmarks && OMP_NUM_THREADS=1 GOMP_SPINCOUNT=1000 \
-  $(BIN)/python -m pytest --dist worksteal
+  $(BIN)/python -m pytest --dist worksteal $(TEST_FLAGS)
 
 .PHONY: help demo test test-all test-fast coverage lint types format settings refiner sanitize package machines oldest browser hooks clean
 
@@ -24,13 +24,13 @@ demo: $(READY)  ## Train from random weights on the sample camera for eight minu
 	  --network fastflownet=runs/demo/second/teacher.safetensors --network dis \
 	  --brief "zero flow" "after pretrain" "after distill" DIS --picture runs/demo/errors.png --overwrite
 
-test: $(READY)  ## Run the quick tests: some of every package, and the three scripts
+test: $(READY)  ## Run the tests that QUICK names in tests/conftest.py: some of every package, and the three scripts
 	$(RUN_TESTS) -n 2 -m quick --durations=10
 
-test-all: test  ## Run the quick tests, then all the others
-	$(RUN_TESTS) -n 2 -m "not quick" --durations=25
+test-all: $(READY)  ## Run all tests
+	$(RUN_TESTS) -n 2 --durations=40
 
-test-fast: $(READY)  ## Run the tests that need no training, export or compiler
+test-fast: $(READY)  ## Run the tests that are not marked as slow
 	$(RUN_TESTS) -n 2 -m "not slow"
 
 coverage: $(READY)  ## Run all tests and print which lines they miss
@@ -80,8 +80,7 @@ machines:  ## Build the core for x86-64, ARM64, Windows, WebAssembly and without
 oldest:  ## Run the fast tests with the oldest versions that setup.cfg allows
 	$(MAKE) test-fast VENV=.venv-oldest CONSTRAINTS=constraints-oldest.txt
 
-browser: $(READY)  ## Install what the tests of the page need; Chromium comes from the system's packages
-	$(BIN)/pip install --quiet --constraint $(CONSTRAINTS) --editable '.[demo,browser]'
+browser: $(VENV)/.browser  ## Install what the tests of the page need; Chromium comes from the system's packages
 	bash scripts/install_chromium.sh
 
 hooks: $(READY)  ## Check each commit as `make lint types` does
@@ -96,4 +95,8 @@ CONSTRAINTS ?= constraints.txt
 $(READY): setup.cfg pyproject.toml $(CONSTRAINTS)
 	$(PYTHON) -m venv $(VENV)
 	$(BIN)/pip install --quiet --constraint $(CONSTRAINTS) --editable '.[test]'
+	touch $@
+
+$(VENV)/.browser: $(READY)
+	$(BIN)/pip install --quiet --constraint $(CONSTRAINTS) --editable '.[demo,browser]'
 	touch $@

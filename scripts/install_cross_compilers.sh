@@ -8,8 +8,4 @@ missing=0
 for tool in "${tools[@]}"; do command -v "$tool" >/dev/null || missing=1; done
 pkg-config --exists opencv4 2>/dev/null || missing=1
 compgen -G '/usr/lib/llvm-*/lib/clang/*/lib/linux/libclang_rt.fuzzer*' >/dev/null || missing=1
-[ "$missing" = 1 ] || exit 0
-root=()
-[ "$(id -u)" = 0 ] || root=(sudo)
-"${root[@]}" apt-get update -qq
-"${root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${packages[@]}" >/dev/null
+[ "$missing" = 0 ] || bash "$(dirname "$0")/install_packages.sh" "${packages[@]}"

@@ -4,6 +4,8 @@
 # torchvision the very build of PyTorch that it was made for.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+unset PYTHONDONTWRITEBYTECODE  # pip compiles nothing here, and PyTorch is imported several times
+export OMP_NUM_THREADS=1
 venv="${PARITY_VENV:-.venv-parity}"
 [ -x "$venv/bin/pip" ] || "${PYTHON:-python3}" -m venv "$venv"
 "$venv/bin/pip" install --quiet --no-compile torch==2.14.1 torchvision==0.29.1 ptlflow==0.4.2 pytest wheel \

@@ -1,4 +1,4 @@
-"""What tests share, and which of them `make test` and `make test-fast` leave out."""
+"""What tests share, and which of them `make test` and `make test-fast` run."""
 
 import copy
 import functools
@@ -46,41 +46,43 @@ SLOW = (  # files and folders whose tests train, export, start processes or comp
     "test_recipes.py",
     "training",
 )
-QUICK = ("commands/test_command_line.py", "networks/test_upsampling.py", "networks/test_raft_update.py")  # of those
-# `make test` runs what is not slow, and these slow files so that it reaches every package, but not the long ones.
-ALSO_IN_MAKE_TEST = (
-    "adaptation/test_synthetic_pairs.py",
-    "adaptation/test_video_windows.py",
-    "benchmarks/test_shipped_errors.py",
-    "commands/test_predict_command.py",
-    "data/curation/test_small_things.py",
-    "deployment/test_frame.py",
-    "legacy/test_views.py",
-    "legacy/test_ensemble.py",
-    "networks/test_recorded.py",
-    "networks/test_create.py",
-    "networks/test_checkpoint.py",
-    "scripts/test_as_typed.py",
-    "teachers/test_load.py",
-    "training/test_unsupervised.py",
-    "training/test_clock.py",
-    "training/test_rounds.py",
-    "training/test_augment.py",
-    "training/pseudo_labels/test_confidence.py",
-    "training/runs/test_folder.py",
-    "networks/test_one_decoder.py",
-    "networks/test_sizes.py",
-    "workflows/test_method.py",
-)
-LONG = (
-    "applications/test_track.py",
-    "data/scenes/test_regular.py",
-    "data/test_batches.py",
-    "inference/refiner/test_refinement.py",
-    "kernels/test_review_kernels.py",
-    "system/test_lanes.py",
-    "system/test_memory.py",
-)
+NOT_SLOW = ("commands/test_command_line.py", "networks/test_upsampling.py", "networks/test_raft_update.py")  # of those
+QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, except tests that are marked slow there
+    ".": "config docs opencv",
+    "adaptation": "synthetic_pairs video_windows",
+    "applications": "interpolate interpolated_video points warp",
+    "benchmarks": "shipped_errors",
+    "commands": "command_line predict_command",
+    "data": "division flow_files held_out io mixture parts previous sample sample_camera",
+    "data/augment": "*",
+    "data/curation": "small_things",
+    "data/datasets": "*",
+    "data/decoding": "*",
+    "data/packing": "*",
+    "data/reading": "*",
+    "data/scenes": "featureless recording scene",
+    "data/sequences": "*",
+    "demo_page": "desk guard upload viewing",
+    "deployment": "frame",
+    "evaluation": "examine five_frames label_quality metrics quality submission validation",
+    "inference": "*",
+    "inference/outputs": "*",
+    "inference/refiner": "backward carrying hard_scenes local_planes pipeline special_cases stored_plans",
+    "kernels": "activation census cosines gates half kept ladder listed_correlation mixing native normalization "
+    "refine_flow settling shapes windows winograd",
+    "legacy": "ensemble views",
+    "networks": "checkpoint create one_decoder raft_update recorded sizes upsampling",
+    "ops": "*",
+    "reports": "*",
+    "scripts": "as_typed",
+    "system": "cuda on_windows paths processor stopping",
+    "teachers": "load",
+    "training": "augment clock rounds unsupervised",
+    "training/pseudo_labels": "confidence",
+    "training/runs": "folder",
+    "workflows": "*",
+}
+COSTLY_FIXTURES = "kept_traces", "other_registers"  # their tests stand in a row, so that one process gets them
 
 
 @pytest.fixture(scope="session", autouse=True)
@@ -171,15 +173,33 @@ def pytest_collection_finish() -> None:
     gc.set_threshold(20_000)
 
 
+def is_quick(file: Path) -> bool:
+    """Whether QUICK names a file of tests."""
+    names = QUICK.get(file.parent.relative_to(TESTS).as_posix(), "")
+    return any(file.match(f"test_{name}.py") for name in names.split())
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """`make test` does not even import the other files."""
+    if config.option.markexpr == "quick" and collection_path.match("test_*.py") and not is_quick(collection_path):
+        return True
+    return None
+
+
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Mark slow tests, and those that wait for a second library of kernels; and the quick ones."""
-    items.sort(key=lambda item: "kept_traces" not in item.fixturenames)  # in a row, so that one process gets them
+    items.sort(key=lambda item: [name not in item.fixturenames for name in COSTLY_FIXTURES])
     for item in items:
         path = item.path.relative_to(TESTS)
         places = {place.as_posix() for place in (path, *path.parents)}
         marked_slow = item.get_closest_marker("slow") or "other_registers" in item.fixturenames
-        slow = marked_slow or (places & set(SLOW) and path.as_posix() not in QUICK)
-        if slow:
+        if marked_slow or (places & set(SLOW) and path.as_posix() not in NOT_SLOW):
             item.add_marker(pytest.mark.slow)
-        if not marked_slow and path.as_posix() not in LONG and (not slow or path.as_posix() in ALSO_IN_MAKE_TEST):
+        if is_quick(item.path) and not marked_slow:
             item.add_marker(pytest.mark.quick)
+
+
+def pytest_runtest_logreport(report: pytest.TestReport) -> None:
+    """CI's log shows a failure at once, long before the summary."""
+    if report.failed and "CI" in os.environ and "PYTEST_XDIST_WORKER" not in os.environ:
+        print(f"\n{report.nodeid} failed:\n{report.longreprtext[-2000:]}", flush=True)

@@ -36,7 +36,7 @@ case $1 in
         clang++ -fsanitize=address,undefined,fuzzer "$build"/*.o -o "$build/fuzz"
         export MDFLOW_CORPUS=$build/corpus
         mkdir -p "$MDFLOW_CORPUS"
-        run "$build/fuzz" -seed=1 -max_total_time="${3:-10}" -timeout=120 -entropic_scale_per_exec_time=1 \
+        run "$build/fuzz" -seed=1 -max_total_time="${3:-20}" -timeout=120 -entropic_scale_per_exec_time=1 \
             -artifact_prefix="$build/" "$MDFLOW_CORPUS" ;;
     *) echo "Unknown test '$1'; choose from threads, fuzz." >&2; exit 2 ;;
 esac
