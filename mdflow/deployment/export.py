@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
+from unittest.mock import patch
 
 import numpy as np
 import torch
@@ -18,7 +19,7 @@ from mdflow.deployment import _steps
 from mdflow.deployment.frame import _LONGEST_SIDE, CORE_INPUTS, CORE_OUTPUT, put_in_frame
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError, missing
-from mdflow.inference.predictor import Predictor
+from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.networks._sizes import size_of
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.network import FlowNetwork
@@ -99,7 +100,7 @@ def traced(network: FlowNetwork, size: Size, dynamic: bool):  # onnx is optional
     free = {2: network.stride * Dim("rows", min=2), 3: network.stride * Dim("columns", min=2)}
     whole = LastFlow(network.cpu()).eval()
     try:
-        with torch.no_grad(), without_asides():
+        with torch.no_grad(), without_asides(), _lean_tracing():
             if dynamic and _longest_side(network):
                 return _by_steps(cast(LadderFlow, network))
             images = _blank(rows * network.stride, columns * network.stride)
@@ -127,9 +128,10 @@ def _exported(
     module: nn.Module | ExportedProgram, inputs: Sequence[str], outputs: Sequence[str], **options: Any
 ) -> "ModelProto":
     """A module's optimised graph, with further options of torch.onnx.export."""
-    from mdflow.deployment._optimizer import optimize  # it needs the extra
+    from mdflow.deployment._optimizer import TRANSLATIONS, optimize  # it needs the extra
 
     options |= {"input_names": inputs, "output_names": outputs, "opset_version": OPSET}
+    options |= {"custom_translation_table": TRANSLATIONS}
     program = torch.onnx.export(module, dynamo=True, verbose=False, optimize=False, **options)
     assert program is not None
     optimize(program.model, FOLDED)
@@ -151,6 +153,25 @@ def without_asides() -> Iterator[None]:
     finally:
         for logger, level in zip(loggers, before, strict=True):
             logger.setLevel(level)
+
+
+@contextmanager
+def _lean_tracing() -> Iterator[None]:
+    """Within, the exporter records neither source lines nor blocks that turn autocast off, since it is off already.
+
+    A file keeps neither, and each such block has the whole graph split and traced anew.
+    """
+
+    class Autocast(torch.autocast):
+        def __enter__(self) -> Any:
+            self.is_needed = self._enabled or torch.is_autocast_enabled(self.device)
+            return super().__enter__() if self.is_needed else self
+
+        def __exit__(self, *error: Any) -> Any:
+            return self.is_needed and super().__exit__(*error)
+
+    with patch("torch.autocast", Autocast), patch("torch.fx.config.do_not_emit_stack_traces", True, create=True):
+        yield
 
 
 def obstacle(error: BaseException, network: FlowNetwork) -> str:
@@ -178,7 +199,8 @@ def compare(network: FlowNetwork, path: Path, samples: Iterable[Sample]) -> Diff
     predictor, exported = Predictor(network), OnnxPredictor(path)
     distances, largest_flow = [], 0.0
     for sample in samples:
-        flow = predictor(sample.image1, sample.image2)
+        pair = image_tensor(sample.image1), image_tensor(sample.image2)  # arrays might go to the core's integers
+        flow = torch.as_tensor(predictor(*pair))[0].permute(1, 2, 0).cpu().numpy()
         distances.append(np.abs(exported(sample.image1, sample.image2) - flow))
         largest_flow = max(largest_flow, float(np.abs(flow).max()))
     return Difference(
