@@ -11,11 +11,16 @@ from torch import Tensor
 
 from mdflow.kernels import _core
 from mdflow.kernels.settling import Overlay, rimmed
-from mdflow.ops._evidence import evidence_of
+from mdflow.ops._evidence import evidence_of, with_margin
+from mdflow.ops._fixed import Fixed, Mix
 from mdflow.ops.geometry import _is_recorded
 
 GRAY = 9798 / 2**15, 19235 / 2**15, 3735 / 2**15  # OpenCV's shares of red, green and blue
 NO_CAMERA = np.zeros((3, 2), np.float32)  # the kernel reads the trend in place of a camera's motion
+TAPS = np.array([[1, 2, 1, 0], [0, 1, 2, 1]]) / 4  # the blur at two pixels of a line
+# From 4×4 pixels, the blurred colours of the 2×2 in their middle. Each bias of a half makes a floor round.
+BLUR, HALVES = Fixed(np.einsum("cd,ay,bx->cabdyx", np.eye(3), TAPS, TAPS).reshape(12, 3, 4, 4)), Fixed([0.5] * 12)
+mean_of_four, gray = Mix(np.eye(3).repeat(4, 1) / 4, 0.5), Mix([GRAY], 0.5)
 
 
 def frames_for(image1: Tensor, image2: Tensor) -> "TensorFrames | KernelFrames":
@@ -34,18 +39,16 @@ class TensorFrames:
     def at(self, cell: int) -> Tensor:
         """Both batches (2B,3,h,w) on cells of so many pixels a side."""
         if cell not in self.pairs:
-            image = F.pad(self.at(cell // 2), (1, 1, 1, 1), mode="replicate")
-            blurred = rounded(F.avg_pool2d(F.avg_pool2d(image, 2, 1), 2, 1))
-            self.pairs[cell] = rounded(F.avg_pool2d(blurred, 2))
+            image = with_margin(self.at(cell // 2), 1)
+            blurred = F.conv2d(image, BLUR.like(image), HALVES.like(image), stride=2).floor()
+            self.pairs[cell] = mean_of_four(blurred.flatten(2)).floor().unflatten(2, blurred.shape[2:])
         return self.pairs[cell]
 
     def evidence(self, cell: int, flow: Tensor, trend: Tensor) -> Tensor:
         """What a step on such cells sees, (42,B,h,w)."""
-        red, green, blue = self.at(cell // 2).unbind(1)
-        grays = rounded(GRAY[0] * red + GRAY[1] * green + GRAY[2] * blue)
-        return evidence_of(
-            self.at(cell).unflatten(0, (2, -1)), grays.unflatten(0, (2, -1)), flow.detach(), trend.detach()
-        )
+        finer = self.at(cell // 2)
+        grays = gray(finer.flatten(2)).floor().view(2, -1, *finer.shape[2:])
+        return evidence_of(self.at(cell).unflatten(0, (2, -1)), grays, flow.detach(), trend.detach())
 
 
 class KernelFrames:

@@ -4,6 +4,9 @@ The core's learned_variational.h computes the same on a CPU. Maps are (channels,
 product of matrices.
 """
 
+from collections.abc import Iterable
+from typing import cast
+
 import numpy as np
 import torch
 import torch.nn.functional as F
@@ -11,7 +14,7 @@ from torch import Tensor, nn
 
 from mdflow.kernels.settling import BOLDEST, CLUES, EVIDENCE, STAY, VERDICTS
 from mdflow.networks._solver import relaxed
-from mdflow.ops._evidence import exp2
+from mdflow.ops._evidence import exp2, shifted, with_margin
 
 START = -1.0, -4.0, -3.0, -1.0, -8.0, 0.0, 0.0, 2.0  # the verdicts at first, in octaves: about those of a plain solve
 LOUD = 2.0  # octaves for a unit of the last layer, which has far to go
@@ -40,7 +43,7 @@ class VariationalStep(nn.Module):
     def layers(self) -> list[tuple[Tensor, Tensor]]:
         """Biases and weights of each layer, for clues as they come."""
         first = self.first.weight / self.deviation
-        between = [(layer.get_parameter("bias"), layer.get_parameter("weight")) for layer in self.between]
+        between = [(layer.bias, layer.weight) for layer in cast(Iterable[nn.Linear], self.between)]
         return [
             (self.first.bias - first @ self.mean, first),
             *between,
@@ -63,7 +66,7 @@ class VariationalStep(nn.Module):
         clues, terms, to_camera, usual = evidence.split(EVIDENCE)
         factors, odds = self.verdicts(clues).split([VERDICTS - 1, 1])
         believed, camera, tied = (SCALE * factors).split([4, 1, 2])
-        xx, xy, yy, pull = (believed[:, None] * terms.unflatten(0, (4, 5))).sum(0).split([1, 1, 1, 2])
+        xx, xy, yy, pull = summed(believed[:, None] * terms.unflatten(0, (4, 5))).split([1, 1, 1, 2])
         right, down = (tied * usual).split(1)
         right, down = F.pad(right[..., :-1], (0, 1)), F.pad(down[..., :-1, :], (0, 0, 0, 1))
         held, constant = SCALE * STAY + camera + 1e-4 * (xx + yy), camera * to_camera - pull
@@ -104,6 +107,13 @@ def inverse(xx: Tensor, xy: Tensor, yy: Tensor, held: Tensor) -> Tensor:
     return torch.cat([yy + held, xx + held, -xy]) / ((xx * yy - xy * xy).relu() + held) / size
 
 
+def summed(maps: Tensor) -> Tensor:
+    """The sum over the first axis. An export takes a product with ones, which is faster in ONNX Runtime."""
+    if not torch.compiler.is_exporting():
+        return maps.sum(0)
+    return (maps.new_ones(1, len(maps)) @ maps.flatten(1)).view(maps.shape[1:])
+
+
 def linear(maps: Tensor, bias: Tensor, weight: Tensor) -> Tensor:
     """A layer at each cell."""
     return torch.addmm(bias[:, None], weight, maps.flatten(1)).unflatten(1, maps.shape[1:])
@@ -111,7 +121,5 @@ def linear(maps: Tensor, bias: Tensor, weight: Tensor) -> Tensor:
 
 def with_neighbours(units: Tensor, away: int) -> Tensor:
     """The units, then the first quarter of them so many cells to the left, to the right, above and below."""
-    height, width = units.shape[-2:]
-    told = F.pad(units[: len(units) // 4], (away,) * 4, mode="replicate")
-    corners = (away, 0), (away, 2 * away), (0, away), (2 * away, away)
-    return torch.cat([units, *(told[..., top : top + height, left : left + width] for top, left in corners)])
+    told, ways = with_margin(units[: len(units) // 4], away), ((-away, 0), (away, 0), (0, -away), (0, away))
+    return torch.cat([units, *(shifted(told, *way, away) for way in ways)])

@@ -7,6 +7,7 @@ import torch.nn.functional as F
 from torch import Tensor
 
 FEW_CHANNELS = 16  # up to so many an exported sampling is no faster as a table of rows
+_COLOURS = 3
 _MARGIN = 2  # pixels around a gathered map: both neighbours of a point far outside are read there
 _CUDA_FACTOR = 16  # CUDA's antialiasing keeps its filter in shared memory, which a factor near 100 exceeds
 
@@ -221,14 +222,18 @@ def _gathered(image: Tensor, pixels: Tensor | int, offsets: Tensor, padding: str
     batch, channels, height, width = image.shape
     rows, columns = height + 2 * _MARGIN, width + 2 * _MARGIN
     padded = F.pad(image, (_MARGIN,) * 4, mode="replicate" if padding == "border" else "constant")
-    table = padded.permute(0, 2, 3, 1).reshape(-1, channels)
     whole = offsets.floor()
     corner = whole.long() + (pixels + _MARGIN)
     last = _vector([columns - 2, rows - 2], corner).view(1, 2, 1, 1)
     corner = corner.maximum(corner.new_tensor([0, 0]).view(1, 2, 1, 1)).minimum(last)  # TensorRT clips floats alone
-    first = torch.arange(batch, device=image.device).view(batch, 1, 1, 1) * (rows * columns)
-    index = (first + corner[:, 1:] * columns + corner[:, :1]).flatten()
-    fraction = offsets - whole
+    index, fraction = corner[:, 1:] * columns + corner[:, :1], offsets - whole
+    if channels <= _COLOURS:  # rows of so few values are slower to copy and to weigh than planes
+        planes, index = padded.flatten(2), index.flatten(2).expand(-1, channels, -1)
+        right, down = fraction.flatten(2).split([1, 1], 1)
+        upper, lower = (_lerp(planes.gather(2, at), planes.gather(2, at + 1), right) for at in (index, index + columns))
+        return _lerp(upper, lower, down).unflatten(2, offsets.shape[-2:])
+    table = padded.permute(0, 2, 3, 1).reshape(-1, channels)
+    index = (torch.arange(batch, device=image.device).view(batch, 1, 1, 1) * (rows * columns) + index).flatten()
     right, down = fraction[:, :1].reshape(-1, 1), fraction[:, 1:].reshape(-1, 1)
     upper, lower = (
         _lerp(table.index_select(0, left), table.index_select(0, left + 1), right) for left in (index, index + columns)
