@@ -76,6 +76,6 @@ def _cgroup_limits(root: Path) -> Iterator[int]:
     for line in (root / "proc/self/cgroup").read_text(encoding="utf-8").splitlines():
         controllers, _, group = line.partition(":")[2].partition(":/")
         name = "memory.limit_in_bytes" if controllers else "memory.max"  # v2 names no controllers
-        for folder in (group, *Path(group).parents):
+        for folder in (Path(group), *Path(group).parents):
             with suppress(OSError, ValueError):  # another controller than memory, or "max" for no limit
                 yield int((root / "sys/fs/cgroup" / controllers / folder / name).read_bytes())

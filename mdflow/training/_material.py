@@ -18,6 +18,7 @@ from mdflow.evaluation._validation import labelled_size
 from mdflow.networks._sizes import size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
+from mdflow.training._new_head import VIEW, VIEWS
 from mdflow.training._turn import Turn
 from mdflow.training.devices import pick_device
 from mdflow.training.pseudo_labels._offline import Labeller
@@ -52,6 +53,7 @@ class Material:
         """A turn's config with as many pairs and workers as a folder has room for; InputError if for hardly any."""
         sides = max((pair.image1.shape[:2] for pair in self.division.pairs), key=math.prod)
         padded = math.prod(side + -side % learner.stride for side in sides)
+        padded += VIEWS * math.prod(VIEW) * (config.reference_flow == _CLASSICAL)  # a new head also learns from views
         each = PIXEL_BYTES * math.prod(sides) + HEAD_BYTES * padded * turn.trains_head(learner)
         room, least = ranks.from_first(room_at(cache)), min(config.pairs, FEWEST * ranks.count())
         if room < least * PIXEL_BYTES * math.prod(sides):  # the head's files may then take the disk's other half

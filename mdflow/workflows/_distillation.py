@@ -5,7 +5,7 @@ from functools import partial
 
 from mdflow.config import UNTRAINED, DistillConfig
 from mdflow.networks._one_decoder import start_with_one_decoder
-from mdflow.networks._sizes import set_size
+from mdflow.networks._sizes import set_size, size_of
 from mdflow.networks.checkpoint import load_weights, read_network
 from mdflow.reports._last_table import Learned, table_of, true_errors
 from mdflow.reports._plan import lost_head, plan_lines, size_line
@@ -98,7 +98,7 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
             own = [turn for turn in turns if turn.role == role]
             is_halved = own[-1].halved if own else role == "student"
             learned[role] = Learned(copy.deepcopy(network), network, validation.fit(is_halved) if validation else "pad")
-            if own and own[0].options():
+            if own and own[0].options() and size_of(network):
                 set_size(network, own[0].options())
                 _run.say(size_line(role, own[0].options()))
         done.clock = _run.clock_of(config, folder, began, validation, learned)
