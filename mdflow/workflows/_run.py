@@ -18,6 +18,7 @@ from mdflow.data.sample import Dataset, Sample, _Pairs
 from mdflow.data.tolerant import left_out_of
 from mdflow.errors import InputError
 from mdflow.evaluation._by_reference import ByReference
+from mdflow.evaluation._classical import ByClassicalReference
 from mdflow.evaluation._validation import examiner_of, is_well_trained, labelled_size, validated_size
 from mdflow.networks._own import check_crop
 from mdflow.networks.network import FlowNetwork
@@ -47,6 +48,10 @@ from teachers import _published, _published_weights, load
 
 HELD_OUT_SEED = 1_000_000  # added to the synthetic seed: scenes that no training sees
 FEW = 20  # steps, which are over before an estimate of their time would help
+NO_MOTION = (
+    "The run has gained nothing of use: its result is not clearly better than zero flow on the held-out video. "
+    "Pretrain for longer, on video with some slow motion."
+)
 UNTIMED = 6  # seconds for Python's start and end, and for writing the results
 
 
@@ -264,6 +269,8 @@ def conclude(
     `validation` is just the held-out pairs in a run without a reference flow.
     """
     figures = figures_of(networks, validation, judges) if isinstance(validation, ByReference) else {}
+    if isinstance(validation, ByClassicalReference) and not validation.finds_motion(list(networks.values())[-1].result):
+        remarks = [*remarks, NO_MOTION]
     if folder.writes:
         pairs = _Pairs(validation.pairs if isinstance(validation, ByReference) else validation)
         examiner = examiner_of(pairs, config)
