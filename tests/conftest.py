@@ -3,6 +3,7 @@
 import copy
 import functools
 import gc
+import logging
 import os
 import warnings
 from concurrent.futures import ThreadPoolExecutor
@@ -159,6 +160,9 @@ def lanes(two_threads):
 
 def pytest_configure() -> None:
     """Compile both libraries before the workers start; with a compiler, a failure is an error and no reason to skip."""
+    # pytest listens to each logger that does not propagate. With a listener here, PyTorch prints every graph it traces.
+    traces = logging.getLogger("torch.__trace")
+    traces.handlers, traces.propagate = [], True
     libraries = [_core.library, *([native.native_library] if native.processor_flags() else [])]
     with warnings.catch_warnings(record=True) as said, ThreadPoolExecutor() as pool:
         warnings.simplefilter("always")
