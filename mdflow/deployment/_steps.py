@@ -53,23 +53,24 @@ def without_steps(network: LadderFlow) -> LadderFlow:
     return hollow
 
 
-def with_steps(model: "ModelProto", steps: dict[int, "ModelProto"]) -> "ModelProto":
-    """The model of `without_steps` with the exported step of each width in place of those nodes."""
+def with_steps(model: "ModelProto", steps: dict[str, "ModelProto"]) -> "ModelProto":
+    """The model with each of these exported parts in place of the nodes of that name."""
     from onnx import helper, inliner
 
     stored = {one.name: one for one in model.graph.initializer}
-    for width, step in steps.items():
+    for name, step in steps.items():
         own = [one.name for one in step.graph.initializer]
         for one in step.graph.initializer:
             if not one.name.startswith("network."):
-                one.name = f"step{width}_{one.name}"
+                one.name = f"{name.lower()}_{one.name}"
             if stored.setdefault(one.name, one) is one:
                 model.graph.initializer.append(one)
         for node in model.graph.node:
-            if node.op_type == f"Step{width}":
+            if node.op_type == name:
                 node.input.extend(one.name for one in step.graph.initializer)
-        body = [*INPUTS, *own], OUTPUTS, step.graph.node, step.opset_import
-        model.functions.append(helper.make_function(DOMAIN, f"Step{width}", *body))
+        inputs, outputs = ([one.name for one in side] for side in (step.graph.input, step.graph.output))
+        body = [*inputs, *own], outputs, step.graph.node, step.opset_import
+        model.functions.append(helper.make_function(DOMAIN, name, *body))
     model = inliner.inline_local_functions(model)
     model.opset_import.remove(next(one for one in model.opset_import if one.domain == DOMAIN))
     return model

@@ -105,6 +105,8 @@ def traced(network: FlowNetwork, size: Size, dynamic: bool):  # onnx is optional
                 return _by_steps(cast(LadderFlow, network))
             images = _blank(rows * network.stride, columns * network.stride)
             shapes = (free, free) if dynamic else None
+            if dynamic and size_of(network).get("head"):
+                return _with_traced_head(network, args=images, dynamic_shapes=shapes)
             return _exported(whole, CORE_INPUTS, [CORE_OUTPUT], args=images, dynamic_shapes=shapes)
     except Exception as error:  # the exporter wraps whatever its many parts raise
         raise InputError(f"'{network.name}' cannot be exported: {obstacle(error, network)}.") from error
@@ -119,9 +121,18 @@ def _by_steps(network: LadderFlow) -> "ModelProto":
     # At this size no level has a side of 1 or equals the next, which the exporter would take for a rule.
     images, step = _blank(72 * network.stride, 136 * network.stride), _steps.Step(network)
     model = _exported(_steps.captured(LastFlow(_steps.without_steps(network)), images), CORE_INPUTS, [CORE_OUTPUT])
-    programs = {width: _steps.captured(step, step.example(width)) for width in _steps.WIDTHS}
-    steps = {width: _exported(program, _steps.INPUTS, _steps.OUTPUTS) for width, program in programs.items()}
+    programs = {f"Step{width}": _steps.captured(step, step.example(width)) for width in _steps.WIDTHS}
+    steps = {name: _exported(program, _steps.INPUTS, _steps.OUTPUTS) for name, program in programs.items()}
     return _steps.with_steps(model, steps)
+
+
+def _with_traced_head(network: FlowNetwork, **options: Any) -> "ModelProto":
+    """`traced` of a FastFlowNet with a head for any size, with options of torch.onnx.export."""
+    from mdflow.deployment._traced_head import traced_head, without_head  # it needs the extra
+
+    calls: list[dict[str, Any]] = []
+    model = _exported(LastFlow(without_head(network, calls)).eval(), CORE_INPUTS, [CORE_OUTPUT], **options)
+    return _steps.with_steps(model, {"Head": traced_head(network, calls[-1], OPSET, FOLDED)}) if calls else model
 
 
 def _exported(
@@ -141,7 +152,7 @@ def _exported(
 @contextmanager
 def without_asides() -> Iterator[None]:
     """Within, the exporter keeps to itself what is no user's concern: torchvision, its own old calls, axes' names."""
-    loggers = [logging.getLogger(name) for name in ("torch.onnx", "torch.utils._sympy.interp")]
+    loggers = [logging.getLogger(name) for name in ("torch.onnx", "torch.utils._sympy.interp", "onnxscript.optimizer")]
     before = [logger.level for logger in loggers]
     for logger in loggers:
         logger.setLevel(logging.CRITICAL)
@@ -199,7 +210,7 @@ def compare(network: FlowNetwork, path: Path, samples: Iterable[Sample]) -> Diff
     predictor, exported = Predictor(network), OnnxPredictor(path)
     distances, largest_flow = [], 0.0
     for sample in samples:
-        pair = image_tensor(sample.image1), image_tensor(sample.image2)  # arrays might go to the core's integers
+        pair = image_tensor(sample.image1), image_tensor(sample.image2)  # arrays might go to the core
         flow = torch.as_tensor(predictor(*pair))[0].permute(1, 2, 0).cpu().numpy()
         distances.append(np.abs(exported(sample.image1, sample.image2) - flow))
         largest_flow = max(largest_flow, float(np.abs(flow).max()))

@@ -6,7 +6,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from mdflow.ops.geometry import _is_recorded
+from mdflow.ops.geometry import _is_recorded, _lerp
 
 
 def relaxed(equations: Tensor, beyond: Tensor) -> Tensor:
@@ -20,10 +20,12 @@ def relaxed(equations: Tensor, beyond: Tensor) -> Tensor:
     padded = F.pad(torch.cat([equations, left, up]), (0, 1 - width % 2, 0, height % 2))
     rows, length = padded.shape[-2:]
     colours = padded.reshape(-1, 2).T.contiguous().view(2, 9, -1)
+    # A trace gives sizes as tensors, and exports their // with booleans that cv2.dnn refuses.
+    half_row: Any = torch.div(length, 2, rounding_mode="trunc") if torch.jit.is_tracing() else length // 2
     if torch.is_grad_enabled() and not (_is_recorded() or torch.compiler.is_compiling()):
-        found = Sweeps.apply(colours, beyond, length // 2)
+        found = Sweeps.apply(colours, beyond, half_row)
     else:
-        found = swept(colours, beyond, length // 2)
+        found = swept(colours, beyond, half_row)
     return found.permute(1, 2, 0).reshape(2, batch, rows, length)[..., :height, :width]
 
 
@@ -38,11 +40,12 @@ def swept(equations: Tensor, beyond: Tensor, half_row: int) -> Tensor:
     zeros = torch.zeros_like(equations[0, :2])
     found, ones, row, cell = [zeros, zeros], zeros + 1, zeros[:, :half_row], zeros[:, :1]
     ends = [(half_row + colour, count - half_row - 1 + colour) for colour in (0, 1)]
+    lerp = _lerp if torch.jit.is_tracing() else torch.lerp  # whose trace would be exported with a Where
     for half, far in enumerate(beyond.unbind()):
         colour = half % 2
         other, (start, end) = found[1 - colour], ends[colour]
         around = torch.cat([other[:, start:], row, other, cell, other, row, other[:, :end], ones], 1)
-        found[colour] = found[colour].lerp((factors[colour] * around.view(10, count)).sum(1), far)
+        found[colour] = lerp(found[colour], (factors[colour] * around.view(10, count)).sum(1), far)
     return torch.stack(found)
 
 

@@ -141,7 +141,7 @@ def fine_terms(grays: Tensor, places: Tensor, fractions: Tensor) -> list[Tensor]
     """x, y and t (9,B,h,w) at the 3×3 corners of each cell's four finer pixels, less their mean over the cell."""
     one, two = (grays * (1 / FINE_UNIT))[:, :, None].unbind()
     x, y, first = channels_first(F.conv2d(with_margin(one, 1), CORNERS.like(one), stride=2)).split([9, 9, 9])
-    second = spline_samples(F.pad(two, (1, 2, 1, 2), mode="replicate").squeeze(1), places, fractions)
+    second = spline_samples(F.pad(two, (1, 2, 1, 2), mode="replicate").flatten(0, 1), places, fractions)
     return [x, y, less_mean(second.reshape(9, -1) - first.flatten(1)).view_as(x)]
 
 
@@ -160,7 +160,7 @@ def spline_samples(image: Tensor, places: Tensor, fractions: Tensor) -> Tensor:
 
 def indices(vector: Tensor) -> Tensor:
     """0, 1, 2 ... for each of its values, on its device."""
-    if torch.jit.is_tracing():  # which would record the device of an arange
+    if torch.jit.is_tracing() and not torch.compiler.is_exporting():  # a trace would record the device of an arange
         return torch.ones_like(vector, dtype=torch.long).cumsum(0) - 1
     return torch.arange(vector.shape[0], device=vector.device)
 

@@ -228,7 +228,7 @@ def _gathered(image: Tensor, pixels: Tensor | int, offsets: Tensor, padding: str
     corner = corner.maximum(corner.new_tensor([0, 0]).view(1, 2, 1, 1)).minimum(last)  # TensorRT clips floats alone
     index, fraction = corner[:, 1:] * columns + corner[:, :1], offsets - whole
     if channels <= _COLOURS:  # rows of so few values are slower to copy and to weigh than planes
-        planes, index = padded.flatten(2), index.flatten(2).expand(-1, channels, -1)
+        planes, index = padded.flatten(2), torch.cat([index.flatten(2)] * channels, 1)
         right, down = fraction.flatten(2).split([1, 1], 1)
         upper, lower = (_lerp(planes.gather(2, at), planes.gather(2, at + 1), right) for at in (index, index + columns))
         return _lerp(upper, lower, down).unflatten(2, offsets.shape[-2:])

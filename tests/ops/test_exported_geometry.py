@@ -16,8 +16,9 @@ def seed():
 @pytest.mark.parametrize("size", [(6, 9), (1, 2)])
 @pytest.mark.parametrize("padding", ["zeros", "border"])
 @pytest.mark.parametrize("align_corners", [True, False])
-def test_an_export_warps_as_the_network_does(size, padding, align_corners, monkeypatch):
-    arguments = torch.randn(2, 3, *size), size[0] * torch.randn(2, 2, *size), padding, align_corners
+@pytest.mark.parametrize("channels", [3, 5])
+def test_an_export_warps_as_the_network_does(channels, size, padding, align_corners, monkeypatch):
+    arguments = torch.randn(2, channels, *size), size[0] * torch.randn(2, 2, *size), padding, align_corners
     expected = warp(*arguments)
     monkeypatch.setattr(torch.compiler, "is_exporting", lambda: True)
     monkeypatch.setattr(F, "grid_sample", None)
@@ -25,8 +26,9 @@ def test_an_export_warps_as_the_network_does(size, padding, align_corners, monke
 
 
 @pytest.mark.parametrize("kind", [torch.float16, torch.bfloat16])
-def test_a_fraction_of_a_pixel_is_kept_in_16_bits_far_from_the_origin(kind, monkeypatch):
-    image, flow = torch.rand(1, 3, 4, 2000), torch.full((1, 2, 4, 2000), 0.3)
+@pytest.mark.parametrize("channels", [2, 3])
+def test_a_fraction_of_a_pixel_is_kept_in_16_bits_far_from_the_origin(channels, kind, monkeypatch):
+    image, flow = torch.rand(1, channels, 4, 2000), torch.full((1, 2, 4, 2000), 0.3)
     expected = warp_inside(image, flow)
     monkeypatch.setattr(torch.compiler, "is_exporting", lambda: True)
     assert (warp_inside(image.to(kind), flow.to(kind)) - expected).abs().max() < 0.01
