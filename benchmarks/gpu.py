@@ -4,7 +4,8 @@ python -m benchmarks.gpu [--runs 20] [--batch 8]
 
 The cost volume against spatial-correlation-sampler's CUDA kernel (where that is installed) and the shifted products
 through torch.compile, with the share of the speed at which the GPU copies memory; FastFlowNet's inference with its
-launches recorded in a CUDA graph, and the best batch; a training step and a distillation step against the plain ones.
+launches recorded in a CUDA graph, and the best batch; the same at each input scale with the head; a training step and a
+distillation step against the plain ones.
 """
 
 import argparse
@@ -18,10 +19,13 @@ from torch import Tensor
 
 from benchmarks.plain import SAMPLER, census_by_unfold, plain_terms, sampler_correlation, spatial_correlation_sample
 from benchmarks.timing import Ways, machine, print_times, take_turns
+from mdflow import Predictor
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.data.batches import Batch
+from mdflow.deployment.profile import _count_operations
 from mdflow.errors import InputError
 from mdflow.networks import create
+from mdflow.networks._sizes import size_of
 from mdflow.networks.fastflownet import DISPLACEMENTS, RADIUS
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.correlation import backend, local_correlation, plain_correlation, square_displacements
@@ -30,6 +34,7 @@ from mdflow.system.settings import build
 from mdflow.training.distill import teach_teacher
 from mdflow.training.loop import make_optimiser, precision, update
 from mdflow.training.pretrain import pretrain_step
+from teachers import load
 
 INFERENCE, TRAINING = (448, 1024), (384, 832)
 REPEATS = 50  # calls of a kernel in one turn: one alone is shorter than its launch
@@ -53,6 +58,8 @@ def main() -> None:
             correlations(shape, steps, device, arguments.runs, speed)
     losses(device, arguments.runs)
     inference(device, arguments.runs)
+    sizes = head_ways(random_images(1, INFERENCE, device))
+    print_times("Predictor, as shipped and with the head", sizes, arguments.runs, next(iter(sizes)))
     steps = training_steps(random_batch(arguments.batch, TRAINING, device), device)
     print_times(f"A training step of FastFlowNet, {arguments.batch} pairs on the GPU", steps, arguments.runs, "plain")
     print(f"GPU busy in mdflow's: {100 * busy_share(steps['mdflow, bfloat16']):.0f} %")
@@ -158,6 +165,19 @@ def inference_ways(network: FlowNetwork, images: tuple[Tensor, Tensor]) -> Ways:
             "recorded, float32": record(partial(forward, fused, False)),
             "recorded, bfloat16": record(partial(forward, fused, True)),
         }
+    return ways
+
+
+def head_ways(images: tuple[Tensor, Tensor]) -> Ways:
+    """The shipped FastFlowNet and each input scale with the head, with their operations; on CUDA also compiled."""
+    heads = {f"head, shrink={one}": {"shrink": one, "fine_iterations": 0, "head": True} for one in (1, 2, 4)}
+    ways: Ways = {}
+    for name, options in {"shipped": {}, **heads}.items():
+        network = load("fastflownet", **options).to(images[0].device)
+        count = _count_operations("fastflownet", size_of(network), images[0].shape[-2:])
+        ways[f"{name}, {count} operations"] = partial(Predictor(network), *images)
+        if images[0].is_cuda:
+            ways[f"{name}, --compile"] = partial(Predictor(network, compile=True), *images)
     return ways
 
 

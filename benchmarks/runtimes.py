@@ -1,15 +1,14 @@
-"""A network in each runtime that takes its exported or traced file: time on one core, and distance from its own flow.
+"""A network in each runtime: its time on one thread as a multiple of DIS's, and its distance from PyTorch's flow.
 
-python -m benchmarks.runtimes [--network NAME[=FILE]] [--option KEY=VALUE] [--size 448x1024 1080x1920] [--runs 3]
+python -m benchmarks.runtimes [--network NAME[=FILE]] [--option KEY=VALUE] [--size 480x640 ...] [--runs 9] [--all]
 
-It needs the extra export, OpenVINO and OpenCV 5. The frames are a synthetic scene of seed 0.
+The runtimes take turns with DIS (medium) and the preset balanced, on a synthetic scene of seed 0. Times are the
+processor's. It needs the extra export, OpenVINO and OpenCV 5.
 """
 
 import argparse
 import io
-import statistics
 import sys
-import time
 import warnings
 from collections.abc import Callable, Iterator
 from functools import partial
@@ -21,14 +20,20 @@ import onnxruntime
 import torch
 from onnxruntime.transformers.float16 import convert_float_to_float16
 
-from benchmarks.timing import machine
+from benchmarks.timing import machine, take_measured_turns
+from mdflow import Predictor
 from mdflow.commands.predictor import name_and_checkpoint, open_weights, parse_size
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.deployment.export import to_onnx
+from mdflow.inference._core_network import obstacle
+from mdflow.inference._core_preset import open_context
+from mdflow.inference.refiner._packing import packed
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.padding import Size, pad
 from mdflow.reports.tables import text_table
+from mdflow.system.memory import keep_objects
 
+DIS, PRESET = "DIS", "the preset balanced"
 Images = dict[str, np.ndarray]  # a file's two inputs, in bytes
 Run = Callable[[Images], np.ndarray]
 
@@ -130,28 +135,38 @@ def distance(flow: np.ndarray, other: np.ndarray | float) -> float:
     return float(np.linalg.norm(flow - other, axis=1).mean())
 
 
-def milliseconds(run: Run, images: Images, runs: int) -> str:
-    """Processor time: the median, the least and the most."""
-    times = []
-    for _ in range(runs):
-        start = time.process_time()
-        run(images)
-        times.append(1000 * (time.process_time() - start))
-    return f"{statistics.median(times):.0f} ({min(times):.0f} to {max(times):.0f})"
+def on_frames(network: FlowNetwork) -> dict[str, Callable[[np.ndarray, np.ndarray], np.ndarray]]:
+    """What takes two frames (H,W,3) and gives a flow (H,W,2): the two yardsticks, then the network."""
+    search = cv2.DISOpticalFlow_create(cv2.DISOPTICAL_FLOW_PRESET_MEDIUM)
+    ways = {
+        DIS: lambda *pair: search.calc(*(cv2.cvtColor(one, cv2.COLOR_RGB2GRAY) for one in pair), None),
+        PRESET: Predictor(speed="balanced"),
+    }
+    if obstacle(network) is None:
+        context = open_context(packed({"fastflownet": network}))  # the bytes that mdflow export writes
+        ways["C"] = lambda *pair: context.compute(pair, False)[0]
+    return ways | {"Predictor": Predictor(network)}
 
 
 @torch.no_grad()
-def rows(network: FlowNetwork, size: Size, runs: int) -> Iterator[list[str]]:
-    """Runtime, time and distance. The forms in 16 bits are not timed, because most processors only emulate them."""
+def rows(network: FlowNetwork, size: Size, runs: int, everything: bool = False) -> Iterator[list[str]]:
+    """Runtime, times and distance. The forms in 16 bits are not timed, because most processors only emulate them."""
     scene = Synthetic(length=1, size=size, seed=0, texture_count=4)[0]
     images, own = inputs(scene.image1, scene.image2), by_pytorch(network, network.stride)
     expected, model = own(images), to_onnx(network, size)
-    yield [f"mdflow, a flow of {distance(expected, 0):.1f} px", milliseconds(own, images, runs), ""]
-    ways = FLOAT32 | {"TorchScript": lambda _: by_pytorch(trace(network, size), network.stride)} | HALF
+    ways = {name: partial(way, scene.image1, scene.image2) for name, way in on_frames(network).items()}
+    ways |= {name: partial(way(model), images) for name, way in FLOAT32.items()}
+    if everything:
+        ways["TorchScript"] = partial(by_pytorch(trace(network, size), network.stride), images)
+    print(f"The flow is {distance(expected, 0):.1f} px long, and the ONNX file has {len(model.graph.node)} nodes.")
+    times = {name: np.array([one.processor for one in its]) for name, its in take_measured_turns(ways, runs).items()}
     for name, way in ways.items():
-        run = way(model)
-        off = distance(run(images), expected)
-        yield [name, "" if name in HALF else milliseconds(run, images, runs), f"{off:.2g}"]
+        ratios, flow = times[name] / times[DIS], way()
+        off = distance(flow if flow.ndim == 4 else flow.transpose(2, 0, 1)[None], expected)
+        spread = f"{np.median(ratios):.2f} ({ratios.min():.2f} to {ratios.max():.2f})"
+        yield [name, spread, f"{np.median(times[name]):.0f}", "" if name in (DIS, PRESET) else f"{off:.2g}"]
+    for name, way in HALF.items() if everything else ():
+        yield [name, "", "", f"{distance(way(model)(images), expected):.2g}"]
 
 
 def main() -> None:
@@ -159,16 +174,18 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--network", default="fastflownet")
     parser.add_argument("--option", action="append", default=[])
-    parser.add_argument("--size", type=parse_size, nargs="+", default=[(448, 1024), (1080, 1920)])
-    parser.add_argument("--runs", type=int, default=3)
+    parser.add_argument("--size", type=parse_size, nargs="+", default=[(480, 640)])
+    parser.add_argument("--runs", type=int, default=9)
+    parser.add_argument("--all", action="store_true", help="also TorchScript, and the distances in 16 bits")
     arguments = parser.parse_args()
+    keep_objects()
     torch.set_num_threads(1)
     cv2.setNumThreads(1)
     network = open_weights(*name_and_checkpoint(arguments.network, None), arguments.option)
     print(machine())
     for height, width in arguments.size:
-        found = list(rows(network, (height, width), arguments.runs))
-        print(text_table([f"{height}x{width}", "ms", "px off"], found, left=1), flush=True)
+        found = list(rows(network, (height, width), arguments.runs, arguments.all))
+        print(text_table([f"{height}x{width}", "time, DIS = 1", "ms", "px off"], found, left=1), flush=True)
 
 
 if __name__ == "__main__":

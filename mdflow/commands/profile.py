@@ -1,4 +1,4 @@
-"""Measure a network: parameters, multiply-adds by block, memory, and run time in each precision."""
+"""Measure a network: parameters, multiply-adds by block, operations, memory, and run time in each precision."""
 
 import argparse
 import json
@@ -9,7 +9,7 @@ import torch
 from mdflow.commands.predictor import UNTRAINED, open_network, parse_option, parse_size, require_new_file
 from mdflow.data.decoding.pixels import write_bytes
 from mdflow.deployment.latency import measure_latency
-from mdflow.deployment.profile import block_costs, measure_cost
+from mdflow.deployment.profile import _count_operations, block_costs, measure_cost
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
@@ -53,7 +53,9 @@ def run(arguments: argparse.Namespace) -> None:
         raise InputError(f"'{arguments.network}' has no parameters to count; choose another network.")
     blocks, memory = block_costs(name, options, size)
     print(f"{arguments.network} at {size[0]}x{size[1]}: {cost.parameters / 1e6:.2f} M parameters, ", end="")
-    print(f"{cost.multiply_adds / 1e9:.2f} G multiply-adds, {memory / 2**20:.0f} MiB of activations at most.\n")
+    print(f"{cost.multiply_adds / 1e9:.2f} G multiply-adds, {memory / 2**20:.0f} MiB of activations at most.")
+    operations = _count_operations(name, options, size)
+    print(f"A pair takes {operations} tensor operations. A GPU launches each on its own, unless it is compiled.\n")
     shares = [[name, f"{count / 1e9:.3f}", f"{100 * count / cost.multiply_adds:.1f}"] for name, count in blocks.items()]
     print(text_table(["block", "G multiply-adds", "%"], shares))
     taken = measure_latency(ways, arguments.rounds)
@@ -62,6 +64,7 @@ def run(arguments: argparse.Namespace) -> None:
         print("\n" + text_table([f"{arguments.threads} core(s)", "median ms", "p95 ms"], rows))
     if arguments.json:
         figures = cost._asdict() | {"blocks": blocks, "activation_bytes": memory, "size": size}
+        figures["operations"] = operations
         figures["latency_ms"] = {name: one._asdict() for name, one in taken.items()}
         write_bytes(arguments.json, json.dumps(figures, indent=2).encode() + b"\n")
 

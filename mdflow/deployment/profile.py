@@ -3,7 +3,7 @@
 import weakref
 from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager, nullcontext
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import torch
 from torch import Tensor
@@ -16,7 +16,7 @@ from mdflow.kernels.native import without_kernels
 from mdflow.networks import create, options_of
 from mdflow.networks._own import is_code
 from mdflow.networks.network import FlowNetwork
-from mdflow.ops.correlation import backend
+from mdflow.ops.correlation import LocalCorrelation, backend
 from mdflow.ops.padding import Size
 from teachers import untrained
 
@@ -107,6 +107,36 @@ def shares_of_modules(network: FlowNetwork, names: Iterable[str]) -> dict[str, f
     everything = max(sum(counts.get("Global", {}).values()), 1)
     root = type(network).__name__
     return {name: 100 * sum(counts.get(f"{root}.{name}", {}).values()) / everything for name in names}
+
+
+def _count_operations(name: str, options: dict[str, object], size: Size) -> int:
+    """The tensor operations for one pair, each of which a GPU has to launch. A cost volume is one, and a view none."""
+    with _counting(name):
+        network, images, counter = countable(name, options), torch.empty(2, 1, 3, *size), _Operations()
+        for layer in network.modules():
+            if isinstance(layer, LocalCorrelation):
+                layer.register_forward_pre_hook(counter.begin_one)
+                layer.register_forward_hook(counter.end_one)
+        with torch.no_grad(), without_kernels(), counter:
+            network(*images, last_only=True)
+    return counter.count
+
+
+class _Operations(TorchDispatchMode):
+    """Counts the operations that compute or copy; all between `begin_one` and `end_one` count as one."""
+
+    count = before = 0
+
+    def __torch_dispatch__(self, function: Any, types: Any, args: Any = (), kwargs: Any = None) -> Any:
+        is_view = function.is_view or function is torch.ops.aten._unsafe_view.default
+        self.count += function.namespace != "prim" and not is_view
+        return function(*args, **(kwargs or {}))
+
+    def begin_one(self, *_: object) -> None:
+        self.before = self.count
+
+    def end_one(self, *_: object) -> None:
+        self.count = self.before + 1
 
 
 class PeakMemory(TorchDispatchMode):

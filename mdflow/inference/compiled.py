@@ -3,9 +3,13 @@
 import os
 import shlex
 import shutil
+import threading
 from collections.abc import Callable
+from typing import Any
 
 import torch
+from torch import Tensor
+from torch.utils._pytree import tree_map_only
 
 from mdflow.errors import InputError
 from mdflow.kernels.building import writable_cache
@@ -15,7 +19,7 @@ SIZES = 1024  # of images for which one process may compile
 
 
 def compiled(function: Callable) -> Callable:
-    """`function` through torch.compile, one compilation for each size of its images.
+    """`function` through torch.compile, one compilation for each size of its images; on CUDA as a CUDA graph.
 
     The first call takes about a minute on one core; a later process reads the result in some seconds from
     TORCHINDUCTOR_CACHE_DIR, by default ~/.cache/mdflow/compiled. Raises InputError without a C++ compiler.
@@ -32,4 +36,20 @@ def compiled(function: Callable) -> Callable:
     # It gives up silently after eight sizes, those of all networks counted together.
     torch._dynamo.config.recompile_limit = max(SIZES, torch._dynamo.config.recompile_limit)
     torch._dynamo.config.accumulated_recompile_limit = max(SIZES, torch._dynamo.config.accumulated_recompile_limit)
-    return torch.compile(function, dynamic=False)
+    plain = torch.compile(function, dynamic=False)
+    return _with_graph(function, plain) if torch.cuda.is_available() else plain
+
+
+def _with_graph(function: Callable, plain: Callable) -> Callable:
+    """`function` with all its launches recorded once and then replayed as one; `plain` where that cannot be done."""
+    recorded = torch.compile(function, dynamic=False, mode="reduce-overhead")
+
+    def call(*arguments: Any, **named: Any) -> Any:
+        on_cuda = any(isinstance(one, Tensor) and one.is_cuda for one in arguments)
+        # PyTorch keeps its graphs for one thread alone.
+        if not on_cuda or torch.is_grad_enabled() or threading.current_thread() is not threading.main_thread():
+            return plain(*arguments, **named)
+        torch.compiler.cudagraph_mark_step_begin()
+        return tree_map_only(Tensor, Tensor.clone, recorded(*arguments, **named))  # the next replay overwrites them
+
+    return call

@@ -59,6 +59,13 @@ def test_the_steps_of_the_gpu_benchmark_run(monkeypatch):
     assert {tuple(way().shape) for way in ways.values()} == {(1, 2, 64, 64)}
 
 
+def test_the_gpu_benchmark_has_the_head_and_its_operations():
+    ways = gpu.head_ways(gpu.random_images(1, (128, 128), torch.device("cpu")))
+    shipped, *heads = (int(name.split()[-2]) for name in ways)
+    assert 300 < shipped < 500 < min(heads) <= max(heads) < 1800
+    assert {tuple(way().shape) for way in ways.values()} == {(1, 2, 128, 128)}
+
+
 def test_the_plain_training_has_the_loss_of_this_projects():
     size = (64, 128)
     given = time_to_epe.parse(["--test", "", "--target", "1", "--size", "64x128"])

@@ -1,0 +1,22 @@
+"""What `--compile` asks of PyTorch on a GPU. No graph is recorded here: a stand-in reuses its output as one does."""
+
+import torch
+from pretended_gpu import pretended_gpus
+
+from mdflow.inference.compiled import compiled
+
+
+def test_a_gpu_replays_a_graph_whose_results_outlive_the_next_call(monkeypatch):
+    modes, output = [], torch.zeros(2)
+
+    def compile_(function, dynamic, mode=None):
+        return lambda image: modes.append(mode) or [output.copy_(function(image))]
+
+    monkeypatch.setattr(torch, "compile", compile_)
+    with pretended_gpus():
+        negated, image = compiled(torch.neg), torch.ones(2, device="cuda")
+        with torch.no_grad():
+            (first,), (second,), _ = negated(image), negated(2 * image), negated(3 * image.cpu())
+        negated(image)
+    assert modes == ["reduce-overhead", "reduce-overhead", None, None]
+    assert (first.tolist(), second.tolist()) == ([-1, -1], [-2, -2])
