@@ -7,7 +7,7 @@ import pytest
 from noisy import panning, written
 
 import mdflow
-from benchmarks import label_rule, rollback
+from benchmarks import validation
 from mdflow.evaluation._by_reference import ByReference
 from mdflow.networks.checkpoint import save_network
 from teachers import load
@@ -28,18 +28,27 @@ def test_the_rollback_benchmark_follows_the_thresholds_of_distill(camera, monkey
     spoilt = load("fastflownet")
     spoilt.decoder2.conv7.bias.data += 0.1
     save_network(Path("run/checkpoints/refused_round1_teacher.safetensors"), spoilt)
-    rollback.main(["run=test", "--distances", "1"])
+    validation.main(["rollback", "run=test", "--distances", "1"])
     assert "rolled back: +0.0%\nIt sides with the truth in 1 of the 1 cases" in capsys.readouterr().out
-    for threshold, verdict in (("LOSS", rollback.AVERAGED), ("GAIN", rollback.KEPT)):
+    for threshold, verdict in (("LOSS", validation.AVERAGED), ("GAIN", validation.KEPT)):
         monkeypatch.setattr(f"mdflow.training._verdict.{threshold}", np.inf)
-        (case,) = rollback.cases(Path("run"), "test", [1])
+        (case,) = validation.cases(Path("run"), "test", [1])
         assert case.verdict == verdict and case.tried >= case.result > 0 and not case.is_right
+
+
+def test_the_score_ranks_spoilt_weights_as_their_error_does(camera, capsys):
+    network = load("fastflownet", fine_iterations=0)
+    for name in "bca":
+        save_network(camera / f"{name}.safetensors", network)
+        network.decoder2.conv7.bias.data += 0.003
+    validation.main(["score", ".=test"])
+    assert "a rank correlation of 1.00 over 3 sets" in capsys.readouterr().out
 
 
 def test_the_label_benchmark_shows_the_errors_by_which_distill_chooses(camera, monkeypatch):
     monkeypatch.setattr(
         ByReference, "label_error", lambda _, network: {"fastflownet": 1, "ladderflow": 2}[network.name]
     )
-    own, other = label_rule.rows(camera, ["ladderflow"])
+    own, other = validation.rows(camera, ["ladderflow"])
     assert (own[1:4], other[1:4]) == (["fastflownet", "alike", "1.00"], ["ladderflow", "worse", "2.00"])
     assert float(own[4]) < 0.2
