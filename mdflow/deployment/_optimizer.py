@@ -58,7 +58,7 @@ def merge_slices(node: ir.Node) -> None:
 def bypass_concat(split: ir.Node) -> None:
     """Where a Split of the first axis cuts a Concat only at its seams, each piece is joined from its own parts."""
     whole = producer(split, "Concat")
-    if whole is None or split.attributes.get_int("axis", 0) or whole.attributes.get_int("axis"):
+    if whole is None or split.attributes.get_int("axis") or whole.attributes.get_int("axis"):
         return
     sizes = [[one.shape[0] if one and one.shape else None for one in side] for side in (whole.inputs, split.outputs)]
     if not all(isinstance(size, int) and size for side in sizes for size in side):
