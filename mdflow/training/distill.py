@@ -66,7 +66,7 @@ def _take(run: "_Run", turn: Turn) -> bool:
     if run.shares_weights and (turn.role == "student" or run.is_ahead(source, learner)):
         learner.load_state_dict(source.state_dict())
     (_learn_offline if run.config.offline else _learn_as_in_paper)(run, turn, by, before)
-    return not run.decides or _validate(run, turn, before, earlier)
+    return _validate(run, turn, before, earlier)
 
 
 def _learn_offline(run: "_Run", turn: Turn, by: str, before: FlowNetwork) -> None:
@@ -106,6 +106,13 @@ def _learn_as_in_paper(run: "_Run", turn: Turn, by: str, before: FlowNetwork) ->
 def _validate(run: "_Run", turn: Turn, before: FlowNetwork, earlier: FlowNetwork | None) -> bool:
     """Roll back a turn that did harm, and average an unclear one with its start; whether the learner has gained."""
     learner = run.networks[turn.role]
+    if not run.decides:
+        if run.is_classical and run.validation and run.ratio(turn, learner, before) >= GAIN:
+            run.remarks.append(
+                f"{turn.stage}: validation found no clear gain, but the new weights are kept, since DIS's flow can "
+                "hide one. Compare the pictures in report.html, or train for longer."
+            )
+        return True
     run.remarks += settle(turn, learner, before, earlier, partial(run.ratio, turn), run.folder)
     ratio = run.ratio(turn, learner, before)
     run.student_start = before if turn.role == "student" and ratio >= GAIN else None

@@ -141,3 +141,9 @@ def test_one_architecture_hands_its_weights_on_and_all_turns_fill_the_time():
 def test_without_validation_every_turn_is_taken_and_kept():
     errors, _, remarks = run(4, 9, [8, 7], judge=None)
     assert (errors, remarks) == ([7, 8], "")
+
+
+@pytest.mark.parametrize("end", [3, 4, 5])
+def test_a_classical_validation_that_only_reports_says_when_it_finds_no_gain(end):
+    errors, _, remarks = run(4, 9, [end], student_steps=0, never_worse=False, reference_flow="classical")
+    assert errors[0] == end and ("no clear gain" in remarks) == (end >= 4)

@@ -66,7 +66,7 @@ def test_both_configs_train_a_network_with_a_head_that_predicts(tmp_path):
     )
     assert options["head"] and weights["refinement.steps.3.last.weight"].any()
     assert all(torch.equal(one, again[key]) for key, one in weights.items())
-    assert "found no gain" in said["harmed"]
+    assert "no clear gain" in said["harmed"]
     assert "gained nothing" in said["idle"] and "gained nothing" not in said["second"]
 
 
