@@ -23,6 +23,7 @@ def test_the_pieces_run_one_after_the_other(tmp_path, monkeypatch):
     assert names["flows"][-1].shape == (1, 2, 128, 192)
     assert names["figures"]["epe"] < 3
     assert names["flow12"].grad.abs().sum() > 0
+    assert all(image.grad.any() for image in names["generated"])
     assert names["costs"].shape == (1, 81, 28, 64)
 
 
