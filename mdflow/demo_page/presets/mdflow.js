@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 1fe0a19138a29e3461b7c3f90fe385cebc84b02476aa66732310e1161fbb9347
+// Sources: 6dc10771c1931610512da25602e20de9cf4c8a9fa133d44841fd60f4d0b8d290
