@@ -164,7 +164,9 @@ class FastFlowNet(FlowNetwork):
             # Frozen, because training goes without the head: mdflow.training._head trains it apart.
             head = (head or shipped_head()).requires_grad_(False).train(self.training)
             like = self.get_parameter("up3.weight")
-            self.add_module(HEAD, head if like.is_cpu and like.dtype == torch.float32 else head.to(like))
+            self.add_module(
+                HEAD, head if like.is_cpu and like.dtype == torch.float32 else head.to(like.device, like.dtype)
+            )
 
     def _load_from_state_dict(self, state_dict: dict[str, Tensor], prefix: str, *more: Any, **named: Any) -> None:
         """Weights with a head and weights without one fit alike; PyTorch has copied `state_dict` already."""
