@@ -12,7 +12,7 @@ from mdflow.training._paper import without_effect
 from mdflow.training._plan import OTHER, is_per_turn
 from mdflow.training._start import start_of
 from mdflow.training._turn import RATE, Turn, nested
-from mdflow.training.runs._planned import ANEW, beside_turns, stored_settings
+from mdflow.training.runs._planned import beside_turns
 from mdflow.training.runs.folder import flat
 from mdflow.workflows import _run
 from mdflow.workflows._networks import resolved
@@ -39,22 +39,10 @@ def translated(request: Request) -> Asked:
     values, flags = flat(request.file_values()), request.typed_flags()
     if len(left := {key: one for key, one in values.items() if not is_beaten(key, flags)}) < len(values):
         request = replace(request, values=nested(left))
-    request = without_edited_turns(request)
+    request = request.as_begun(DistillConfig)
     typed = request.typed()
     request = replace(request, values=overlay(implied, request.file_values()))
     return Asked(request, base_of(request), typed, stored)
-
-
-def without_edited_turns(request: Request) -> Request:
-    """A resumed run keeps its turns, so a file's other values for them are dropped with a warning."""
-    values = flat(request.file_values())
-    own = [key for key in values if "_turn." in key]
-    if not (own and request.goes_on(config := request.config(DistillConfig))):
-        return request
-    record = stored_settings(config)
-    if ignored := [key for key in own if record.get(key) != values[key]]:
-        _run.warn(f"--resume keeps the stored turns, and ignores the file's {', '.join(ignored)}. {ANEW}")
-    return replace(request, values=nested({key: values[key] for key in values if key not in ignored}))
 
 
 def is_beaten(key: str, flags: Mapping[str, Any]) -> bool:

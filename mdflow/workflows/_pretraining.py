@@ -41,7 +41,7 @@ def run(request: Request) -> _run.Trained:
 
 def config_of(request: Request) -> tuple[str, PretrainConfig]:
     """The name of the recipe, by default the one that suits the start, and the settings."""
-    request = request.with_one_optimiser(PretrainConfig)
+    request = request.with_one_optimiser(PretrainConfig).as_begun(PretrainConfig)
     asked, recipe = request.config(PretrainConfig), request.recipe
     if not recipe:
         for_new = "paper" if request.file_has_method() else "scratch"

@@ -14,14 +14,17 @@ from mdflow.errors import InputError
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import _local_ranks, ranks
 from mdflow.system.memory import _shareable_bytes
-from mdflow.system.settings import _typed, overlay
+from mdflow.system.settings import _typed, _warn_once, overlay
 from mdflow.training._turn import nested
 from mdflow.training.devices import pick_device
+from mdflow.training.runs._planned import ANEW, stored_settings
 from mdflow.training.runs.folder import Run, begun, flat, run_config
 from teachers import known_name
 
 MOST_WORKERS = 16  # of a rank
 PAIR_BYTES = 144  # for each pixel of data.frame: two wide frames of twice its sides, with their flows and masks
+# How the settings begin in which the files of configs/ differ from those of release 0.2.0.
+CORRECTED = "self_weight", "self_loss.", "loss.smooth_native", "augment.flip_vertical", "augment.rotation"
 # The values that choose AdamW, SOAP and Adam, each with the settings of a recipe that would override the choice.
 CHOOSING = {
     "orthogonal": (False, ["soap"]),
@@ -78,6 +81,18 @@ class Request:
             values, flags = ({key: False for key in off if stored.get(key) is False} for off in (values, flags))
         flags = {key.replace(".", "__"): False for key in flags}
         return replace(self, values=overlay(self.file_values(), nested(values)), flags=self.flags | flags)
+
+    def as_begun(self, kind: type[RunConfig]) -> "Request":
+        """A resumed run keeps its turns and its CORRECTED settings; a file's other values for them get a warning."""
+        values = flat(self.file_values())
+        own = [key for key in values if "_turn." in key or key.startswith(CORRECTED)]
+        if not (own and self.goes_on(config := self.config(kind))):
+            return self
+        record = stored_settings(config)
+        ignored = [key for key in own if record.get(key) != values[key]]
+        if ignored and ranks.number() == 0:
+            _warn_once(f"--resume keeps the stored values, and ignores the file's {', '.join(ignored)}. {ANEW}")
+        return replace(self, values=nested({key: values[key] for key in values if key not in ignored}))
 
     def goes_on(self, config: RunConfig) -> bool:
         """Whether there is a run to resume."""
