@@ -9,5 +9,5 @@ export CXX="env -u LD_PRELOAD sh -c '$compiler \"\$@\" -O1 -g1 $checks' $compile
 # Python was not built for them, so they are loaded before it, and what it never frees is no leak of the kernels.
 export LD_PRELOAD="$($compiler -print-file-name=libasan.so) $($compiler -print-file-name=libubsan.so)"
 export ASAN_OPTIONS=detect_leaks=0 UBSAN_OPTIONS=print_stacktrace=1 OMP_NUM_THREADS=1 GOMP_SPINCOUNT=1000
-exec python -m pytest tests/kernels tests/inference/test_core.py -p no:cacheprovider -k "not triton" \
+exec python -m pytest tests/kernels tests/inference/test_core{,_network}.py -p no:cacheprovider -k "not triton" \
     -n "${JOBS:-2}" --dist worksteal --durations=5 "$@"

@@ -85,7 +85,10 @@ def run(arguments: argparse.Namespace) -> None:
         _export_to_core(network, arguments)
         return
     if arguments.out.suffix != ".onnx":
-        raise InputError(f"'{arguments.out}' is not a valid name; it must end in .onnx, or .mdflow for the C library.")
+        raise InputError(
+            f"'{arguments.out}' is not a valid name for an ONNX file; it must end in .onnx, or in .mdflow for the C "
+            "library."
+        )
     size = tuple(arguments.size)
     samples = images_of(arguments.data, size, arguments.dynamic)
     print(f"Exporting {name}, which may take minutes.", flush=True)

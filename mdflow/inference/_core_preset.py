@@ -15,6 +15,7 @@ from mdflow.inference.refiner._packing import Recipe, packed, parameters_of
 from mdflow.inference.refiner.pipeline import _plan_of
 from mdflow.kernels import _core
 from mdflow.kernels.kept import same
+from mdflow.networks._sizes import size_of
 from mdflow.networks.fastflownet import FastFlowNet
 
 SHRINK = {"half": 2, "quarter": 4, "eighth": 8}  # the fits that the core has
@@ -30,7 +31,7 @@ def recipe(speed: str, network: Any, fit: str | None) -> Recipe | None:
 
 def runs_in_core(network: Any) -> bool:
     """Whether a Predictor gives a network to the core: a FastFlowNet on the CPU whose head needs the core anyway."""
-    has_head = isinstance(network, FastFlowNet) and network.head
+    has_head = bool(size_of(network).get("head"))
     return has_head and next(network.parameters()).is_cpu and _core.available() and not obstacle(network)
 
 

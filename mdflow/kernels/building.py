@@ -67,7 +67,7 @@ def _core_sources() -> list[str]:
 
 
 def _core_command(compiler: Sequence[str], flags: Sequence[str]) -> list[str]:
-    flags = [*flags, "-mavx512bw"] if "-mavx512f" in flags else flags  # PyTorch's AVX512 includes it
+    flags = ["-mavx512bw", *flags] if "-mavx512f" in flags else flags  # PyTorch's AVX512 includes it
     return [*compiler, *_CORE_OPTIONS.split(), *flags, f"-I{_CORE / 'include'}", f"-I{_CORE / 'src'}"]
 
 

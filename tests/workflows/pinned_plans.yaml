@@ -213,6 +213,7 @@ student.name=raft offline=false:
     .loss.outputs: 1
     .loss.reduced: []
     .loss.reduced_until: 0.5
+    .loss.smooth_native: false
     .loss.smooth_outputs: null
     .loss.smooth_until: 1.0
     .multi_frame: 0.0
