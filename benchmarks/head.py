@@ -3,7 +3,7 @@
     python -m benchmarks.head RUN=TEST... [--runs 5]
 
 RUN is the folder of a finished `distill`, and TEST has other pairs of its camera with ground truth. A cell gives the
-true EPE, and in brackets the time as a share of the shipped FastFlowNet's. The times are taken by turns on one pair.
+true EPE, and in brackets the time as a multiple of DIS's. The times are taken by turns on one pair.
 """
 
 import argparse
@@ -24,8 +24,6 @@ from mdflow.reports.tables import text_table
 from mdflow.system.memory import keep_pages
 from teachers import load
 
-SHIPPED = "FastFlowNet, shipped"
-
 
 def column(run: Path, test: str, runs: int) -> dict[str, str]:
     """The cell of each row."""
@@ -34,13 +32,13 @@ def column(run: Path, test: str, runs: int) -> dict[str, str]:
     ways = {
         "DIS": as_users_call(load("dis"), "pad", pairs[0]),
         **{f"the preset {speed}": Predictor(speed=speed) for speed in ("fast", "balanced")},
-        SHIPPED: Predictor(load("fastflownet")),
+        "FastFlowNet, shipped": Predictor(load("fastflownet")),
         "at the chosen size": Predictor(load("fastflownet", **size | {"head": False})),
         "with the shipped head": Predictor(load("fastflownet", **size)),
         "and trained": Predictor(trained),
     }
     times = take_turns({name: partial(way, pairs[0].image1, pairs[0].image2) for name, way in ways.items()}, runs)
-    shares = {name: [own / its for own, its in zip(times[name], times[SHIPPED], strict=True)] for name in ways}
+    shares = {name: [own / its for own, its in zip(times[name], times["DIS"], strict=True)] for name in ways}
     cells = {
         name: f"{error(from_frames(ways[name]), pairs):.2f} ({statistics.median(shares[name]):.2f})" for name in ways
     }

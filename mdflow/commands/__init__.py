@@ -33,7 +33,7 @@ VERBS = {
     "track": "follow points through a video",
     "interpolate": "raise the frame rate of a video",
     "demo": "show flow, occlusion and confidence of your own video in the browser",
-    "export": "export a network to ONNX and compare it with PyTorch",
+    "export": "export a network to ONNX or for the C library, and compare it with PyTorch",
     "quantize": "quantise a network to 8-bit integers for ONNX Runtime",
     "shard": "write frame pairs to tar shards, for collections larger than a disk",
     "pack": "write a dataset or videos to one memory-mapped file",

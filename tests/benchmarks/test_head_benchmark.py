@@ -16,4 +16,4 @@ def test_an_untrained_result_has_the_error_of_the_shipped_head(tmp_path):
     cells = head.column(tmp_path, str(tmp_path / "test"), runs=1)
     errors = {row: float(cell.split()[0]) for row, cell in cells.items()}
     assert errors["and trained"] == errors["with the shipped head"] < errors["at the chosen size"]
-    assert cells["shrink"] == "2" and cells[head.SHIPPED].endswith("(1.00)")
+    assert cells["shrink"] == "2" and cells["DIS"].endswith("(1.00)")
