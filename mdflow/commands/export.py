@@ -4,8 +4,6 @@ import argparse
 from pathlib import Path
 from typing import cast
 
-import numpy as np
-
 from mdflow.commands.predictor import (
     _open_weights,
     name_and_checkpoint,
@@ -17,14 +15,13 @@ from mdflow.commands.predictor import (
 from mdflow.commands.speed import add_speed_argument
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample, spread
-from mdflow.deployment.export import Difference, _longest_side, compare, to_onnx, write_model
+from mdflow.deployment.export import Difference, _difference, _longest_side, compare, to_onnx, write_model
 from mdflow.deployment.frame import WHITE
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.errors import InputError
 from mdflow.inference._core_network import obstacle
 from mdflow.inference._core_preset import open_context, recipe
 from mdflow.inference._resolve import resolve
-from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.inference.refiner._packing import packed
 from mdflow.kernels.review import has_review
 from mdflow.networks._sizes import size_of
@@ -152,24 +149,14 @@ def _export_to_core(network: FlowNetwork, arguments: argparse.Namespace) -> None
     compared = "There is no C++ compiler here, so it was not compared with PyTorch."
     if has_review():
         samples = images_of(arguments.data, (256, 384), any_size=True)
-        difference = _core_difference(network, content, samples)
+        context = open_context(content)
+        difference = _difference(network, lambda *pair: context.compute(pair, False)[0], samples)
         if not difference.mean <= _HEAD_DIFFERENCES[1] * max(difference.largest_flow, 1):  # NaN too
             raise InputError(f"The C library differs from PyTorch by {in_words(difference)}; export to .onnx instead.")
         compared = f"On {len(samples)} pairs of {arguments.data} it differs from PyTorch by {in_words(difference)}."
     write_whole(out, content)
     print(f"Wrote {out}, {len(content) / 2**20:.1f} MiB, for frames of any size.\n{compared}")
     _say_how_to_load(out)
-
-
-def _core_difference(network: FlowNetwork, content: bytes, samples: list[Sample]) -> Difference:
-    """How far the flow of a .mdflow file is from that of its network in float32."""
-    context, predictor, figures = open_context(content), Predictor(network), []
-    for pair in ((one.image1, one.image2) for one in samples):
-        expected = np.asarray(predictor(*map(image_tensor, pair)))[0].transpose(1, 2, 0)
-        apart = np.abs(context.compute(pair, False)[0] - expected)
-        figures.append((apart.max(), apart.mean(), np.abs(expected).max()))
-    largest, means, flows = np.transpose(figures)
-    return Difference(largest=largest.max(), mean=means.mean(), largest_flow=flows.max())
 
 
 def _refuse_onnx_flags(arguments: argparse.Namespace) -> None:

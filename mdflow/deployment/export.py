@@ -2,7 +2,7 @@
 
 import logging
 import warnings
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
@@ -207,7 +207,12 @@ def write_model(model, path: Path) -> None:
 
 def compare(network: FlowNetwork, path: Path, samples: Iterable[Sample]) -> Difference:
     """How far the exported file's flow is from the network's on the images of `samples`."""
-    predictor, exported = Predictor(network), OnnxPredictor(path)
+    return _difference(network, OnnxPredictor(path), samples)
+
+
+def _difference(network: FlowNetwork, exported: Callable[..., np.ndarray], samples: Iterable[Sample]) -> Difference:
+    """How far exported(image1, image2) is from the network's flow in PyTorch."""
+    predictor = Predictor(network)
     distances, largest_flow = [], 0.0
     for sample in samples:
         pair = image_tensor(sample.image1), image_tensor(sample.image2)  # arrays might go to the core

@@ -211,7 +211,7 @@ class FastFlowNet(FlowNetwork):
     def _head_cell(self) -> int | None:
         """The pixels a side of the cells from which the head goes on; None without a head or with fine iterations.
 
-        At full scale the head is as accurate from level 3 as from level 2, in 0.7 of the time.
+        At full scale the head is about as accurate from level 3 as from level 2, in 0.7 of the time.
         """
         if not self.head or self.fine_iterations or self.finest_iterations:
             return None
