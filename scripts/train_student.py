@@ -12,15 +12,23 @@ from pathlib import Path
 import cv2
 import torch
 from _students import METHODS, Stage, check_method
-from safetensors.torch import save_file
+from safetensors.torch import load_file, save_file
 
 from mdflow.config import SHIPPED, UNTRAINED
 from mdflow.networks import create
-from mdflow.networks._head import Head
+from mdflow.networks._head import Head, shipped_head
 from mdflow.networks.checkpoint import save_network
 from mdflow.system.memory import keep_pages
 from mdflow.system.settings import build
 from teachers import load
+
+
+def _head_from(init: str) -> Head:
+    """The head with which a stage begins."""
+    head = shipped_head() if init == SHIPPED else Head()
+    if init not in (SHIPPED, UNTRAINED):
+        head.load_state_dict(load_file(init))
+    return head
 
 
 def main(words: Sequence[str] | None = None) -> None:
@@ -38,7 +46,7 @@ def main(words: Sequence[str] | None = None) -> None:
     keep_pages()
     torch.manual_seed(stage.seed)
     cv2.setNumThreads(torch.get_num_threads())
-    network = Head() if name == "head" else create(name).eval() if init == UNTRAINED else load(name, init)
+    network = _head_from(init) if name == "head" else create(name).eval() if init == UNTRAINED else load(name, init)
     torch.set_flush_denormal(True)  # the gradients of closed gates would slow every step
     try:
         getattr(importlib.import_module(f"_students.{name}"), arguments.method)(network, stage)

@@ -17,11 +17,12 @@ from torch import Tensor, nn
 from mdflow.kernels.settling import CLUES
 from mdflow.networks._head_frames import KernelFrames, TensorFrames, frames_for
 from mdflow.networks._variational import VariationalStep
-from mdflow.ops.geometry import enlarge
+from mdflow.ops.geometry import enlarge, resize_flow
 
 HEAD = "refinement"  # the name of a FastFlowNet's submodule, with which the keys of the head's weights begin
 SHIPPED = Path(__file__).with_name("weights") / "head.safetensors"
 TREND_CELL, TREND_CELLS = 32, 5  # the trend of a flow is its mean over 5×5 cells of 32 pixels
+LEAST_DEVIATION = 0.1  # by which an input of a step is divided
 # What `held_still` takes for texture and for change, in gray levels on cells of 4 pixels; for motion, in pixels; and
 # for moving surroundings, as a share of their texture. Each counts from the first value on, and fully from the second.
 STILL_LIMITS = (1.0, 3.0), (0.0, 0.25), (0.125, 0.375), (0.125, 0.375)
@@ -77,6 +78,19 @@ class Head(nn.Module):
     def limits(self) -> Tensor | None:
         """The limits of `held_still`; None in a head of release 0.2.0."""
         return self._buffers.get("still_limits")
+
+    def is_new(self) -> bool:
+        """Whether it has not learned yet."""
+        return not any(step.last.weight.any() for step in cast(Iterable[HeadStep], self.steps))
+
+    def normalise_for(self, image1: Tensor, image2: Tensor, flow: Tensor, trend: Tensor) -> None:
+        """Set the mean and deviation of each step's inputs to those of a typical batch."""
+        frames, (height, width) = frames_for(image1, image2), image1.shape[2:]
+        for step in cast(Iterable[HeadStep], self.steps):
+            cell = step.shape.cell
+            resized = (resize_flow(one, (height // cell, width // cell)) for one in (flow, trend))
+            clues = frames.evidence(cell, *resized)[:CLUES].flatten(1)
+            step.mean, step.deviation = clues.mean(1), clues.std(1) + LEAST_DEVIATION
 
     def prepare_for(self, state: Mapping[str, Tensor], prefix: str) -> None:
         """Become the kind of head whose weights are in a state dict, under keys with this prefix."""

@@ -4,7 +4,7 @@ Its last layers are zero, so it begins as a classical variational method. The ps
 The head gets ahead of them on augmented views, whose pasted objects have exact motion boundaries and occlusions.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import cast
 
@@ -17,19 +17,15 @@ from mdflow.data.augment._hard_views import HardViews
 from mdflow.data.augment._head_crops import Example, crop_of
 from mdflow.data.augment._label_samples import shrunk_part
 from mdflow.data.sample import Sample, _Pairs
-from mdflow.kernels.settling import CLUES
-from mdflow.networks._head import HEAD, Head, HeadStep
-from mdflow.networks._head_frames import frames_for
+from mdflow.networks._head import HEAD, Head
 from mdflow.networks._sizes import set_size, size_of
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
-from mdflow.ops.geometry import resize_flow
 from mdflow.system import ranks
 from mdflow.training._head import camera_example, example_of
 from mdflow.training.devices import to_device
 
 MEASURED_PAIRS, MEASURED_CROPS = 3, 4  # the inputs' mean and deviation come from so many pairs, and crops of each
-LEAST_DEVIATION = 0.1
 VIEWS = 3  # augmented views of each labelled pair
 VIEW, VIEWED = (256, 320), (384, 512)  # the size of a view, and of the largest part of a frame that it shows
 
@@ -47,10 +43,7 @@ def add_new_head(network: FlowNetwork, pairs: Sequence[Sample], seed: int) -> No
 
 def has_new_head(network: FlowNetwork) -> bool:
     """Whether it is a FastFlowNet whose head has not learned yet."""
-    if not size_of(network).get("head"):
-        return False
-    steps = cast(Iterable[HeadStep], cast(Head, network.get_submodule(HEAD)).steps)
-    return not any(step.last.weight.any() for step in steps)
+    return bool(size_of(network).get("head")) and cast(Head, network.get_submodule(HEAD)).is_new()
 
 
 def normalise_inputs(head: Head, network: FlowNetwork, pairs: Sequence[Sample], rng: np.random.Generator) -> None:
@@ -61,12 +54,7 @@ def normalise_inputs(head: Head, network: FlowNetwork, pairs: Sequence[Sample], 
         example = example_of(network, replace(pair, flow12=zero), zero[..., 0])
         crops += [crop_of(example, rng) for _ in range(MEASURED_CROPS)]
     batch = to_device(default_collate(crops), torch.device("cpu"))
-    frames, (height, width) = frames_for(batch["image1"], batch["image2"]), batch["image1"].shape[2:]
-    for step in cast(Iterable[HeadStep], head.steps):
-        cell = step.shape.cell
-        flow, trend = (resize_flow(one, (height // cell, width // cell)) for one in batch["start"].chunk(2, 1))
-        clues = frames.evidence(cell, flow, trend)[:CLUES].flatten(1)
-        step.mean, step.deviation = clues.mean(1), clues.std(1) + LEAST_DEVIATION
+    head.normalise_for(batch["image1"], batch["image2"], *batch["start"].chunk(2, 1))
 
 
 def examples_of(network: FlowNetwork, pair: Sample, augment: AugmentConfig, rng: np.random.Generator) -> list[Example]:

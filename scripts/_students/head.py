@@ -21,10 +21,7 @@ from mdflow.data.sample import Sample
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.refiner.plans import PLANS, Settle, weights_of
-from mdflow.kernels.settling import CLUES
 from mdflow.networks._head import STEPS, Head, HeadStep
-from mdflow.networks._head_frames import frames_for
-from mdflow.ops.geometry import resize_flow
 from mdflow.training._head import example_of, head_loss
 from mdflow.training.devices import to_device
 from mdflow.training.refiner._lessons import DRAWN, with_bends
@@ -141,25 +138,23 @@ def batches(source: Iterator[Example], kept: deque[Example], size: int, rng: np.
 @torch.no_grad()
 def start_as_refiner(head: Head, typical: Batch) -> None:
     """Give the steps the weights of `balanced`'s steps on cells of their size, the last of them the last."""
-    shipped, frames = weights_of("balanced"), frames_for(typical["image1"], typical["image2"])
+    head.normalise_for(typical["image1"], typical["image2"], *typical["start"].chunk(2, 1))
+    shipped = weights_of("balanced")
     given = [(step, shipped[str(place)]) for place, step in enumerate(PLANS["balanced"]) if isinstance(step, Settle)]
     for step in reversed(head.steps):
         assert isinstance(step, HeadStep)
         cell = step.shape.cell
         own, packed = given.pop(max(place for place, (one, _) in enumerate(given) if one.cell == cell))
-        size = typical["image1"].shape[2] // cell, typical["image1"].shape[3] // cell
-        flow, trend = (resize_flow(one, size) for one in typical["start"].chunk(2, 1))
-        clues = frames.evidence(cell, flow, trend)[:CLUES].flatten(1)
-        step.mean, step.deviation = clues.mean(1), clues.std(1) + 0.1
         step.unpack(np.concatenate([(2 * step.beyond.sigmoid()).numpy(), packed[2 * own.sweeps :]]))
 
 
 def train(head: Head, stage: Stage) -> None:
-    """Start from the refiner's steps, and train all steps together."""
+    """Train all steps together. A head that has not learned yet starts from the refiner's steps."""
     source, rng = examples(stage), np.random.default_rng([stage.seed, 1])
     kept = deque(itertools.islice(source, min(FIRST, stage.pairs)), stage.pairs)
-    while not (crops := [crop_of(one, rng) for one in kept if one.cell == STEPS[0].cell]):
-        kept.append(next(source))
-    start_as_refiner(head, to_device(default_collate(crops), CPU))
+    if head.is_new():
+        while not (crops := [crop_of(one, rng) for one in kept if one.cell == STEPS[0].cell]):
+            kept.append(next(source))
+        start_as_refiner(head, to_device(default_collate(crops), CPU))
     stream = batches(source, kept, stage.batch_size, rng)
     descend(lambda: {"share of the network's loss": head_loss(head, next(stream))}, [soap(head)], stage)

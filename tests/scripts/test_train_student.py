@@ -10,6 +10,7 @@ from safetensors.torch import load_file
 from torch import nn
 
 from mdflow.networks import create
+from mdflow.networks._head import shipped_head
 from teachers import load
 from teachers.recognise import MOTION, error_of
 
@@ -61,6 +62,13 @@ def test_the_heads_recipe_starts_from_steps_that_already_refine(make):
     network = load("fastflownet", shrink=2, fine_iterations=0, head=True)
     network.refinement.load_state_dict(make("head", "pairs=4", "batch_size=1"))
     assert error_of(network) < 0.7 * error_of(load("fastflownet", shrink=2, fine_iterations=0))
+
+
+@pytest.mark.slow
+def test_a_head_goes_on_from_the_weights_that_it_is_given(make):
+    stage = {"method": "train", "network.init": "shipped", "pairs": 1}
+    trained, start = make("head", stages={"head": stage}), shipped_head().state_dict()
+    assert 0 < max((trained[key] - start[key]).abs().max() for key in start) < 1e-3
 
 
 @pytest.mark.slow
