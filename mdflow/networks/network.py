@@ -49,6 +49,7 @@ class FlowNetwork(nn.Module, ABC):
     # Whether its weights are shipped or published ones, or were fine-tuned from well-trained ones. Its file says so.
     _fine_tuned = False
     _needs_float32 = False  # whether it computes in float32 even if it was cast, as by .half()
+    _matches_all_pairs = False  # whether its costs compare all cells of the first maps that `encode` gives
 
     def train(self, mode: bool = True) -> Self:
         """Set the mode, as of any module."""

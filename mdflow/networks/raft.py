@@ -93,6 +93,7 @@ class RAFT(FlowNetwork):
 
     stride = FACTOR
     _needs_float32 = True
+    _matches_all_pairs = True
 
     def __init__(
         self,

@@ -62,6 +62,7 @@ def method_lines(turn: Turn, config: DistillConfig) -> list[str]:
     if turn.photometric and not config.offline:
         masks = ["are not occluded according to the learner's own flow"]
     losses = [f"distance from the pseudo-labels (exponent {config.supervised.exponent:g})"]
+    losses += ["matching of features"] * bool(turn.matching and config.offline)
     if turn.photometric and config.unsupervised and (turn.plain or not config.offline):
         losses += [name for name in sorted(_PHOTOMETRIC) if getattr(config.loss, name)]
         losses += ["smoothness"] * bool(config.loss.smooth1 or config.loss.smooth2)

@@ -30,7 +30,7 @@ from mdflow.training.runs._resuming import CACHE
 from mdflow.training.runs.folder import flat
 
 LEVELS = "supervised.level_weights"
-OFFLINE_ONLY = "plain", "enlarged", "halved", "first_pairs", "pair_every", "head_rate"  # values of a turn
+OFFLINE_ONLY = "plain", "enlarged", "halved", "first_pairs", "pair_every", "head_rate", "matching"  # values of a turn
 
 
 def check_settings(config: DistillConfig) -> None:
@@ -160,6 +160,7 @@ def why_without_effect(key: str, turn: Turn, network: FlowNetwork, config: Disti
     fails, reason = {
         "frozen_update": ("update" not in dict(network.named_children()), f"{turn.network} has no update block"),
         "iterations": (not hasattr(network, "iterations"), f"{turn.network} has no iterations"),
+        "matching": (not network._matches_all_pairs, f"only RAFT has it, and this is {turn.network}"),
         "head_rate": (not has_head, "the network has no head"),
         "one_decoder": (turn.start != UNTRAINED and not has_one_decoder(network), "the weights have five decoders"),
         "enlarged": (not (turn.plain and size_of(network)), "it needs plain crops and FastFlowNet's fine iterations"),

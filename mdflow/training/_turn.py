@@ -52,6 +52,7 @@ class Turn(Settings):
     frozen_norm: bool = False  # whether BatchNorm keeps its statistics
     frozen_update: bool = False  # whether a RAFT's update block keeps its weights
     iterations: Count | None = None  # the most that a RAFT takes in a step; it labels and is stored with all of its own
+    matching: Weight = 0  # of a loss that makes a RAFT's features match where the labels point
     first_pairs: Count = 24  # that each process labels, one a step; then one in ...
     pair_every: Count = 16  # ... so many steps
     settings: dict[str, Any]  # those that it reads, with the rate that applies

@@ -66,6 +66,7 @@ rounds=1:
     head_rate: 0.0
     iterations: null
     labels: teacher
+    matching: 0.0
     network: raft_small
     one_decoder: false
     pair_every: 4
@@ -133,6 +134,7 @@ rounds=1:
     head_rate: 0.001
     iterations: null
     labels: student
+    matching: 0.0
     network: fastflownet
     one_decoder: false
     pair_every: 32
@@ -238,8 +240,8 @@ student.name=raft student.init=published:
   round1_student: {frozen_update: true, iterations: 4, network: raft, start: published}
   round1_teacher: {}
 student.name=raft student.init=untrained:
-  round1_student: {.optimiser.learning_rate: 0.001, first_pairs: 24, frozen_norm: false, halved: false, network: raft, pair_every: 16,
-    plain: 0.0, rate_share: 1.0, share: 0.04, start: untrained}
+  round1_student: {.optimiser.learning_rate: 0.001, first_pairs: 24, frozen_norm: false, halved: false, matching: 1.0, network: raft,
+    pair_every: 16, plain: 0.0, rate_share: 1.0, share: 0.04, start: untrained}
   round1_teacher: {labels: teacher}
 teacher.init=untrained:
   round1_student: {labels: student}

@@ -189,6 +189,8 @@ def test_a_value_that_cannot_apply_is_refused_before_the_earlier_run_is_touched(
         "teacher_turn.iterations=3",
         "student_turn.one_decoder=true",
         "teacher_turn.frozen_update=true",
+        "teacher_turn.matching=1",
+        "offline=false student_turn.matching=1",
         "offline=false teacher_turn.plain=1",
         "teacher_turn.steps=none",
     ],

@@ -163,6 +163,17 @@ def test_a_run_that_began_without_a_plan_goes_on_with_its_update_block_learning(
     assert not resumed_turns(tmp_path, planned("student.name=raft")[1])[0].frozen_update
 
 
+@pytest.mark.parametrize("name", ["raft", "raft_small"])
+def test_only_a_new_raft_has_the_matching_loss_and_not_in_an_older_run(name, tmp_path):
+    new = f"student.name={name} student.init=untrained"
+    assert [turn.matching for turn in (*planned(new)[1], *planned(f"student.name={name}")[1])] == [1, 0, 0, 0]
+    assert not planned(file=stored(new, tmp_path, lambda plan: plan["turns"][0].pop("matching")))[1][0].matching
+    (tmp_path / "plan.yaml").unlink()
+    (tmp_path / "checkpoints").mkdir(exist_ok=True)
+    (tmp_path / "checkpoints" / "last_round1_student").touch()
+    assert not resumed_turns(tmp_path, planned(new)[1])[0].matching
+
+
 def test_a_plan_by_the_clock_is_repeated_by_steps(tmp_path):
     config, turns = planned("steps=3", file=stored("minutes=5", tmp_path))
     assert config.minutes is None and [turn.steps for turn in turns] == [3, 3]

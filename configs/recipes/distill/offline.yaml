@@ -64,10 +64,13 @@ turns:
         settings: {optimiser: {learning_rate: 3.0e-3, orthogonal: false, soap: true}}
     raft:
       new:  # there is time for a few thousand steps, on one pair each
+        matching: 1.0
         cpu: {student_options: {iterations: 3, normalize: true, context_norm: instance, border: replicate}}
       # An update block that learns a weaker network's labels gets worse. Four iterations give twice the steps.
       trained: {frozen_update: true, cpu: {iterations: 4}}
-    raft_small:  # fine iterations take twenty times as long, and the refiner does their job
+    raft_small:
+      new: {matching: 1.0}
+      # Fine iterations take twenty times as long, and the refiner does their job.
       trained: {student_options: {fine_iterations: 0, finest_iterations: 0, fine_training: false}}
     pwcnet:
       trained: {rate_share: 0.03}

@@ -31,6 +31,7 @@ from mdflow.training._head import head_loss
 from mdflow.training._spread import own_places
 from mdflow.training._turn import Turn
 from mdflow.training.devices import pick_device
+from mdflow.training.pseudo_labels._matching import matching_loss
 from mdflow.training.pseudo_labels.confidence import reliable_mask
 from mdflow.training.pseudo_labels.uncertainty import _judged
 from mdflow.training.supervise import freeze_batch_norm
@@ -139,9 +140,12 @@ def label_terms(
         freeze_batch_norm(network)
     image1, image2, valid, plain = batch["image1"], batch["image2"], batch["valid1"].float(), batch["plain"]
     weight = batch.get("weight", valid)
+    features = network.encode_pair(image1, image2) if turn.matching and network._matches_all_pairs else None
     with fewer_iterations(network, turn.most_iterations()):
-        distance, flow = _judged(network, image1, image2, batch["flow12"], weight, config.supervised)
+        distance, flow = _judged(network, image1, image2, batch["flow12"], weight, config.supervised, features)
     terms = {"supervised": config.labels * distance if turn.photometric else distance}
+    if features:
+        terms["matching"] = turn.matching * matching_loss(features[0][0], features[1][0], batch["flow12"], valid)
     if turn.photometric and config.unsupervised and plain.any():
         own = _forward_terms(image1[plain], image2[plain], flow[plain], valid[plain], config.loss)
         add_terms(terms, own, config.unsupervised * float(plain.float().mean()))

@@ -5,7 +5,7 @@ from torch import Tensor
 
 from mdflow.config import SupervisedConfig
 from mdflow.errors import InputError
-from mdflow.networks.network import FlowNetwork
+from mdflow.networks.network import Features, FlowNetwork
 from mdflow.ops.losses import judged, l1_error, masked_mean, output_weights, supervised_loss
 from mdflow.ops.padding import pad
 
@@ -23,13 +23,19 @@ def judged_loss(
 
 
 def _judged(
-    network: FlowNetwork, image1: Tensor, image2: Tensor, target: Tensor, weight: Tensor, config: SupervisedConfig
+    network: FlowNetwork,
+    image1: Tensor,
+    image2: Tensor,
+    target: Tensor,
+    weight: Tensor,
+    config: SupervisedConfig,
+    features: tuple[Features, Features] | None = None,
 ) -> tuple[Tensor, Tensor]:
-    """That loss, and the last flow."""
+    """The `judged_loss`, and the last flow; from the images' `features`, if the caller has encoded them."""
     if not config.uncertainty:
-        flows = [flow.float() for flow in network(image1, image2)]
+        flows = [flow.float() for flow in (network.estimate(*features) if features else network(image1, image2))]
         return supervised_loss(flows, target, weight, config), flows[-1]
-    flows, variances = foretelling(network).estimate_with_uncertainty(*network.encode_pair(image1, image2))
+    flows, variances = foretelling(network).estimate_with_uncertainty(*features or network.encode_pair(image1, image2))
     flows = [flow.float() for flow in flows]
     seen = judged(target, weight, config)
     own = sum(

@@ -65,8 +65,8 @@ def resumed_turns(run: Path, fresh: Sequence[Turn]) -> tuple[Turn, ...]:
             if not any(one.role == turn.role and one.stage in begun for one in stored[place + 1 :]):
                 steps, owed[turn.role] = steps + max(owed[turn.role], 0), 0
         turns.append(turn.model_copy(update={"steps": steps, "share": (new if more else turn).share}))
-    # A run that began without a plan goes on with the tensors that its optimiser has.
-    older = {"size": Size(), "one_decoder": False, "frozen_update": False} if begun else {}
+    # A run that began without a plan goes on with its losses, and with the tensors that its optimiser has.
+    older = {"size": Size(), "one_decoder": False, "frozen_update": False, "matching": 0.0} if begun else {}
     for one in more:
         model = by_role.get(one.role, one.model_copy(update=older))
         turns.append(model.model_copy(update=one.model_dump(include={"stage", *SCHEDULE})))
