@@ -1,9 +1,11 @@
 """What each part of the distillation gains: the true error from one stage 1, in equal steps, pair by pair.
 
     python -m benchmarks.method VIDEO --on SET... -o OUT [--rows ROW...] [--seeds 1 2 3] [--init FILE] [--steps N]
+        [--over-time]
 
 Each row is a file in benchmarks/plans, which has all values that the training reads. No row has a head, and none is
-rolled back. A stopped run goes on when the command is repeated, and a finished one is only measured.
+rolled back. A stopped run goes on when the command is repeated, and a finished one is only measured. For the row
+`student_labels` one RAFT is trained first, from random weights, so that row ends MDFlow's three stages.
 
 A row's EPE is the geometric mean over seeds and pairs. Its ratio to the row `distillation` has a 95 % interval, for
 other seeds and other pairs. That takes the pairs to be independent, so it is too narrow for frames of one scene.
@@ -17,32 +19,64 @@ from pathlib import Path
 import numpy as np
 from scipy import stats
 
+from benchmarks._snapshots import steps_of, taking_snapshots, weights_at
 from benchmarks.cameras import _finish
 from benchmarks.shares import error, from_frames, pairs_at
 from mdflow import Predictor
 from mdflow.data.augment._label_samples import labelling_shrink
 from mdflow.data.sample import Sample
 from mdflow.evaluation._label_quality import FITS
+from mdflow.networks._sizes import set_size
+from mdflow.networks.checkpoint import read_network
 from mdflow.reports.tables import text_table
 from teachers import load
 
 PLANS = Path(__file__).with_name("plans")
-START, BASE = "stage1", "distillation"
-ROWS = "pretraining", BASE, "no_mask", "no_augmentation", "no_unsupervised", "raft_labels"
+START, STUDENT, BASE, TAUGHT = "stage1", "student", "distillation", "student_labels"
+ROWS = "pretraining", BASE, "no_mask", "no_augmentation", "no_unsupervised", "raft_labels", TAUGHT
 
 
 def trained(row: str, seed: int, init: Path | None, arguments: argparse.Namespace) -> Path:
     """The weights of a row's finished run."""
-    verb, result = ("pretrain", "network") if row in (START, "pretraining") else ("distill", "teacher")
+    role = {START: "network", "pretraining": "network", STUDENT: "student"}.get(row, "teacher")
+    verb, run = "pretrain" if role == "network" else "distill", arguments.out / f"{row}_seed{seed}"
     words = [verb, "--config", PLANS / f"{row}.yaml", "--data", arguments.video, "--seed", seed]
     words += ["--init", init] * bool(init) + ["--steps", arguments.steps] * bool(arguments.steps)
-    return _finish(words, arguments.out / f"{row}_seed{seed}") / f"{result}.safetensors"
+    if row == TAUGHT:
+        words += ["--student-init", trained(STUDENT, 0, init, arguments)]
+    with taking_snapshots(run):
+        return _finish(words, run) / f"{role}.safetensors"
 
 
-def errors_of(file: Path, pairs: Sequence[Sample]) -> list[float]:
-    """The EPE of each pair. Large frames are shrunk for the network, as they were in training."""
-    network = load("fastflownet", file, shrink=1, fine_iterations=0, head=False)
-    return [error(from_frames(Predictor(network, FITS[labelling_shrink(one.image1)])), [one]) for one in pairs]
+def errors_of(file: Path, pairs: Sequence[Sample], refine: int = 0, step: int | None = None) -> list[float]:
+    """The EPE of each pair, by a run's result or its snapshot at a `step`. Large frames are shrunk, as in training."""
+    network = load(read_network(file)[0], file)
+    set_size(network, {"shrink": 1, "fine_iterations": 0, "head": False})
+    if step:
+        network.load_state_dict(weights_at(file.parent, step))
+    ways = {by: from_frames(Predictor(network, fit, refine=refine)) for by, fit in FITS.items()}
+    return [error(ways[labelling_shrink(one.image1)], [one]) for one in pairs]
+
+
+def over_time(files: Mapping[str, Path], pairs: Sequence[Sample]) -> str:
+    """The error of each run's snapshots, as text."""
+    lines = [
+        [row, str(step), f"{stats.gmean(errors_of(file, pairs, step=step)):.3f}"]
+        for row, file in files.items()
+        for step in steps_of(file.parent)
+    ]
+    return text_table(["run", "step", "EPE"], lines)
+
+
+def student_against(start: Path, student: Path, pairs: Sequence[Sample]) -> str:
+    """The student's error beside that of the network that labelled for it, as text."""
+    lines = []
+    for name, refine in ("the network's flow", 0), ("after the variational step", 2):
+        its, own = (np.array([errors_of(file, pairs, refine)]) for file in (start, student))
+        ratio, low, high = ratio_of(own, its)
+        figures = stats.gmean(its[0]), stats.gmean(own[0]), ratio
+        lines.append([name, *(f"{one:.3f}" for one in figures), f"{low:.3f} to {high:.3f}"])
+    return text_table(["", START, STUDENT, "ratio", "95 % interval"], lines)
 
 
 def ratio_of(errors: np.ndarray, others: np.ndarray) -> tuple[float, float, float]:
@@ -75,21 +109,27 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("--on", nargs="+", required=True, metavar="SET", help="other pairs, with ground truth")
     parser.add_argument("-o", "--out", type=Path, required=True)
     parser.add_argument("--rows", nargs="+", choices=ROWS, default=ROWS)
-    parser.add_argument("--seeds", nargs="+", type=int, default=[1, 2, 3], help="of the rows; stage 1 has the seed 0")
+    parser.add_argument("--seeds", nargs="+", type=int, default=[1, 2, 3], help="of the rows; stages 1 and 2 have 0")
     parser.add_argument("--init", type=Path, metavar="FILE", help="a stage 1 that you have already")
     parser.add_argument("--steps", type=int, help="of every run, in place of its plan's")
+    parser.add_argument("--over-time", action="store_true", help="also the error during the first seed's runs")
     arguments = parser.parse_args(words)
     pairs = [pair for root in arguments.on for pair in pairs_at(root)]
     asked, record = json.dumps([arguments.video, str(arguments.init), arguments.steps]), arguments.out / "asked.json"
     if record.exists() and (begun := record.read_text(encoding="utf-8")) != asked:
         parser.error(f"'{arguments.out}' was begun with the VIDEO, --init and --steps {begun}; give another -o.")
     start = arguments.init or trained(START, 0, None, arguments)
-    errors = {START: np.array([errors_of(start, pairs)])}
     arguments.out.mkdir(parents=True, exist_ok=True)
     record.write_text(asked, encoding="utf-8")
+    files = {START: [start]}
     for row in dict.fromkeys([BASE, *arguments.rows]):
-        errors[row] = np.array([errors_of(trained(row, seed, start, arguments), pairs) for seed in arguments.seeds])
-    print(table_of(errors))
+        files[row] = [trained(row, seed, start, arguments) for seed in arguments.seeds]
+    print(table_of({row: np.array([errors_of(file, pairs) for file in files[row]]) for row in files}))
+    if TAUGHT in files:
+        files[STUDENT] = [trained(STUDENT, 0, start, arguments)]
+        print(student_against(start, files[STUDENT][0], pairs))
+    if arguments.over_time:
+        print(over_time({row: own[0] for row, own in files.items()}, pairs))
 
 
 if __name__ == "__main__":

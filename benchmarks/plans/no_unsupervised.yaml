@@ -38,10 +38,10 @@ turns:
 settings:
   precision: float32
   reference_flow: false
-  score_pairs: 8
+  score_pairs: 2
   score_every: 1800
   panel_every: 1800
-  data: {frame: [256, 320], resize: true, workers: 0}
+  data: {frame: [218, 320], resize: true, workers: 0}
   student: {name: raft_small, init: untrained}
   pairs: 128
   renew: true

@@ -3,10 +3,10 @@ steps: 1800
 batch_size: 1
 precision: float32
 reference_flow: false
-score_pairs: 8
+score_pairs: 2
 score_every: 1800
 panel_every: 1800
-data: {frame: [256, 320], resize: true, workers: 0}
+data: {frame: [218, 320], resize: true, workers: 0}
 augment: {crop: [192, 256]}
 network: {name: fastflownet, init: stage1/network.safetensors}
 one_decoder: true

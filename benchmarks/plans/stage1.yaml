@@ -6,7 +6,7 @@ reference_flow: false
 score_pairs: 8
 score_every: 1800
 panel_every: 1800
-data: {frame: [256, 320], resize: true, workers: 0}
+data: {frame: [218, 320], resize: true, workers: 0}
 augment: {crop: [192, 256]}
 network: {name: fastflownet, options: {border: replicate}, init: untrained}
 one_decoder: true

@@ -4,7 +4,7 @@ import numpy as np
 import pytest
 from noisy import panning, written
 
-from benchmarks import method
+from benchmarks import _snapshots, method
 from mdflow.commands import main
 from mdflow.data.sample import Sample
 from mdflow.workflows._planning import planned
@@ -15,11 +15,13 @@ CHANGED = {
     "no_augmentation": {"plain": 1, "unsupervised": 0.25, "augment.flip_horizontal": 0, "augment.flip_vertical": 0},
     "no_unsupervised": {"unsupervised": 0},
     "raft_labels": {"labels": "student"},
+    "student_labels": {"labels": "student"},
 }
 
 
 def turn_of(row):
-    _, (turn,) = planned(Request({"teacher__init": "untrained"}, file=method.PLANS / f"{row}.yaml"))
+    starts = {"teacher__init": "untrained"} | ({"student__init": "shipped"} if row == method.TAUGHT else {})
+    _, (turn,) = planned(Request(starts, file=method.PLANS / f"{row}.yaml"))
     return turn
 
 
@@ -54,5 +56,11 @@ def test_a_repeated_command_trains_only_what_is_missing(tmp_path, monkeypatch, c
     for row in ("distillation", "pretraining"):
         method.main([*words, "--steps", "1", "--rows", row])
     assert verbs == ["pretrain", "distill", "pretrain"] and "2 pairs, one seed" in capsys.readouterr().out
+    monkeypatch.setattr(_snapshots, "EVERY", 1)
+    method.main([*words, "--steps", "1", "--rows", "student_labels", "--over-time"])
+    rows = [line.split() for line in capsys.readouterr().out.splitlines()]
+    result, snapshot = (row for row in rows if row[:1] == ["student_labels"])
+    assert verbs[3:] == ["distill", "distill"] and snapshot[1:] == ["1", result[1]]
+    assert "student_seed0" in (tmp_path / "out" / "student_labels_seed1" / "config.yaml").read_text()
     with pytest.raises(SystemExit):
         method.main([*words, "--steps", "2"])
