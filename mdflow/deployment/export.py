@@ -100,7 +100,7 @@ def traced(network: FlowNetwork, size: Size, dynamic: bool):  # onnx is optional
     free = {2: network.stride * Dim("rows", min=2), 3: network.stride * Dim("columns", min=2)}
     whole = LastFlow(network.cpu()).eval()
     try:
-        with torch.no_grad(), without_asides(), _lean_tracing():
+        with torch.no_grad(), without_asides(), _lean_tracing(dynamic):
             if dynamic and _longest_side(network):
                 return _by_steps(cast(LadderFlow, network))
             images = _blank(rows * network.stride, columns * network.stride)
@@ -167,10 +167,11 @@ def without_asides() -> Iterator[None]:
 
 
 @contextmanager
-def _lean_tracing() -> Iterator[None]:
+def _lean_tracing(dynamic: bool) -> Iterator[None]:
     """Within, the exporter records neither source lines nor blocks that turn autocast off, since it is off already.
 
-    A file keeps neither, and each such block has the whole graph split and traced anew.
+    A file keeps neither, and each such block has the whole graph split and traced anew. With `dynamic` sizes it also
+    goes without its cache of shapes, whose entries take longer to check than they save.
     """
 
     class Autocast(torch.autocast):
@@ -181,7 +182,11 @@ def _lean_tracing() -> Iterator[None]:
         def __exit__(self, *error: Any) -> Any:
             return self.is_needed and super().__exit__(*error)
 
-    with patch("torch.autocast", Autocast), patch("torch.fx.config.do_not_emit_stack_traces", True, create=True):
+    with (
+        patch("torch.autocast", Autocast),
+        patch("torch.fx.config.do_not_emit_stack_traces", True, create=True),
+        torch._dynamo.config.patch(fake_tensor_cache_enabled=not dynamic),
+    ):
         yield
 
 
