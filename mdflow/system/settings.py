@@ -3,7 +3,7 @@
 import sys
 from collections import Counter
 from collections.abc import Mapping
-from functools import cache, reduce
+from functools import cache, lru_cache, reduce
 from itertools import chain
 from operator import getitem
 from pathlib import Path
@@ -171,6 +171,13 @@ class _UniqueKeys(yaml.SafeLoader):
 
 def plain_yaml(text: str) -> Any:
     """The value of a YAML text without aliases: a few lines of them can stand for more than any memory holds."""
+    node = _composed(text)
+    return None if node is None else _UniqueKeys("").construct_document(node)
+
+
+@lru_cache(maxsize=16)
+def _composed(text: str) -> yaml.Node | None:
+    """The tree of a YAML text. Planning a run reads the same few files many times."""
     depth = 0
     for event in yaml.parse(text, Loader=yaml.SafeLoader):
         if isinstance(event, yaml.AliasEvent):
@@ -178,7 +185,7 @@ def plain_yaml(text: str) -> Any:
         depth += isinstance(event, yaml.CollectionStartEvent) - isinstance(event, yaml.CollectionEndEvent)
         if depth > _DEEPEST:
             raise yaml.YAMLError(f"it is nested more than {_DEEPEST} deep")
-    return yaml.load(text, _UniqueKeys)
+    return yaml.compose(text, yaml.SafeLoader)
 
 
 def parse_value(override: str, text: str) -> Any:
