@@ -64,9 +64,10 @@ def defaults_of(starts: DistillConfig, role: str, trained: list[str], asked: _en
     for one in OTHER:
         start = start_of(getattr(starts, one))
         row = row_of(starts, one, one in trained or start == SHIPPED)
-        found[one]["options"] = (
-            row.get(f"{one}_options", row.get("options", {})) if start in (SHIPPED, UNTRAINED) else {}
-        )
+        # A plan lists the options of its new small RAFT, which in release 0.2.0 had none.
+        listed = [(turn.role, turn.network, turn.start) for turn in asked.stored if turn.network == "raft_small"]
+        is_new = start == UNTRAINED and (one, getattr(starts, one).name, start) not in listed
+        found[one]["options"] = row.get(f"{one}_options", row.get("options", {})) if is_new or start == SHIPPED else {}
         found[f"{one}_steps"] = None if starts.minutes or "steps" in asked.typed else row.get("default_steps")
     return flat(overlay(found, asked.base))
 

@@ -65,6 +65,7 @@ REPEATED = [
     "student.name=raft student_turn.iterations=6 student_turn.augment.crop=64x64 seed=3",
     "student.name=raft offline=false",
     "label_folder=flow",
+    "student.init=untrained",
     "teacher.name=ladderflow student.init=teacher",
 ]
 
@@ -172,6 +173,12 @@ def test_only_a_new_raft_has_the_matching_loss_and_not_in_an_older_run(name, tmp
     (tmp_path / "checkpoints").mkdir(exist_ok=True)
     (tmp_path / "checkpoints" / "last_round1_student").touch()
     assert not resumed_turns(tmp_path, planned(new)[1])[0].matching
+
+
+def test_a_new_small_raft_has_normalised_features_unless_its_stored_plan_had_none(tmp_path):
+    new = "device=cpu student.name=raft_small student.init=untrained"
+    assert planned(file=stored(new, tmp_path))[0].student.options["normalize"]
+    assert not planned(file=stored(new, tmp_path, lambda plan: plan["settings"].pop("student")))[0].student.options
 
 
 def test_a_plan_by_the_clock_is_repeated_by_steps(tmp_path):

@@ -69,7 +69,13 @@ turns:
       # An update block that learns a weaker network's labels gets worse. Four iterations give twice the steps.
       trained: {frozen_update: true, cpu: {iterations: 4}}
     raft_small:
-      new: {matching: 1.0}
+      new:
+        matching: 1.0
+        plain: 0.5
+        cpu: {iterations: 4, student_options: {normalize: true, context_norm: instance}}
+        settings:
+          supervised: {exponent: 0.7, gamma: 0.7}
+          optimiser: {learning_rate: 2.0e-3, orthogonal: false, soap: true}
       # Fine iterations take twenty times as long, and the refiner does their job.
       trained: {student_options: {fine_iterations: 0, finest_iterations: 0, fine_training: false}}
     pwcnet:
