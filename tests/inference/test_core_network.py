@@ -1,5 +1,6 @@
 """FastFlowNet and its head in the core, against PyTorch: from a Predictor, and as an exported file."""
 
+import os
 import struct
 import zlib
 from pathlib import Path
@@ -21,7 +22,8 @@ from teachers import load
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
 RECORDED = Path(__file__).parents[2] / "core" / "tests" / "recorded"
 PAIR = [read_image(RECORDED / name) for name in ("1.ppm", "2.ppm")]
-WITH_HEAD = 2e-3  # pixels. A head amplifies rounding: 1e-5 is usual, and a build with -O1 has had 6e-4.
+# In pixels. A head amplifies rounding: 1e-5 is usual, but the sanitizers' build with -O1 has had 6e-4.
+WITH_HEAD = 2e-3 if "-fsanitize" in os.environ.get("CXX", "") else 5e-4
 
 
 def result(**options):
