@@ -119,12 +119,14 @@ def main(words: Sequence[str] | None = None) -> None:
     if record.exists() and (begun := record.read_text(encoding="utf-8")) != asked:
         parser.error(f"'{arguments.out}' was begun with the VIDEO, --init and --steps {begun}; give another -o.")
     start = arguments.init or trained(START, 0, None, arguments)
+    errors = {START: np.array([errors_of(start, pairs)])}  # a wrong --init fails here, before it is recorded
     arguments.out.mkdir(parents=True, exist_ok=True)
     record.write_text(asked, encoding="utf-8")
     files = {START: [start]}
     for row in dict.fromkeys([BASE, *arguments.rows]):
         files[row] = [trained(row, seed, start, arguments) for seed in arguments.seeds]
-    print(table_of({row: np.array([errors_of(file, pairs) for file in files[row]]) for row in files}))
+        errors[row] = np.array([errors_of(file, pairs) for file in files[row]])
+    print(table_of(errors))
     if TAUGHT in files:
         files[STUDENT] = [trained(STUDENT, 0, start, arguments)]
         print(student_against(start, files[STUDENT][0], pairs))
