@@ -9,6 +9,7 @@ rolled back. A stopped run goes on when the command is repeated, and a finished 
 
 A row's EPE is the geometric mean over seeds and pairs. Its ratio to the row `distillation` has a 95 % interval, for
 other seeds and other pairs. That takes the pairs to be independent, so it is too narrow for frames of one scene.
+A second table gives the ratios on each SET, since a part can pay on one kind of video and cost on another.
 """
 
 import argparse
@@ -96,10 +97,22 @@ def table_of(errors: Mapping[str, np.ndarray]) -> str:
     for row, own in errors.items():
         ratio, low, high = ratio_of(own, errors[BASE])
         compared = ["", ""] if row == BASE else [f"{ratio:.3f}", f"{low:.3f} to {high:.3f}"]
-        lines.append([row, f"{np.exp(np.log(own).mean()):.3f}", *compared])
+        by_seed = ", ".join(f"{one:.3f}" for one in stats.gmean(own, axis=1)) if len(own) > 1 else ""
+        lines.append([row, f"{stats.gmean(own, axis=None):.3f}", by_seed, *compared])
     seeds, pairs = errors[BASE].shape
     note = f"{seeds} seeds." if seeds > 1 else "one seed, so the intervals leave out how much seeds differ."
-    return f"{text_table(['row', 'EPE', f'ratio to {BASE}', '95 % interval'], lines)}\n{pairs} pairs, {note}"
+    table = text_table(["row", "EPE", "by seed", f"ratio to {BASE}", "95 % interval"], lines)
+    return f"{table}\n{pairs} pairs, {note}"
+
+
+def _by_set(errors: Mapping[str, np.ndarray], sets: Sequence[str]) -> str:
+    """The ratios of the rows' errors (seeds, pairs) within each set, as text. `sets` names the set of each pair."""
+    rows, lines = [row for row in errors if row != BASE], []
+    for name in dict.fromkeys(sets):
+        own = {row: stats.gmean(one[:, np.array(sets) == name], axis=None) for row, one in errors.items()}
+        ratios = [f"{own[row] / own[BASE]:.2f}" for row in rows]
+        lines.append([name, str(sets.count(name)), f"{own[BASE]:.3f}", *ratios])
+    return text_table(["set", "pairs", f"EPE of {BASE}", *rows], lines)
 
 
 def main(words: Sequence[str] | None = None) -> None:
@@ -114,7 +127,7 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("--steps", type=int, help="of every run, in place of its plan's")
     parser.add_argument("--over-time", action="store_true", help="also the error during the first seed's runs")
     arguments = parser.parse_args(words)
-    pairs = [pair for root in arguments.on for pair in pairs_at(root)]
+    sets, pairs = zip(*((root, pair) for root in arguments.on for pair in pairs_at(root)), strict=True)
     asked, record = json.dumps([arguments.video, str(arguments.init), arguments.steps]), arguments.out / "asked.json"
     if record.exists() and (begun := record.read_text(encoding="utf-8")) != asked:
         parser.error(f"'{arguments.out}' was begun with the VIDEO, --init and --steps {begun}; give another -o.")
@@ -126,7 +139,9 @@ def main(words: Sequence[str] | None = None) -> None:
     for row in dict.fromkeys([BASE, *arguments.rows]):
         files[row] = [trained(row, seed, start, arguments) for seed in arguments.seeds]
         errors[row] = np.array([errors_of(file, pairs) for file in files[row]])
-    print(table_of(errors))
+    dis = from_frames(Predictor(load("dis")))
+    errors["DIS"] = np.array([[error(dis, [one]) for one in pairs]])
+    print(table_of(errors), _by_set(errors, sets), sep="\n\n")
     if TAUGHT in files:
         files[STUDENT] = [trained(STUDENT, 0, start, arguments)]
         print(student_against(start, files[STUDENT][0], pairs))

@@ -41,6 +41,15 @@ def test_nineteen_of_twenty_intervals_hold_the_true_ratio(of_seeds, of_pairs):
     assert 0.91 < np.mean(held) < 0.99
 
 
+def test_the_tables_show_the_seeds_and_sets_that_a_mean_hides():
+    base = np.array([[1.0, 4, 2], [4, 16, 8]])
+    errors = {method.BASE: base, "no_mask": base * [2, 2, 0.25], "DIS": base[:1]}
+    text = method.table_of(errors) + "\n" + method._by_set(errors, ["road", "road", "room"])
+    rows = {name: cells for name, *cells in map(str.split, text.splitlines())}
+    assert rows["no_mask"][:4] == ["4.000", "2.000,", "8.000", "1.000"]
+    assert rows["road"] == ["2", "4.000", "2.00", "0.50"] and rows["room"] == ["1", "4.000", "0.25", "0.50"]
+
+
 @pytest.mark.slow
 def test_a_repeated_command_trains_only_what_is_missing(tmp_path, monkeypatch, capsys):
     frames, verbs = panning(4), []
