@@ -5,7 +5,8 @@
 
 Each row is a file in benchmarks/plans, which has all values that the training reads. No row has a head, and none is
 rolled back. A stopped run goes on when the command is repeated, and a finished one is only measured. For the row
-`student_labels` one RAFT is trained first, from random weights, so that row ends MDFlow's three stages.
+`student_labels` one `raft_small` is trained first, from random weights, and for `full_student_labels` one `raft`. So
+these rows end MDFlow's three stages.
 
 A row's EPE is the geometric mean over seeds and pairs. Its ratio to the row `distillation` has a 95 % interval, for
 other seeds and other pairs. That takes the pairs to be independent, so it is too narrow for frames of one scene.
@@ -33,18 +34,19 @@ from mdflow.reports.tables import text_table
 from teachers import load
 
 PLANS = Path(__file__).with_name("plans")
-START, STUDENT, BASE, TAUGHT = "stage1", "student", "distillation", "student_labels"
-ROWS = "pretraining", BASE, "no_mask", "no_augmentation", "no_unsupervised", "raft_labels", TAUGHT
+START, BASE = "stage1", "distillation"
+STUDENTS = {"student_labels": "student", "full_student_labels": "full_student"}  # the plan of each row's stage 2
+ROWS = "pretraining", BASE, "no_mask", "no_augmentation", "no_unsupervised", "raft_labels", *STUDENTS
 
 
 def trained(row: str, seed: int, init: Path | None, arguments: argparse.Namespace) -> Path:
     """The weights of a row's finished run."""
-    role = {START: "network", "pretraining": "network", STUDENT: "student"}.get(row, "teacher")
+    role = "network" if row in (START, "pretraining") else "student" if row in STUDENTS.values() else "teacher"
     verb, run = "pretrain" if role == "network" else "distill", arguments.out / f"{row}_seed{seed}"
     words = [verb, "--config", PLANS / f"{row}.yaml", "--data", arguments.video, "--seed", seed]
     words += ["--init", init] * bool(init) + ["--steps", arguments.steps] * bool(arguments.steps)
-    if row == TAUGHT:
-        words += ["--student-init", trained(STUDENT, 0, init, arguments)]
+    if row in STUDENTS:
+        words += ["--student-init", trained(STUDENTS[row], 0, init, arguments)]
     with taking_snapshots(run):
         return _finish(words, run) / f"{role}.safetensors"
 
@@ -77,7 +79,7 @@ def student_against(start: Path, student: Path, pairs: Sequence[Sample]) -> str:
         ratio, low, high = ratio_of(own, its)
         figures = stats.gmean(its[0]), stats.gmean(own[0]), ratio
         lines.append([name, *(f"{one:.3f}" for one in figures), f"{low:.3f} to {high:.3f}"])
-    return text_table(["", START, STUDENT, "ratio", "95 % interval"], lines)
+    return text_table(["", START, student.parent.name, "ratio", "95 % interval"], lines)
 
 
 def ratio_of(errors: np.ndarray, others: np.ndarray) -> tuple[float, float, float]:
@@ -142,9 +144,9 @@ def main(words: Sequence[str] | None = None) -> None:
     dis = from_frames(Predictor(load("dis")))
     errors["DIS"] = np.array([[error(dis, [one]) for one in pairs]])
     print(table_of(errors), _by_set(errors, sets), sep="\n\n")
-    if TAUGHT in files:
-        files[STUDENT] = [trained(STUDENT, 0, start, arguments)]
-        print(student_against(start, files[STUDENT][0], pairs))
+    for student in (STUDENTS[row] for row in STUDENTS if row in files):
+        files[student] = [trained(student, 0, start, arguments)]
+        print(student_against(start, files[student][0], pairs))
     if arguments.over_time:
         print(over_time({row: own[0] for row, own in files.items()}, pairs))
 

@@ -16,11 +16,12 @@ CHANGED = {
     "no_unsupervised": {"unsupervised": 0},
     "raft_labels": {"labels": "student"},
     "student_labels": {"labels": "student"},
+    "full_student_labels": {"labels": "student"},
 }
 
 
 def turn_of(row):
-    starts = {"teacher__init": "untrained"} | ({"student__init": "shipped"} if row == method.TAUGHT else {})
+    starts = {"teacher__init": "untrained"} | ({"student__init": "shipped"} if row in method.STUDENTS else {})
     _, (turn,) = planned(Request(starts, file=method.PLANS / f"{row}.yaml"))
     return turn
 
@@ -28,6 +29,13 @@ def turn_of(row):
 @pytest.mark.parametrize("row", CHANGED)
 def test_a_row_changes_only_what_it_names(row):
     assert (turn := turn_of(row)).steps == 1800 and turn.differences(turn_of(method.BASE), ()) == CHANGED[row]
+
+
+def test_the_full_student_has_half_the_steps_of_the_small_one_and_its_other_values():
+    small, full = (turn_of(plan) for plan in method.STUDENTS.values())
+    assert (
+        full.network == "raft" and full.model_copy(update={"network": "raft_small", "steps": 2 * full.steps}) == small
+    )
 
 
 @pytest.mark.parametrize(("of_seeds", "of_pairs"), [(0.1, 0.001), (0.001, 0.3)])
