@@ -43,7 +43,7 @@ MEANINGS = {
     ),
     "score": ("The label-free score is the census distance between a held-out frame and its warped neighbour.",),
 }
-CLASSICAL = "That estimate is made of DIS's flow, so DIS looks too good, and a gain beyond DIS hardly shows."
+CLASSICAL = "That estimate is made of DIS's flow, so DIS looks too good, and a gain beyond DIS can even show as a loss."
 OTHER_SIZES = "A row with --option shows the result with that flag, which predict, evaluate and export take."
 
 
