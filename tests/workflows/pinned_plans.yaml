@@ -240,8 +240,9 @@ student.name=raft student.init=published:
   round1_student: {frozen_update: true, iterations: 4, network: raft, start: published}
   round1_teacher: {}
 student.name=raft student.init=untrained:
-  round1_student: {.optimiser.learning_rate: 0.001, first_pairs: 24, frozen_norm: false, halved: false, matching: 1.0, network: raft,
-    pair_every: 16, plain: 0.0, rate_share: 1.0, share: 0.04, start: untrained}
+  round1_student: {.optimiser.learning_rate: 0.002, .optimiser.orthogonal: false, .optimiser.soap: true, .supervised.exponent: 0.7,
+    .supervised.gamma: 0.7, first_pairs: 24, frozen_norm: false, halved: false, matching: 1.0, network: raft, pair_every: 16,
+    rate_share: 1.0, share: 0.04, start: untrained}
   round1_teacher: {labels: teacher}
 teacher.init=untrained:
   round1_student: {labels: student}

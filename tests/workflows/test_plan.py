@@ -24,6 +24,7 @@ SMALL, LARGE = (192, 256), (256, 320)
 # Start, whose labels, rate, crop, exponent, share of plain crops.
 STUDENT, TEACHER = ("shipped", "teacher", 1e-4, SMALL, 0.4, 0.5), ("shipped", "student", 1.5e-4, LARGE, 0.7, 0.25)
 NEW, ALONE = ("untrained", "teacher", 1e-3, SMALL, 0.4, 0), ("shipped", "teacher", *TEACHER[2:])
+NEW_RAFT = "untrained", "teacher", 2e-3, SMALL, 0.7, 0.5
 TABLE = {
     "": [STUDENT, TEACHER],
     "student.name=RAFT": [STUDENT, TEACHER],
@@ -36,9 +37,9 @@ TABLE = {
     "loss.smooth1=2": [STUDENT, TEACHER],
     "student_steps=0": [TEACHER],
     "teacher_steps=0": [STUDENT],
-    "student.name=raft student.init=untrained": [NEW, ALONE],
-    "student.name=raft student.init=untrained never_worse=false": [NEW, ALONE],
-    "student.name=raft student.options.context_norm=instance": [NEW, ALONE],
+    "student.name=raft student.init=untrained": [NEW_RAFT, ALONE],
+    "student.name=raft student.init=untrained never_worse=false": [NEW_RAFT, ALONE],
+    "student.name=raft student.options.context_norm=instance": [NEW_RAFT, ALONE],
     "student.name=pwcnet student.options.normalize=false": [NEW, ALONE],
     "student.name=lightflow student.options.div_flow=5": [NEW, ALONE],
     "student.name=raft augment.flip_vertical=0": [STUDENT, TEACHER],
@@ -173,6 +174,16 @@ def test_only_a_new_raft_has_the_matching_loss_and_not_in_an_older_run(name, tmp
     (tmp_path / "checkpoints").mkdir(exist_ok=True)
     (tmp_path / "checkpoints" / "last_round1_student").touch()
     assert not resumed_turns(tmp_path, planned(new)[1])[0].matching
+
+
+@pytest.mark.parametrize("name", ["raft", "raft_small"])
+def test_a_new_raft_keeps_its_samples_and_iterations_in_a_run_that_began_without_a_plan(name, tmp_path):
+    fresh = planned(f"device=cpu student.name={name} student.init=untrained")[1]
+    assert resumed_turns(tmp_path, fresh)[0].plain == 0.5
+    (tmp_path / "checkpoints").mkdir()
+    (tmp_path / "checkpoints" / "last_round1_student").touch()
+    student, teacher = resumed_turns(tmp_path, fresh)
+    assert (student.plain, student.iterations, teacher.plain) == (0, None, fresh[1].plain)
 
 
 def test_a_new_small_raft_has_normalised_features_unless_its_stored_plan_had_none(tmp_path):

@@ -65,7 +65,12 @@ turns:
     raft:
       new:  # there is time for a few thousand steps, on one pair each
         matching: 1.0
-        cpu: {student_options: {iterations: 3, normalize: true, context_norm: instance, border: replicate}}
+        cpu:
+          plain: 0.5
+          student_options: {iterations: 3, normalize: true, context_norm: instance, border: replicate}
+          settings:
+            supervised: {exponent: 0.7, gamma: 0.7}
+            optimiser: {learning_rate: 2.0e-3, orthogonal: false, soap: true}
       # An update block that learns a weaker network's labels gets worse. Four iterations give twice the steps.
       trained: {frozen_update: true, cpu: {iterations: 4}}
     raft_small:

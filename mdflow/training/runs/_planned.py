@@ -8,7 +8,7 @@ import numpy as np
 import yaml
 
 from mdflow import __version__
-from mdflow.config import DistillConfig, RunConfig
+from mdflow.config import UNTRAINED, DistillConfig, RunConfig
 from mdflow.data._division import Division
 from mdflow.errors import InputError
 from mdflow.system import ranks
@@ -68,7 +68,9 @@ def resumed_turns(run: Path, fresh: Sequence[Turn]) -> tuple[Turn, ...]:
     # A run that began without a plan goes on with its losses, and with the tensors that its optimiser has.
     older = {"size": Size(), "one_decoder": False, "frozen_update": False, "matching": 0.0} if begun else {}
     for one in more:
-        model = by_role.get(one.role, one.model_copy(update=older))
+        is_new_student = begun and one.role == "student" and one.start == UNTRAINED
+        own = {"plain": 0.0, "iterations": None} if is_new_student else {}  # all samples augmented, all iterations
+        model = by_role.get(one.role, one.model_copy(update=older | own))
         turns.append(model.model_copy(update=one.model_dump(include={"stage", *SCHEDULE})))
     return tuple(turns)
 
