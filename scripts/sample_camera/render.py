@@ -2,6 +2,7 @@
 
 pip install bpy==5.0.1 av "opencv-python-headless<4.12"    # Blender; in a Python 3.11 environment of its own
 python scripts/sample_camera/render.py data
+python scripts/sample_camera/render.py runs/room_1080p --size 1080x1920    # the same camera, sharp and large
 """
 
 import argparse
@@ -17,7 +18,6 @@ from _room import BALL_RADIUS, furnish, toys
 from mathutils.bvhtree import BVHTree
 
 WIDTH, HEIGHT, FOCAL, RATE = 512, 384, 430, 20
-CENTRE = np.array([WIDTH - 1, HEIGHT - 1]) / 2
 CLIP = range(120)
 TEST = range(140, 220, 10)  # the first frames of the pairs
 PATH = np.array(
@@ -37,14 +37,14 @@ PATH = np.array(
 
 
 class Stage:
-    """The lit room with its toys and the camera."""
+    """The lit room with its toys and the camera, whose frames have `size` (H,W) and always the same angle across."""
 
-    def __init__(self, cache: Path, bake_samples: int = 32):
+    def __init__(self, cache: Path, bake_samples: int = 32, size: tuple[int, int] = (HEIGHT, WIDTH)):
         bpy.ops.wm.read_factory_settings(use_empty=True)
-        self.cache, self.scene = cache, bpy.context.scene
+        self.cache, self.scene, self.size = cache, bpy.context.scene, size
         render, cycles = self.scene.render, self.scene.cycles
         render.engine, render.use_persistent_data, render.dither_intensity = "CYCLES", True, 0
-        render.resolution_x, render.resolution_y, render.resolution_percentage = WIDTH, HEIGHT, 150
+        render.resolution_y, render.resolution_x, render.resolution_percentage = *size, 150
         render.image_settings.compression = 0
         cycles.use_denoising = cycles.use_adaptive_sampling = cycles.use_light_tree = False
         self.scene.view_settings.view_transform = "Standard"
@@ -55,6 +55,7 @@ class Stage:
         cycles.samples, cycles.filter_width = 1, 0.01  # a regular grid gives cleaner edges than a few random samples
         bpy.ops.object.camera_add()
         self.camera = self.scene.camera = bpy.context.object
+        self.camera.data.sensor_fit = "HORIZONTAL"
         self.camera.data.lens = FOCAL / WIDTH * self.camera.data.sensor_width
 
     def pose(self, frame: int) -> None:
@@ -75,13 +76,13 @@ class Stage:
 
     def photograph(self, frame: int) -> np.ndarray:
         """(H,W,3) uint8 BGR, with shot noise and read noise of about three gray levels together."""
-        file = self.cache / f"{frame:04d}.png"
+        file = self.cache / "{}x{}".format(*self.size) / f"{frame:04d}.png"
         if not file.exists():
             self.pose(frame)
             self.scene.cycles.seed, self.scene.render.filepath = frame, str(file.resolve())
             bpy.ops.render.render(write_still=True)
         light = cv2.GaussianBlur((np.asarray(cv2.imread(str(file))) / 255) ** 2.2, (5, 5), 0.8)
-        light = cv2.resize(light, (WIDTH, HEIGHT), interpolation=cv2.INTER_AREA)
+        light = cv2.resize(light, self.size[::-1], interpolation=cv2.INTER_AREA)
         noisy = np.random.default_rng(frame).normal(light, np.sqrt(light / 1500 + 0.001**2))
         return (255 * noisy.clip(0, 1) ** (1 / 2.2)).round().astype(np.uint8)
 
@@ -100,12 +101,14 @@ class Stage:
     def flow(self, frame: int) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
         """The flow (H,W,2) of each pixel's centre, where it is known (all but the sky), and where it stays visible."""
         (faces1, matrices1), (faces2, matrices2) = self.geometry(frame), self.geometry(frame + 1)
-        pixels, ones = np.dstack(np.meshgrid(range(WIDTH), range(HEIGHT))), np.ones((HEIGHT, WIDTH))
-        points, face = cast(faces1, np.dstack([(pixels - CENTRE) / (FOCAL, -FOCAL), -ones]))
+        height, width = self.size
+        centre, focal = np.array([width - 1, height - 1]) / 2, FOCAL * width / WIDTH
+        pixels, ones = np.dstack(np.meshgrid(range(width), range(height))), np.ones(self.size)
+        points, face = cast(faces1, np.dstack([(pixels - centre) / (focal, -focal), -ones]))
         moved = np.einsum("hwij,hwj->hwi", (matrices2 @ np.linalg.inv(matrices1))[face, :3], np.dstack([points, ones]))
-        target = moved[..., :2] / -moved[..., 2:] * (FOCAL, -FOCAL) + CENTRE
+        target = moved[..., :2] / -moved[..., 2:] * (focal, -focal) + centre
         in_front = np.linalg.norm(cast(faces2, moved)[0] - moved, axis=-1) < 0.005
-        return target - pixels, face >= 0, (face >= 0) & in_front & (abs(target - CENTRE) <= CENTRE).all(-1)
+        return target - pixels, face >= 0, (face >= 0) & in_front & (abs(target - centre) <= centre).all(-1)
 
 
 def cast(faces: Any, rays: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
@@ -114,7 +117,7 @@ def cast(faces: Any, rays: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
     for ray in rays.reshape(-1, 3).tolist():
         point, _, face, _ = faces.ray_cast((0, 0, 0), ray)
         found.append((*ray, -1) if face is None else (*point[:], face))
-    hits = np.reshape(found, (HEIGHT, WIDTH, 4))
+    hits = np.reshape(found, (*rays.shape[:2], 4))
     return hits[..., :3], hits[..., 3].astype(int)
 
 
@@ -123,7 +126,7 @@ def write_clip(stage: Stage, file: Path) -> None:
     with av.open(str(file), "w") as video:
         stream = video.add_stream("libx264", RATE, {"crf": "18", "tune": "grain", "threads": "1"})
         assert isinstance(stream, av.VideoStream)
-        stream.width, stream.height = WIDTH, HEIGHT
+        stream.height, stream.width = stage.size
         for frame in CLIP:
             video.mux(stream.encode(av.VideoFrame.from_ndarray(stage.photograph(frame), "bgr24")))
         video.mux(stream.encode())
@@ -150,8 +153,10 @@ def main() -> None:
     parser.add_argument(
         "--cache", type=Path, default="runs/render", help="rendered frames; remove after a change of scene"
     )
+    parser.add_argument("--size", default=f"{HEIGHT}x{WIDTH}", metavar="HxW", help="of the frames; both even")
     arguments = parser.parse_args()
-    stage = Stage(arguments.cache)
+    height, width = map(int, arguments.size.split("x"))
+    stage = Stage(arguments.cache, size=(height, width))
     write_pairs(stage, arguments.out / "room_test" / "training")
     write_clip(stage, arguments.out / "room.mp4")
 
