@@ -22,8 +22,8 @@ student:
   init: untrained
   options: {iterations: 12, context_norm: batch, preprocessing: centred}  # release
 optimiser: {learning_rate: 1.0e-4}
-# RAFT takes half of the batch for twice the steps, so that it fits a card of 16 GB.
-student_turn: {batch_size: 2, steps: 200000, optimiser: {learning_rate: 2.0e-4}}
+# RAFT takes half of the batch, so that it fits a card of 16 GB.
+student_turn: {batch_size: 2, optimiser: {learning_rate: 2.0e-4}}
 supervised: {gamma: 0.8, exponent: 0.4}
 confidence: {occlusion: true, quantile: 0.9}
 loss: {census: 1.0, smooth1: 0.0, smooth2: 2.0, smooth_at: 4, smooth_native: true, edge: 150.0}
