@@ -5,6 +5,7 @@ import shlex
 import shutil
 import threading
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 import torch
@@ -33,11 +34,16 @@ def compiled(function: Callable) -> Callable:
     if "TORCHINDUCTOR_CACHE_DIR" not in os.environ:
         os.environ["TORCHINDUCTOR_CACHE_DIR"] = str(writable_cache("compiled"))
     panel()  # which the compiler could not load itself
-    # It gives up silently after eight sizes, those of all networks counted together.
-    torch._dynamo.config.recompile_limit = max(SIZES, torch._dynamo.config.recompile_limit)
-    torch._dynamo.config.accumulated_recompile_limit = max(SIZES, torch._dynamo.config.accumulated_recompile_limit)
     plain = torch.compile(function, dynamic=False)
-    return _with_graph(function, plain) if torch.cuda.is_available() else plain
+    return partial(_for_many_sizes, _with_graph(function, plain) if torch.cuda.is_available() else plain)
+
+
+def _for_many_sizes(function: Callable, *arguments: Any, **named: Any) -> Any:
+    """Call a compiled function. PyTorch gives up after eight sizes of all networks, and each thread has that limit."""
+    for limit in ("recompile_limit", "accumulated_recompile_limit"):
+        if getattr(torch._dynamo.config, limit) < SIZES:
+            setattr(torch._dynamo.config, limit, SIZES)
+    return function(*arguments, **named)
 
 
 def _with_graph(function: Callable, plain: Callable) -> Callable:

@@ -124,15 +124,15 @@ def launch(features: Tensor, rows: list[int], columns: list[int]) -> tuple[tuple
         "TILE_HEIGHT": tile_height,
         "TILE_WIDTH": tile_width,
         "COUNT": len(rows),
-        "displacements": _table(tuple(rows), tuple(columns), features.device),
+        "displacements": _table(tuple(rows), tuple(columns), features.is_cuda).to(features.device, non_blocking=True),
     }
     return (tiles(height, width, tile_height, tile_width), batch), constants
 
 
 @cache
-def _table(rows: tuple[int, ...], columns: tuple[int, ...], device: torch.device) -> Tensor:
-    """The displacements (2,K), copied to a device once."""
-    return torch.tensor([rows, columns], dtype=torch.int32, device=device)
+def _table(rows: tuple[int, ...], columns: tuple[int, ...], pinned: bool) -> Tensor:
+    """The displacements (2,K) on the host: one that was kept on a GPU might lie in the pool of a CUDA graph."""
+    return torch.tensor([rows, columns], dtype=torch.int32, device="cpu", pin_memory=pinned)
 
 
 @triton.jit

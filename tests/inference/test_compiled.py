@@ -1,5 +1,7 @@
 """What `--compile` asks of PyTorch on a GPU. No graph is recorded here: a stand-in reuses its output as one does."""
 
+from concurrent.futures import ThreadPoolExecutor
+
 import torch
 from pretended_gpu import pretended_gpus
 
@@ -20,3 +22,10 @@ def test_a_gpu_replays_a_graph_whose_results_outlive_the_next_call(monkeypatch):
         negated(image)
     assert modes == ["reduce-overhead", "reduce-overhead", None, None]
     assert (first.tolist(), second.tolist()) == ([-1, -1], [-2, -2])
+
+
+def test_other_threads_compile_for_many_sizes_too(monkeypatch):
+    monkeypatch.setattr(torch, "compile", lambda function, **_: function)
+    limit = compiled(lambda: torch._dynamo.config.recompile_limit)
+    with ThreadPoolExecutor(1) as other:
+        assert other.submit(limit).result() >= 1024
