@@ -50,6 +50,13 @@ class DenseFlow:
             from mdflow.inference.predictor import Predictor  # PyTorch, which an ONNX file does without
 
             self.predict = Predictor(speed=speed, device=device, checkpoint=checkpoint, background=background)
+            if self.predict.review and getattr(self.predict.network, "head", False) is True:
+                log.warning(
+                    "DenseFlow runs the preset '%s', whose refiner replaces the trained head of '%s'. For that file's "
+                    "own flow take mdflow.Predictor(checkpoint=FILE), or export it for mdflow_core.DenseFlow.",
+                    speed,
+                    checkpoint,
+                )
 
     def calc(self, I0: Any, I1: Any, flow: Any = None) -> Any:
         """The flow (H,W,2) float32 in pixels from I0 to I1, uint8 images (H,W) in gray or (H,W,3) in BGR.

@@ -22,6 +22,7 @@ from ._binding import OUTPUTS, Context
 __all__ = ["BothWays", "DenseFlow"]
 __version__ = "0.2.0"
 
+_LARGEST_FILE = 64 << 20  # bytes, as the library has it
 # What cv2.DISOpticalFlow has getters and setters for, as its preset MEDIUM has it.
 _DIS_SETTINGS: dict[str, object] = {
     "CoarsestScale": -1,
@@ -74,6 +75,8 @@ class DenseFlow:
         if levels is not None and np.shape(levels) != (2,):
             raise ValueError(f"Expected the levels as (black, white), got {levels!r}.")
         self._levels = None if levels is None else (float(levels[0]), float(levels[1]))
+        if weights is not None and not isinstance(weights, bytes):
+            weights = _content_of(weights)  # the file may be replaced before clear() or a copy needs it again
         self._arguments = speed, weights, threads, background, rgb, levels
         self._blue_first, self._settings = not rgb, dict(_DIS_SETTINGS)
         self.collectGarbage()
@@ -136,6 +139,17 @@ class DenseFlow:
 def _library() -> ctypes.CDLL:
     suffix = {"win32": "dll", "darwin": "dylib"}.get(sys.platform, "so")
     return ctypes.CDLL(str(Path(__file__).with_name(f"libmdflow.{suffix}")))
+
+
+def _content_of(path: str | os.PathLike[str]) -> bytes:
+    try:
+        with Path(path).open("rb") as file:
+            content = file.read(_LARGEST_FILE + 1)
+    except OSError as error:
+        raise ValueError(f"The weights '{path}' cannot be read: {error.strerror}.") from error
+    if len(content) > _LARGEST_FILE:
+        raise ValueError(f"The weights '{path}' cannot be read: it is too large for a .mdflow file.")
+    return content
 
 
 def _is_umat(image: Any) -> bool:
