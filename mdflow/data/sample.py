@@ -13,6 +13,13 @@ UNKNOWN_FLOW = 1e9
 
 def known_pixels(flow: np.ndarray) -> np.ndarray:
     """The pixels (H,W) bool of a flow (H,W,2) that its file or program did not mark as unknown."""
+    if (
+        isinstance(flow, np.ndarray)
+        and flow.ndim > 1
+        and flow.size
+        and -UNKNOWN_FLOW <= flow.min() <= flow.max() <= UNKNOWN_FLOW
+    ):
+        return np.ones(flow.shape[:-1], bool)  # the usual case, in a fraction of the time
     known = np.abs(flow) <= UNKNOWN_FLOW  # false for NaN
     return reduce(np.logical_and, np.moveaxis(known, -1, 0))  # all(axis=-1) takes ten times as long
 

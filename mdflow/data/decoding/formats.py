@@ -39,11 +39,11 @@ def _read_flo(path: Path) -> tuple[np.ndarray, np.ndarray]:
 
 def _write_flo(path: Path, flow: np.ndarray, valid: np.ndarray) -> None:
     size = np.array([flow.shape[1], flow.shape[0]], "<i4").tobytes()
-    write_bytes(path, FLO_MAGIC + size + _marked(flow, valid, 10 * UNKNOWN_FLOW).astype("<f4").tobytes())
+    write_bytes(path, FLO_MAGIC + size + np.ascontiguousarray(_marked(flow, valid, 10 * UNKNOWN_FLOW), "<f4").data)
 
 
 def _marked(flow: np.ndarray, valid: np.ndarray, unknown: float) -> np.ndarray:
-    return np.where(valid[..., None], flow, np.float32(unknown))
+    return flow if valid.all() else np.where(valid[..., None], flow, np.float32(unknown))
 
 
 def _read_pfm(path: Path) -> tuple[np.ndarray, np.ndarray]:

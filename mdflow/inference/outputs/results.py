@@ -1,6 +1,6 @@
 """What a prediction leaves on disk: flow files, occlusion maps, and pictures as PNG files or a video."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from fractions import Fraction
 from pathlib import Path
@@ -8,6 +8,7 @@ from types import TracebackType
 from typing import Protocol, Self
 
 import av
+import cv2
 import numpy as np
 from av.video.reformatter import ColorRange, Colorspace
 
@@ -76,6 +77,8 @@ class PngFolder:
 class VideoFile:
     """Pictures as the frames of an .mp4 (H.264; the last row or column is doubled where a size is odd)."""
 
+    _options: Mapping[str, str] = {"crf": "18"}
+
     def __init__(self, path: Path, rate: float) -> None:
         self.path = path
         with self._says_why_not():
@@ -84,7 +87,7 @@ class VideoFile:
                 str(path.absolute()), "w"
             )  # FFmpeg takes what stands before a colon for a protocol
         self.stream = self.container.add_stream("libx264", Fraction(rate).limit_denominator(1001))
-        self.stream.options = {"crf": "18"}
+        self.stream.options = dict(self._options)
         self.stream.pix_fmt = "yuv420p"
         # Where a film does not name its matrix players guess one, and a wrong one turns the hues: the directions.
         codec = self.stream.codec_context
@@ -92,14 +95,19 @@ class VideoFile:
         codec.color_range = ColorRange.MPEG
 
     def write(self, name: str, picture: np.ndarray) -> None:
-        """Add one frame."""
+        """Add one frame; it is scaled if the first one had another size."""
         height, width = picture.shape[:2]
-        even = np.pad(picture, ((0, height % 2), (0, width % 2), (0, 0)), mode="edge")
+        even = cv2.copyMakeBorder(picture, 0, height % 2, 0, width % 2, cv2.BORDER_REPLICATE)
         if not self.stream.codec_context.is_open:
             self.stream.height, self.stream.width = even.shape[:2]
         frame = av.VideoFrame.from_ndarray(even, format="rgb24")
         frame = frame.reformat(
-            format="yuv420p", dst_colorspace=Colorspace.ITU709, dst_color_range=ColorRange.MPEG, threads=1
+            self.stream.width,
+            self.stream.height,
+            "yuv420p",
+            dst_colorspace=Colorspace.ITU709,
+            dst_color_range=ColorRange.MPEG,
+            threads=1,
         )
         with self._says_why_not(), whole_or_gone(self.path):
             self.container.mux(self.stream.encode(frame))
@@ -116,6 +124,12 @@ class VideoFile:
             yield
         except OSError as error:
             raise InputError(f"{self.path} cannot be written: {error.strerror}.") from error
+
+
+class _FlowVideo(VideoFile):
+    """Pictures of flow gain little from the encoder's search for motion, which would take longer than the flow."""
+
+    _options: Mapping[str, str] = {"crf": "16", "preset": "superfast"}
 
 
 class Results:
@@ -201,6 +215,6 @@ class Results:
         if kind not in self.pictures:
             path = self.folder / kind
             files = as_files or not self.rate
-            self.pictures[kind] = PngFolder(path) if files else VideoFile(path.with_suffix(".mp4"), self.rate)
+            self.pictures[kind] = PngFolder(path) if files else _FlowVideo(path.with_suffix(".mp4"), self.rate)
             self.open.callback(self.pictures[kind].close)
         self.pictures[kind].write(name, picture)

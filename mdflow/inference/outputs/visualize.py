@@ -19,6 +19,8 @@ HUES = np.stack(
     [np.interp(np.linspace(0, WHEEL_PLACES[-1], ANGLES + 1), WHEEL_PLACES, c) for c in WHEEL_COLOURS.T],
     axis=-1,
 ).astype(np.float32)
+_INKS = np.pad(255 - HUES, ((0, 0), (0, 1)))  # what each hue takes from white; rows of 16 bytes are copied fastest
+_STRIP = 1 << 14  # pixels that are coloured at a time, so that they stay in the cache
 UNKNOWN_COLOUR = (0, 0, 0)
 SMALLEST_SCALE = 1.0  # pixels that have full colour at least, so that the noise of a still scene stays pale
 SMALLEST_CAPTION = 16
@@ -34,13 +36,19 @@ def flow_to_colour(flow: np.ndarray, largest: float | None = None, valid: np.nda
     known = known_pixels(flow)
     if valid is not None:
         known &= valid
-    x, y = np.where(known, np.moveaxis(flow.astype(np.float32), -1, 0), 0)
-    speed, angle = cv2.cartToPolar(x, y)
-    speed /= max(float(speed.max()) if largest is None else largest, 1e-6)
-    hue = HUES[np.rint(angle * (ANGLES / (2 * np.pi))).astype(np.int32)]
-    colour = 255 - np.minimum(speed, 1)[..., None] * (255 - hue)
-    colour[~known] = UNKNOWN_COLOUR
-    return np.rint(colour).astype(np.uint8)
+    is_whole = known.all()
+    flow = np.asarray(flow if is_whole else np.where(known[..., None], flow, 0), np.float32)
+    if largest is None:
+        largest = float(cv2.cartToPolar(*cv2.split(flow))[0].max())
+    colour, rows = np.empty((*known.shape, 3), np.uint8), max(_STRIP // known.shape[1], 1)
+    for top in range(0, len(flow), rows):
+        speed, angle = cv2.cartToPolar(*cv2.split(flow[top : top + rows]))
+        ink = _INKS.take(np.rint(angle * (ANGLES / (2 * np.pi))).astype(np.intp), axis=0)
+        ink *= cv2.merge([np.minimum(speed / np.float32(max(largest, 1e-6)), 1)] * 4)
+        colour[top : top + rows] = cv2.cvtColor(cv2.convertScaleAbs(ink, alpha=-1, beta=255), cv2.COLOR_RGBA2RGB)
+    if not is_whole:
+        colour[~known] = UNKNOWN_COLOUR
+    return colour
 
 
 def typical_speed(flow: np.ndarray) -> float:
