@@ -25,9 +25,9 @@ from mdflow import Predictor
 from mdflow.commands.predictor import name_and_checkpoint, open_weights, parse_size
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.deployment.export import to_onnx
-from mdflow.inference._core_network import obstacle
-from mdflow.inference._core_preset import open_context
-from mdflow.inference.refiner._packing import packed
+from mdflow.inference._core.choice import exported_plan
+from mdflow.inference._core.contexts import open_context
+from mdflow.inference._core.plan import packed
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.padding import Size, pad
 from mdflow.reports.tables import text_table
@@ -142,8 +142,8 @@ def on_frames(network: FlowNetwork) -> dict[str, Callable[[np.ndarray, np.ndarra
         DIS: lambda *pair: search.calc(*(cv2.cvtColor(one, cv2.COLOR_RGB2GRAY) for one in pair), None),
         PRESET: Predictor(speed="balanced"),
     }
-    if obstacle(network) is None:
-        context = open_context(packed({"fastflownet": network}))  # the bytes that mdflow export writes
+    if not isinstance(plan := exported_plan(network), str):
+        context = open_context(packed({"fastflownet": plan}))  # the bytes that mdflow export writes
         ways["C"] = lambda *pair: context.compute(pair, False)[0]
     return ways | {"Predictor": Predictor(network)}
 

@@ -90,6 +90,7 @@ NEW_PATHS = {
     "mdflow.geometry": "mdflow.ops.geometry",
     "mdflow.imitation": "mdflow.training.pseudo_labels.imitation",
     "mdflow.inference": "mdflow.inference.predictor",
+    "mdflow.inference._core_preset": "mdflow.inference._core.contexts",
     "mdflow.inference.carrying": "mdflow.inference.refiner.carrying",
     "mdflow.inference.gray_flow": "mdflow.inference.outputs.gray_flow",
     "mdflow.inference.measurements": "mdflow.inference.outputs.measurements",

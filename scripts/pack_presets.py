@@ -13,16 +13,18 @@ import cv2
 import numpy as np
 
 from mdflow import Predictor, read_image
-from mdflow.inference._core_preset import recipe
+from mdflow.inference._core.choice import exported_plan
+from mdflow.inference._core.fastflownet import fastflownet_plan
+from mdflow.inference._core.plan import packed
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.presets import DEFAULT, SKETCHERS, shipped_network
-from mdflow.inference.refiner._packing import packed
 from mdflow.inference.refiner.pipeline import reviewed
 from teachers import load
 
 CORE = Path(__file__).resolve().parents[1] / "core"
 WEIGHTS, RECORDED = CORE / "weights" / "presets.mdflow", CORE / "tests" / "recorded"
 EVERY = 3  # rows and columns of a flow that are kept, as core/tests/flows.cpp reads them
+_STILL_LIMITS = (1.0, 3.0), (0.0, 0.25), (0.125, 0.375), (0.125, 0.375)  # of the recorded heads
 _FASTFLOWNETS: dict[str, dict[str, Any]] = {  # the options of each, by its name in core/tests/testing.h
     "half": {"shrink": 2, "fine_iterations": 0, "head": True},
     "full": {"shrink": 1, "fine_iterations": 0, "head": True, "border": "replicate"},
@@ -34,8 +36,8 @@ def presets() -> bytes:
     """All presets in one file, the default first."""
     recipes = {}
     for speed in sorted(SKETCHERS, key=lambda speed: speed != DEFAULT):
-        found = recipe(speed, shipped_network(speed, "ladderflow"), SKETCHERS[speed].fit)
-        assert found is not None, f"the core cannot compute {speed}"
+        found = exported_plan(shipped_network(speed, "ladderflow"), speed, SKETCHERS[speed].fit)
+        assert not isinstance(found, str), f"the core cannot compute {found}"
         recipes[speed] = found
     return packed(recipes)
 
@@ -48,9 +50,18 @@ def reference_flow(speed: str) -> np.ndarray:
     return flow.transpose(1, 2, 0)[::EVERY, ::EVERY].astype("<f4")
 
 
-def _record_fastflownets() -> None:
+def _fastflownets() -> dict[str, Any]:
+    """The networks of the recorded file. It stands for the files that users have stored, so its bytes stay."""
     networks: dict[str, Any] = {name: load("fastflownet", **options) for name, options in _FASTFLOWNETS.items()}
-    (RECORDED / "fastflownet.mdflow").write_bytes(packed(networks))
+    for network in (one for one in networks.values() if one.head):
+        network.refinement.still_limits.numpy()[:] = _STILL_LIMITS
+    return networks
+
+
+def _record_fastflownets() -> None:
+    networks = _fastflownets()
+    plans = {name: fastflownet_plan(network) for name, network in networks.items()}
+    (RECORDED / "fastflownet.mdflow").write_bytes(packed(plans))
     images = [image_tensor(read_image(RECORDED / name)) for name in ("1.ppm", "2.ppm")]
     for name, network in networks.items():
         flow = np.asarray(Predictor(network)(*images))[0].transpose(1, 2, 0)

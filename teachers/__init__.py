@@ -155,6 +155,11 @@ def require_file(path: Path) -> None:
         raise InputError(
             f"The weights '{path}' do not exist; expected a .safetensors, .pth or .pt file, 'shipped' or 'published'."
         )
+    if path.suffix.lower() == ".mdflow":
+        raise InputError(
+            f"'{path}' is exported for the C library, so mdflow_core.DenseFlow, `mdflow predict` and `mdflow evaluate` "
+            "run it. Here give the .safetensors file that it was exported from."
+        )
 
 
 def has_shipped(name: str) -> bool:

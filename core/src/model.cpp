@@ -18,7 +18,7 @@ namespace mdflow {
 namespace {
 
 constexpr char MAGIC[] = "MDFLOW\r\n";
-constexpr int VERSION = 3, NAME = 16;
+constexpr int VERSION = 4, NAME = 16;
 constexpr size_t HEADER = 20, LARGEST_FILE = 64 << 20;
 
 template <class... Values> Failure bad(const char *format, Values... values)
@@ -118,7 +118,8 @@ FastFlowNet::Options read_options(Reader &file)
             file.within(0, 1, "border"),
             file.within(-1, 8, "coarse_passes"),
             file.within(0, 32, "fine_iterations"),
-            file.within(0, 1, "the mark of the finest decoder")};
+            file.within(0, 1, "the mark of the finest decoder"),
+            file.version > 3 ? file.within(1, 8, "binning") : 1};
 }
 
 // What follows a step's cell and array; returns how many weights it needs.
@@ -175,6 +176,7 @@ void check_order(const std::vector<Step> &steps, bool large)
 void check_fastflownet(const std::vector<Step> &steps)
 {
     require(steps[0].cell <= 4, "FastFlowNet's shrink is not 1, 2 or 4");
+    require(8 % steps[0].options.binning == 0, "FastFlowNet's binning is not 1, 2, 4 or 8");
     require(steps[0].options.finest_decoder || !steps[0].options.fine_iterations, "fine iterations lack their decoder");
     for (size_t i = 1; i < steps.size(); i++) {
         const Step &step = steps[i];

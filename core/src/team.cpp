@@ -22,7 +22,7 @@ namespace {
 
 // Changes of a flow fade out over still ground, and numbers below the normal ones are slow: they become zero.
 #if defined(__x86_64__)
-constexpr uint64_t FLUSH_TO_ZERO = 0x9f80;  // also: to the nearest, and no traps
+constexpr uint64_t FLUSH_TO_ZERO = 0x9fc0;  // results and operands; also: to the nearest, and no traps
 uint64_t float_mode() { return __builtin_ia32_stmxcsr(); }
 void set_float_mode(uint64_t mode) { __builtin_ia32_ldmxcsr(unsigned(mode)); }
 #elif defined(__aarch64__)

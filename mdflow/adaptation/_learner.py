@@ -14,7 +14,7 @@ from mdflow.config import SupervisedConfig
 from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
 from mdflow.evaluation.at_speed import AtSpeed
-from mdflow.inference._core_preset import SHRINK
+from mdflow.inference._core.preset import SHRINK
 from mdflow.inference.predictor import Predictor, image_tensor, shrunk_to
 from mdflow.inference.presets import SKETCHERS
 from mdflow.inference.refiner._lighting import evenly_lit

@@ -6,7 +6,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from mdflow.commands.predictor import _is_onnx, _setup_of, name_and_checkpoint, parse_option, stage_file
+from mdflow.commands.predictor import _is_exported, _setup_of, name_and_checkpoint, parse_option, stage_file
 from mdflow.errors import InputError
 from mdflow.inference._resolve import CORE_PRESETS
 from mdflow.inference._setup import Setup
@@ -32,6 +32,8 @@ def chosen_rows(arguments: argparse.Namespace, compare: bool = True) -> list[Row
     """
     networks, speeds, checkpoint = arguments.network, arguments.speed, arguments.checkpoint
     if not networks and not speeds:
+        if _is_exported(checkpoint):
+            return list(stage_rows(arguments, "exported", None, None, checkpoint))
         raise InputError("No network was given; use --network NAME, or --speed.")
     if not networks:
         return preset_rows(arguments)
@@ -45,7 +47,7 @@ def chosen_rows(arguments: argparse.Namespace, compare: bool = True) -> list[Row
         of_networks.fit = arguments.fit or "resize"
     rows = []
     for row in network_rows(of_networks, None):
-        if len(speeds) == 1 and row.setup.network.lower() not in BASELINES and not _is_onnx(row.setup.weights):
+        if len(speeds) == 1 and row.setup.network.lower() not in BASELINES and not _is_exported(row.setup.weights):
             within = _setup_of(of_networks, speeds[0], row.setup.network, row.setup.weights, dict(row.setup.options))
             rows.append(Row(row.label, f"{row.name} --speed {speeds[0]}", within))
             # Weights that the row above uses were not given in vain.

@@ -18,14 +18,14 @@ from mdflow.commands.predictor import (
 from mdflow.commands.speed import add_speed_argument
 from mdflow.demo_page.desk import Desk, Networks, numbered
 from mdflow.demo_page.upload import Limits
-from mdflow.deployment.runtime import OnnxPredictor
+from mdflow.deployment.runtime import _Exported
 from mdflow.errors import InputError, missing
-from mdflow.inference._core_network import obstacle
-from mdflow.inference._core_preset import open_context, recipe
+from mdflow.inference._core.choice import exported_plan
+from mdflow.inference._core.contexts import open_context
+from mdflow.inference._core.plan import Plan
 from mdflow.inference._resolve import has_core, resolve
 from mdflow.inference.adapted import is_run
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.refiner._packing import Recipe
 from mdflow.networks.network import FlowNetwork
 from mdflow.training.loop import pick_device
 
@@ -109,7 +109,7 @@ def write_static(arguments: argparse.Namespace) -> None:
             exported[numbered(path.name, exported)] = _read_exported(path)
             continue
         network = open_network(name, file, [])
-        if isinstance(network, OnnxPredictor):
+        if isinstance(network, _Exported):
             raise InputError(f"'{text}' is an ONNX file; --static takes a network, which it exports itself.")
         networks[numbered(name if file is None else f"{name}, {Path(file).stem}", networks)] = network
     checkpoint = getattr(arguments, "checkpoint", None)
@@ -118,7 +118,7 @@ def write_static(arguments: argparse.Namespace) -> None:
     presets = {speed: _recipe_at(speed, checkpoint) for speed in speeds}
     require_empty_folder(arguments.static, arguments.overwrite)
     write_page(arguments.static, networks, arguments.size, arguments.runtime, presets, _exported=exported)
-    if not all(map(obstacle, networks.values())):
+    if any(isinstance(exported_plan(network), Plan) for network in networks.values()):
         print("A FastFlowNet is much faster on the page if you export it to a .mdflow file and give that as --network.")
     print(f"Wrote the page to {arguments.static}. Try it: python -m http.server -d {arguments.static}")
 
@@ -132,12 +132,12 @@ def _read_exported(path: Path) -> bytes:
     return path.read_bytes()
 
 
-def _recipe_at(speed: str, checkpoint: str | None) -> Recipe:
+def _recipe_at(speed: str, checkpoint: str | None) -> Plan:
     """A preset for the core, with the shipped weights or those of a checkpoint."""
     setup = resolve(speed, None, checkpoint or None, for_core=True)
     network = _open_weights(setup)
-    found = recipe(speed, network, setup.fit)
-    if found is None:
+    found = exported_plan(network, speed, setup.fit)
+    if isinstance(found, str):
         raise InputError(
             f"For the preset {speed}, '{checkpoint}' has a {network.name} that the C library cannot compute; choose "
             f"another --speed, make weights by `mdflow adapt --speed {speed}`, or give --network {network.name}=FILE."
@@ -176,7 +176,7 @@ def open_networks(texts: list[str], device: torch.device) -> Networks:
         name, file = name_and_checkpoint(text, None)
         for shown, checkpoint in checkpoints(name, file):
             network = open_network(name, checkpoint, [])
-            ready = network if isinstance(network, OnnxPredictor) else Predictor(network, device=device)
+            ready = network if isinstance(network, _Exported) else Predictor(network, device=device)
             networks[numbered(shown, networks)] = ready
     return networks
 

@@ -34,7 +34,7 @@ from mdflow.data.decoding.pixels import write_bytes
 from mdflow.data.io import write_image
 from mdflow.data.packing.packed import Packed
 from mdflow.data.sample import Dataset
-from mdflow.deployment.runtime import OnnxPredictor
+from mdflow.deployment.runtime import _Exported
 from mdflow.errors import InputError
 from mdflow.evaluation._error_maps import Method, error_maps, stacked
 from mdflow.evaluation.evaluate import PairResult, evaluate_pairs, figures_of
@@ -222,7 +222,7 @@ def chosen_networks(arguments: argparse.Namespace) -> Iterator[Chosen]:
         yield Chosen(label, setup.network, setup.weights, setup.speed)
 
 
-def opened(chosen: Chosen, options: list[str]) -> "FlowNetwork | OnnxPredictor":
+def opened(chosen: Chosen, options: list[str]) -> "FlowNetwork | _Exported":
     """The network with its weights."""
     return _open(resolve(chosen.speed, chosen.name, chosen.checkpoint, dict(map(parse_option, options))))
 
@@ -251,9 +251,9 @@ def measure(
             )
 
 
-def shown_fit(predictor: "Predictor | OnnxPredictor", fit: str, size: list[int] | None) -> str:
+def shown_fit(predictor: "Predictor | _Exported", fit: str, size: list[int] | None) -> str:
     """How frames met the network, in words; an exported file pads by itself."""
-    if isinstance(predictor, OnnxPredictor):
+    if isinstance(predictor, _Exported):
         return "pad (in the file)"
     return f"{fit} {size[0]}x{size[1]}" if size else fit
 

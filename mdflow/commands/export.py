@@ -1,8 +1,8 @@
 """Export a network to ONNX, or a FastFlowNet or a preset to a .mdflow file for the C library."""
 
 import argparse
+import sys
 from pathlib import Path
-from typing import cast
 
 from mdflow.commands.predictor import (
     _open_weights,
@@ -19,13 +19,12 @@ from mdflow.deployment.export import Difference, _difference, _longest_side, com
 from mdflow.deployment.frame import WHITE
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.errors import InputError
-from mdflow.inference._core_network import obstacle
-from mdflow.inference._core_preset import open_context, recipe
+from mdflow.inference._core.choice import exported_plan
+from mdflow.inference._core.contexts import open_context
+from mdflow.inference._core.plan import packed
 from mdflow.inference._resolve import resolve
-from mdflow.inference.refiner._packing import packed
 from mdflow.kernels.review import has_review
 from mdflow.networks._sizes import size_of
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.padding import Size
 from mdflow.system.storage import write_whole
@@ -35,6 +34,7 @@ SIZE = (448, 1024)
 DIFFERENCES = (1e-2, 2e-4)  # at most 3e-3 and 5e-5 were seen
 _HEAD_DIFFERENCES = (0.3, 1e-3)  # a head amplifies rounding in single cells at occlusions: 4e-2 and 8e-5 were seen
 INTEGER_DIFFERENCES = (0.5, 2e-2)  # a value near the middle between two steps may fall to either side
+_WORST_PIXEL = 0.5  # pixels of difference, from which an export in floats gets a warning
 PAIRS = 3
 
 
@@ -106,6 +106,8 @@ def run(arguments: argparse.Namespace) -> None:
     )
     print(f"images of {takes} in, (1,2,H,W) float32 flow in pixels out. On {len(samples)} pairs of {arguments.data} it")
     print(f"differs from PyTorch by {in_words(difference)}.")
+    if not arguments.int8:
+        _warn_of_worst_pixel(difference)
     if arguments.dynamic and getattr(network, "coarse_passes", 0) is None:
         print("It has no coarse pass; to find fast pans from 720p on, export it with --option coarse_passes=1.")
 
@@ -122,8 +124,8 @@ def _export_preset(arguments: argparse.Namespace) -> None:
         raise InputError(f"'{checkpoint}' does not exist; give a folder of mdflow adapt, or a .safetensors file.")
     setup = resolve(speed, name or None, checkpoint, dict(map(parse_option, arguments.option)), for_core=True)
     name, checkpoint = setup.network, setup.weights
-    found = recipe(speed, _open_weights(setup), setup.fit)
-    if found is None:
+    found = exported_plan(_open_weights(setup), speed, setup.fit)
+    if isinstance(found, str):
         raise InputError(
             f"The C library computes ladderflow with its usual hidden, fine_steps and shrink, not this {name}; "
             f"`mdflow adapt --speed {speed}` makes such weights, and --network {name} alone exports the network."
@@ -141,11 +143,11 @@ def _export_preset(arguments: argparse.Namespace) -> None:
 def _export_to_core(network: FlowNetwork, arguments: argparse.Namespace) -> None:
     """Write a FastFlowNet for the C library, after comparing the library's flow with PyTorch's."""
     _refuse_onnx_flags(arguments)
-    if reason := obstacle(network):
+    if isinstance(plan := exported_plan(network), str):
         raise InputError(
-            f"The C library runs FastFlowNet and the presets of --speed, but not {reason}; export to .onnx instead."
+            f"The C library runs FastFlowNet and the presets of --speed, but not {plan}; export to .onnx instead."
         )
-    content, out = packed({"fastflownet": cast(FastFlowNet, network)}), arguments.out
+    content, out = packed({"fastflownet": plan}), arguments.out
     compared = "There is no C++ compiler here, so it was not compared with PyTorch."
     if has_review():
         samples = images_of(arguments.data, (256, 384), any_size=True)
@@ -153,10 +155,20 @@ def _export_to_core(network: FlowNetwork, arguments: argparse.Namespace) -> None
         difference = _difference(network, lambda *pair: context.compute(pair, False)[0], samples)
         if not difference.mean <= _HEAD_DIFFERENCES[1] * max(difference.largest_flow, 1):  # NaN too
             raise InputError(f"The C library differs from PyTorch by {in_words(difference)}; export to .onnx instead.")
+        _warn_of_worst_pixel(difference)
         compared = f"On {len(samples)} pairs of {arguments.data} it differs from PyTorch by {in_words(difference)}."
     write_whole(out, content)
     print(f"Wrote {out}, {len(content) / 2**20:.1f} MiB, for frames of any size.\n{compared}")
     _say_how_to_load(out)
+
+
+def _warn_of_worst_pixel(difference: Difference) -> None:
+    if difference.largest > _WORST_PIXEL:
+        print(
+            f"Warning: the file's worst pixel is {difference.largest:.2g} px from PyTorch's flow, where less than "
+            f"{_WORST_PIXEL} px is usual. Before you deploy it, compare both on your own video with --data VIDEO.",
+            file=sys.stderr,
+        )
 
 
 def _refuse_onnx_flags(arguments: argparse.Namespace) -> None:

@@ -1,6 +1,7 @@
 """Compute the flow of an image pair, a folder of frames or a video; several clips get a folder each."""
 
 import argparse
+import sys
 import time
 from functools import partial
 from pathlib import Path
@@ -35,10 +36,11 @@ from mdflow.data.reading.choice import Choice, parse_moment
 from mdflow.data.reading.clips import clips_among
 from mdflow.data.reading.footage import Footage, expanded, open_footage
 from mdflow.data.reading.piped import PIPE, PipedFootage
-from mdflow.deployment.runtime import OnnxPredictor
+from mdflow.deployment.runtime import OnnxPredictor, _Exported
 from mdflow.errors import InputError
 from mdflow.inference._resolve import PLAIN_NETWORK
 from mdflow.inference.adapted import is_run
+from mdflow.inference.outputs._disk import DiskUse
 from mdflow.inference.outputs.gray_flow import GrayFlow
 from mdflow.inference.outputs.results import Results
 from mdflow.inference.presets import DEFAULT
@@ -146,7 +148,7 @@ def settings_of(arguments: argparse.Namespace) -> dict[str, object]:
     return {name: value for name, value in vars(arguments).items() if name not in others}
 
 
-def one(arguments: argparse.Namespace, predictor: "Predictor | OnnxPredictor", clip: Path, out: Path) -> int:
+def one(arguments: argparse.Namespace, predictor: "Predictor | _Exported", clip: Path, out: Path) -> int:
     """Write the results of one clip of many; return the number of pairs."""
     own = argparse.Namespace(**(vars(arguments) | {"out": out}))
     return write_results(choose_pairs(open_footage([clip]), own), predictor, own)
@@ -167,17 +169,21 @@ def choose_pairs(footage: Footage, arguments: argparse.Namespace) -> Footage:
     return footage
 
 
-def write_results(footage: Footage, predictor: "Predictor | OnnxPredictor", arguments: argparse.Namespace) -> int:
+def write_results(footage: Footage, predictor: "Predictor | _Exported", arguments: argparse.Namespace) -> int:
     """Write the results of every pair and say which frames were left out; return the number of pairs."""
+    if arguments.format != STACK:  # whose planes all have one size
+        footage._on_other_size = lambda fault: tqdm.write(f"Warning: {fault}, so that pair is left out.", sys.stderr)
     with open_results(footage, arguments) as results:
         backward = arguments.both or arguments.format == MOTION
         pairs = predict(predictor, footage, results, backward, arguments.confidence)
+    if not pairs and not footage.unreadable:
+        raise InputError(f"{footage.source} has no pair of frames of the same size; crop or resize them.")
     for sentence in footage.unreadable:
         tqdm.write(f"Left out: {sentence}")
     return pairs
 
 
-def choose_predictor(arguments: argparse.Namespace) -> "Predictor | OnnxPredictor":
+def choose_predictor(arguments: argparse.Namespace) -> "Predictor | _Exported":
     """What --network or --onnx names."""
     if arguments.onnx:
         if arguments.network or arguments.checkpoint or arguments.stage:
@@ -189,7 +195,7 @@ def choose_predictor(arguments: argparse.Namespace) -> "Predictor | OnnxPredicto
         name = name if checkpoint else with_weights(name)
     setup = _setup_of(arguments, speed, name, stage_file(checkpoint, arguments.stage))
     predictor = _predictor_of(setup, _open(setup), arguments.device)
-    if speed and not isinstance(predictor, OnnxPredictor):
+    if speed and not isinstance(predictor, _Exported):
         print(say_speed(speed, predictor), flush=True)
         if is_run(arguments.checkpoint):
             print(f"Its weights are {setup.weights}.", flush=True)
@@ -208,7 +214,7 @@ def with_weights(name: str) -> str:
 
 
 def predict(
-    predictor: "Predictor | OnnxPredictor",
+    predictor: "Predictor | _Exported",
     footage: Footage,
     results: Results | GrayFlow,
     both: bool,
@@ -216,6 +222,7 @@ def predict(
 ) -> int:
     """Write the results of every pair; return how many there were."""
     count, start, following = 0, 0.0, Following(predictor)
+    disk = DiskUse(getattr(results, "folder", None), footage.pair_count)
     for name, image1, image2 in tqdm(footage.pairs(), total=footage.pair_count, unit="pair", leave=False):
         if both or confidence:
             found = predictor.both(image1, image2)
@@ -229,7 +236,9 @@ def predict(
             results.write_forward(name, following(image1, image2))
         count += 1
         if count == 1:  # which also made ready what the others find
+            if warning := disk.after_first_pair(getattr(results, "form", None)):
+                tqdm.write(warning, sys.stderr)
             start = time.perf_counter()
         elif count == 2 and footage.pair_count != 2:
-            tqdm.write(how_long(time.perf_counter() - start, footage.pair_count))
+            tqdm.write(how_long(time.perf_counter() - start, footage.pair_count) + disk.in_words())
     return count

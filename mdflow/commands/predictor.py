@@ -13,7 +13,7 @@ import yaml
 
 from mdflow.config import UNTRAINED
 from mdflow.data.datasets.files import entries
-from mdflow.deployment.runtime import OnnxPredictor
+from mdflow.deployment.runtime import OnnxPredictor, _Exported
 from mdflow.errors import InputError
 from mdflow.inference._resolve import resolve
 from mdflow.inference._setup import Setup
@@ -99,7 +99,11 @@ def _setup_of(
     options: dict[str, object] | None = None,
 ) -> Setup:
     """What runs for a preset or a network under the flags; `options` in place of --option."""
-    if _is_onnx(checkpoint):
+    if _is_for_core(checkpoint):
+        _refuse_flags("A .mdflow file", arguments)
+        refine, background = bool(getattr(arguments, "refine", None)), getattr(arguments, "background", "still")
+        return Setup("exported", weights=checkpoint, speed=speed, refine=int(refine), background=background)
+    if _is_exported(checkpoint):
         refuse_flags_of_networks(arguments, speed)
     given = vars(arguments)  # a verb, or a program that made the arguments itself, may have only some
     names = ("fit", "refine", "review", "compile", "precision", "background")
@@ -111,11 +115,15 @@ def _setup_of(
     return resolve(speed, network, checkpoint or None, options, **flags)
 
 
-def _is_onnx(checkpoint: str | None) -> bool:
-    return Path(checkpoint or "").suffix == ".onnx"
+def _is_exported(checkpoint: str | None) -> bool:
+    return Path(checkpoint or "").suffix == ".onnx" or _is_for_core(checkpoint)
 
 
-def open_network(name: str, checkpoint: str | None, options: list[str]) -> "FlowNetwork | OnnxPredictor":
+def _is_for_core(checkpoint: str | None) -> bool:
+    return Path(checkpoint or "").suffix.lower() == ".mdflow"
+
+
+def open_network(name: str, checkpoint: str | None, options: list[str]) -> "FlowNetwork | _Exported":
     """The network with the weights of a file, the shipped ones, or (checkpoint "untrained") fresh ones of the seed 0.
 
     A checkpoint .onnx is a predictor already: the network and its fit are in the file.
@@ -128,13 +136,17 @@ def open_weights(name: str, checkpoint: str | None, options: list[str]) -> "Flow
     return _open_weights(resolve(None, name, checkpoint, dict(map(parse_option, options))))
 
 
-def _open(setup: Setup) -> "FlowNetwork | OnnxPredictor":
-    return OnnxPredictor(str(setup.weights)) if _is_onnx(setup.weights) else _open_weights(setup)
+def _open(setup: Setup) -> "FlowNetwork | _Exported":
+    if _is_for_core(setup.weights):
+        from mdflow.deployment._core_file import CoreFile  # it needs PyTorch
+
+        return CoreFile(Path(str(setup.weights)), setup.speed, setup.background)
+    return OnnxPredictor(str(setup.weights)) if _is_exported(setup.weights) else _open_weights(setup)
 
 
 def _open_weights(setup: Setup) -> "FlowNetwork":
     """The network of a setup, whose warnings are printed."""
-    if _is_onnx(setup.weights):
+    if _is_exported(setup.weights):
         raise InputError(
             f"'{setup.weights}' is already exported; give the .safetensors file that it was exported from."
         )
@@ -181,23 +193,23 @@ def stage_file(folder: str | None, stage: str | None) -> str | None:
 
 
 def make_predictor(
-    network: "FlowNetwork | OnnxPredictor", arguments: argparse.Namespace, fit: str = "pad", speed: str | None = None
-) -> "Predictor | OnnxPredictor":
+    network: "FlowNetwork | _Exported", arguments: argparse.Namespace, fit: str = "pad", speed: str | None = None
+) -> "Predictor | _Exported":
     """The network as the flags say, then as the speed does; `fit` where neither settles it.
 
     An ONNX file pads, whatever the set's fit is.
     """
-    if isinstance(network, OnnxPredictor):
+    if isinstance(network, _Exported):
         refuse_flags_of_networks(arguments, speed)
         return _predictor_of(_setup_of(arguments, None, "onnx", None), network, arguments.device)
     return _predictor_of(_setup_of(arguments, speed, network, None), network, arguments.device, fit)
 
 
 def _predictor_of(
-    setup: Setup, network: "FlowNetwork | OnnxPredictor", device: str, fit: str | None = None
-) -> "Predictor | OnnxPredictor":
+    setup: Setup, network: "FlowNetwork | _Exported", device: str, fit: str | None = None
+) -> "Predictor | _Exported":
     """The predictor of a setup whose network is open; `fit` is the one that is usual for the data."""
-    if isinstance(network, OnnxPredictor):
+    if isinstance(network, _Exported):
         network.refine = setup.refine
         return network
     from mdflow.inference.predictor import Predictor
@@ -208,6 +220,10 @@ def _predictor_of(
 
 def refuse_flags_of_networks(arguments: argparse.Namespace, speed: str | None = None) -> None:
     """Raise InputError if a flag was given that an ONNX file, where all is settled, cannot follow."""
+    _refuse_flags("An ONNX file", arguments, speed)
+
+
+def _refuse_flags(file: str, arguments: argparse.Namespace, speed: str | None = None) -> None:
     given = {
         "--speed": speed,
         "--review": getattr(arguments, "review", None),
@@ -221,7 +237,7 @@ def refuse_flags_of_networks(arguments: argparse.Namespace, speed: str | None = 
     flags = [flag for flag, value in given.items() if value]
     if flags:
         raise InputError(
-            f"An ONNX file runs as it was exported, with the fit pad on the processor; leave out {', '.join(flags)}."
+            f"{file} runs as it was exported, with the fit pad on the processor; leave out {', '.join(flags)}."
         )
 
 

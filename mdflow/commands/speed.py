@@ -50,7 +50,7 @@ def options_at(speed: str | None, name: str, options: list[str]) -> list[str]:
 def say_speed(speed: str, predictor: "Predictor | None" = None) -> str:
     """What a speed takes, or what the flags have made of it in a predictor, and which others there are."""
     others = " or ".join(", ".join(other for other in PRESETS if other != speed).rsplit(", ", 1))
-    words = (predictor or preset(speed)).describe()
+    words = (predictor._setup if predictor else preset(speed)).describe()
     return f"Preset {speed}: {words}; --speed {others} for another."
 
 

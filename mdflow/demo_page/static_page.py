@@ -15,8 +15,8 @@ from pathlib import Path
 
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.errors import InputError
+from mdflow.inference._core.plan import Plan, packed
 from mdflow.inference.outputs.results import make_folder
-from mdflow.inference.refiner._packing import Recipe, packed
 from mdflow.networks.network import FlowNetwork
 
 PACKAGE, VERSION = "onnxruntime-web", "1.31.1"
@@ -33,7 +33,7 @@ def write_page(
     networks: Mapping[str, FlowNetwork],
     size: tuple[int, int],
     runtime: Path | None,
-    presets: Mapping[str, Recipe] | None = None,
+    presets: Mapping[str, Plan] | None = None,
     *,
     _exported: Mapping[str, bytes] | None = None,  # .mdflow files, by the names that the page shows
 ) -> None:

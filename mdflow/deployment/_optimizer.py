@@ -9,8 +9,6 @@ from onnxscript import ir, opset18, rewriter
 from onnxscript.optimizer import fold_constants, optimize_ir
 
 KEPT_IN_FLOAT32 = ("Min", "Max", "Range", "CumSum")  # by ONNX Runtime's converter to float16
-# The one rule that is left out compares each Slice with every other, which took half of an export's time.
-RULES = [rule for rule in rewriter._DEFAULT_REWRITE_RULES if rule.name != "SlicesSplit"]
 
 
 def lerp(start: Any, end: Any, weight: Any) -> Any:
@@ -27,7 +25,9 @@ def optimize(model: ir.Model, folded: int) -> None:
     fold_constants(model, onnx_shape_inference=True, output_size_limit=folded)
     optimize_ir(model, num_iterations=0)
     fold_constants(model, onnx_shape_inference=True, output_size_limit=folded)
-    rewriter.rewrite(model, RULES)
+    # The one rule that is left out compares each Slice with every other, which took half of an export's time.
+    rules = [rule for rule in getattr(rewriter, "_DEFAULT_REWRITE_RULES", ()) if rule.name != "SlicesSplit"]
+    rewriter.rewrite(model, rules or None)  # the list is private; without it, all rules apply
     for node in list(model.graph):
         if node.op_type == "Slice":
             merge_slices(node)

@@ -8,18 +8,19 @@ import copy
 import io
 import warnings
 from typing import Any
-from unittest.mock import patch
 
 import onnx
 import torch
 from onnxscript import ir
 from onnxscript.optimizer import fold_constants
 from torch import Tensor, nn
+from torch.overrides import TorchFunctionMode
 
 from mdflow.deployment._optimizer import optimize
 from mdflow.deployment._steps import DOMAIN
 from mdflow.networks._head import HEAD, STEPS
 from mdflow.networks.network import FlowNetwork
+from mdflow.ops._tracing import FOR_ONNX
 
 INPUTS = ["head_image1", "head_image2", "head_flow", "head_trend"]
 EXAMPLE = 96, 160  # pixels
@@ -51,12 +52,26 @@ class LastStep(nn.Module):
         self.head, self.options = head, options
 
     def forward(self, *maps: Tensor) -> Tensor:
-        return self.head(*maps, **self.options)[-1]
+        with ForOnnx():
+            return self.head(*maps, **self.options)[-1]
 
 
-def unflatten(maps: Tensor, axis: int, sizes: Any) -> Tensor:
-    """Tensor.unflatten as a reshape. After the former the exporter takes the example's sizes for constants."""
-    return maps.reshape(*maps.shape[:axis], *sizes, *maps.shape[axis + 1 :])
+class ForOnnx(TorchFunctionMode):
+    """Within, this thread traces the forms that an export takes."""
+
+    def __enter__(self) -> Any:
+        self.token = FOR_ONNX.set(True)
+        return super().__enter__()
+
+    def __exit__(self, *error: Any) -> None:
+        FOR_ONNX.reset(self.token)
+        super().__exit__(*error)
+
+    def __torch_function__(self, function: Any, types: Any, arguments: Any = (), named: Any = None) -> Any:
+        if function is Tensor.unflatten:  # after which the exporter would take the example's sizes for constants
+            maps, axis, sizes = arguments
+            return maps.reshape(*maps.shape[:axis], *sizes, *maps.shape[axis + 1 :])
+        return function(*arguments, **named or {})
 
 
 def traced_head(network: FlowNetwork, options: dict[str, Any], opset: int, folded: int) -> onnx.ModelProto:
@@ -66,11 +81,7 @@ def traced_head(network: FlowNetwork, options: dict[str, Any], opset: int, folde
     free = {name: {2: f"{name}_rows", 3: f"{name}_columns"} for name in INPUTS}
     head = LastStep(network.get_submodule(HEAD), options).eval()
     file: Any = io.BytesIO()
-    with (
-        patch("torch.compiler.is_exporting", lambda: True),
-        patch.object(Tensor, "unflatten", unflatten),
-        warnings.catch_warnings(action="ignore"),
-    ):
+    with warnings.catch_warnings(action="ignore"):
         torch.onnx.export(head, example, file, dynamo=False, input_names=INPUTS, dynamic_axes=free, opset_version=opset)
     model = ir.from_proto(onnx.load_from_string(file.getvalue()))
     # The margins of each Pad come from a ConstantOfShape, which the optimiser would keep.

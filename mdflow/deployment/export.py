@@ -1,6 +1,7 @@
 """A network as one ONNX file: two images in, full-resolution flow in pixels out."""
 
 import logging
+import threading
 import warnings
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
@@ -10,6 +11,7 @@ from unittest.mock import patch
 
 import numpy as np
 import torch
+import torch.fx.config
 from torch import Tensor, nn
 from torch.export import Dim, ExportedProgram
 
@@ -31,6 +33,7 @@ if TYPE_CHECKING:
 
 OPSET = 18  # 16 brought GridSample, 18 is the first that torch's exporter writes itself
 FOLDED = 256  # values: larger constants that can be computed, as the places of all pixels, are when a file is loaded
+_EXPORTING = threading.RLock()  # PyTorch's exporter keeps its state for the whole process
 
 
 class LastFlow(nn.Module):
@@ -168,26 +171,23 @@ def without_asides() -> Iterator[None]:
 
 @contextmanager
 def _lean_tracing(dynamic: bool) -> Iterator[None]:
-    """Within, the exporter records neither source lines nor blocks that turn autocast off, since it is off already.
+    """Within, this thread's exporter records no source lines, which a file does not keep.
 
-    A file keeps neither, and each such block has the whole graph split and traced anew. With `dynamic` sizes it also
-    goes without its cache of shapes, whose entries take longer to check than they save.
+    With `dynamic` sizes it also goes without its cache of shapes, whose entries take longer to check than they save.
     """
+    exporter = threading.current_thread()
 
-    class Autocast(torch.autocast):
-        def __enter__(self) -> Any:
-            self.is_needed = self._enabled or torch.is_autocast_enabled(self.device)
-            return super().__enter__() if self.is_needed else self
+    class InThisThread:
+        def __bool__(self) -> bool:
+            return threading.current_thread() is exporter or bool(usual)
 
-        def __exit__(self, *error: Any) -> Any:
-            return self.is_needed and super().__exit__(*error)
-
-    with (
-        patch("torch.autocast", Autocast),
-        patch("torch.fx.config.do_not_emit_stack_traces", True, create=True),
-        torch._dynamo.config.patch(fake_tensor_cache_enabled=not dynamic),
-    ):
-        yield
+    with _EXPORTING:
+        usual = getattr(torch.fx.config, "do_not_emit_stack_traces", False)
+        with (
+            patch("torch.fx.config.do_not_emit_stack_traces", InThisThread(), create=True),
+            torch._dynamo.config.patch(fake_tensor_cache_enabled=not dynamic),
+        ):
+            yield
 
 
 def obstacle(error: BaseException, network: FlowNetwork) -> str:

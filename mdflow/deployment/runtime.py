@@ -2,6 +2,7 @@
 
 import logging
 import os
+from abc import ABC, abstractmethod
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -19,7 +20,39 @@ if TYPE_CHECKING:
 _FIVE_LEVELS = 1024  # the longest side for which LadderFlow needs no more
 
 
-class OnnxPredictor:
+class _Exported(ABC):
+    """An exported file, called as mdflow.Predictor is."""
+
+    refine = 0
+
+    @abstractmethod
+    def _flow(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None) -> np.ndarray:
+        """The file's own flow of two RGB arrays of one size."""
+
+    def __call__(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None = None) -> np.ndarray:
+        """Flow (H,W,2) float32 in pixels from image1 to image2, (H,W,3) uint8 RGB.
+
+        Pictures of other kinds are taken as mdflow.data.decoding.arrays has it; InputError for anything else.
+        `before`: as for mdflow.Predictor.
+        """
+        image1, image2 = rgb_arrays(image1, image2)
+        if image1.shape != image2.shape:
+            raise InputError(f"Both images must have the same size, got {image1.shape[:2]} and {image2.shape[:2]}.")
+        flow = self._flow(image1, image2, before)
+        return refine(image1, image2, flow, self.refine, before) if self.refine else flow
+
+    def both(self, image1: "np.ndarray | Tensor", image2: "np.ndarray | Tensor") -> JudgedDirections:
+        """As mdflow.Predictor.both, by two calls; of arrays without PyTorch, but for the confidence."""
+        if not hasattr(image1, "permute"):  # a tensor's
+            frames = rgb_arrays(image1, image2)
+            return JudgedDirections.of(checked(self(*frames), self(*frames[::-1])), *frames)
+        from mdflow.inference.predictor import image_tensor  # here, for it needs PyTorch
+
+        both = _as_tensors(self.both(_from_tensor(image1), _from_tensor(image2)))
+        return JudgedDirections.of(both, image_tensor(image1).cpu(), image_tensor(image2).cpu())
+
+
+class OnnxPredictor(_Exported):
     """A file of `mdflow export` or `mdflow quantize`, called as mdflow.Predictor is.
 
     `size` is the (height, width) that the file takes, None for any; smaller images are padded to it. `threads` is
@@ -41,15 +74,7 @@ class OnnxPredictor:
         self._longest = int(metadata.get(_LONGEST_SIDE, 0))
         self._fixed_levels = metadata.get("network") == "ladderflow" and not self.size and not self._longest
 
-    def __call__(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None = None) -> np.ndarray:
-        """Flow (H,W,2) float32 in pixels from image1 to image2, (H,W,3) uint8 RGB.
-
-        Pictures of other kinds are taken as mdflow.data.decoding.arrays has it; InputError for anything else.
-        `before`: as for mdflow.Predictor.
-        """
-        image1, image2 = rgb_arrays(image1, image2)
-        if image1.shape != image2.shape:
-            raise InputError(f"Both images must have the same size, got {image1.shape[:2]} and {image2.shape[:2]}.")
+    def _flow(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None) -> np.ndarray:
         height, width = image1.shape[:2]
         self._check_levels(height, width)
         margins = self._margins(height, width)
@@ -59,18 +84,7 @@ class OnnxPredictor:
             planes = [plane.astype(np.float32) / WHITE["uint8"] for plane in planes]
         (flow,) = self.session.run(None, dict(zip(INPUTS, planes, strict=True)))
         (top, _), (left, _) = margins
-        flow = np.ascontiguousarray(flow[0, :, top : top + height, left : left + width].transpose(1, 2, 0))
-        return refine(image1, image2, flow, self.refine, before) if self.refine else flow
-
-    def both(self, image1: "np.ndarray | Tensor", image2: "np.ndarray | Tensor") -> JudgedDirections:
-        """As mdflow.Predictor.both, by two calls; of arrays without PyTorch, but for the confidence."""
-        if not hasattr(image1, "permute"):  # a tensor's
-            frames = rgb_arrays(image1, image2)
-            return JudgedDirections.of(checked(self(*frames), self(*frames[::-1])), *frames)
-        from mdflow.inference.predictor import image_tensor  # here, for it needs PyTorch
-
-        both = _as_tensors(self.both(_from_tensor(image1), _from_tensor(image2)))
-        return JudgedDirections.of(both, image_tensor(image1).cpu(), image_tensor(image2).cpu())
+        return np.ascontiguousarray(flow[0, :, top : top + height, left : left + width].transpose(1, 2, 0))
 
     def _check_levels(self, height: int, width: int) -> None:
         """Refuse frames for which a file says that it has too few levels; of an older file, warn once."""

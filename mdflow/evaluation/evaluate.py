@@ -8,14 +8,14 @@ import numpy as np
 from tqdm import tqdm
 
 from mdflow.data.sample import Dataset, Sample
-from mdflow.deployment.runtime import OnnxPredictor
+from mdflow.deployment.runtime import _Exported
 from mdflow.errors import InputError
 from mdflow.evaluation.metrics import Tallies, summarise, tally
 from mdflow.evaluation.quality import guess_error, label_free_scores, middle
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.networks.network import FlowNetwork
 
-AnyPredictor = Predictor | OnnxPredictor
+AnyPredictor = Predictor | _Exported
 
 
 @dataclass(frozen=True)

@@ -30,11 +30,6 @@ class Setup:
     precision: str = "float32"
     warnings: tuple[str, ...] = ()  # what was asked for and does not run
 
-    @property
-    def needs_pytorch(self) -> bool:
-        """Whether the back end is PyTorch even for a network and a fit that the core has."""
-        return self.refiner is None or self.compile or self.precision != "float32"
-
     def load(self) -> "FlowNetwork":
         """The network with its weights."""
         # The one import of `teachers` from a room below it: a preset must be able to open its weights.

@@ -3,29 +3,41 @@
 import warnings
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext, suppress
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-import cv2
 import numpy as np
 import torch
 from torch import Tensor
 
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.errors import InputError
-from mdflow.inference._core_preset import CorePreset, recipe, runs_in_core
+from mdflow.inference._core.choice import core_plan
+from mdflow.inference._core.contexts import Contexts
+from mdflow.inference._core.plan import Plan
 from mdflow.inference._host import float32_by_default, in_float32, processor_by_default
+from mdflow.inference._images import (
+    Image,
+    _as_array,
+    flow_planes,  # noqa: F401 (imported from here too)
+    flows_before,
+    gray_batch,
+    image_tensor,
+    rgb_batch,
+    shrunk_to,
+    size_of,
+)
 from mdflow.inference._resolve import resolve
 from mdflow.inference._setup import SHRUNK_TO, Setup
 from mdflow.inference._stretching import stretch
 from mdflow.inference.compiled import compiled
 from mdflow.inference.refiner._lighting import evenly_lit
-from mdflow.inference.refiner._packing import Recipe
 from mdflow.inference.refiner.pipeline import Grid, grid_of, reviewed
-from mdflow.inference.refiner.refinement import gray_levels, refine_planes
+from mdflow.inference.refiner.refinement import refine_planes
 from mdflow.kernels._core import binding
 from mdflow.kernels.review import has_review
-from mdflow.networks._calling import HIGHEST, LOWEST, remedy_for
+from mdflow.networks._calling import HIGHEST, LOWEST  # noqa: F401 (imported from here too)
 from mdflow.networks._modes import evaluating
 from mdflow.networks._own import as_flow_network
 from mdflow.networks._sizes import for_shrunk_frames
@@ -35,7 +47,6 @@ from mdflow.ops.occlusion import forward_backward
 from mdflow.ops.padding import FITS, Fit, Size, resize
 from mdflow.system.processor import require_bfloat16
 
-Image = np.ndarray | Tensor
 PRECISIONS = {"float32": torch.float32, "bfloat16": torch.bfloat16}
 
 
@@ -131,14 +142,19 @@ class Predictor:
         self._setup, self.refine, self.review = setup, setup.refine, setup.refiner
         self._fit = partial(resize if setup.speed else stretch, size=size) if fit == "resize" else FITS[fit]
         self._mixed = partial(torch.autocast, dtype=PRECISIONS[precision], enabled=precision != "float32")
-        self._core = CorePreset(background)
-        self._core_fit = None if setup.needs_pytorch else fit
+        self._core = Contexts(background)
         self._compile, self._running, self._warned = setup.compile, None, False
         self._follow_network()
 
     def describe(self) -> str:
-        """What computes the flow, in a line: network, weights, options, fit and refinement."""
-        return self._setup.describe()
+        """What computes the flow of two arrays, in a line: network, weights, options, fit, refinement and back end."""
+        self._follow_network()
+        plan = self._plan()
+        return f"{self._setup.describe()}; in {f'PyTorch, since {plan}' if isinstance(plan, str) else 'the C library'}"
+
+    def _plan(self, fit: Fit | None = None) -> Plan | str:
+        """`core_plan` for the network and the attributes as they are now."""
+        return core_plan(self._running, replace(self._setup, refiner=self.review, refine=self.refine), fit)
 
     def _follow_network(self) -> None:
         """Take the network as it is now: the program that owns it may cast it at any time."""
@@ -178,9 +194,7 @@ class Predictor:
         if not isinstance(image1, Tensor) and not isinstance(image2, Tensor):  # the core needs none of PyTorch's modes
             self._follow_network()
             (image1, image2), fit = self._prepare(image1, image2)
-            if whole := self._for_core(fit):
-                return self._by_core(whole, [image1, image2], *flows_before(before, (1, 2, *fit.original)))
-            if found := self._network_by_core([image1, image2], fit, ["flow"]):
+            if found := self._by_core([image1, image2], fit, ["flow"], before):
                 return found[0]
         with self._predicting(image1, image2):
             pair, fit = self._prepare(image1, image2)
@@ -199,11 +213,10 @@ class Predictor:
 
     def _both(self, image1: Image, image2: Image) -> JudgedDirections:
         pair, fit = self._prepare(image1, image2)
-        if not isinstance(pair[0], Tensor):
-            whole, wanted = self._for_core(fit), ["flow", "backward_flow", "occlusion", "backward_occlusion"]
-            if found := self._core(whole, pair, wanted) if whole else self._network_by_core(pair, fit, wanted):
-                *flows, hidden1, hidden2 = found
-                return JudgedDirections.of(BothDirections(*flows, hidden1 == 0, hidden2 == 0), *pair)
+        wanted = ["flow", "backward_flow", "occlusion", "backward_occlusion"]
+        if not isinstance(pair[0], Tensor) and (found := self._by_core(pair, fit, wanted)):
+            *flows, hidden1, hidden2 = found
+            return JudgedDirections.of(BothDirections(*flows, hidden1 == 0, hidden2 == 0), *pair)
         if self.review and has_review():
             flow12, flow21 = self._reviewed(pair, fit), self._reviewed(pair[::-1], fit)
         else:
@@ -244,32 +257,22 @@ class Predictor:
         """The flows (B,2,H,W) of the network after their review, which is on the processor."""
         images = [rgb_batch(image) for image in pair]
         earlier = flows_before(before, (len(images[0]), 2, *fit.original))
-        if whole := self._for_core(fit):
-            found = [
-                self._by_core(whole, two, one).transpose(2, 0, 1) for *two, one in zip(*images, earlier, strict=True)
-            ]
+        if isinstance(plan := self._plan(fit), Plan):
+            each = zip(*images, earlier, strict=True)
+            found = [self._core(plan, two, ["flow"], one)[0].transpose(2, 0, 1) for *two, one in each]
         else:
             starts = zip(*images, self._sketches(pair, fit), earlier, strict=True)
             found = [reviewed(self.review, *each, self._core.background, self.network) for each in starts]
         return torch.from_numpy(found[0][None] if len(found) == 1 else np.stack(found)).to(self._device())
 
-    def _for_core(self, fit: Fit) -> Recipe | None:
-        """Network and review as the core takes them; None where the steps in Python must do."""
-        usable = self.review and has_review() and binding.takes(*fit.original)
-        return recipe(self.review, self._running, self._core_fit) if usable else None
-
-    def _network_by_core(self, pair: list[Image], fit: Fit, wanted: list[str]) -> list[np.ndarray]:
-        """The core's outputs for two arrays, by a FastFlowNet with a head and nothing behind it; else none."""
-        is_plain = not (self.review or self.refine or self._compile) and self._setup.precision == "float32"
-        is_padded = fit == FITS["pad"](fit.original, self.network.stride) and binding.takes(*fit.original)
-        if is_plain and is_padded and runs_in_core(self._running):
+    def _by_core(self, pair: list[Image], fit: Fit, wanted: list[str], before: Image | None = None) -> list[np.ndarray]:
+        """The core's outputs for two arrays; none where PyTorch runs."""
+        if isinstance(plan := self._plan(fit), Plan):
+            if self.review:
+                return self._core(plan, pair, wanted, *flows_before(before, (1, 2, *fit.original)))
             with suppress(InputError):  # the core refuses weights that are no numbers, which PyTorch runs
-                return self._core(self._running, pair, wanted)
+                return self._core(plan, pair, wanted)
         return []
-
-    def _by_core(self, whole: Recipe, images: list[Image], before: np.ndarray | None) -> np.ndarray:
-        """The flow (H,W,2) of two arrays; `before` is (2,H,W)."""
-        return self._core(whole, images, ["flow"], None if before is None else before.transpose(1, 2, 0))[0]
 
     def _prepare(self, image1: Image, image2: Image) -> tuple[list[Image], Fit]:
         """Both images as (H,W,3) uint8, or (B,3,H,W) in [0,1] on the network's device, and how they meet its stride."""
@@ -304,87 +307,6 @@ class Predictor:
         return next((parameter.device for parameter in self.network.parameters()), torch.device("cpu"))
 
 
-def image_tensor(image: Image) -> Tensor:
-    """An image as (B,3,H,W) float32 in [0,1], from the kinds that Predictor takes; InputError for others."""
-    if isinstance(image, np.ndarray):
-        if image.dtype != np.uint8 or image.ndim != 3 or image.shape[-1] != 3:
-            raise InputError(f"Expected an (H,W,3) uint8 RGB array, got {image.shape} {image.dtype}.")
-        image = torch.from_numpy(np.ascontiguousarray(image)).permute(2, 0, 1)[None]
-    if not isinstance(image, Tensor) or image.dim() != 4 or image.shape[1] != 3:
-        found = tuple(image.shape) if isinstance(image, Tensor) else type(image).__name__
-        raise InputError(f"Expected an (H,W,3) uint8 array or a (B,3,H,W) tensor, got {found}.")
-    if not image.numel():
-        raise InputError(f"Expected images with at least one pixel, got {tuple(image.shape)}.")
-    if image.dtype == torch.uint8:
-        return image.float().div_(255)
-    if not image.is_floating_point():
-        raise InputError(f"Expected a tensor of uint8, or of floats in [0,1]; got {image.dtype}.")
-    low, high = image.aminmax()
-    if not (low >= LOWEST) & (high <= HIGHEST):  # true for NaN
-        raise InputError(_out_of_range(low.item(), high.item()))
-    return image.float()
-
-
 def _is_training(network: torch.nn.Module) -> bool:
     """Whether a network is in training mode, or the module that it wraps or shares its layers with."""
     return isinstance(network, torch.nn.Module) and any(one.training for one in (network, *network.children()))
-
-
-def _out_of_range(low: float, high: float) -> str:
-    if not np.isfinite([low, high]).all():
-        return "The image has NaN or infinite pixels; fill them first, for example by torch.nan_to_num."
-    remedy = remedy_for(low, high)
-    return f"Expected a tensor of uint8, or of floats in [0,1]; this one has {low:.3g} to {high:.3g}: {remedy}."
-
-
-def _as_array(tensor: Tensor) -> np.ndarray:
-    """The first of (B,C,H,W) as (H,W,C), C-contiguous as OpenCV needs it."""
-    planes = tensor[0].float().cpu().numpy()
-    if len(planes) > 1 and planes.flags.c_contiguous:
-        return cv2.merge(list(planes))  # several times as fast as NumPy
-    return np.ascontiguousarray(planes.transpose(1, 2, 0))
-
-
-def shrunk_to(image: np.ndarray, size: Size) -> np.ndarray:
-    """An array at a size (height, width) of up to half of its own: by halves OpenCV is several times as fast."""
-    half = cv2.resize(image, [-(-side // 2) for side in image.shape[1::-1]])
-    if len(half) > 3 * size[0]:
-        return shrunk_to(cv2.GaussianBlur(half, (3, 3), 0, borderType=cv2.BORDER_REPLICATE), size)
-    if len(half) > 1.5 * size[0]:  # or fine patterns would turn into coarse ones
-        half = cv2.GaussianBlur(half, (3, 3), 0, borderType=cv2.BORDER_REPLICATE)
-    return cv2.resize(half, size[::-1])
-
-
-def size_of(image: Image) -> Size:
-    """(height, width) of an array (H,W,3) or a tensor (B,3,H,W)."""
-    height, width = image.shape[-2:] if isinstance(image, Tensor) else image.shape[:2]
-    return height, width
-
-
-def flow_planes(flow: Image) -> np.ndarray:
-    """A flow (H,W,2) or a tensor of such (B,2,H,W) as an array (B,2,H,W)."""
-    return flow.detach().float().cpu().numpy() if isinstance(flow, Tensor) else flow.transpose(2, 0, 1)[None]
-
-
-def flows_before(before: Image | None, shape: tuple[int, ...]) -> list[np.ndarray | None]:
-    """For each flow of a batch (B,2,H,W) the one before it, if any; InputError for another shape."""
-    if before is None:
-        return [None] * shape[0]
-    planes = flow_planes(before)
-    if planes.shape != shape:
-        raise InputError(f"The flow before must have the images' size, got {tuple(before.shape)}.")
-    return list(planes)
-
-
-def rgb_batch(image: Image) -> list[np.ndarray]:
-    """An array, or each image of a tensor, as (H,W,3) uint8."""
-    if isinstance(image, Tensor):
-        return list((255 * image).round().clamp(0, 255).byte().permute(0, 2, 3, 1).contiguous().cpu().numpy())
-    return [image]
-
-
-def gray_batch(image: Image) -> list[np.ndarray]:
-    """An array, or each image of a tensor, as gray levels (H,W)."""
-    if isinstance(image, Tensor):
-        return [gray_levels(_as_array(one[None])) for one in image]
-    return [gray_levels(image)]

@@ -7,9 +7,11 @@ from typing import Any, TypeVar
 
 import torch
 from torch import Tensor, nn
+from torch.nn.modules.batchnorm import _BatchNorm
 from torch.utils._pytree import tree_map
 
 from mdflow.networks._modes import MEANT, evaluating
+from mdflow.ops._tracing import is_readable
 
 Flows = TypeVar("Flows")
 LOWEST, HIGHEST = -0.5, 2  # of a float image: resampling may leave [0,1]
@@ -19,7 +21,7 @@ def called(network: Any, compute: Callable[[Tensor, Tensor], Flows], image1: Ten
     """compute(image1, image2) of a FlowNetwork: in evaluation mode if that is frozen, and in float32 if it was cast."""
     if getattr(network, MEANT, False):
         return compute(image1, image2)
-    if network.training and is_frozen(network):
+    if network.training and is_frozen(network) and not measures_statistics(network):
         with evaluating(network):
             return called(network, compute, image1, image2)
     if not (torch.compiler.is_compiling() or torch.jit.is_tracing()):
@@ -36,9 +38,14 @@ def is_frozen(network: nn.Module) -> bool:
     return not any(one.requires_grad for one in network.parameters()) and bool(list(network.parameters()))
 
 
+def measures_statistics(network: nn.Module) -> bool:
+    """Whether a BatchNorm was told to take the plain mean over the next batches, as by swa_utils.update_bn."""
+    return any(isinstance(one, _BatchNorm) and one.momentum is None for one in network.modules())
+
+
 def warn_of_mode(network: Any) -> None:
     """Warn if training mode turns off the head or the input scale."""
-    if network.training and network._strides and (network.head or network.shrink > 1):
+    if network.training and network._strides and (network.head or network.shrink * network.binning > 1):
         warnings.warn(
             "The flow network is in training mode, where it runs without its head and at full scale, so its flow is "
             "less accurate. Call its eval(), in which gradients pass too, or freeze it by requires_grad_(False).",
@@ -48,9 +55,7 @@ def warn_of_mode(network: Any) -> None:
 
 def warn_of_range(network: nn.Module, *images: Tensor) -> None:
     """Warn of images that are not in [0,1]. Reading them makes a GPU wait, so there only the first pair is read."""
-    if any(type(one) is not Tensor or one.is_meta or not one.numel() for one in images):
-        return
-    if torch._C._are_functorch_transforms_active():  # within vmap no value can be read
+    if not all(is_readable(one) and one.numel() for one in images):
         return
     if not images[0].is_cpu:
         is_recorded = torch.cuda.is_initialized() and torch.cuda.is_current_stream_capturing()

@@ -17,6 +17,7 @@ from torch import Tensor, nn
 from mdflow.kernels.settling import CLUES
 from mdflow.networks._head_frames import KernelFrames, TensorFrames, frames_for
 from mdflow.networks._variational import VariationalStep
+from mdflow.ops._tracing import is_readable, without_autocast
 from mdflow.ops.geometry import enlarge, resize_flow
 
 HEAD = "refinement"  # the name of a FastFlowNet's submodule, with which the keys of the head's weights begin
@@ -25,7 +26,8 @@ TREND_CELL, TREND_CELLS = 32, 5  # the trend of a flow is its mean over 5×5 cel
 LEAST_DEVIATION = 0.1  # by which an input of a step is divided
 # What `held_still` takes for texture and for change, in gray levels on cells of 4 pixels; for motion, in pixels; and
 # for moving surroundings, as a share of their texture. Each counts from the first value on, and fully from the second.
-STILL_LIMITS = (1.0, 3.0), (0.0, 0.25), (0.125, 0.375), (0.125, 0.375)
+# Higher limits take away dim things and slow drifts; with lower ones, noise makes still surroundings seem to move.
+STILL_LIMITS = (0.3, 0.8), (0.05, 0.25), (0.06, 0.12), (0.125, 0.375)
 NEAR, WIDER = 512, 64  # the weights of the texture within 80 and 160 pixels, where that of the whole frame has 1
 
 
@@ -66,9 +68,11 @@ class HeadStep(VariationalStep):
 class Head(nn.Module):
     """The steps, from coarse cells to fine ones, with 22,736 weights in all.
 
-    Stored heads keep their flow. Those of release 0.2.0 have no `still_limits`: they do not hold blank areas still, and
-    at full scale they follow the finest decoder, where later heads replace it.
+    Stored heads keep their flow. Those of release 0.2.0 get `still_limits` of zero: they do not hold blank areas still,
+    and at full scale they follow the finest decoder, where later heads replace it.
     """
+
+    _seen_limits: tuple[object, bool] = -1, True  # which state of the limits was last read, and whether any was set
 
     def __init__(self, shapes: Sequence[Shape] = STEPS) -> None:
         super().__init__()
@@ -77,7 +81,12 @@ class Head(nn.Module):
 
     def limits(self) -> Tensor | None:
         """The limits of `held_still`; None in a head of release 0.2.0."""
-        return self._buffers.get("still_limits")
+        limits = self._buffers.get("still_limits")
+        if limits is not None and is_readable(limits):
+            state = None if limits.is_inference() else limits._version
+            if limits.is_cpu or state != self._seen_limits[0]:  # reading makes a GPU wait
+                self._seen_limits = state, bool(limits.any())
+        return limits if self._seen_limits[1] else None
 
     def is_new(self) -> bool:
         """Whether it has not learned yet."""
@@ -92,16 +101,12 @@ class Head(nn.Module):
             clues = frames.evidence(cell, *resized)[:CLUES].flatten(1)
             step.mean, step.deviation = clues.mean(1), clues.std(1) + LEAST_DEVIATION
 
-    def prepare_for(self, state: Mapping[str, Tensor], prefix: str) -> None:
-        """Become the kind of head whose weights are in a state dict, under keys with this prefix."""
-        if f"{prefix}still_limits" not in state:
-            self._buffers.pop("still_limits", None)
-        elif self.limits() is None:
-            self.register_buffer("still_limits", next(self.parameters()).new_tensor(STILL_LIMITS))
-
     def _load_from_state_dict(self, state_dict: dict[str, Tensor], prefix: str, *more: Any, **named: Any) -> None:
-        self.prepare_for(state_dict, prefix)
-        super()._load_from_state_dict(state_dict, prefix, *more, **named)
+        if "still_limits" not in self._buffers:  # it was pickled without them
+            self.register_buffer("still_limits", next(self.parameters()).new_tensor(STILL_LIMITS))
+        super()._load_from_state_dict(with_limits(state_dict, prefix), prefix, *more, **named)
+        self._seen_limits = -1, True
+        self.limits()  # a tracer could not read them
 
     def forward(
         self, image1: Tensor, image2: Tensor, flow: Tensor, trend: Tensor, cell: int, whole: bool = False
@@ -113,7 +118,7 @@ class Head(nn.Module):
         `whole` frames and no crops, the last flow is `held_still`.
         """
         flows = []
-        with torch.autocast(flow.device.type, enabled=False):
+        with without_autocast(flow.device.type):
             frames = frames_for(image1.to(flow.dtype), image2.to(flow.dtype))
             for step in cast(Iterable[HeadStep], self.steps):
                 if step.shape.cell < cell:
@@ -124,6 +129,11 @@ class Head(nn.Module):
             if whole and flows and (limits := self.limits()) is not None:
                 flows[-1] = held_still(flow, grays_of(frames), limits)
         return flows
+
+
+def with_limits(state: Mapping[str, Tensor], prefix: str) -> dict[str, Tensor]:
+    """A state dict that has a head's keys under a prefix, with limits of zero if release 0.2.0 has stored it."""
+    return {f"{prefix}still_limits": torch.zeros(len(STILL_LIMITS), 2), **state}
 
 
 def empty_head() -> Head:

@@ -1,10 +1,19 @@
-"""A pyramid whose levels may have odd sides, in forms that also export for frames of any size."""
+"""Binning, and a pyramid whose levels may have odd sides, in forms that also export for frames of any size."""
 
 import torch
 import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.ops.geometry import _is_any_size, _vector, resize_flow
+
+
+def binned(images: Tensor, binning: int) -> Tensor:
+    """The means of so many pixels a side of images in [0,1], rounded to bytes as in the core; a gradient passes."""
+    if binning == 1:
+        return images
+    means = F.avg_pool2d(images, binning)
+    rounded = (255 * means + (0.5 + 2**-7)).floor() / 255  # a half goes up, whatever the floats have made of it
+    return means + (rounded - means).detach() if means.requires_grad else rounded
 
 
 def pooled(maps: Tensor) -> Tensor:

@@ -1,7 +1,8 @@
 """The sizes of a FastFlowNet: the scale at which the same weights look at frames, and what then adds the detail."""
 
 import copy
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager
 from typing import cast
 
 import numpy as np
@@ -16,6 +17,7 @@ OPTIONS = "shrink", "fine_iterations", "head"
 SIZES = [dict(zip(OPTIONS, (*one, False), strict=True)) for one in ((4, 1), (2, 0), (2, 1), (1, 0), (1, 1))]
 WITH_HEAD = [dict(zip(OPTIONS, (shrink, 0, True), strict=True)) for shrink in (4, 2, 1)]
 SMALLEST = 160  # pixels of the shorter side, below which no frame is shrunk: the coarsest level would be all border
+SMALLEST_BINNED = 128  # the same of binned frames: 1080p, binned by 4, often does much better at half scale
 NEAR = 1.05  # times the least error, within which the faster size is taken
 
 
@@ -27,7 +29,8 @@ def size_of(network: FlowNetwork) -> dict[str, int]:
 def sizes_for(network: FlowNetwork, shorter_side: int, head: bool = False) -> list[Size]:
     """A network's sizes with or without the `head` that suit frames with such a shorter side, the fastest first."""
     sizes = (WITH_HEAD if head else SIZES) if size_of(network) else []
-    return [one for one in sizes if one["shrink"] <= max(shorter_side // SMALLEST, 1)]
+    smallest = SMALLEST if binning_of(network) == 1 else SMALLEST_BINNED
+    return [one for one in sizes if one["shrink"] <= max(shorter_side // smallest, 1)]
 
 
 def candidate_sizes(network: FlowNetwork, suitable: Sequence[Size], typed: Container[str]) -> list[Size]:
@@ -63,13 +66,13 @@ def set_size(network: FlowNetwork, size: Size) -> None:
     """Change a network's size in place, also in the options that its file will have."""
     if size and size_of(network):
         vars(network).update(size, options=getattr(network, "options", {}) | dict(size))
-        network.stride = network._strides[size_of(network)["shrink"]]
+        network.stride = network._strides[size_of(network)["shrink"]] * cast(FastFlowNet, network).binning
         cast(FastFlowNet, network)._set_head(bool(size_of(network)["head"]))
 
 
 def at_size(network: FlowNetwork, size: Size) -> FlowNetwork:
     """The network at another size, for evaluation. Both share their weights."""
-    if all(size.get(name, own) == own for name, own in size_of(network).items()):
+    if not size_of(network) or all(getattr(network, name) == value for name, value in size.items()):
         return network
     set_size(other := copy.copy(network), size)
     return other
@@ -78,9 +81,25 @@ def at_size(network: FlowNetwork, size: Size) -> FlowNetwork:
 def for_shrunk_frames(network: FlowNetwork, shrunk: bool = True) -> FlowNetwork:
     """The network for frames that are smaller than its video's, if they are `shrunk`. Both share their weights.
 
-    Its `shrink` was chosen for the video's own frames, and would shrink these a second time.
+    Its `shrink` and `binning` were chosen for the video's own frames, and would shrink these a second time.
     """
-    return at_size(network, {"shrink": 1}) if shrunk else network
+    return at_size(network, {"shrink": 1, "binning": 1}) if shrunk else network
+
+
+def binning_of(network: FlowNetwork) -> int:
+    """The binning that a network's file will have; 1 for other networks than FastFlowNet."""
+    return getattr(network, "options", {}).get("binning", network.binning) if size_of(network) else 1
+
+
+@contextmanager
+def on_binned_video(networks: Iterable[FlowNetwork], binning: int) -> Iterator[None]:
+    """Give FastFlowNets a binning. Within, their frames are binned already, so only the files of them have it."""
+    with ExitStack() as later:
+        for network in (one for one in networks if size_of(one) and binning * binning_of(one) > 1):
+            set_size(network, {"binning": 1})
+            network.options["binning"] = binning
+            later.callback(set_size, network, {"binning": binning})
+        yield
 
 
 def work_at(size: Size) -> float:

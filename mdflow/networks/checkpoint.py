@@ -16,7 +16,7 @@ from torch import Tensor
 
 from mdflow.errors import InputError
 from mdflow.networks import create
-from mdflow.networks._head import HEAD, Head, empty_head
+from mdflow.networks._head import HEAD, Head, empty_head, with_limits
 from mdflow.networks._own import OWN, holder_of_weights, is_code, refuse_own
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import NOTE, FlowNetwork
@@ -61,6 +61,8 @@ def _tensors_of(network: FlowNetwork, half: bool = False) -> dict[str, Tensor]:
     weights = holder_of_weights(network).state_dict()
     # Copies: safetensors refuses a tensor that two layers share.
     state = {key: value.detach().cpu().contiguous().clone() for key, value in weights.items()}
+    if isinstance(head := getattr(network, HEAD, None), Head) and head.limits() is None:
+        state.pop(f"{HEAD}.still_limits", None)
     if half:
         state = {key: value.half() if value.is_floating_point() else value for key, value in state.items()}
     for speed, steps in getattr(network, "_refiners", {}).items():
@@ -191,8 +193,8 @@ def load_weights(network: FlowNetwork, state: dict[str, Tensor], path: Path) -> 
     holder = holder_of_weights(network)
     state, refiners = _without_refiners(state)
     quantized_like(cast(FlowNetwork, holder), state)
-    if isinstance(head := getattr(holder, HEAD, None), Head) and _has_head(state):
-        head.prepare_for(state, f"{HEAD}.")
+    if isinstance(getattr(holder, HEAD, None), Head) and _has_head(state):
+        state = with_limits(state, f"{HEAD}.")
     expected = holder.state_dict(keep_vars=True)
     given, own = _head_keys(network, state), _head_keys(network, expected)
     if not (given and own):  # the option `head` was changed: a new head keeps the shipped weights

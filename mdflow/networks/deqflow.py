@@ -15,7 +15,7 @@ from mdflow.networks.raft import FACTOR, Refinement
 from mdflow.networks.raft_correlation import CORRELATIONS, LEVELS
 from mdflow.networks.raft_encoder import ResidualEncoder
 from mdflow.networks.raft_update import MotionEncoder, UpdateBlock
-from mdflow.networks.upsampling import ConvexUpsampling
+from mdflow.networks.upsampling import BORDERS, ConvexUpsampling
 
 GRADIENTS = ("phantom", "implicit")
 ADJOINT = "broyden", Stop(steps=40, tolerance=1e-3)  # solver of the backward pass, as in the release
@@ -60,6 +60,7 @@ class DEQFlow(FlowNetwork):
     decoded and supervised (section 3.3 of the paper). `flow_gradient`: let the gradient pass through the
     flow of the iteration before, which RAFT and the release cut. Where gradients are recorded, the states
     have `gradient_steps` iterations more than where they are not; memory never grows with `iterations`.
+    `border`: of the upsampling, as in RAFT.
     """
 
     stride = FACTOR
@@ -84,6 +85,7 @@ class DEQFlow(FlowNetwork):
         context_norm: str = "batch",
         correlation: str = "fastest",
         slack: float | None = None,
+        border: str = "constant",
     ) -> None:
         super().__init__()
         for what, given, known in (
@@ -91,6 +93,7 @@ class DEQFlow(FlowNetwork):
             ("solver", solver, SOLVERS),
             ("gradient", gradient, GRADIENTS),
             ("correlation", correlation, CORRELATIONS),
+            ("border", border, BORDERS),
         ):
             check_choice(what, given, known)
         if not 1 <= corrections <= iterations:
@@ -107,7 +110,7 @@ class DEQFlow(FlowNetwork):
         self.features = ResidualEncoder(SIZES[size].features, "instance")
         self.context = ResidualEncoder(self.hidden, context_norm)
         self.update = build_update(SIZES[size], gma)
-        self.upsampling = ConvexUpsampling(self.hidden, FACTOR)
+        self.upsampling = ConvexUpsampling(self.hidden, FACTOR, border=border)
         if weight_norm:
             for module in list(self.update.modules()):
                 if isinstance(module, nn.Conv2d):

@@ -12,7 +12,7 @@ from torch import Tensor, nn
 
 from mdflow.errors import InputError
 from mdflow.networks._head import HEAD, Head, shipped_head, trend_of
-from mdflow.networks._pooling import on_grid, pooled
+from mdflow.networks._pooling import binned, on_grid, pooled
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import (
     PLACES,
@@ -33,6 +33,7 @@ from mdflow.networks.layers import (
 )
 from mdflow.networks.network import Features, FlowNetwork
 from mdflow.networks.upsampling import BORDERS
+from mdflow.ops._tracing import without_autocast
 from mdflow.ops.correlation import LocalCorrelation
 from mdflow.ops.geometry import enlarge, resize_flow, warp
 
@@ -40,6 +41,7 @@ RADIUS = 4
 FINEST, COARSEST = 2, 6  # pyramid levels, at 1/4 and 1/64 of the image
 LEVELS = COARSEST - FINEST + 1
 LARGE = 720 * 1280  # pixels: in frames of so many a motion of 100 px was not found any more
+_BINNINGS = 1, 2, 4, 8
 
 
 def center_dense_displacements() -> list[tuple[int, int]]:
@@ -86,7 +88,8 @@ class FastFlowNet(FlowNetwork):
     takes a quarter off each border cell; "replicate" interpolates. `head`: in evaluation a refinement head goes on from
     the last flow, on the frames at their own size (mdflow.networks._head). It has shipped weights until others are
     loaded, and a FastFlowNet without a head passes over a head's weights. At full scale and without fine iterations the
-    head replaces the finest decoder.
+    head replaces the finest decoder. `binning`: in evaluation, each so many pixels a side are averaged into one before
+    all of this, the head included; the last flow still has the frames' size.
     """
 
     stride = 64
@@ -95,7 +98,7 @@ class FastFlowNet(FlowNetwork):
     windowed = True
     _strides: ClassVar[dict[int, int]] = {1: 64, 2: 32, 4: 64}  # so the coarse levels of shrunk frames may be odd
     activate_costs, preprocessing = True, "centred"  # of a module that was pickled before it had these options
-    shrink, border, head = 1, "constant", False
+    shrink, border, head, binning = 1, "constant", False, 1
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {
         "coarse": tuple(f"{part}{level}" for part in ("decoder", "rconv", "up") for level in (4, 5, 6)),
         "features": ("pconv", "decoder3", "rconv3", "up3"),
@@ -114,12 +117,15 @@ class FastFlowNet(FlowNetwork):
         shrink: int = 1,
         border: str = "constant",
         head: bool = False,
+        binning: int = 1,
     ) -> None:
         super().__init__()
         check_choice("border", border, BORDERS)
         if shrink not in self._strides:
             raise InputError(f"FastFlowNet needs a shrink of 1, 2 or 4, got {shrink}.")
-        self.shrink, self.stride, self.border = shrink, self._strides[shrink], border
+        if binning not in _BINNINGS:
+            raise InputError(f"FastFlowNet needs a binning of 1, 2, 4 or 8, got {binning}.")
+        self.shrink, self.binning, self.stride, self.border = shrink, binning, self._strides[shrink] * binning, border
         check_choice("preprocessing", preprocessing, ("centred", "bgr"))
         if min(coarse_passes or 0, fine_iterations, finest_iterations) < 0:
             raise InputError(
@@ -189,6 +195,7 @@ class FastFlowNet(FlowNetwork):
         For coarse passes those of the smaller images too, the smallest last, and for fine iterations behind them all
         level 2 of the enlarged images. For the head, last of all the images themselves.
         """
+        image1, image2 = (binned(image, self._binned_by()) for image in (image1, image2))
         images, real = torch.cat(self._centred(image1, image2)), {}
         for size in (size for size in (4, 2) if size <= self._shrunk_by()):
             real[size], images = images, F.interpolate(images, scale_factor=0.5, mode="bilinear")
@@ -224,6 +231,12 @@ class FastFlowNet(FlowNetwork):
     def _shrunk_by(self) -> int:
         return 1 if self.training else self.shrink
 
+    def _binned_by(self) -> int:
+        return 1 if self.training else self.binning
+
+    def _training_stride(self) -> int:
+        return self.stride // self.binning
+
     def _centred(self, image1: Tensor, image2: Tensor) -> tuple[Tensor, Tensor]:
         if self.preprocessing == "bgr":
             return subtract_mean(image1.flip(1), image2.flip(1), over=PLACES)
@@ -241,17 +254,22 @@ class FastFlowNet(FlowNetwork):
         return self.shrink > 1 and level >= COARSEST - 2
 
     def passes_for(self, height: int, width: int) -> int:
-        """How often smaller frames are looked at first: once from LARGE on, then once more for each doubled size.
+        """How often smaller frames are looked at first, where the network's own look has this size.
 
-        What a camera that pans moves by grows with the frame, what the network was taught to see does not. In training
-        there is none, nor in a file that is exported for frames of any size.
+        What a camera that pans moves by grows with the frame, what the network was taught to see does not. So frames
+        of LARGE pixels or more, before any shrinking, are halved until they have less than half as many; by the plain
+        network at full scale, until they have less. In training there is no such pass, nor in a file that is exported
+        for frames of any size.
         """
         if self.coarse_passes is not None:
             return self.coarse_passes
         if torch.jit.is_tracing():  # which gives sizes as tensors
             height, width = int(height), int(width)
-        known = isinstance(height, int) and isinstance(width, int) and not self.training
-        return 1 + int(math.log2(height * width / LARGE) / 2) if known and height * width >= LARGE else 0
+        if self.training or not (isinstance(height, int) and isinstance(width, int)):
+            return 0
+        pixels, times = height * width, self.shrink * self.binning
+        limit = LARGE // 2 if self.head or times > 1 else LARGE
+        return 1 + int(math.log2(pixels / limit) / 2) if pixels >= limit and pixels * times**2 >= LARGE else 0
 
     def fine_stages(self) -> list[tuple[int, int]]:
         """The size of each more look at the frames, and its iterations: training goes without."""
@@ -277,12 +295,16 @@ class FastFlowNet(FlowNetwork):
         the head's.
         """
         flows, cell = self._decoded(features1, features2)
-        height, width = (side * 2**FINEST * self._shrunk_by() for side in features1[0].shape[-2:])
+        height, width = (side * 2**FINEST * self._shrunk_by() * self._binned_by() for side in features1[0].shape[-2:])
         last = flows[-1]
         if self._runs_head():
             steps = self.get_submodule(HEAD)(features1[-1], features2[-1], last, trend_of(last, cell), cell, whole=True)
             flows += steps[-2:-1] if self._head_replaces_decoder() else []
             last = [last, *steps][-1]
+            if self._head_replaces_decoder() and torch.is_grad_enabled():
+                # DistributedDataParallel and autograd.grad expect a gradient for each weight that asks for one.
+                idle = (one for name in ("decoder2", "rconv2", "up3") for one in getattr(self, name).parameters())
+                last = last + 0 * sum(one.sum() for one in idle if one.requires_grad)
         return [*flows, resize_flow(last, (height, width))]
 
     def _decoded(self, features1: Features, features2: Features) -> tuple[list[Tensor], int]:
@@ -348,7 +370,7 @@ class FastFlowNet(FlowNetwork):
         if self.border == "replicate":
             return enlarge(coarser, 2)
         # Flows stay in float32 under autocast: half precision would round 10 px to 0.04 px.
-        with torch.autocast(coarser.device.type, enabled=False):
+        with without_autocast(coarser.device.type):
             return getattr(self, f"up{level + 1}")(coarser)
 
     def estimate_level(self, level: int, feature1: Tensor, feature2: Tensor, upsampled: Tensor | None) -> Tensor:

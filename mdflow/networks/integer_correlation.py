@@ -4,6 +4,7 @@ import torch
 from torch import Tensor
 
 from mdflow.kernels.banded_correlation import banded_integer_correlation, on_whole_steps
+from mdflow.ops._tracing import without_autocast
 from mdflow.ops.correlation import LocalCorrelation, local_correlation
 
 
@@ -15,7 +16,7 @@ class IntegerCorrelation(LocalCorrelation):
 
     def forward(self, features1: Tensor, features2: Tensor) -> Tensor:
         """The costs of rounded features; exported, in operators on integers."""
-        with torch.autocast(features1.device.type, enabled=False):
+        with without_autocast(features1.device.type):
             maps = features1.float(), features2.float()
             if torch.compiler.is_exporting():
                 return banded_integer_correlation(*maps, self.radius, self.displacements)

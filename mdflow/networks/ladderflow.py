@@ -12,6 +12,7 @@ from mdflow.errors import InputError
 from mdflow.kernels._core import available
 from mdflow.kernels.ladder import HIDDEN, LAYERS, climb
 from mdflow.kernels.native import computes
+from mdflow.networks._unchanged import changed_part
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.fastflownet import DISPLACEMENTS, RADIUS
 from mdflow.networks.layers import (
@@ -167,8 +168,7 @@ class LadderFlow(FlowNetwork):
             return []
         blocks = [getattr(self, name) for name in LAYERS]
         layers = [block[0] if isinstance(block, Activated) else block for block in blocks]
-        plain = all(type(layer) is Convolution for layer in layers)
-        plain = plain and computes(image1, image2, *(layer.weight for layer in layers))
+        plain = not changed_part(self) and computes(image1, image2, *(layer.weight for layer in layers))
         return layers if plain and available() else []
 
     def climbed(self, features1: Features, features2: Features) -> tuple[list[Tensor], Tensor]:

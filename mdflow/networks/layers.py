@@ -157,7 +157,7 @@ def normalize_features(features1: Tensor, features2: Tensor) -> tuple[Tensor, Te
     kind = torch.promote_types(features1.dtype, torch.float32)
     centred1, centred2 = subtract_mean(features1.to(kind), features2.to(kind), over=PLACES)
     square1, square2 = mean_square(centred1), mean_square(centred2)
-    typical = (square1.mean(dim=PLACES, keepdim=True) + square2.mean(dim=PLACES, keepdim=True)) / 2
+    typical = (_mean(square1, PLACES) + _mean(square2, PLACES)) / 2
     least = FLAT * typical + 1e-8
     if torch.compiler.is_exporting():  # 1e-8 is 0 to ONNX Script's optimiser and in float16: blank frames would be NaN
         least = least.clamp(min=1e-7)
@@ -172,8 +172,15 @@ def mean_square(features: Tensor) -> Tensor:
 
 def subtract_mean(map1: Tensor, map2: Tensor, over: Sequence[int] = PIXELS) -> tuple[Tensor, Tensor]:
     """Both maps minus the mean of the pair; of images one scalar over frames, channels and pixels (MDFlow)."""
-    mean = (map1.mean(dim=over, keepdim=True) + map2.mean(dim=over, keepdim=True)) / 2
+    mean = (_mean(map1, over) + _mean(map2, over)) / 2
     return map1 - mean, map2 - mean
+
+
+def _mean(maps: Tensor, over: Sequence[int]) -> Tensor:
+    """The mean over axes. An export takes that of each row first, since ONNX Runtime's long sums are inexact."""
+    if torch.compiler.is_exporting():
+        maps = maps.mean(dim=over[-1], keepdim=True)
+    return maps.mean(dim=over, keepdim=True)
 
 
 def warp_inside(features2: Tensor, flow12: Tensor, align_corners: bool = True) -> Tensor:

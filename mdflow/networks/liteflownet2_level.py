@@ -14,6 +14,7 @@ from mdflow.networks.layers import (
     start_near_zero,
     warp_inside,
 )
+from mdflow.ops._tracing import without_autocast
 from mdflow.ops.correlation import LocalCorrelation
 
 RADIUS = 3
@@ -39,7 +40,7 @@ class Doubling(nn.Module):
         self.register_buffer("weight", torch.outer(ramp, ramp).expand(channels, 1, 4, 4).clone())
 
     def forward(self, x: Tensor) -> Tensor:
-        with torch.autocast(x.device.type, enabled=False):
+        with without_autocast(x.device.type):
             return F.conv_transpose2d(x.float(), self.weight, stride=2, padding=1, groups=x.shape[1])
 
 

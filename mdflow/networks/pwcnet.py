@@ -18,6 +18,7 @@ from mdflow.networks.layers import (
     warp_inside,
 )
 from mdflow.networks.network import Features, FlowNetwork
+from mdflow.ops._tracing import without_autocast
 from mdflow.ops.correlation import LocalCorrelation
 from mdflow.ops.geometry import resize_flow, warp
 
@@ -127,7 +128,7 @@ class PWCNet(FlowNetwork):
         """The input of the level's dense block, from the coarser level's flow and its dense features x."""
         if coarser is None:
             return self.cost(feature1, feature2)
-        with torch.autocast(coarser.device.type, enabled=False):
+        with without_autocast(coarser.device.type):
             flow = self.up_flow[str(level + 1)](coarser)
         pixels = flow * (self.div_flow / 2**level)
         if self.centred:

@@ -15,6 +15,7 @@ from torch.nn.utils.fusion import fuse_conv_bn_eval
 
 from mdflow.networks.integer_correlation import IntegerCorrelation
 from mdflow.networks.network import FlowNetwork
+from mdflow.ops._tracing import without_autocast
 from mdflow.ops.correlation import LocalCorrelation
 
 STEPS = 255  # between the least and the largest of 256 values
@@ -165,7 +166,7 @@ class IntegerConvolution(RoundedConvolution):
     def forward(self, x: Tensor) -> Tensor:
         """The convolution on grids; in float32 under autocast too, whose half precision is coarser than they are."""
         before, after = self.ends
-        with torch.autocast(x.device.type, enabled=False):
+        with without_autocast(x.device.type):
             return Rounding.apply(self._conv_forward(self.digits(x, before), self.rounded_weight, self.bias), after)
 
     def digits(self, x: Tensor, ends: Tensor) -> Tensor:

@@ -14,6 +14,7 @@ from torch.utils.checkpoint import checkpoint
 
 from mdflow.kernels.windows import has_windows, pack, windows
 from mdflow.networks.raft_windows import window_costs
+from mdflow.ops._tracing import without_autocast
 from mdflow.ops.geometry import _is_recorded, sample
 
 LEVELS = 4
@@ -110,7 +111,7 @@ def cost_pyramid(queries: Tensor, features2: Tensor) -> list[Tensor]:
 def inner_products(queries: Tensor, features2: Tensor) -> Tensor:
     """Queries (B,N,C) with every pixel of features2 (B,C,H,W), as maps (B·N,1,H,W)."""
     # Half precision cannot hold these sums.
-    with torch.autocast(queries.device.type, enabled=False):
+    with without_autocast(queries.device.type):
         return (queries.float() @ features2.flatten(2).float()).view(-1, 1, *features2.shape[-2:])
 
 

@@ -9,6 +9,7 @@ import torch.nn.functional as F
 from torch import Tensor
 from torch.utils.checkpoint import checkpoint
 
+from mdflow.ops._tracing import without_autocast
 from mdflow.ops.geometry import _constant, sample
 
 TILE = 4  # pixels of image 1, each way
@@ -26,7 +27,7 @@ def window_costs(
     """
     batch, _, height, width = features1.shape
     # Half precision cannot hold these sums.
-    with torch.autocast(features1.device.type, enabled=False):
+    with without_autocast(features1.device.type):
         windows = Windows(features2.float(), radius, align_corners)
         queries, targets = tiles(features1.float(), "constant"), tiles(points, "replicate")
         image = torch.arange(batch, device=points.device).repeat_interleave(len(queries) // batch)

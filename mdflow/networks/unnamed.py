@@ -39,6 +39,7 @@ DEQFLOW = {
     "context_norm": "batch",
     "correlation": "fastest",
     "slack": None,
+    "border": "constant",
 }
 UNNAMED: dict[str, dict[str, object]] = {
     "fastflownet": {
@@ -51,6 +52,7 @@ UNNAMED: dict[str, dict[str, object]] = {
         "shrink": 1,
         "border": "constant",
         "head": False,
+        "binning": 1,
     },
     "raft": RAFT,
     "raft_small": RAFT | {"size": "small", "context_norm": "none"},

@@ -11,6 +11,7 @@ from mdflow.kernels.mixing import convex_mix
 from mdflow.kernels.native import computes
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import Head
+from mdflow.ops._tracing import without_autocast
 from mdflow.ops.geometry import bilinear_mix
 
 TEMPERATURE = 0.25  # RAFT scales its logits so, to balance their gradient with the flow head's
@@ -54,7 +55,7 @@ class ConvexUpsampling(nn.Module):
         logits = TEMPERATURE * logits.permute(0, 2, 3, 1)
         mix = logits.reshape(batch, height * width, 9, self.factor**2).softmax(dim=2)
         # Not in half precision, which would round 10 px to 0.04 px.
-        with torch.autocast(flow.device.type, enabled=False):
+        with without_autocast(flow.device.type):
             fine = self.neighbours(self.factor * flow) @ mix.to(flow.dtype)
         fine = fine.view(batch, height, width, 2, self.factor, self.factor)
         return fine.permute(0, 3, 1, 4, 2, 5).reshape(batch, 2, self.factor * height, self.factor * width)

@@ -13,7 +13,7 @@ STILL = 0.25  # pixels: a pair whose median motion is smaller is taken to be of 
 
 def is_mostly_still(flow: np.ndarray, known: np.ndarray) -> bool:
     """Whether most of the `known` pixels (H,W) of a flow (H,W,2) stand still, as before a fixed camera."""
-    speeds = length(flow[::4, ::4][known[::4, ::4]])
+    speeds = length(flow[::4, ::4])[known[::4, ::4]]
     return bool(speeds.size and np.median(speeds) < STILL)
 
 

@@ -15,6 +15,7 @@ from mdflow.kernels.listed_correlation import has_listed_correlation, listed_cor
 from mdflow.kernels.native import require_one_shape
 from mdflow.kernels.tiled_correlation import tiled_correlation
 from mdflow.ops._sampler import has_sampler, sampler_correlation, sampler_runs
+from mdflow.ops._tracing import without_autocast
 
 Displacements = list[tuple[int, int]]
 
@@ -42,7 +43,7 @@ def local_correlation(
     if any(abs(step) > radius for displacement in displacements for step in displacement):
         raise InputError(f"Displacements must lie within the radius of {radius}, got {displacements}.")
     name = forced_backend or usual_backend(features1)
-    with torch.autocast(features1.device.type, enabled=False):  # half precision cannot hold the sums
+    with without_autocast(features1.device.type):  # half precision cannot hold the sums
         if name == "plain":
             return plain_correlation(features1, features2, radius, displacements)
         if name == "listed":

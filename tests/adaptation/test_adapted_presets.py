@@ -13,7 +13,7 @@ from mdflow.adaptation import _result, _turns, adapt
 from mdflow.commands import main
 from mdflow.data import open_dataset
 from mdflow.errors import InputError
-from mdflow.inference._core_preset import open_context
+from mdflow.inference._core.contexts import open_context
 from mdflow.inference.presets import PRESETS
 from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import save_network
@@ -69,7 +69,7 @@ def test_every_way_of_use_has_what_was_learned(run, tmp_path, speed):
 
 def test_the_refiner_in_python_has_it_too(run, monkeypatch):
     adapted, shipped = flow(run, "fast"), flow(None, "fast")
-    monkeypatch.setattr(Predictor, "_for_core", lambda *_: None)
+    monkeypatch.setattr(Predictor, "_plan", lambda *_: "a test asks for it")
     assert epe(flow(run, "fast"), adapted) < 0.1 * epe(shipped, adapted)
 
 

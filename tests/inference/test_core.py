@@ -13,10 +13,11 @@ from mdflow import Predictor
 from mdflow.commands import main
 from mdflow.errors import InputError
 from mdflow.inference import predictor as predictor_module
-from mdflow.inference._core_preset import open_context, recipe
+from mdflow.inference._core.contexts import open_context
+from mdflow.inference._core.plan import packed
+from mdflow.inference._core.preset import SHRINK, preset_plan
 from mdflow.inference.adapted import RESULT, speed_file
 from mdflow.inference.presets import SKETCHERS, shipped_network
-from mdflow.inference.refiner._packing import packed
 from mdflow.inference.refiner.pipeline import Review, reviewed
 from mdflow.inference.refiner.plans import (
     _PLANAR,
@@ -62,7 +63,7 @@ def with_plan(plan, fit="quarter", network=None):
         elif isinstance(step, Settle):
             count = (1 + CLUES) * step.hidden + (1 + 2 * step.hidden) * (step.depth * step.hidden + VERDICTS)
             weights[str(place)] = np.r_[np.ones(2 * step.sweeps), chance.normal(0, 0.05, count)].astype(np.float32)
-    whole = recipe("fast", network or load("ladderflow"), fit)._replace(plan=plan, weights=weights)
+    whole = preset_plan(network or load("ladderflow"), SHRINK[fit], plan, weights)
     return open_context(packed({"own": whole})), weights
 
 
@@ -164,7 +165,7 @@ def sprites(count, ground, noise=0.0, size=(150, 203)):
 def test_a_blank_background_stands_still_as_in_the_reference(frames, stilled):
     sketch = Predictor(speed="fast").sketch(*frames)
     for background in ("moving", "still"):
-        whole = recipe("fast", shipped_network("fast", "ladderflow"), "quarter")._replace(plan=())
+        whole = preset_plan(shipped_network("fast", "ladderflow"), 4, (), {})
         (flow,) = open_context(packed({"own": whole}), 2, background).compute(frames, False)
         expected = Review(*frames, sketch).result(background).transpose(1, 2, 0)
         assert apart(flow, expected) < 0.01 and np.array_equal(flow == 0, expected == 0)

@@ -1,7 +1,12 @@
 """FastFlowNet and its head in the core, against PyTorch: from a Predictor, and as an exported file."""
 
+import copy
 import os
+import pickle
+import runpy
+import shutil
 import struct
+import sys
 import zlib
 from pathlib import Path
 
@@ -9,12 +14,15 @@ import cv2
 import numpy as np
 import pytest
 import torch
+from noisy import panning
 
-from mdflow import InputError, Predictor, read_image
+from mdflow import DenseFlow, InputError, Predictor, read_flow, read_image
 from mdflow.commands import main
-from mdflow.inference._core_preset import open_context
+from mdflow.inference._core.choice import exported_plan
+from mdflow.inference._core.contexts import open_context
+from mdflow.inference._core.plan import packed
 from mdflow.inference.predictor import image_tensor
-from mdflow.inference.refiner._packing import packed
+from mdflow.kernels._core import library
 from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import save_network
 from teachers import load
@@ -35,10 +43,12 @@ def by_pytorch(network, pair):
 
 
 def assert_alike(network, *pairs):
-    context, limit = open_context(packed({"own": network})), WITH_HEAD if network.head else 5e-4
+    context, limit = open_context(packed({"own": exported_plan(network)})), WITH_HEAD if network.head else 5e-4
     for pair in pairs:
         expected = by_pytorch(network, pair)
-        assert np.abs(context.compute(pair, False)[0] - expected).mean() < limit * max(np.abs(expected).mean(), 1)
+        apart = np.abs(context.compute(pair, False)[0] - expected) / max(np.abs(expected).mean(), 1)
+        assert apart.mean() < limit and np.quantile(apart, 0.99) < 20 * limit
+        assert apart.max() < (400 if network.head else 20) * limit  # a head amplifies rounding in single cells
 
 
 @pytest.mark.parametrize("head", [True, False])
@@ -70,6 +80,96 @@ def test_frames_of_720p_get_a_coarse_pass():
     assert np.array_equal(*(Predictor(result(shrink=1, coarse_passes=passes))(*pair) for passes in (None, 1)))
 
 
+@pytest.mark.parametrize("binning", [2, 4, 8])
+def test_binning_has_the_flow_of_pytorch_and_of_a_small_video(binning):
+    assert_alike(network := result(binning=binning), PAIR, [one[:1, :9] for one in PAIR])
+    small = [one[:96, :128] for one in PAIR]
+    flow = Predictor(network)(*(one.repeat(binning, 0).repeat(binning, 1) for one in small))
+    assert np.abs(cv2.resize(flow, (128, 96)) / binning - Predictor(result())(*small)).mean() < 1e-3
+    assert [packed({"own": exported_plan(one)})[8] for one in (result(), network)] == [3, 4]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("size", "options"), [((1280, 720), {"shrink": 1}), ((1920, 1080), {})], ids=str)
+def test_large_frames_have_the_flow_of_pytorch(size, options):
+    assert_alike(result(**options), list(panning(2, step=9, size=size[::-1])))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("options", [{}, {"shrink": 1, "binning": 2}, {"shrink": 4}], ids=str)
+def test_a_pan_by_200_pixels_is_found_at_1080p(options):
+    scene = cv2.resize(read_image(RECORDED.parents[2] / "data/room_test/training/image_2/000006_10.jpg"), (2120, 1080))
+    flow = Predictor(result(**options))(scene[:, 200:], scene[:, :-200])
+    assert np.abs(flow[:, :-200] - (200, 0)).mean() < 1
+
+
+def test_the_recorded_file_is_written_byte_for_byte():
+    networks = runpy.run_path(RECORDED.parents[2] / "scripts" / "pack_presets.py")["_fastflownets"]()
+    recorded = (RECORDED / "fastflownet.mdflow").read_bytes()
+    written = packed({name: exported_plan(network) for name, network in networks.items()})
+    assert zlib.crc32(recorded) == 0x66CC4037
+    # The first biases of the head's steps are sums, whose last bits depend on the processor; so does the checksum.
+    words = np.stack([np.frombuffer(one, "<f4", offset=20) for one in (recorded, written)])
+    others = words[:, np.not_equal(*words.view("<u4"))]
+    assert written[:16] == recorded[:16] and others.shape[1] <= 96
+    assert np.allclose(*others, rtol=1e-3, atol=0)
+
+
+CHANGES = {
+    "method": lambda network, _: setattr(network, "encode", network.encode),
+    "constant": lambda network, _: setattr(network, "stepwise", not network.stepwise),
+    "slope": lambda network, _: setattr(list(network.children())[2][1], "negative_slope", 0.2),
+    "padding": lambda network, _: setattr(list(network.children())[2][0], "padding_mode", "reflect"),
+    "bias": lambda network, _: setattr(list(network.children())[2][0], "bias", None),
+    "costs": lambda network, _: setattr(network.correlate, "displacements", network.correlate.displacements[::-1]),
+    "class": lambda network, patch: patch.setattr(type(network), "stepwise", not network.stepwise),
+}
+
+
+@pytest.mark.parametrize("speed", [None, "fast"])
+@pytest.mark.parametrize("change", CHANGES)
+def test_a_changed_network_runs_in_pytorch_and_says_so(change, speed, monkeypatch):
+    predictor = Predictor(speed=speed) if speed else Predictor(result())
+    predictor.network.note = "an attribute that nothing reads"
+    assert predictor.describe().endswith("in the C library")
+    CHANGES[change](predictor.network, monkeypatch)
+    monkeypatch.setattr("mdflow.inference._core.contexts.open_context", None)
+    monkeypatch.setattr("mdflow.networks.ladderflow.climb", None)
+    assert "in PyTorch, since" in predictor.describe() and np.isfinite(predictor(*PAIR)).all()
+
+
+def test_what_an_earlier_release_has_pickled_in_a_predictor_opens():
+    contexts = pickle.loads(b"cmdflow.inference._core_preset\nCorePreset\n(Vmoving\ntR.")
+    assert isinstance(contexts, type(Predictor(result())._core)) and contexts.background == "moving"
+
+
+def test_predict_and_evaluate_run_an_exported_file(tmp_path, capsys):
+    file, images = str(RECORDED / "fastflownet.mdflow"), [str(RECORDED / name) for name in ("1.ppm", "2.ppm")]
+    assert main(["predict", *images, "--checkpoint", file, "-o", str(tmp_path)]) == 0
+    assert np.array_equal(read_flow(tmp_path / "flow/1.flo")[0], open_context(Path(file)).compute(PAIR, False)[0])
+    for flags in ["--checkpoint", file], ["--network", f"fastflownet={file}"]:
+        assert main(["evaluate", *flags, "--data", "synthetic?length=1&texture_count=4"]) == 0
+        assert "EPE" in capsys.readouterr().out
+    with pytest.raises(InputError, match="exported for the C library"):
+        Predictor(checkpoint=file)
+
+
+def test_the_binding_keeps_its_network_when_the_file_is_gone(tmp_path, monkeypatch):
+    monkeypatch.syspath_prepend(RECORDED.parents[1] / "python")
+    monkeypatch.setattr("mdflow_core._library", library)
+    file = shutil.copy(RECORDED / "fastflownet.mdflow", tmp_path)
+    expected = (dense := sys.modules["mdflow_core"].DenseFlow(weights=file)).calc(*PAIR)
+    Path(file).unlink()
+    dense.clear()
+    assert np.array_equal(copy.copy(dense).calc(*PAIR), expected)
+
+
+def test_dense_flow_says_that_it_leaves_a_head_out(tmp_path, caplog):
+    save_network(file := tmp_path / "teacher.safetensors", result())
+    DenseFlow(checkpoint=file)
+    assert "replaces the trained head" in caplog.text and "Predictor(checkpoint=" in caplog.text
+
+
 def test_blank_areas_are_as_in_pytorch_with_a_new_head_and_with_a_stored_one():
     network, sky = result(shrink=1), np.stack([PAIR[0], PAIR[0] ^ 1])
     sky[:, :70] = 255
@@ -82,7 +182,7 @@ def test_blank_areas_are_as_in_pytorch_with_a_new_head_and_with_a_stored_one():
 def test_a_predictor_takes_the_core_both_ways_and_follows_its_weights():
     predictor = Predictor(network := result())
     both, expected = predictor.both(*PAIR), predictor.both(*map(image_tensor, PAIR))
-    assert np.array_equal(both.flow12, open_context(packed({"own": network}), 3).compute(PAIR, False)[0])
+    assert np.array_equal(both.flow12, open_context(packed({"own": exported_plan(network)}), 3).compute(PAIR, False)[0])
     assert np.array_equal(both.flow21, predictor(*PAIR[::-1]))
     assert (both.visible1 == expected.visible1[0, 0].numpy()).mean() > 0.995 > both.visible1.mean()
     network.refinement.steps[3].mean += 3

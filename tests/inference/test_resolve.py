@@ -112,13 +112,18 @@ def test_weights_that_go_unused_are_a_warning(speed, given, expected, capsys):
 def test_a_preset_does_not_read_the_attributes_of_a_foreign_module():
     module = torch.nn.Identity()
     module.name, module.options = "ladderflow", argparse.Namespace()
-    assert Predictor(module, speed="best").describe() == "Identity, then a variational refinement"
+    assert Predictor(module, speed="best").describe().partition("; ")[0] == "Identity, then a variational refinement"
 
 
 def test_a_predictor_says_what_it_runs():
     adapted = in_python("fast", checkpoint="run").describe()
-    assert adapted == f"ladderflow={Path(FAST)}, on frames of 1/4 the size, then the refiner as adapted"
-    assert in_python(None, "dis", review=True).describe() == "dis, then the refiner of best"
+    assert (
+        adapted == f"ladderflow={Path(FAST)}, on frames of 1/4 the size, then the refiner as adapted; in the C library"
+    )
+    assert in_python(None, "dis", review=True).describe() == (
+        "dis, then the refiner of best; in PyTorch, since the C library does not compute the network dis before the "
+        "refiner"
+    )
 
 
 @pytest.mark.parametrize(

@@ -248,3 +248,11 @@ def test_a_file_with_a_head_opens_without_the_shipped_one(tmp_path, monkeypatch)
     save_network(path := tmp_path / "own.safetensors", network := with_own_head())
     monkeypatch.setattr("mdflow.networks._head.SHIPPED", tmp_path / "missing")
     assert load_network(path).options == network.options
+
+
+@pytest.mark.parametrize(("light", "step"), [(1, 0.125), (0.3, 0.125), (0.1, 3)])
+def test_slow_or_dim_motion_is_not_taken_for_a_still_scene(light, step):
+    one, rng = light * cv2.GaussianBlur(scene()[0].astype("f4"), (0, 0), 2), np.random.default_rng(0)
+    two = cv2.warpAffine(one, np.float32([[1, 0, step], [0, 1, 0]]), (192, 128), borderMode=cv2.BORDER_REPLICATE)
+    pair = [(8 + frame + rng.normal(0, 1, one.shape)).round().astype("u1") for frame in (one, two)]
+    assert Predictor(load("fastflownet", **HALF, head=True))(*pair)[..., 0].mean() == pytest.approx(step, rel=0.25)

@@ -6,8 +6,11 @@ import numpy as np
 import pytest
 import torch
 from pretended_gpu import pretended_gpus
+from torch.fx.experimental.proxy_tensor import make_fx
+from torch.optim.swa_utils import AveragedModel, update_bn
 
 from mdflow import Predictor
+from mdflow.kernels.native import without_kernels
 from mdflow.networks import create
 from mdflow.networks._modes import evaluating, start_training
 from mdflow.networks.checkpoint import digest, save_network
@@ -111,3 +114,30 @@ def test_copied_tensors_keep_the_trained_head(tmp_path, caplog, pan):
 def test_a_checkpoint_alone_makes_a_predictor(name, options, tmp_path, pan):
     save_network(path := tmp_path / "own.safetensors", network := load(name, **options))
     assert torch.equal(Predictor(checkpoint=path)(*pan), Predictor(network)(*pan))
+
+
+def test_update_bn_measures_the_statistics_of_a_frozen_network(pan):
+    model = torch.nn.Sequential(network := create("raft", iterations=1).requires_grad_(False))
+    model.forward = lambda pair: network(*pair)
+    update_bn([torch.stack(pan)], model)
+    assert all(one.running_mean.any() for one in network.modules() if isinstance(one, torch.nn.BatchNorm2d))
+
+
+def test_a_head_without_limits_is_averaged_into_a_later_one_with_its_flow(pan):
+    stored = load("fastflownet", fine_iterations=0, head=True)
+    stored.load_state_dict({key: one for key, one in stored.state_dict().items() if "still_limits" not in key})
+    (mean := AveragedModel(create("fastflownet", **stored.options)).eval()).update_parameters(stored)
+    assert torch.equal(mean(*pan)[-1], stored(*pan)[-1])
+
+
+def test_the_decoder_that_the_head_replaces_gets_a_gradient_of_zero(pan):
+    (network := load("fastflownet", fine_iterations=0, head=True))(*pan)[-1].mean().backward()
+    assert all(one.grad is not None for one in network.parameters() if one.requires_grad)
+    assert network.decoder3.conv7.weight.grad.any() and not network.decoder2.conv7.weight.grad.any()
+
+
+def test_make_fx_traces_a_network(pan):
+    network = load("lightflow")
+    with without_kernels():
+        traced = make_fx(lambda *pair: network(*pair)[-1])(*pan)
+    assert torch.allclose(traced(*pan[::-1]), network(*pan[::-1])[-1], atol=1e-3)

@@ -130,7 +130,7 @@ def test_weights_of_a_release_are_trained_on_with_their_own_plan(script, flags, 
 
     installed = load_file(tmp_path / "out/balanced.safetensors")
     monkeypatch.setattr("mdflow.inference.refiner.pipeline.weights_of", lambda _: installed)
-    monkeypatch.setattr(Predictor, "_for_core", lambda *_: None)
+    monkeypatch.setattr(Predictor, "_plan", lambda *_: "a test asks for it")
     image = cv2.resize(np.random.default_rng(0).integers(0, 256, (32, 32, 3), np.uint8), (128, 128))
     assert np.abs(Predictor(speed="balanced")(image, np.roll(image, 3, 1)) - (3, 0)).mean() < 0.1
 

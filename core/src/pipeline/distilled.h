@@ -49,7 +49,7 @@ class Distilled {
     static constexpr int LARGE = 720 * 1280, MOST_ENLARGED = 1 << 23;  // pixels, as in the reference
     const std::vector<Step> &plan;
     const FastFlowNet::Options &options = plan[0].options;
-    const int height, width, shrink = plan[0].cell, stride = shrink == 2 ? 32 : 64;
+    const int height, width, shrink = plan[0].cell, binning = options.binning, stride = binning * (shrink == 2 ? 32 : 64);
     const int more_rows = -height & (stride - 1), more_columns = -width & (stride - 1);
     Frame frames[2];
     Vector<Vector<Map>> pyramids[2];  // of each pass, the largest images first
@@ -57,7 +57,8 @@ class Distilled {
 
     Frame frame_of(const Picture &picture) const
     {
-        return Frame(padded(picture, height + more_rows, width + more_columns, more_rows / 2, more_columns / 2));
+        const auto prepared = binning == 1 ? padded : binning == 2 ? binned<2> : binning == 4 ? binned<4> : binned<8>;
+        return Frame(prepared(picture, height + more_rows, width + more_columns, more_rows / 2, more_columns / 2));
     }
 
     // With the preprocessing "bgr" each channel has its own mean; the file's first layer takes them in the order of RGB.
@@ -72,7 +73,9 @@ class Distilled {
     int coarse_passes(Index pixels) const
     {
         if (options.coarse_passes >= 0) return options.coarse_passes;
-        return pixels < LARGE ? 0 : 1 + coarse_passes(pixels / 4);
+        if (Index(height + more_rows) * (width + more_columns) < LARGE) return 0;
+        const int limit = plan.size() > 1 || shrink * binning > 1 ? LARGE / 2 : LARGE;
+        return pixels < limit ? 0 : 1 + coarse_passes(pixels / 4);
     }
 
     void encode(int which, Four mean)
@@ -114,7 +117,8 @@ class Distilled {
     // Into the caller's array (height, width, 2).
     void give(bool backward, float *result)
     {
-        const Grid flow = through_head(plan, frames[backward], frames[!backward], decoded(backward, !backward));
+        Grid flow = through_head(plan, frames[backward], frames[!backward], decoded(backward, !backward));
+        flow.cell *= binning;
         give_pixels(flow, height, width, result, more_rows / 2, more_columns / 2);
     }
 };

@@ -87,6 +87,34 @@ inline Picture padded(const Picture &picture, int height, int width, int top, in
     });
 }
 
+// `padded`, and then the means of so many pixels a side. Up to 16x16 of them fit into the sums.
+template <int side> Picture binned(const Picture &picture, int height, int width, int top, int left)
+{
+    Picture result(height / side, width / side);
+    in_bands(result.height, side * width, [&](int first, int last) {
+        const Buffer<uint32_t> sums(2 * width);
+        uint32_t *__restrict outer = sums.get(), *__restrict green = sums.get() + width;
+        const Index columns = picture.width, end = left + columns;
+        for (int y = first; y < last; y++) {
+            std::fill_n(outer, width, 0), std::fill_n(green, width, 0);
+            for (int i = 0; i < side; i++) {
+                const uint32_t *from = picture.row(side * y + i - top);
+                for (Index x = 0; x < columns; x++) outer[left + x] += from[x] & TWO, green[left + x] += from[x] & 0xff00;
+            }
+            for (uint32_t *line : {outer, green})
+                std::fill_n(line, left, line[left]), std::fill(line + end, line + width, line[end - 1]);
+            uint32_t *to = result.row(y);
+            for (Index x = 0, count = result.width; x < count; x++) {
+                constexpr uint32_t AREA = side * side;
+                uint32_t two = AREA / 2 * 0x10001, one = AREA / 2 << 8;
+                for (int i = 0; i < side; i++) two += outer[side * x + i], one += green[side * x + i];
+                to[x] = (two / AREA & TWO) | (one / AREA & 0xff00);
+            }
+        }
+    });
+    return result;
+}
+
 // make(x) gives the register of pixels from x on. Nothing is written behind the row, which may be another thread's.
 template <class Make> INLINED void fill_row(uint32_t *to, Index width, Make make)
 {

@@ -42,6 +42,8 @@ class Footage:
     starts: Collection[int] = ()
     notes: list[str] = field(default_factory=list)
     choice: Choice = field(default_factory=Choice)
+    # If it is set, it is told of each pair across a change of size, and that pair is left out in place of an error.
+    _on_other_size: Callable[[str], None] | None = field(default=None, init=False, repr=False, compare=False)
 
     @property
     def pair_count(self) -> int:
@@ -77,8 +79,7 @@ class Footage:
                 continue
             frame = self._read(number)
             before = waiting.pop(number - step, None)
-            if before is not None and frame is not None:
-                self._check_sizes((number - step, number), before, frame)
+            if before is not None and frame is not None and self._check_sizes((number - step, number), before, frame):
                 yield self.names[number - step], before, frame
             if begins:
                 waiting[number] = frame
@@ -94,11 +95,19 @@ class Footage:
                 ) from error
             return None
 
-    def _check_sizes(self, numbers: tuple[int, int], frame1: np.ndarray, frame2: np.ndarray) -> None:
-        if frame1.shape != frame2.shape:
-            names = " and ".join(f"'{self.names[number]}'" for number in numbers) + f" of {self.source}"
-            sizes = " and ".join(f"{frame.shape[1]}x{frame.shape[0]}" for frame in (frame1, frame2))
-            raise InputError(f"{names} differ in size ({sizes}); all frames must have the same size.")
+    def _check_sizes(self, numbers: tuple[int, int], frame1: np.ndarray, frame2: np.ndarray) -> bool:
+        """Whether two frames have the same size; InputError if not, unless such pairs are left out."""
+        if frame1.shape == frame2.shape:
+            return True
+        sizes = " and ".join(f"{frame.shape[1]}x{frame.shape[0]}" for frame in (frame1, frame2))
+        fault = f"{self._in_words(numbers)} differ in size ({sizes})"
+        if self._on_other_size is None or self.pair_count == 1:
+            raise InputError(f"{fault}; all frames must have the same size.")
+        self._on_other_size(fault)
+        return False
+
+    def _in_words(self, numbers: tuple[int, int]) -> str:
+        return " and ".join(f"'{self.names[number]}'" for number in numbers) + f" of {self.source}"
 
 
 def open_footage(inputs: Sequence[str | Path]) -> Footage:

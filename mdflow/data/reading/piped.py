@@ -62,6 +62,9 @@ class PipedFootage(Footage):
     def _seconds_of(self, name: str) -> float:
         return self._lasted
 
+    def _in_words(self, numbers: tuple[int, int]) -> str:
+        return f"Frames {numbers[0]} and {numbers[1]} of the pipe"
+
     def frames_before(self, moment: int | float, at_it_too: bool = False) -> int:
         """How many frames come before a moment, or before and at it."""
         if isinstance(moment, int):
@@ -83,11 +86,8 @@ class PipedFootage(Footage):
             if first in waiting:
                 before, time = waiting.pop(first)
                 self._lasted = _between(time, frame.time)
-                if before.shape != image.shape:
-                    raise InputError(
-                        f"Frames {first} and {number} of the pipe differ in size; all must have the same size."
-                    )
-                yield f"{first:06d}", before, image
+                if self._check_sizes((first, number), before, image):
+                    yield f"{first:06d}", before, image
                 count += 1
             if begins:
                 waiting[number] = image, frame.time

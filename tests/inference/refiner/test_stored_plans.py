@@ -8,8 +8,9 @@ import pytest
 
 from mdflow import Predictor
 from mdflow.errors import InputError
-from mdflow.inference._core_preset import open_context
-from mdflow.inference.refiner._packing import Recipe, packed
+from mdflow.inference._core.contexts import open_context
+from mdflow.inference._core.plan import packed
+from mdflow.inference._core.preset import preset_plan
 from mdflow.inference.refiner._stored import PLAN, RELEASED, count_of_weights, plan_in, released, with_plan
 from mdflow.inference.refiner.pipeline import Review
 from mdflow.inference.refiner.plans import _PLANAR, PLANS, Search, Settle, Solve, Vote, _PlanarSettle, weights_of
@@ -88,6 +89,6 @@ def test_a_stored_plan_that_cannot_be_followed_is_refused(rows, said):
 )
 def test_an_export_has_the_oldest_version_that_holds_its_plan(plan, version):
     weights = {str(place): np.zeros(count) for place, step in enumerate(plan) if (count := count_of_weights(step))}
-    content = packed({"own": Recipe(load_network(RELEASED / "ladderflow.safetensors"), 4, plan, weights)})
+    content = packed({"own": preset_plan(load_network(RELEASED / "ladderflow.safetensors"), 4, plan, weights)})
     assert int.from_bytes(content[8:12], "little") == version
     open_context(content)

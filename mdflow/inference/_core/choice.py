@@ -1,0 +1,61 @@
+"""The one place that decides whether the core or PyTorch computes a flow."""
+
+from typing import Any
+
+from mdflow.inference._core.fastflownet import fastflownet_plan
+from mdflow.inference._core.plan import Plan
+from mdflow.inference._core.preset import SHRINK, preset_plan
+from mdflow.inference._setup import Setup
+from mdflow.inference.refiner.pipeline import _plan_of
+from mdflow.kernels import _core
+from mdflow.kernels.ladder import HIDDEN
+from mdflow.networks._unchanged import changed_part
+from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.ladderflow import LadderFlow
+from mdflow.ops.padding import Fit, pad
+
+LIMITS = {  # of the networks' options
+    FastFlowNet: {"coarse_passes": 8, "fine_iterations": 32, "finest_iterations": 0},
+    LadderFlow: {"hidden": HIDDEN, "fine_steps": 0, "shrink": 1},
+}
+
+
+def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
+    """The plan by which the core computes the flow of two arrays, or else the reason why PyTorch runs.
+
+    `fit`: how the frames at hand meet the network, if there are any.
+    """
+    if setup.compile or setup.precision != "float32":
+        return f"{'compilation' if setup.compile else setup.precision} was asked for"
+    if isinstance(plan := exported_plan(network, setup.refiner, setup.fit), str):
+        return f"the C library does not compute {plan}"
+    is_padded = fit == pad(fit.original, network.stride) if fit else setup.fit in (None, "pad")
+    reasons = {
+        "the network is not on the CPU": not plan.tensors[0].is_cpu,
+        "the frames are too large for the C library": fit and not _core.binding.takes(*fit.original),
+    }
+    if not setup.refiner:
+        reasons |= {
+            "the network has no head": not network.head,  # and so needs no compiled core
+            "a variational refinement follows": setup.refine,
+            "the frames are not simply padded": not is_padded,
+        }
+    reason = next((reason for reason, holds in reasons.items() if holds), None)
+    return reason or (plan if _core.available() else "the C library is not compiled, or is switched off")
+
+
+def exported_plan(network: Any, refiner: str | None = None, fit: str | None = None) -> Plan | str:
+    """The plan of a FastFlowNet, or of a LadderFlow before a preset's `refiner`; or else what no core can compute."""
+    if type(network) is not (LadderFlow if refiner else FastFlowNet):
+        name = getattr(network, "name", type(network).__name__)
+        return f"the network {name}{' before the refiner' * bool(refiner)}"
+    for option, most in LIMITS[type(network)].items():
+        if (getattr(network, option) or 0) > most:
+            return f"the option {option}={getattr(network, option)} (it takes at most {most})"
+    if part := changed_part(network):
+        return f"{part}, which is quantised or otherwise changed"
+    if isinstance(network, FastFlowNet):
+        return fastflownet_plan(network)
+    if fit not in SHRINK:
+        return f"the fit {fit or 'pad'}"
+    return preset_plan(network, SHRINK[fit], *_plan_of(str(refiner), network))

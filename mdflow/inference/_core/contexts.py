@@ -1,0 +1,65 @@
+"""The core's contexts for a plan, with the weights that its network has at the time of each call."""
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import torch
+from torch import Tensor
+
+from mdflow.errors import InputError
+from mdflow.inference._core.plan import Plan, packed
+from mdflow.inference._host import float32_by_default, processor_by_default
+from mdflow.kernels import _core
+from mdflow.kernels.kept import same
+
+
+class Contexts:
+    """Threads that call it at the same time get a context each."""
+
+    def __init__(self, background: str) -> None:
+        self.background = background
+        # Settings, the network's weights, their idle contexts, and the plan, which keeps the ids in its settings valid.
+        self._kept: tuple[object, list[Tensor], list[Any], object] = None, [], [], None
+
+    def __reduce__(self) -> tuple[type, tuple[str]]:
+        return Contexts, (self.background,)
+
+    def __call__(
+        self,
+        plan: Plan,
+        images: Sequence[np.ndarray],
+        wanted: Sequence[str],
+        before: np.ndarray | None = None,
+    ) -> list[np.ndarray]:
+        """The `wanted` fields of mdflow_outputs (core/include/mdflow.h) for two RGB images; `before` is (2,H,W)."""
+        threads = min(torch.get_num_threads(), _core.binding.MAX_THREADS)
+        idle = self._idle_contexts(plan, threads)
+        try:
+            context = idle.pop()
+        except IndexError:
+            with float32_by_default(), processor_by_default():  # a plan may load a network of its own
+                context = open_context(packed({"own": plan}), threads, self.background)
+        found: list[np.ndarray] = context.compute(
+            images, False, wanted, None if before is None else before.transpose(1, 2, 0)
+        )
+        idle.append(context)
+        return found
+
+    def _idle_contexts(self, plan: Plan, threads: int) -> list[Any]:
+        settings, kept = (_core.library(), threads, plan.settings, len(plan.tensors)), self._kept
+        if settings != kept[0] or not all(map(same, plan.tensors, kept[1])):
+            kept = self._kept = settings, [one.detach().clone() for one in plan.tensors], [], plan
+        return kept[2]
+
+
+CorePreset = Contexts  # its name in Predictors that earlier releases have pickled
+
+
+def open_context(weights: bytes | Path, threads: int = 1, background: str = "still", preset: str | None = None) -> Any:
+    """A context of the core for a .mdflow file or its bytes; InputError if it refuses them."""
+    try:
+        return _core.binding.Context(_core.library(), preset, weights, threads, background)
+    except ValueError as error:
+        raise InputError(str(error)) from error

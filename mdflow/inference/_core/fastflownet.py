@@ -1,0 +1,50 @@
+"""The core's plan of a FastFlowNet, with or without its head."""
+
+from collections.abc import Iterator
+from typing import Any
+
+from torch import Tensor, nn
+
+from mdflow.inference._core.plan import PackedStep, Plan, in_a_row, wholes
+from mdflow.networks._head import HEAD
+from mdflow.networks.fastflownet import COARSEST, FINEST, FastFlowNet
+
+SETTLE, FASTFLOWNET, STILL = 3, 7, 8  # kinds of steps
+FIRST, WITH_BINNING = 3, 4  # versions of the format
+
+
+def fastflownet_plan(network: FastFlowNet) -> Plan:
+    """The network, then the steps of its head."""
+    options = options_of(network)
+
+    def steps(version: int) -> Iterator[PackedStep]:
+        settings = wholes(*(options if version >= WITH_BINNING else options[:-1]))
+        yield PackedStep(FASTFLOWNET, network.shrink, in_a_row(weights_of(network)), settings)
+        if network.head:
+            head: Any = network.get_submodule(HEAD)
+            for step in head.steps:
+                yield PackedStep(SETTLE, step.shape.cell, step.packed(), wholes(*step.shape[1:], True))
+            if head.limits() is not None:
+                yield PackedStep(STILL, 2, in_a_row([head.limits()]))
+
+    tensors, settings = [*network.parameters(), *network.buffers()], (network.shrink, network.head, options)
+    return Plan(WITH_BINNING if network.binning > 1 else FIRST, steps, tensors, settings)
+
+
+def options_of(network: FastFlowNet) -> tuple[int, ...]:
+    """The fields of FastFlowNet::Options in core/src/network.h."""
+    passes = -1 if network.coarse_passes is None else network.coarse_passes
+    marks = network.normalize, network.activate_costs, network.preprocessing == "bgr", network.border == "replicate"
+    finest_decoder = network._head_cell() != 2 ** (FINEST + 1) * network.shrink
+    return *map(bool, marks), passes, network.fine_iterations, finest_decoder, network.binning
+
+
+def weights_of(network: FastFlowNet) -> list[Tensor]:
+    """The weights of the encoder, of each level and of the upsamplings."""
+    names = [name for name in network._modules if name.startswith("pconv")]
+    names += [f"{part}{level}" for level in range(FINEST, COARSEST + 1) for part in ("rconv", "decoder")]
+    names += [f"up{level}" for level in range(FINEST + 1, COARSEST + 1)]
+    parts = (part for name in names for _, part in network.get_submodule(name).named_modules(remove_duplicate=False))
+    layers: list[Any] = [part for part in parts if isinstance(part, nn.Conv2d | nn.ConvTranspose2d)]
+    first, *others = (one for layer in layers for one in (layer.weight, layer.bias))
+    return [first.flip(1) if network.preprocessing == "bgr" else first, *others]

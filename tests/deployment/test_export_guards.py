@@ -1,0 +1,51 @@
+"""What an export does beside its file: to other threads, without ONNX Script's internals, and with a bad pixel."""
+
+from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
+
+import pytest
+import torch
+from noisy import panning
+
+from mdflow.commands.export import _warn_of_worst_pixel
+from mdflow.data.sample import Sample
+from mdflow.deployment import _optimizer, export
+from mdflow.deployment._traced_head import ForOnnx
+from mdflow.networks._pooling import binned
+from mdflow.networks.layers import subtract_mean
+from mdflow.networks.zero import ZeroFlow
+from mdflow.ops.geometry import enlarge
+
+
+class Centring(ZeroFlow):
+    """Its flow is the binned first frame less the pair's mean, in gray levels."""
+
+    def __init__(self):
+        super().__init__()
+        self.name, self.stride, self.white = "centring", 2, torch.nn.Parameter(torch.tensor(255.0))
+
+    def forward(self, image1, image2, last_only=False):
+        return [enlarge(self.white * subtract_mean(binned(image1, 2), binned(image2, 2))[0][:, :2], 2)]
+
+
+def test_the_mean_of_a_large_binned_frame_is_exact_even_without_the_private_rules(tmp_path, monkeypatch):
+    monkeypatch.setattr(_optimizer, "rewriter", SimpleNamespace(rewrite=_optimizer.rewriter.rewrite))
+    frames = panning(2, size=(1080, 1920)) // 64 + 200
+    export.write_model(export.to_onnx(Centring(), (1080, 1920)), file := tmp_path / "mean.onnx")
+    assert export.compare(Centring(), file, [Sample("", *frames)]).largest < 1e-3
+
+
+def test_other_threads_do_not_see_what_an_export_changes():
+    def seen():
+        flags = torch.compiler.is_exporting(), bool(torch.fx.config.do_not_emit_stack_traces)
+        return *flags, torch.autocast, torch.Tensor.unflatten
+
+    before = seen()
+    with export._lean_tracing(dynamic=True), ForOnnx(), ThreadPoolExecutor(1) as other:
+        assert other.submit(seen).result() == before != seen()
+
+
+@pytest.mark.parametrize(("largest", "is_told"), [(0.03, False), (1.4, True)])
+def test_a_large_worst_pixel_gets_a_warning(largest, is_told, capsys):
+    _warn_of_worst_pixel(export.Difference(largest, 1e-4, 50))
+    assert ("worst pixel" in capsys.readouterr().err) == is_told
