@@ -7,22 +7,26 @@ given twice, where an unreadable pair is replaced by the next, and after clips w
 import io
 import zipfile
 import zlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from itertools import accumulate
+from itertools import accumulate, chain, islice
 from pathlib import Path
 from typing import Any
 
 import numpy as np
+from torch.utils.data import get_worker_info
 
 from mdflow.data._held_out import LONGEST, split
-from mdflow.data._screening import has_flow
+from mdflow.data._large_frames import binned, windowed
+from mdflow.data._screening import has_flow, is_repeat
 from mdflow.data.batches import _covering, cut, scaled
 from mdflow.data.order import runs_of
 from mdflow.data.previous import before
 from mdflow.data.sample import Dataset, Sample, _Pairs, _spread_order, evenly
 from mdflow.errors import InputError
+from mdflow.system import ranks
+from mdflow.system.settings import _warn_once
 from mdflow.system.storage import write_whole
 
 SOURCES = 8  # at most so many give held-out stretches, all of whose frames are read
@@ -30,6 +34,10 @@ AS_IT_IS = 1 << 20, 1 << 20  # a size that no frame is shrunk to cover
 LARGEST = 1088 * 1920  # pixels that are labelled or validated at once
 DAMAGE = OSError, EOFError, ValueError, KeyError, TypeError, zipfile.BadZipFile  # of reading a stored division
 TRIES = 64  # pairs that are looked at for one that can be used
+JUDGED = 8  # held-out pairs that are kept at their own size until the binning is chosen
+REPEATS = "the video repeats frames, as when a slow camera is recorded at a higher rate; training passes over them."
+
+Binning = int | Callable[[Sequence[Sample]], int]  # or what chooses it by held-out pairs
 
 
 @dataclass(frozen=True)
@@ -37,6 +45,7 @@ class Division:
     """The `pairs` that validate, checksums of all held-out `frames`, and the places for `training` out of `length`.
 
     `screened`: whether blank frames and cuts can be told from the rest, which they cannot in very faint video.
+    `binning`: of the pairs of both parts; checksums are of the frames as they are.
     """
 
     pairs: _Pairs
@@ -44,6 +53,7 @@ class Division:
     training: Sequence[int]
     length: int
     screened: bool = True
+    binning: int = 1
 
     def within(self, pixels: int) -> "Division":
         """The division with a part of each validating pair, if that is needed to have so many pixels in all."""
@@ -57,7 +67,7 @@ class Division:
         )
         arrays = {name: np.asarray(part) for name, part in parts if part is not None}
         arrays |= {"frames": np.array(sorted(self.frames))}
-        arrays |= {name: np.array(getattr(self, name)) for name in ("training", "length", "screened")}
+        arrays |= {name: np.array(getattr(self, name)) for name in ("training", "length", "screened", "binning")}
         np.savez(content := io.BytesIO(), **arrays)  # type: ignore[arg-type]
         write_whole(path, content.getvalue())
 
@@ -71,7 +81,8 @@ def read_division(path: Path, video: Dataset) -> Division:
                 parts.setdefault(number, {})[name] = file[f"{number}_{name}"]
             pairs = _Pairs(Sample(str(one.pop("name")), **one) for one in parts.values())
             training = file["training"].tolist() if file["length"] == len(video) else range(len(video))
-            return Division(pairs, frozenset(file["frames"].tolist()), training, len(video), bool(file["screened"]))
+            frames, binning = frozenset(file["frames"].tolist()), int(file.get("binning", 1))
+            return Division(pairs, frames, training, len(video), bool(file["screened"]), binning)
     except DAMAGE as error:
         raise InputError(f"'{path}' is damaged; remove it, and resume again.") from error
 
@@ -83,22 +94,35 @@ def stored_length(path: Path) -> int | None:
     return None
 
 
-def divide(video: Dataset, count: int, size: tuple[int, int], other: Dataset | None = None) -> Division:
-    """Hold out stretches of each source, and take `count` of their pairs, shrunk to cover `size`.
+def divide(
+    video: Dataset, count: int, size: tuple[int, int], other: Dataset | None = None, binning: Binning = 1
+) -> Division:
+    """Hold out stretches of each source, and take `count` of their pairs, binned and shrunk to cover `size`.
 
     With `other` video that validates instead. If all sources are too short to be split, their pairs serve both ends.
     """
     training, held_out = split_sources(video) if other is None else (range(len(video)), [])
-    frames = {one for place in held_out for one in checksums(video[place])}
     source = video if other is None else other
-    places, found = held_out or range(len(source)), dict[int, Sample]()
-    for index in dict.fromkeys([*evenly(len(places), count), *_spread_order(len(places), TRIES)]):
-        if len(found) < count and has_flow(pair := source[places[index]], source, places[index], moving=True):
-            found[index] = bounded(pair, size)
-            frames |= set() if other is None else checksums(pair)
-    chosen = found or {index: bounded(source[places[index]], size) for index in evenly(len(places), count)}
+    places, frames, read = held_out or range(len(source)), set[int](), dict[int, Sample]()
+    wanted = evenly(len(places), count)
+    for index, place in enumerate(held_out):
+        frames |= checksums(pair := video[place])
+        read |= {index: pair} if index in wanted[:JUDGED] else {}  # to reach it again could take seconds
+
+    def with_motion() -> Iterator[tuple[int, Sample]]:
+        for index in dict.fromkeys([*wanted, *_spread_order(len(places), TRIES)]):
+            if has_flow(pair := read.pop(index, None) or source[places[index]], source, places[index], moving=True):
+                frames.update(() if other is None else checksums(pair))
+                yield index, pair
+
+    found = islice(with_motion(), count)
+    first = dict(islice(found, JUDGED))
+    if callable(binning):
+        binning = binning(list(first.values())) if first else 1
+    chosen = chain(first.items(), found) if first else ((index, source[places[index]]) for index in wanted)
+    pairs = {index: windowed(_covering(binned(pair, binning), size), 4) for index, pair in chosen}
     return Division(
-        _Pairs(map(chosen.__getitem__, sorted(chosen))), frozenset(frames), training, len(video), bool(found)
+        _Pairs(map(pairs.__getitem__, sorted(pairs))), frozenset(frames), training, len(video), bool(first), binning
     )
 
 
@@ -150,21 +174,26 @@ def split_sources(video: Dataset) -> tuple[list[int], list[int]]:
 
 def checksums(pair: Sample) -> set[int]:
     """Of its two frames."""
-    return {zlib.crc32(image.tobytes()) for image in (pair.image1, pair.image2)}
+    return {zlib.crc32(np.ascontiguousarray(image).data) for image in (pair.image1, pair.image2)}
 
 
 class ForTraining:
-    """A video that gives another pair in place of one with a held-out frame, a blank frame or a cut."""
+    """A video, binned, that gives another pair in place of one with a held-out, blank or repeated frame, or a cut."""
 
     def __init__(self, video: Dataset, division: Division) -> None:
         self.name, self.video, self.places = video.name, video, division.training
         self.frames, self.screened = division.frames, division.screened
         self.usable: dict[int, bool] = {}
+        self.binning, self.changes = division.binning, dict[int, float]()
 
     def __len__(self) -> int:
         return len(self.video)
 
     def __getitem__(self, index: int) -> Sample:
+        return binned(self.unbinned(index), self.binning)
+
+    def unbinned(self, index: int) -> Sample:
+        """The pair at a place, or the one that replaces it, at its own size."""
         for place in self.candidates(index):
             if pair := self.own(place):
                 return pair
@@ -184,6 +213,10 @@ class ForTraining:
         if place not in self.usable:
             is_apart = self.frames.isdisjoint(checksums(pair))
             self.usable[place] = is_apart and (not self.screened or has_flow(pair, self.video, place))
+            if self.usable[place] and is_repeat(pair, self.video, place, self.changes):
+                self.usable[place] = False
+                if ranks.number() == 0 and not getattr(get_worker_info(), "id", 0):
+                    _warn_once(REPEATS)
         return pair if self.usable[place] else None
 
     def before(self, index: int) -> int | None:

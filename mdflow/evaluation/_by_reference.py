@@ -169,11 +169,6 @@ class ByReference:
             self.measure([network], fit)
         return self.times[kind_of(network), fit]
 
-    def warm_seconds(self, network: FlowNetwork) -> float:
-        """The network's time after a first call, in which a GPU chooses and compiles kernels."""
-        Predictor(network)(self.pairs[0].image1, self.pairs[0].image2)
-        return self.seconds(network)
-
     def measure(self, networks: Sequence[FlowNetwork], fit: str = "pad") -> None:
         """Run networks by turns, so that what disturbs the machine disturbs all alike."""
         ways = [as_users_call(one, fit, self.pairs[0]) for one in networks]
@@ -220,8 +215,6 @@ class ByReference:
         sizes = candidate_sizes(network, self.sizes(network, head and "head" not in typed), typed)
         if len(sizes) == 1:
             return sizes[0]
-        if is_on_cuda(network):  # there the head's many small operations can take longer than a larger input scale
-            sizes.sort(key=lambda size: self.warm_seconds(at_size(network, size)))
         found = [self.measured(at_size(network, size)) for size in sizes]
         allowed = SHARPER * np.min([one.photometric for one in found], 0).clip(1)  # less is rounding
         return sizes[first_near_best([one.on_valid * np.maximum(one.photometric / allowed, 1) for one in found])]
@@ -229,7 +222,7 @@ class ByReference:
 
 def is_on_cuda(network: FlowNetwork) -> bool:
     """Whether its weights are on a CUDA device."""
-    return next(network.parameters()).is_cuda
+    return any(weight.is_cuda for weight in network.parameters())
 
 
 def with_visible(preset: Predictor, pair: Sample) -> tuple[np.ndarray, np.ndarray]:
@@ -256,7 +249,10 @@ def kind_of(network: FlowNetwork) -> str:
 def as_users_call(network: FlowNetwork, fit: str, pair: Sample) -> FlowOf:
     """A network's flow, for timing. DIS and presets go without tensors, and are warmed up on a pair."""
     if not isinstance(network, DISFlow | AtSpeed):
-        return Predictor(network, fit)
+        predictor = Predictor(network, fit)
+        if is_on_cuda(network):  # whose first call chooses and compiles kernels
+            predictor(pair.image1, pair.image2)
+        return predictor
     search = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_MEDIUM)
 
     def dis(*images: np.ndarray) -> np.ndarray:

@@ -21,7 +21,7 @@ from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.evaluation.examine import PANEL_ROWS, Examination, Examiner
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
-from mdflow.networks._sizes import for_shrunk_frames, size_of
+from mdflow.networks._sizes import binning_of, for_shrunk_frames, size_of
 from mdflow.networks.dis import SMALLEST
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
@@ -110,7 +110,7 @@ def labelled_size(frame: tuple[int, int]) -> tuple[int, int]:
 def validated_size(config: RunConfig, network: FlowNetwork | None = None) -> tuple[int, int]:
     """What held-out frames are shrunk to cover for curves and panels; larger for a network that shrinks them itself."""
     least = 2 * SMALLEST if getattr(config, "minutes", None) or getattr(config, "offline", False) else SHORTER_SIDE
-    shrink = size_of(network).get("shrink", 1) if network is not None else 1
+    shrink = size_of(network).get("shrink", 1) * binning_of(network) if network is not None else 1
     return shrink * max(config.data.frame[0], least), shrink * max(config.data.frame[1], least)
 
 

@@ -13,6 +13,7 @@ from mdflow.evaluation._reference import REFERENCE
 from mdflow.evaluation._validation import Figures
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.evaluation.evaluate import evaluate
+from mdflow.inference._core.preset import SHRINK
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
 from mdflow.networks._sizes import as_flags, at_size, size_of, work_at
@@ -85,7 +86,7 @@ def rows_of(networks: Mapping[str, Learned], validation: ByReference) -> dict[st
 
 
 def figures_of(
-    networks: Mapping[str, Learned], validation: ByReference, judges: Mapping[str, Dataset]
+    networks: Mapping[str, Learned], validation: ByReference, judges: Mapping[str, Dataset], binning: int = 1
 ) -> dict[str, Figures]:
     """The figures of each row of the table; all ranks measure together."""
     rows = rows_of(networks, validation)
@@ -101,7 +102,9 @@ def figures_of(
         figures[after][DECIDING], figures[before][DECIDING] = validation.compared(one.result, one.resized, one.fit)
     for name, row in rows.items() if DIS in rows else ():
         figures[name][TIME] = validation.seconds(*row) / validation.seconds(*rows[DIS])
-    return {name: figures[name] | true_errors(judges if ranks.number() == 0 else {}, *rows[name]) for name in rows}
+    for name, row in rows.items() if ranks.number() == 0 else ():
+        figures[name] |= true_errors(judges, *row, 1 if name in (DIS, FAST) else binning)
+    return dict(figures)
 
 
 def seconds_to_conclude(networks: Mapping[str, Learned], validation: ByReference) -> float:
@@ -114,8 +117,14 @@ def seconds_to_conclude(networks: Mapping[str, Learned], validation: ByReference
     return own * (table + pictures) + 2 * sum(validation.seconds(one.start, one.fit) for one in others)
 
 
-def true_errors(judges: Mapping[str, Dataset], network: FlowNetwork, fit: str = "pad") -> dict[str, float]:
-    """The EPE on each set, by the heading of its column."""
+def true_errors(
+    judges: Mapping[str, Dataset], network: FlowNetwork, fit: str = "pad", binning: int = 1
+) -> dict[str, float]:
+    """The EPE on each set, by the heading of its column. `binning`: of the video that the network has learned from."""
+    if binning > 1 and fit == "pad" and size_of(network):
+        network = at_size(network, {"binning": binning})
+    elif binning > 1:
+        fit = {by: name for name, by in SHRINK.items()}.get(binning * SHRINK.get(fit, 1), "eighth")
     return {f"EPE, {root}": evaluate(Predictor(network, fit), one)["epe"] for root, one in judges.items()}
 
 

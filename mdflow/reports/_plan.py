@@ -38,6 +38,14 @@ def size_line(role: str, size: Size) -> str:
     return f"{words}The {role}'s file will store {as_flags(size)}."
 
 
+def binning_line(binning: int, role: str) -> str:
+    """What it means that a run bins its video."""
+    return (
+        f"The frames are binned: {binning}x{binning} pixels become one before all else. The result does that "
+        f"itself, and its flow has the video's size.\n--set {role}.options.binning=1 keeps whole frames."
+    )
+
+
 def lost_head(role: str, learned: Learned, validation: ByReference | None) -> list[str]:
     """A closing remark if the starting weights had a refinement head, and the result has none."""
     if not size_of(learned.start).get("head") or size_of(learned.result)["head"]:

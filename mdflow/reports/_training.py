@@ -18,13 +18,15 @@ TRUTH_MEANING = "Ground truth, where there is a column for it, was used neither 
 
 
 def label_free_figures(
-    networks: Mapping[str, Learned], examiner: Examiner, judges: Mapping[str, Dataset]
+    networks: Mapping[str, Learned], examiner: Examiner, judges: Mapping[str, Dataset], binning: int = 1
 ) -> dict[str, Figures]:
     """The last table of a run without a reference flow: each network's label-free score and EPE, before and after."""
     rows = dict[str, FlowNetwork]()
     for role, one in networks.items():
         rows |= {f"{role} at the start": one.start, role: one.result}
-    return {name: {"score": examiner(one).score} | true_errors(judges, one) for name, one in rows.items()}
+    return {
+        name: {"score": examiner(one).score} | true_errors(judges, one, "pad", binning) for name, one in rows.items()
+    }
 
 
 def mask_picture(role: str, pair: Sample) -> str:

@@ -72,7 +72,8 @@ def improved(pair: Sample, labels: np.ndarray, own: np.ndarray) -> np.ndarray:
     """
 
     def mismatch(flow: np.ndarray) -> np.ndarray:
-        return cv2.blur(cv2.absdiff(pair.image1, sampled(pair.image2, flow)).sum(2, np.float32), (5, 5))
+        apart = cv2.absdiff(pair.image1, sampled(pair.image2, flow))
+        return cv2.blur(cv2.transform(apart.astype(np.float32), np.ones((1, 3))), (5, 5))
 
     better = np.where((2 * mismatch(own) < mismatch(labels))[..., None], own, labels)
     return np.where((length(labels - own) < AGREED)[..., None], (labels + own) / 2, better)

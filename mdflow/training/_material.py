@@ -2,20 +2,21 @@
 
 import logging
 import math
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 
 from mdflow.config import _CLASSICAL, DataConfig, DistillConfig, RunConfig
-from mdflow.data._division import AS_IT_IS, LARGEST, Division, ForTraining, divide, read_division
+from mdflow.data._division import AS_IT_IS, Binning, Division, ForTraining, divide, read_division
 from mdflow.data._label_cache import HEAD_BYTES, PIXEL_BYTES, room_at
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.evaluation._by_reference import ByReference
 from mdflow.evaluation._classical import ByClassicalReference
 from mdflow.evaluation._validation import labelled_size
-from mdflow.networks._sizes import size_of
+from mdflow.networks._sizes import binning_of, on_binned_video, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training._new_head import VIEW, VIEWS
@@ -24,9 +25,10 @@ from mdflow.training.devices import pick_device
 from mdflow.training.pseudo_labels._offline import Labeller
 from mdflow.training.pseudo_labels._renewal import AHEAD
 from mdflow.training.runs._resuming import DIVISION
+from mdflow.training.runs.folder import begun
 
 VALIDATED = 400_000  # pixels of held-out pairs for each minute of a core, which take about a sixth of it
-FEWEST = 2  # pairs
+FEWEST, FEWEST_LARGE = 2, 3  # pairs; of large frames each shows only a window
 
 
 @dataclass
@@ -37,6 +39,7 @@ class Material:
     video: Dataset  # to learn from
     division: Division
     size: tuple[int, int]
+    is_rebinned: bool = False  # whether the binning is another than that of a network's starting weights
 
     @cached_property
     def labeller(self) -> Labeller:
@@ -48,6 +51,13 @@ class Material:
         """On the held-out pairs, with these networks' pseudo-labels as they are now."""
         kind = ByClassicalReference if getattr(self.config, "reference_flow", True) == _CLASSICAL else ByReference
         return kind(self.division.pairs, labellers, getattr(self.config, "refiner", True))
+
+    def binned_for(self, networks: Mapping[str, FlowNetwork], turns: Iterable[Turn]) -> AbstractContextManager[None]:
+        """`on_binned_video` of a distillation's networks. On whole frames, one that only labels keeps its binning."""
+        roles = networks if self.division.binning > 1 else {turn.role for turn in turns}
+        own = [networks[role] for role in roles if size_of(networks[role])]
+        self.is_rebinned = any(binning_of(network) != self.division.binning for network in own)
+        return on_binned_video(own, self.division.binning)
 
     def within_disk(self, turn: Turn, config: DistillConfig, learner: FlowNetwork, cache: Path) -> DistillConfig:
         """A turn's config with as many pairs and workers as a folder has room for; InputError if for hardly any."""
@@ -81,14 +91,21 @@ def held_by(workers: int, turn: Turn) -> int:
 
 
 def set_up(
-    config: RunConfig, video: Dataset, other: Dataset | None, resumed: Path | None, size: tuple[int, int]
+    config: RunConfig,
+    video: Dataset,
+    other: Dataset | None,
+    resumed: Path | None,
+    size: tuple[int, int],
+    binning: Binning = 1,
 ) -> Material:
     """With the split that the `resumed` run has stored, or else a new one. `other` video validates, if there is any."""
     found = None
     if ranks.number() == 0 and resumed and (resumed / DIVISION).exists():
         found = read_division(resumed / DIVISION, video)
     elif ranks.number() == 0:
-        found = divide(video, config.score_pairs, size, other)
+        has_begun = resumed is not None and begun(resumed)  # in a release that stored no split
+        is_fixed = callable(binning) and (has_begun or size != AS_IT_IS)
+        found = divide(video, config.score_pairs, size, other, 1 if is_fixed else binning)
     division = ranks.from_first(found)
     assert division is not None
     return Material(config, ForTraining(video, division), division, size)
@@ -101,9 +118,9 @@ def size_for(config: RunConfig, networks: Iterable[FlowNetwork], turns: Iterable
     return labelled_size(config.data.frame) if is_lowered and not shrinks else AS_IT_IS
 
 
-def affordable(config: RunConfig, video: Dataset) -> int:
-    """How many pairs validate where `score_pairs` is not typed: in a few minutes of a CPU, fewer than its default."""
+def affordable(config: RunConfig, pixels: int, is_large: bool) -> int:
+    """How many pairs of so many pixels validate where `score_pairs` is not typed: in minutes of a CPU, only a few."""
     if not (minutes := getattr(config, "minutes", None)) or pick_device(config.device).type != "cpu":
         return config.score_pairs
-    pixels = min(math.prod(video[0].image1.shape[:2]), LARGEST)
-    return min(max(ranks.count() * round(VALIDATED * minutes / pixels), FEWEST), config.score_pairs)
+    fewest = FEWEST_LARGE if is_large else FEWEST
+    return min(max(ranks.count() * round(VALIDATED * minutes / pixels), fewest), config.score_pairs)

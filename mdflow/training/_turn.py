@@ -4,7 +4,7 @@ import math
 from collections.abc import Collection, Mapping
 from typing import Any, Literal
 
-from pydantic import Field, NonNegativeInt
+from pydantic import Field, NonNegativeInt, SerializerFunctionWrapHandler, model_serializer
 
 from mdflow.config import Count, DistillConfig, Positive, Share, Weight
 from mdflow.errors import InputError, hint
@@ -27,6 +27,11 @@ class Size(Settings):
     shrink: Literal[1, 2, 4] | None = None
     fine_iterations: NonNegativeInt | None = None
     head: bool | None = None
+    binning: Literal[1, 2, 4, 8] | None = None  # of the video of the whole run, which the last turn decides
+
+    @model_serializer(mode="wrap")
+    def _without_unset_binning(self, dump: SerializerFunctionWrapHandler) -> dict[str, Any]:
+        return {key: value for key, value in dump(self).items() if value or key != "binning"}
 
 
 class Turn(Settings):
@@ -76,8 +81,8 @@ class Turn(Settings):
         return self.iterations and (len(self.settings["supervised"]["level_weights"]) or self.iterations)
 
     def options(self) -> dict[str, int]:
-        """The options that the turn's `size` gives the network."""
-        return self.size.model_dump(exclude_none=True) if isinstance(self.size, Size) else {}
+        """The options that the turn's `size` gives the network for frames that are binned already."""
+        return self.size.model_dump(exclude_none=True, exclude={"binning"}) if isinstance(self.size, Size) else {}
 
     def sized(self, size: Literal["auto"] | Size, network: FlowNetwork) -> "Turn":
         """The turn with a size, and with its crop rounded down to the stride that the network has at that size."""

@@ -31,9 +31,10 @@ from mdflow.evaluation.examine import Examination
 from mdflow.networks._modes import frozen_update
 from mdflow.networks._one_decoder import one_decoder
 from mdflow.networks._own import as_flow_network
-from mdflow.networks._sizes import WITH_HEAD, at_size, for_shrunk_frames, set_size, size_of
+from mdflow.networks._sizes import WITH_HEAD, at_size, binning_of, for_shrunk_frames, set_size, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
+from mdflow.training._binning import binning_of_turns
 from mdflow.training._checks import check_settings, require_inputs, with_fitting_weights
 from mdflow.training._clock import Clock
 from mdflow.training._head import camera_example, learning_head
@@ -82,7 +83,7 @@ def _learn_offline(run: "_Run", turn: Turn, by: str, before: FlowNetwork) -> Non
 def _label_and_mask(run: "_Run", turn: Turn, flow_of: RefinedFlow, before: FlowNetwork, place: int) -> Sample:
     """The pair at a place of the video, with pseudo-labels where they are reliable."""
     config, labeller = turn.config(run.config), run.material.labeller
-    pair = labeller.unmasked(flow_of, place)
+    pair = labeller.unmasked(flow_of, place, size_of(before).get("shrink", 1), config.augment.crop)
     run.examples[turn.role] = reliable = masked(pair, config.confidence, labeller.device)
     if turn.trains_head(before):
         network = for_shrunk_frames(before, not labeller.is_whole(flow_of)).eval()
@@ -148,14 +149,17 @@ def run(
         not config.offline or config.data.held_out or dataset.name == "synthetic" or not is_same(dataset, held_out)
     )
     size = size_for(config, networks.values(), turns)
-    material = set_up(config, dataset, held_out if is_other else None, folder.path, size)
+    decides, binning = config.never_worse and config.reference_flow, binning_of_turns(config, networks, turns)
+    if callable(binning) and (validation or not decides):  # no size is chosen, or it is on the caller's own pairs
+        binning = binning_of(networks[turns[-1].role])
+    material = set_up(config, dataset, held_out if is_other else None, folder.path, size, binning)
     material.video = material.video if config.offline else dataset
     done = _Run(
         config, networks, material, folder, clock or (Clock(config.minutes, folder) if config.minutes else None)
     )
-    decides = config.never_worse and config.reference_flow
-    done.validation = validation or (material.validation(networks.values()) if decides else None)
-    return done.follow(done.begin(with_fitting_weights(turns, networks, config))).remarks
+    with material.binned_for(networks, turns):
+        done.validation = validation or (material.validation(networks.values()) if decides else None)
+        return done.follow(done.begin(with_fitting_weights(turns, networks, config))).remarks
 
 
 @dataclass
@@ -182,6 +186,11 @@ class _Run:
         }
         turns = [one.sized(sizes[one.role], self.networks[one.role]) if one.size == "auto" else one for one in turns]
         turns = [turn.changed({"size.head": False}) if self.loses_head(turn) else turn for turn in turns]
+        if self.material.is_rebinned:
+            turns = [
+                one.changed({"size.binning": self.material.division.binning}) if one.role in sizes else one
+                for one in turns
+            ]
         for turn in (turn for turn in turns if turn.options().get("head")):
             self.start_head(self.networks[turn.role])
         others = beside_turns(self.config.model_dump(mode="json"), turns)

@@ -1,6 +1,7 @@
 """A whole distillation, from what was asked for to weights and a report."""
 
 import copy
+from contextlib import ExitStack
 from functools import partial
 
 from mdflow.config import UNTRAINED, DistillConfig
@@ -11,6 +12,7 @@ from mdflow.reports._last_table import Learned, table_of, true_errors
 from mdflow.reports._plan import lost_head, plan_lines, size_line
 from mdflow.system import ranks
 from mdflow.training import distill
+from mdflow.training._binning import binning_of_turns
 from mdflow.training._checks import require_inputs
 from mdflow.training._material import size_for
 from mdflow.training._plan import is_outmatched, recipe_of
@@ -79,14 +81,17 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
     networks, dataset = networks_of(config, request), open_training_data(config, request.goes_on(config))
     for new in {turn.role for turn in turns if turn.one_decoder and turn.start == UNTRAINED}:
         start_with_one_decoder(networks[new])
-    material = _run.material_of(config, dataset, request, size_for(config, networks.values(), turns))
+    size, binning = size_for(config, networks.values(), turns), binning_of_turns(config, networks, turns)
+    material = _run.material_of(config, dataset, request, size, binning)
+    binning = material.division.binning
     material.labeller.place_of(0)  # flow files are refused before an earlier run is replaced
     require_inputs(turns, networks, dataset)
     steps = {role: sum(turn.steps or 0 for turn in turns if turn.role == role) for role in networks}
-    with open_run(asked, request.resume, request.overwrite) as folder, _advice_on_memory(config):
+    with open_run(asked, request.resume, request.overwrite) as folder, _advice_on_memory(config), ExitStack() as stack:
         lead = _run.announce(folder, config, [(getattr(config, role), steps[role]) for role in networks])
         _run.say(summary(config, turns, request))
         networks = dict(zip(networks, folder.keep_start(**networks), strict=True))
+        stack.enter_context(material.binned_for(networks, turns))
         work = {turn.role: (networks[turn.role], turn.config(config), steps[turn.role]) for turn in turns}
         _run.say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
         _run.say_data(dataset, material)
@@ -110,5 +115,5 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         done.remarks += [line for role in learned for line in lost_head(role, learned[role], validation)]
         remarks = [*done.lines, *done.remarks]
         held_out, examples = validation or material.division.pairs, list(done.examples.items())
-        _run.conclude(folder, config, lead, remarks, learned, held_out, request.judges, examples)
+        _run.conclude(folder, config, lead, remarks, learned, held_out, request.judges, examples, binning)
     return _run.Trained(config.out, list(networks.values())[-1], done.remarks, networks.get("student"))

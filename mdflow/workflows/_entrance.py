@@ -5,7 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from mdflow.config import _FROM_TEACHER, SHIPPED, DistillConfig, _recipe
+from mdflow.config import _FROM_TEACHER, SHIPPED, UNTRAINED, DistillConfig, _recipe
 from mdflow.errors import InputError
 from mdflow.system.settings import _validated, overlay, read_yaml, with_plain_keys
 from mdflow.training._paper import without_effect
@@ -62,7 +62,6 @@ def base_of(request: Request) -> dict[str, Any]:
         _run.say(f"Only the recipe paper has {', '.join(needed)}, so this run takes it.")
         _run.warn("the recipe paper uses neither the refiner nor the head; give --recipe paper if you want that.")
         base["offline"] = False
-    if may_switch and not base["offline"]:
         base |= kept_starts(asked, request)
     if asked.label_folder:
         named = {key.partition(".")[0] for key in typed} & set(OTHER) or {"teacher"}
@@ -78,13 +77,9 @@ def base_of(request: Request) -> dict[str, Any]:
 
 
 def kept_starts(config: DistillConfig, request: Request) -> dict[str, Any]:
-    """The shipped weights that a run keeps if its settings, and not --recipe, have chosen the recipe paper.
-
-    A file that has a method and names a network is a published training, which starts as the paper does.
-    """
+    """The shipped weights that a run keeps if a single setting, and not --recipe or a file, has chosen paper."""
     usual, paper = (resolved(config.model_copy(update={"offline": one}), request) for one in (True, False))
-    published = request.file_values() if request.file_has_method() else {}
-    roles = [role for role in OTHER if role not in published and getattr(usual, role) != getattr(paper, role)]
+    roles = [role for role in OTHER if getattr(usual, role) != getattr(paper, role)]
     return {role: {"init": SHIPPED} for role in roles}
 
 
@@ -126,6 +121,13 @@ def read_plan(file: Path, by_steps: bool) -> tuple[dict[str, Any], dict[str, Any
         own = [one for one in turns if one.role == role]
         implied[f"{role}_steps"] = (None if by_steps else min(one.steps or 0 for one in own) or None) if own else 0
     return values, implied | {one.role: {"name": one.network, "init": one.start} for one in turns}, turns
+
+
+def predates_matching(config: DistillConfig, request: Request) -> bool:
+    """Whether a RAFT student has random weights in a config.yaml of release 0.2.0 or before."""
+    keys = flat(request.file_values()).keys()
+    is_older = {"keep", "loss.smooth_at", "student.init"} <= keys and "loss.smooth_native" not in keys
+    return is_older and config.student.name in ("raft", "raft_small") and start_of(config.student) == UNTRAINED
 
 
 def for_turns(asked: Asked, defaults: Mapping[str, Any]) -> dict[str, Any]:

@@ -16,6 +16,10 @@ from mdflow.workflows import _entrance, _run
 from mdflow.workflows._networks import networks_of, resolved
 from mdflow.workflows._request import Request, for_device
 
+# What release 0.2.0 gave a RAFT from random weights, and so what its config.yaml means where it says nothing.
+OLDER_TURN = {"student_turn.matching": 0.0, "student_turn.plain": 0.0, "student_turn.iterations": None}
+OLDER_OPTIONS = {"normalize": False, "context_norm": "none"}  # of raft_small
+
 
 def planned(request: Request) -> tuple[DistillConfig, tuple[Turn, ...]]:
     """The settings for config.yaml, and the turns. Nothing is written; InputError for a value that cannot apply."""
@@ -33,6 +37,7 @@ def planned(request: Request) -> tuple[DistillConfig, tuple[Turn, ...]]:
     # 2. Over the recipe's turn or the stored one lies the file, and over that the flags.
     recipe = {role: recipe_turn(starts, role, role in trained, defaults[role]) for role in steps_of(starts)}
     typed = flat(config.model_dump(mode="json")) if goes_on and not stored else _entrance.for_turns(asked, last)
+    typed = OLDER_TURN | typed if _entrance.predates_matching(starts, request) else typed
     turns = in_rounds([turn.steered(typed) for turn in recipe.values()], starts)
     turns = [
         runnable(turn.trimmed(), config) for turn in (from_plan(asked, turns, config.offline) if stored else turns)
@@ -69,6 +74,8 @@ def defaults_of(starts: DistillConfig, role: str, trained: list[str], asked: _en
         is_new = start == UNTRAINED and (one, getattr(starts, one).name, start) not in listed
         found[one]["options"] = row.get(f"{one}_options", row.get("options", {})) if is_new or start == SHIPPED else {}
         found[f"{one}_steps"] = None if starts.minutes or "steps" in asked.typed else row.get("default_steps")
+    if starts.offline and starts.student.name == "raft_small" and _entrance.predates_matching(starts, asked.request):
+        found["student"]["options"] = dict(OLDER_OPTIONS)
     return flat(overlay(found, asked.base))
 
 
@@ -97,7 +104,8 @@ def from_plan(asked: _entrance.Asked, fresh: Sequence[Turn], offline: bool) -> I
             OFFLINE_ONLY: "offline" in typed and not offline,
         }
         settings = {key: flat(turn.settings).get(key, one) for key, one in flat(new.settings).items()}
-        sizes = {f"size.{key}": None for key in turn.options() if f"{role}.options.{key}" in flags}
+        fixed = [] if turn.size == "auto" else [*turn.options(), "binning"]
+        sizes = {f"size.{key}": None for key in fixed if f"{role}.options.{key}" in flags}
         turn = turn.model_copy(update={"settings": nested(settings)}).changed(sizes).steered(typed)
         turn = turn.model_copy(update={key: getattr(new, key) for keys in replaced if replaced[keys] for key in keys})
         if turn.rate_share != new.rate_share and f"{role}_turn.{RATE}" not in typed:

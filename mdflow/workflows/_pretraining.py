@@ -2,6 +2,7 @@
 
 import copy
 from collections.abc import Sequence
+from contextlib import ExitStack
 from functools import partial
 
 import numpy as np
@@ -11,12 +12,14 @@ from mdflow.data._division import AS_IT_IS
 from mdflow.data.sample import Sample
 from mdflow.evaluation._validation import affordable_pixels
 from mdflow.networks._one_decoder import has_one_decoder, start_with_one_decoder
-from mdflow.networks._sizes import set_size, size_of
+from mdflow.networks._sizes import binning_of, on_binned_video, set_size, size_of
+from mdflow.networks.network import FlowNetwork
 from mdflow.reports._last_table import Learned
 from mdflow.reports._plan import lost_head
 from mdflow.system import ranks
 from mdflow.system.settings import overlay
 from mdflow.training import pretrain
+from mdflow.training._binning import binning_for
 from mdflow.training._checks import long_with_one_decoder
 from mdflow.training._material import size_for
 from mdflow.training._start import open_training_data, start_of
@@ -63,8 +66,10 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
     dataset = open_training_data(config, request.goes_on(config))
     # A run that began without a split goes on with the same batches.
     is_older = request.goes_on(config) and ranks.from_first(not (config.out / DIVISION).exists())
-    material = _run.material_of(config, dataset, request, size_for(config, [network]))
-    with open_run(config, request.resume, request.overwrite) as folder, _advice_on_memory(config):
+    binning = binning_for(config, "network", network, has_open_size(network, config))
+    material = _run.material_of(config, dataset, request, size_for(config, [network]), binning)
+    binning = material.division.binning
+    with open_run(config, request.resume, request.overwrite) as folder, _advice_on_memory(config), ExitStack() as stack:
         lead = _run.announce(folder, config, [(config.network, config.steps)])
         _run.say(described(recipe, request, config))
         (network,) = folder.keep_start(network=network)
@@ -72,15 +77,13 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         _run.say_data(dataset, material)
         if folder.writes and not is_older:
             material.division.save(folder.path / DIVISION)
-        # Random weights could not have chosen a size, and an inherited `shrink` was chosen on other frames.
-        loses_head = bool(size_of(network).get("head")) and "head" not in config.network.options
-        is_open = config.one_decoder or size_of(network).get("shrink", 1) > 1 or loses_head
-        chooses_size = config.reference_flow and is_open
+        chooses_size = config.reference_flow and has_open_size(network, config)
+        stack.enter_context(on_binned_video([network], binning))
         if not (chooses_size or config.minutes):
             material.division = material.division.within(affordable_pixels(config))
         learned = Learned(copy.deepcopy(network), network)
         validation = material.validation() if config.reference_flow else None
-        if loses_head:
+        if loses_head(network, config):
             set_size(network, {"head": False})
             _run.say("The result will not have the refinement head; --set network.options.head=true keeps it.")
         clock = _run.clock_of(config, folder, began, validation, {"network": learned})
@@ -96,8 +99,19 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         if validation and not validation.ratio(network, learned.resized) < 1:
             remarks.append(f"{NO_GAIN} {advice_for(validation.references)}")
         held_out = validation or material.division.pairs
-        _run.conclude(folder, config, lead, remarks, {"network": learned}, held_out, request.judges)
+        _run.conclude(folder, config, lead, remarks, {"network": learned}, held_out, request.judges, (), binning)
     return _run.Trained(config.out, network, remarks)
+
+
+def loses_head(network: FlowNetwork, config: PretrainConfig) -> bool:
+    """Whether the starting weights have a head that nobody has asked to keep."""
+    return bool(size_of(network).get("head")) and "head" not in config.network.options
+
+
+def has_open_size(network: FlowNetwork, config: PretrainConfig) -> bool:
+    """Whether a size is to be chosen: random weights have none, and an inherited one was chosen on other frames."""
+    is_inherited = size_of(network).get("shrink", 1) * binning_of(network) > 1
+    return config.one_decoder or is_inherited or loses_head(network, config)
 
 
 def advice_for(references: Sequence[Sample]) -> str:

@@ -10,19 +10,22 @@ from pathlib import Path
 
 from mdflow.config import SHIPPED, UNTRAINED, DistillConfig, NetworkConfig, PretrainConfig, RunConfig
 from mdflow.data import open_dataset, split_options, split_weight
-from mdflow.data._division import AS_IT_IS, sources_of
+from mdflow.data._division import AS_IT_IS, Binning, sources_of
+from mdflow.data._large_frames import WHOLE, Binned
 from mdflow.data._training_sets import what_is_read
 from mdflow.data.batches import Cached, _Covering
 from mdflow.data.datasets.labelled import labelled_places
-from mdflow.data.sample import Dataset, Sample, _Pairs
+from mdflow.data.sample import Dataset, Sample, _Pairs, spread
 from mdflow.data.tolerant import left_out_of
 from mdflow.errors import InputError
 from mdflow.evaluation._by_reference import ByReference
 from mdflow.evaluation._classical import ByClassicalReference
 from mdflow.evaluation._validation import examiner_of, is_well_trained, labelled_size, validated_size
 from mdflow.networks._own import check_crop
+from mdflow.networks.fastflownet import LARGE
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports._last_table import Learned, figures_of, legend_of, outcome_of, seconds_to_conclude, table_of
+from mdflow.reports._plan import binning_line
 from mdflow.reports._sections import SHOWN_PAIRS
 from mdflow.reports._training import label_free_figures, write_report
 from mdflow.system import _local_ranks, ranks
@@ -52,6 +55,8 @@ NO_MOTION = (
     "The run has gained nothing of use: its result is not clearly better than zero flow on the held-out video. "
     "Pretrain for longer, on video with some slow motion."
 )
+GPU_TIMES = "The networks' times are this GPU's. The size was chosen as for a CPU, so another may be faster here."
+TRUE_ERRORS = ", but the table's true errors are in pixels of the whole frames"
 UNTIMED = 6  # seconds for Python's start and end, and for writing the results
 
 
@@ -177,18 +182,29 @@ def write_results(folder: RunFolder, networks: Mapping[str, FlowNetwork], reques
         write_result(folder, name, network)
 
 
-def material_of(config: RunConfig, dataset: Dataset, request: Request, size: tuple[int, int]) -> Material:
+def material_of(
+    config: RunConfig, dataset: Dataset, request: Request, size: tuple[int, int], binning: Binning = 1
+) -> Material:
     """The split of a run's data, or that which it has stored."""
     is_other = config.data.held_out or all(source.name == "synthetic" for source, _ in sources_of(dataset))
     other = open_held_out(config, AS_IT_IS) if is_other else None
-    if size == AS_IT_IS and "score_pairs" not in request.typed():
-        config = config.model_copy(update={"score_pairs": affordable(config, other or dataset)})
-    return set_up(config, dataset, other, config.out if request.goes_on(config) else None, size)
+    resumed = config.out if request.goes_on(config) else None
+    if size != AS_IT_IS or "score_pairs" in request.typed() or not getattr(config, "minutes", None):
+        return set_up(config, dataset, other, resumed, size, binning)
+    pixels = (other or dataset)[0].image1[..., 0].size
+    count = affordable(config, WHOLE if (is_large := pixels >= LARGE) else pixels, is_large)
+    material = set_up(config.model_copy(update={"score_pairs": count}), dataset, other, resumed, size, binning)
+    if is_large and not resumed:  # only now is it known how many pixels the binning leaves
+        pairs = material.division.pairs
+        pairs[:] = spread(pairs, affordable(config, pairs[0].image1[..., 0].size, is_large))
+    return material
 
 
 def say_data(dataset: Dataset, material: Material | None = None) -> None:
     """Say what is read, and if nothing of it can be held out."""
     say("\n".join(what_is_read(dataset)))
+    if material and material.division.binning > 1:
+        say(binning_line(material.division.binning, "teacher" if hasattr(material.config, "teacher") else "network"))
     if material and not material.division.frames and not material.config.data.held_out:
         say("The video is too short to hold pairs out, so validation sees pairs that are trained on.")
 
@@ -263,20 +279,29 @@ def conclude(
     validation: ByReference | Sequence[Sample],
     judges: Mapping[str, Dataset],
     examples: Sequence[tuple[str, Sample]] = (),
+    binning: int = 1,
 ) -> None:
     """Print the table and the remarks, and write the report. `examples`: who has learned from which labelled pair.
 
     `validation` is just the held-out pairs in a run without a reference flow.
     """
-    figures = figures_of(networks, validation, judges) if isinstance(validation, ByReference) else {}
+    figures = figures_of(networks, validation, judges, binning) if isinstance(validation, ByReference) else {}
     if isinstance(validation, ByClassicalReference) and not validation.finds_motion(list(networks.values())[-1].result):
         remarks = [*remarks, NO_MOTION]
+    if binning > 1:
+        remarks = [
+            f"Figures and pictures are of frames that are binned by {binning}{TRUE_ERRORS * bool(judges)}.",
+            *remarks,
+        ]
     if folder.writes:
         pairs = _Pairs(validation.pairs if isinstance(validation, ByReference) else validation)
         examiner = examiner_of(pairs, config)
-        figures = figures or label_free_figures(networks, examiner, judges)
+        figures = figures or label_free_figures(networks, examiner, judges, binning)
         video = _Pairs(validation.by_motion()[:SHOWN_PAIRS]) if isinstance(validation, ByReference) else pairs
-        write_report(folder.path, lead, remarks, networks, figures, examiner, {"your video": video, **judges}, examples)
+        shown = {name: Binned(one, binning) for name, one in judges.items()}
+        write_report(folder.path, lead, remarks, networks, figures, examiner, {"your video": video, **shown}, examples)
         print("", table_of(figures), "", *legend_of(figures), "", sep="\n")
+        if isinstance(validation, ByReference) and pick_device(config.device).type != "cpu":
+            print(GPU_TIMES)
         outcome = outcome_of(figures, folder.path / f"{list(networks)[-1]}.safetensors")
         print(*remarks, outcome, f"Wrote {folder.path / 'report.html'}.", sep="\n")

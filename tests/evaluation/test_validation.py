@@ -117,8 +117,8 @@ def test_the_head_is_taken_unless_it_is_clearly_worse(validation, monkeypatch, e
     assert tuple(validation.best_size(network, dict.fromkeys(typed), head=True).values()) == chosen
 
 
-@pytest.mark.parametrize(("on_cuda", "error", "head"), [(False, 1, True), (True, 1, False), (True, 2, True)])
-def test_on_a_gpu_the_measured_time_decides_between_sizes_of_equal_error(validation, monkeypatch, on_cuda, error, head):
+@pytest.mark.parametrize(("on_cuda", "error", "head"), [(False, 1, True), (True, 1, True), (True, 2, True)])
+def test_a_gpus_times_do_not_decide_the_size(validation, monkeypatch, on_cuda, error, head):
     def measured(one):
         return Measured(0, np.full(3, 1 if one.head else error), None, np.zeros(3), [])
 

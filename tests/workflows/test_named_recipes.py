@@ -1,5 +1,6 @@
 """A recipe decides the method, and the device the sizes."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -10,7 +11,7 @@ from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.errors import InputError
 from mdflow.networks.checkpoint import save_network
 from mdflow.system.settings import build, dump
-from mdflow.training._plan import recipe_of
+from mdflow.training._plan import plan_of, recipe_of
 from mdflow.workflows import _pretraining
 from mdflow.workflows._planning import planned
 from mdflow.workflows._request import Request
@@ -128,7 +129,7 @@ def test_the_recipe_offline_drops_a_files_settings_that_it_lacks(tmp_path, capsy
     [
         ("", "student.name=raft augment.rotation=5", "shipped"),
         ("student: pwcnet", "confidence.soft=10", "shipped"),
-        ("augment: {rotation: 5}", "student.name=raft", "shipped"),
+        ("augment: {rotation: 5}", "student.name=raft", "untrained"),
         ("", "student.name=raft augment.rotation=5 student.init=untrained", "untrained"),
         ("", "student.name=raft augment.rotation=5 student.options.context_norm=instance", "untrained"),
         ("", "student.name=raft augment.rotation=5 offline=false", "untrained"),
@@ -149,3 +150,19 @@ def test_a_change_of_recipe_that_nobody_asked_for_keeps_the_shipped_weights(text
 def test_a_dry_run_warns_of_what_the_recipe_paper_costs(flag, words, capsys):
     assert main(["distill", "--student", "raft", "--minutes", "5", "--dry-run", flag]) == 0
     assert words in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("is_older", [True, False])
+def test_a_stored_config_gives_an_untrained_small_raft_the_defaults_of_its_release(is_older, tmp_path):
+    text = dump(DistillConfig(offline=True, device="cpu", student={"name": "raft_small", "init": "untrained"}))
+    (file := tmp_path / "config.yaml").write_text(re.sub(".*smooth_native.*", "", text) if is_older else text)
+    for _ in range(2):  # the second time by the config.yaml that this run would write
+        config, turns = planned(Request({}, file=file))
+        assert config.student.options["normalize"] == bool(turns[0].matching) == (not is_older)
+        file.write_text(dump(config))
+
+
+@pytest.mark.parametrize("name", ["mdflow_kitti", "mdflow_sintel", "mdflow/kitti_stages2_3", "mdflow/sintel_stages2_3"])
+def test_steps_over_a_published_config_hold_for_both_networks_in_python(name):
+    config = build(DistillConfig, Path(__file__).parents[2] / "configs" / f"{name}.yaml", ["steps=2"])
+    assert [turn.steps for turn in plan_of(config, [])] == [2, 2]

@@ -115,14 +115,18 @@ def fastest(flow: np.ndarray) -> float:
     return float(length[-max(length.size // 10, 1) :].mean())
 
 
+def _change(before: np.ndarray, small: np.ndarray) -> float:
+    """The gray levels by which the most changed 5×5 pixels of two small frames differ."""
+    return float(cv2.blur(cv2.absdiff(before, small).astype(np.float32), (5, 5)).max())
+
+
 def compare(survey: Survey, number: int, before: np.ndarray, small: np.ndarray, flow: np.ndarray) -> None:
     """Note how a small frame differs from the last distinct one, from which flow leads to it."""
     import torch  # here: footage is also read where there is no PyTorch (mdflow predict --onnx)
 
     from mdflow.ops.geometry import warp
 
-    difference = cv2.absdiff(before, small)
-    survey.change[number] = cv2.blur(difference.astype(np.float32), (5, 5)).max()
+    survey.change[number] = _change(before, small)
     image, flow12 = torch.from_numpy(small).float()[None, None], torch.from_numpy(flow).permute(2, 0, 1)[None]
     change = warp(image, flow12, padding="border")[0, 0].numpy() - before
     # A flash or a change of exposure is no cut: it goes with the median.

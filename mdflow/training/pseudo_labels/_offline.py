@@ -15,9 +15,10 @@ from mdflow.config import ConfidenceConfig, DistillConfig
 from mdflow.data._division import AS_IT_IS, ForTraining, bounded
 from mdflow.data._flow_files import FlowFiles
 from mdflow.data._for_threads import for_thread
-from mdflow.data.augment._label_samples import FOR_HEAD
+from mdflow.data._large_frames import WINDOW, binned, windowed
+from mdflow.data.augment._label_samples import FOR_HEAD, labelling_shrink
 from mdflow.data.batches import Batch
-from mdflow.data.sample import Sample
+from mdflow.data.sample import Sample, _Pairs
 from mdflow.errors import InputError
 from mdflow.evaluation._label_quality import RefinedFlow
 from mdflow.evaluation.examine import image_planes
@@ -36,6 +37,8 @@ from mdflow.training.pseudo_labels.confidence import reliable_mask
 from mdflow.training.pseudo_labels.uncertainty import _judged
 from mdflow.training.supervise import freeze_batch_norm
 from mdflow.training.unsupervised import _forward_terms, add_terms
+
+LEAST_OF_CROP = 15 / 16  # of its sides that a window has; such a crop is enlarged a little, as those of 480x640 are
 
 
 class Labeller:
@@ -78,12 +81,19 @@ class Labeller:
         """The pair at a place with its flow and mask; several threads may ask at once."""
         return masked(self.unmasked(flow_of, place), confidence, self.device)
 
-    def unmasked(self, flow_of: RefinedFlow, place: int) -> Sample:
-        """The pair at a place with its flow."""
+    def unmasked(self, flow_of: RefinedFlow, place: int, shrink: int = 1, crop: tuple[int, int] = WINDOW) -> Sample:
+        """The pair at a place with its flow. Of large frames it is a window, for crops at 1/shrink of their size."""
         size, video = self.size_for(flow_of), self.own_video()
         if self.files:
-            return bounded(next(self.files.labelled(video, [place], size)), size)
-        return labelled(video[place], flow_of, size)
+            self.place_of(0)  # which checks how the files are numbered
+            pair = next(self.files.labelled(_Pairs([video.unbinned(place)]), [0], size))
+            return bounded(binned(pair, video.binning), size)
+        pair = video[place]
+        if size == AS_IT_IS:
+            scale = max(labelling_shrink(pair.image1), shrink)
+            rows, columns = np.maximum(WINDOW, np.multiply(crop, LEAST_OF_CROP * shrink / scale)).astype(int)
+            pair = windowed(pair, scale, (rows, columns))
+        return labelled(pair, flow_of, size)
 
     def size_for(self, flow_of: RefinedFlow) -> tuple[int, int]:
         """What frames are shrunk to cover."""

@@ -1,5 +1,6 @@
 """Which pseudo-labels to trust."""
 
+import numpy as np
 import torch
 from torch import Tensor
 
@@ -35,6 +36,11 @@ def reliable_mask(image1: Tensor, image2: Tensor, flow12: Tensor, flow21: Tensor
 
 def image_quantile(values: Tensor, weight: Tensor, quantile: float) -> Tensor:
     """The quantile of each image's values where weight is set, (B,1,1,1); of an empty mask the maximum of all."""
+    if values.is_cpu and values.dtype == torch.float32 and not values.requires_grad and not values.isnan().any():
+        # NumPy selects where PyTorch sorts.
+        both = zip(values.numpy(), (weight != 0).expand_as(values).numpy(), strict=True)
+        each = [np.quantile(own[kept], quantile) if kept.any() else own.max() for own, kept in both]
+        return values.new_tensor(each).view(-1, 1, 1, 1)
     chosen = values.masked_fill(weight == 0, float("nan")).flatten(1)
     found = torch.nanquantile(chosen, quantile, dim=1)
     return torch.where(found.isnan(), values.flatten(1).amax(1), found).view(-1, 1, 1, 1)

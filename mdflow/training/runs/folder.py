@@ -120,7 +120,10 @@ class RunFolder:
                 self.save_network(f"checkpoints/start_{name}", network)
             else:
                 made, options, weights = kept
-                set_size(network, {name: cast(int, options[name]) for name in size_of(network) if name in options})
+                set_size(
+                    network,
+                    {name: cast(int, options[name]) for name in (*size_of(network), "binning") if name in options},
+                )
                 if options != getattr(network, "options", {}) and not is_code(network.name):
                     device = next(network.parameters()).device
                     network = create(made, **options).to(device)

@@ -1,0 +1,59 @@
+"""Two ways in which a run works on fewer pixels than a large video has: binning, and a window."""
+
+import zlib
+from dataclasses import replace
+
+import cv2
+import numpy as np
+
+from mdflow.data.batches import scaled
+from mdflow.data.sample import Dataset, Sample
+
+WINDOW = 240, 320  # what a network sees of a large frame at once, in pixels of its own scale
+WHOLE = 500_000  # pixels up to which a frame is never cut; those of KITTI and Sintel have fewer
+CELL = 16  # pixels a side over which a change between two frames is averaged, so that noise counts little
+
+
+def binned(pair: Sample, binning: int) -> Sample:
+    """The pair with the means of so many pixels a side; rows and columns that are left over are dropped."""
+    if binning == 1:
+        return pair
+    height, width = (max(side // binning, 1) for side in pair.image1.shape[:2])
+    return scaled(part_of(pair, 0, 0, binning * height, binning * width), height, width)
+
+
+class Binned:
+    """A dataset whose pairs are `binned`."""
+
+    def __init__(self, dataset: Dataset, binning: int) -> None:
+        self.name, self.dataset, self.binning = dataset.name, dataset, binning
+
+    def __len__(self) -> int:
+        return len(self.dataset)
+
+    def __getitem__(self, index: int) -> Sample:
+        return binned(self.dataset[index], self.binning)
+
+
+def windowed(pair: Sample, scale: int, seen: tuple[int, int] = WINDOW) -> Sample:
+    """As many pixels of a large pair as a network needs to see `seen` (height, width) at 1/scale of their size.
+
+    The frames decide the place. It is likelier where they differ more, so a fixed camera's window has what moves.
+    """
+    sides, pixels = np.array(pair.image1.shape[:2]), scale**2 * seen[0] * seen[1]
+    if sides.prod() <= max(pixels, WHOLE):
+        return pair
+    height = min(pixels // min(scale * seen[1], sides[1]), sides[0])
+    size, cells = np.array([height, min(pixels // height, sides[1])]), np.maximum(sides // CELL, 1)
+    grays = (cv2.cvtColor(image, cv2.COLOR_RGB2GRAY) for image in (pair.image1, pair.image2))
+    change = cv2.resize(cv2.absdiff(*grays), cells[::-1].tolist(), interpolation=cv2.INTER_AREA)
+    odds = (change - np.median(change) - 1).clip(0.01).ravel() ** 2
+    cell = np.random.default_rng(zlib.crc32(change.tobytes())).choice(odds.size, p=odds / odds.sum())
+    corner = (CELL * np.array(divmod(cell, cells[1])) - size // 2).clip(0, sides - size)
+    return part_of(pair, *corner, *size)
+
+
+def part_of(pair: Sample, top: int, left: int, height: int, width: int) -> Sample:
+    """A rectangle of all of a pair's maps."""
+    maps = {name: one for name, one in vars(replace(pair, fine12=None)).items() if isinstance(one, np.ndarray)}
+    return Sample(pair.name, **{name: np.ascontiguousarray(maps[name][top:, left:][:height, :width]) for name in maps})
