@@ -18,7 +18,7 @@ import numpy as np
 from torch.utils.data import get_worker_info
 
 from mdflow.data._held_out import LONGEST, split
-from mdflow.data._large_frames import binned, windowed
+from mdflow.data._large_frames import WIDE_WINDOW, binned, windowed
 from mdflow.data._screening import has_flow, is_repeat
 from mdflow.data.batches import _covering, cut, scaled
 from mdflow.data.order import runs_of
@@ -120,7 +120,7 @@ def divide(
     if callable(binning):
         binning = binning(list(first.values())) if first else 1
     chosen = chain(first.items(), found) if first else ((index, source[places[index]]) for index in wanted)
-    pairs = {index: windowed(_covering(binned(pair, binning), size), 4) for index, pair in chosen}
+    pairs = {index: windowed(_covering(binned(pair, binning), size), WIDE_WINDOW) for index, pair in chosen}
     return Division(
         _Pairs(map(pairs.__getitem__, sorted(pairs))), frozenset(frames), training, len(video), bool(first), binning
     )

@@ -9,7 +9,8 @@ import numpy as np
 from mdflow.data.batches import scaled
 from mdflow.data.sample import Dataset, Sample
 
-WINDOW = 240, 320  # what a network sees of a large frame at once, in pixels of its own scale
+WINDOW = 480, 640  # of a large frame, for a network that sees it at half scale
+WIDE_WINDOW = 896, 1024  # for one that may see it at quarter scale
 WHOLE = 500_000  # pixels up to which a frame is never cut; those of KITTI and Sintel have fewer
 CELL = 16  # pixels a side over which a change between two frames is averaged, so that noise counts little
 
@@ -35,15 +36,15 @@ class Binned:
         return binned(self.dataset[index], self.binning)
 
 
-def windowed(pair: Sample, scale: int, seen: tuple[int, int] = WINDOW) -> Sample:
-    """As many pixels of a large pair as a network needs to see `seen` (height, width) at 1/scale of their size.
+def windowed(pair: Sample, window: tuple[int, int]) -> Sample:
+    """A part of a large pair with the pixels of a `window` (height, width), in that shape if the frames allow.
 
     The frames decide the place. It is likelier where they differ more, so a fixed camera's window has what moves.
     """
-    sides, pixels = np.array(pair.image1.shape[:2]), scale**2 * seen[0] * seen[1]
-    if sides.prod() <= max(pixels, WHOLE):
+    sides, pixels = np.array(pair.image1.shape[:2]), window[0] * window[1]
+    if sides.prod() <= max(1.05 * pixels, WHOLE):
         return pair
-    height = min(pixels // min(scale * seen[1], sides[1]), sides[0])
+    height = min(pixels // min(window[1], sides[1]), sides[0])
     size, cells = np.array([height, min(pixels // height, sides[1])]), np.maximum(sides // CELL, 1)
     grays = (cv2.cvtColor(image, cv2.COLOR_RGB2GRAY) for image in (pair.image1, pair.image2))
     change = cv2.resize(cv2.absdiff(*grays), cells[::-1].tolist(), interpolation=cv2.INTER_AREA)

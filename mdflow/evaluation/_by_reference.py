@@ -13,6 +13,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
+from mdflow.data._large_frames import WHOLE
 from mdflow.data.augment._label_samples import labelling_shrink
 from mdflow.data.sample import Sample
 from mdflow.evaluation import _reference
@@ -28,6 +29,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.ops._arrays import length, sampled
 from mdflow.ops._motion_weights import motion_weights
 from mdflow.system import ranks
+from mdflow.system.memory import _release_pages
 from teachers import load
 
 CLOSE = 0.9, 1.25  # ratios of two networks' errors, between which their flows on mirrored frames count too
@@ -182,8 +184,14 @@ class ByReference:
             photometric = photometric_error(pair, flow, moving := self.moving(place))
             return seconds, error[pair.known1].mean(), *means, photometric, flow[THINNED].copy(), error[moving].sum()
 
+        def by_turns(place: int) -> list[tuple[float, float, float, float, float, np.ndarray, float]]:
+            found = [on(place, way) for way in ways]
+            if self.weights[place].size > WHOLE:  # such maps leave holes of hundreds of megabytes
+                _release_pages()
+            return found
+
         places = range(len(self.pairs))[slice(None) if fit == "pad" else self.few]
-        found = ranks._divided(lambda place: [on(place, way) for way in ways], places)
+        found = ranks._divided(by_turns, places)
         self.errors = dict(list(self.errors.items())[-REMEMBERED:])
         pixels = sum(self.moving(place).sum() for place in places)
         for network, own in zip(networks, zip(*found, strict=True), strict=True):

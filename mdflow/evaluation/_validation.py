@@ -3,6 +3,7 @@
 import copy
 import hashlib
 import math
+import zlib
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -88,7 +89,7 @@ def digest_of(network: FlowNetwork) -> bytes:
     network, speed = (network.network, network.speed) if isinstance(network, AtSpeed) else (network, None)
     digest = hashlib.sha256(f"{network.description()}{speed}".encode())
     for weights in network.state_dict().values():
-        digest.update(weights.float().cpu().numpy().tobytes())
+        digest.update(zlib.crc32(weights.float().cpu().numpy().tobytes()).to_bytes(4))  # SHA-256 of all is slow
     for steps in network._refiners.values():
         digest.update(b"".join(step.tobytes() for step in steps.values()))
     return digest.digest()

@@ -21,14 +21,14 @@ CLASSES: dict[type, dict[str, Any]] = {}  # as they were defined
 class Blueprint(NamedTuple):
     """What a new module is like."""
 
-    kind: type
+    kind: type[nn.Module]
     attributes: dict[str, Any]  # such as a padding, a slope, and its empty tables of hooks
     inherited: frozenset[str]  # the names of its class's methods and constants, which it does not replace
     shapes: dict[str, torch.Size | None]  # of its weights
     children: dict[str, "Blueprint"]
 
 
-def remember_classes(kind: type = nn.Module) -> None:
+def remember_classes(kind: type[nn.Module] = nn.Module) -> None:
     """Note mdflow's own modules before a program can patch them."""
     for one in kind.__subclasses__():
         if one.__module__.startswith("mdflow."):
@@ -41,11 +41,11 @@ def members_of(kind: type) -> dict[str, Any]:
     return {name: one for name, one in vars(kind).items() if name[:2] != "__" or name == "__call__"}
 
 
-def changed_part(network: nn.Module) -> str | None:
+def changed_part(network: Any) -> str | None:
     """The first part that differs from a new network's, in words; None if only weights and options do."""
     if type(network) not in CLASSES or module._global_forward_hooks or module._global_forward_pre_hooks:
         return "the network itself"
-    blueprint, classes = as_new(type(network), HEAD in network._modules)
+    blueprint, classes = as_new(network.__class__, HEAD in network._modules)
     if patched := next((one for one in classes if members_of(one) != CLASSES[one]), None):
         return f"the class {patched.__name__}"
     if (path := path_to_change(network, blueprint)) is None:

@@ -53,6 +53,12 @@ def ask_for_huge_pages(library: ctypes.CDLL) -> None:
     library.free(ctypes.c_void_p(start))
 
 
+def _release_pages() -> None:
+    """Give the system the pages of the heap's holes (glibc). The heap keeps its addresses, and so its huge pages."""
+    if sys.platform == "linux" and hasattr(library := ctypes.CDLL(None), "malloc_trim"):
+        library.malloc_trim(ctypes.c_size_t(sys.maxsize))
+
+
 def keep_objects() -> None:
     """Let Python look for garbage only among what is made from now on.
 

@@ -53,7 +53,7 @@ def test_soft_video_is_binned_but_neither_small_things_nor_small_frames(classica
 
 @pytest.mark.parametrize("size", [(1080, 1920), (1920, 1080), (300, 4000)])
 def test_a_window_has_as_many_pixels_in_any_frame_and_shows_what_moves(size):
-    window = windowed(small_things(size), 2)
+    window = windowed(small_things(size), (480, 640))
     assert window.image1[..., 0].size == 480 * 640 and (window.image1 != window.image2).any()
 
 

@@ -18,6 +18,7 @@ from mdflow.ops._motion_weights import is_mostly_still, motion_weights
 
 FOR_HEAD = "head/"
 HALVED_FROM = 352  # pixels of the shorter side, from which a network sees half of the size before the refiner
+HALVED_WIDE = 256, 480  # the same of both sides of a wide frame, such as 1080p binned by 4
 VIEWED = 720, 1280  # the part of a larger frame that an augmented view is of; from more it would alias
 
 
@@ -107,5 +108,7 @@ def shrunk_part(pair: Sample, size: tuple[int, int], shrink: int, rng: np.random
 
 def labelling_shrink(image: np.ndarray) -> int:
     """By how much such a frame is shrunk for a network that labels it; the refiner then adds the detail."""
-    side = min(image.shape[:2])
-    return 1 if side < HALVED_FROM else 2 if side < 2.5 * HALVED_FROM else 4
+    side, longer = sorted(image.shape[:2])
+    if side < HALVED_FROM:
+        return 2 if side >= HALVED_WIDE[0] and longer >= HALVED_WIDE[1] else 1
+    return 2 if side < 2.5 * HALVED_FROM else 4

@@ -30,7 +30,7 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
     if isinstance(plan := exported_plan(network, setup.refiner, setup.fit), str):
         return f"the C library does not compute {plan}"
     is_padded = fit == pad(fit.original, network.stride) if fit else setup.fit in (None, "pad")
-    reasons = {
+    reasons: dict[str, object] = {
         "the network is not on the CPU": not plan.tensors[0].is_cpu,
         "the frames are too large for the C library": fit and not _core.binding.takes(*fit.original),
     }

@@ -39,16 +39,21 @@ def flow_to_colour(flow: np.ndarray, largest: float | None = None, valid: np.nda
     is_whole = known.all()
     flow = np.asarray(flow if is_whole else np.where(known[..., None], flow, 0), np.float32)
     if largest is None:
-        largest = float(cv2.cartToPolar(*cv2.split(flow))[0].max())
+        largest = float(_polar(flow)[0].max())
     colour, rows = np.empty((*known.shape, 3), np.uint8), max(_STRIP // known.shape[1], 1)
     for top in range(0, len(flow), rows):
-        speed, angle = cv2.cartToPolar(*cv2.split(flow[top : top + rows]))
+        speed, angle = _polar(flow[top : top + rows])
         ink = _INKS.take(np.rint(angle * (ANGLES / (2 * np.pi))).astype(np.intp), axis=0)
         ink *= cv2.merge([np.minimum(speed / np.float32(max(largest, 1e-6)), 1)] * 4)
         colour[top : top + rows] = cv2.cvtColor(cv2.convertScaleAbs(ink, alpha=-1, beta=255), cv2.COLOR_RGBA2RGB)
     if not is_whole:
         colour[~known] = UNKNOWN_COLOUR
     return colour
+
+
+def _polar(flow: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    x, y = cv2.split(flow)
+    return cv2.cartToPolar(x, y)
 
 
 def typical_speed(flow: np.ndarray) -> float:

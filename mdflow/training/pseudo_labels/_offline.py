@@ -15,7 +15,7 @@ from mdflow.config import ConfidenceConfig, DistillConfig
 from mdflow.data._division import AS_IT_IS, ForTraining, bounded
 from mdflow.data._flow_files import FlowFiles
 from mdflow.data._for_threads import for_thread
-from mdflow.data._large_frames import WINDOW, binned, windowed
+from mdflow.data._large_frames import WIDE_WINDOW, WINDOW, binned, windowed
 from mdflow.data.augment._label_samples import FOR_HEAD, labelling_shrink
 from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample, _Pairs
@@ -38,7 +38,7 @@ from mdflow.training.pseudo_labels.uncertainty import _judged
 from mdflow.training.supervise import freeze_batch_norm
 from mdflow.training.unsupervised import _forward_terms, add_terms
 
-LEAST_OF_CROP = 15 / 16  # of its sides that a window has; such a crop is enlarged a little, as those of 480x640 are
+LEAST_OF_CROP = 0.8  # of its sides that a window has; such a crop is enlarged a little, as those of small video are
 
 
 class Labeller:
@@ -52,6 +52,8 @@ class Labeller:
         self.files = files = FlowFiles(config.label_folder) if config.label_folder else None
         self.video, self.frame, self.reading = video, config.data.frame, threading.Lock()
         self.size, self.local = size, threading.local()
+        if not config.data.workers:  # no other thread reads, and a second decoder would keep its own frames
+            self.local.video = video
         self.device = torch.empty(0, device=pick_device(config.device)).device  # with its number, for other threads
         most = len(video.places) if config.renew or files else config.pairs
         own = [video.places[index] for index in own_places(len(video.places), most)]
@@ -81,7 +83,7 @@ class Labeller:
         """The pair at a place with its flow and mask; several threads may ask at once."""
         return masked(self.unmasked(flow_of, place), confidence, self.device)
 
-    def unmasked(self, flow_of: RefinedFlow, place: int, shrink: int = 1, crop: tuple[int, int] = WINDOW) -> Sample:
+    def unmasked(self, flow_of: RefinedFlow, place: int, shrink: int = 1, crop: tuple[int, int] = (0, 0)) -> Sample:
         """The pair at a place with its flow. Of large frames it is a window, for crops at 1/shrink of their size."""
         size, video = self.size_for(flow_of), self.own_video()
         if self.files:
@@ -90,9 +92,9 @@ class Labeller:
             return bounded(binned(pair, video.binning), size)
         pair = video[place]
         if size == AS_IT_IS:
-            scale = max(labelling_shrink(pair.image1), shrink)
-            rows, columns = np.maximum(WINDOW, np.multiply(crop, LEAST_OF_CROP * shrink / scale)).astype(int)
-            pair = windowed(pair, scale, (rows, columns))
+            usual = WIDE_WINDOW if labelling_shrink(pair.image1) > 2 or shrink > 2 else WINDOW
+            rows, columns = np.maximum(usual, LEAST_OF_CROP * shrink * np.array(crop)).astype(int)
+            pair = windowed(pair, (rows, columns))
         return labelled(pair, flow_of, size)
 
     def size_for(self, flow_of: RefinedFlow) -> tuple[int, int]:
