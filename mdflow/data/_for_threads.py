@@ -32,6 +32,14 @@ def for_thread(dataset: Dataset, lock: AbstractContextManager[object]) -> Datase
     return own
 
 
+def keep_one_file_open(dataset: Dataset) -> None:
+    """Let the videos of a dataset close a file when they open the next: a decoder of 4K keeps a third of a gigabyte."""
+    if isinstance(dataset, Videos):
+        dataset._most_open = 1
+    for inner in getattr(dataset, "datasets", [dataset.dataset] if hasattr(dataset, "dataset") else []):
+        keep_one_file_open(inner)
+
+
 class Locked:
     """A dataset that one thread at a time reads."""
 

@@ -17,6 +17,7 @@ from mdflow.data.sample import Sample, spread
 from mdflow.evaluation._by_reference import photometric_error
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
+from mdflow.networks._sizes import NEAR
 from mdflow.networks.fastflownet import _BINNINGS, LARGE
 from mdflow.ops._arrays import chained, length, stays_inside
 from mdflow.ops._motion_weights import is_mostly_still, motion_weights
@@ -25,7 +26,6 @@ from teachers import load
 PAIRS = 4  # and half as many of frames beyond 1080p
 SHORTEST = 256  # pixels that the shorter side keeps
 FLOOR = 0.02  # pixels added to each forward-backward error, so that a still background decides nothing
-AS_GOOD = 1.02  # times the forward-backward error, up to which halved frames are taken
 SHARPER = 1.1  # times the photometric error of small moving things, from which halved frames are taken to lose them
 
 
@@ -47,18 +47,16 @@ class Trial:
         roots = np.sqrt(self.binning * length(chained(forth, back)) + FLOOR)[stays_inside(forth)]
         return forth, float(roots.mean() if roots.size else len(forth)) ** 2
 
-    def cost_of_halving(self) -> tuple[float, float, float]:
-        """The factor on the forward-backward error, and small things' summed photometric error before and after."""
-        (flow, error), (small, small_error) = self.checked, self.halved.checked
-        if not is_mostly_still(flow, inside := stays_inside(flow)):  # most "things" would be errors that fit the noise
-            return small_error / error, 0, 0
-        moving, flows = (motion_weights(flow) > 1) & inside, (flow, cv2.resize(2 * small, flow.shape[1::-1]))
-        before, after = (photometric_error(self.pair, one, moving) * moving.sum() for one in flows)
-        return small_error / error, before, after
+    def mismatch_of_things(self) -> list[float]:
+        """The summed photometric error of small moving things, by this flow and by the halved one."""
+        flow = self.checked[0]
+        moving = (motion_weights(flow) > 1) & stays_inside(flow)
+        flows = flow, cv2.resize(2 * self.halved.checked[0], flow.shape[1::-1])
+        return [photometric_error(self.pair, one, moving) * moving.sum() for one in flows]
 
 
 def best_binning(pairs: Sequence[Sample], classical: bool) -> int:
-    """Halve frames of 720p or more for as long as that costs nothing; `classical`: by DIS, without shipped weights."""
+    """The binning for frames of 720p or more; `classical`: judged by DIS, without shipped weights."""
     if min(pair.image1[..., 0].size for pair in pairs) < LARGE:
         return 1
     if classical:
@@ -66,11 +64,30 @@ def best_binning(pairs: Sequence[Sample], classical: bool) -> int:
     else:
         judge = Predictor(load("fastflownet", shrink=2, fine_iterations=0, head=True))
     frames = (Sample(pair.name, pair.image1, pair.image2) for pair in spread(pairs, PAIRS))
-    trials = [Trial(judge, bounded(pair, AS_IT_IS, 4 * LARGEST)) for pair in frames]
-    while 2 * trials[0].binning in _BINNINGS and min(min(one.pair.image1.shape[:2]) for one in trials) >= 2 * SHORTEST:
-        taken = trials[::2] if trials[0].pair.image1[..., 0].size > LARGEST else trials
-        ratios, whole, halved = np.array([one.cost_of_halving() for one in taken]).T
-        if ratios.prod() > AS_GOOD ** len(taken) or halved.sum() > SHARPER * whole.sum():
-            break
-        trials = [one.halved for one in trials]
-    return trials[0].binning
+    levels = [[Trial(judge, bounded(pair, AS_IT_IS, 4 * LARGEST)) for pair in frames]]
+    while len(levels) < len(_BINNINGS) and min(min(one.pair.image1.shape[:2]) for one in levels[-1]) >= 2 * SHORTEST:
+        levels.append([one.halved for one in levels[-1]])
+    if len(levels) == 1 or levels[0][0].pair.image1[..., 0].size <= LARGEST:
+        return best_of(levels)
+    # Whole frames of 4K take seconds each, and matter only if halved ones are best or the camera is fixed.
+    binning = best_of(levels[1:])
+    is_open = binning == 2 or is_fixed_camera(levels[1])
+    return 1 if is_open and best_of([trials[::2] for trials in levels]) == 1 else binning
+
+
+def is_fixed_camera(trials: Sequence[Trial]) -> bool:
+    """Whether most of the frame stands still in most pairs."""
+    return 2 * sum(is_mostly_still(one.checked[0], stays_inside(one.checked[0])) for one in trials) > len(trials)
+
+
+def best_of(levels: Sequence[Sequence[Trial]]) -> int:
+    """The largest binning with about the least error, of those that keep small things. Each level halves the last."""
+    errors = {}
+    for trials in levels:
+        errors[trials[0].binning] = np.exp(np.log([one.checked[1] for one in trials]).mean())
+        # Before a camera that moves, most such "things" would be errors that fit the noise.
+        if trials is not levels[-1] and is_fixed_camera(trials):
+            whole, halved = np.sum([one.mismatch_of_things() for one in trials], 0)
+            if halved > SHARPER * whole:
+                break
+    return max(binning for binning, error in errors.items() if error <= NEAR * min(errors.values()))

@@ -17,7 +17,7 @@ OPTIONS = "shrink", "fine_iterations", "head"
 SIZES = [dict(zip(OPTIONS, (*one, False), strict=True)) for one in ((4, 1), (2, 0), (2, 1), (1, 0), (1, 1))]
 WITH_HEAD = [dict(zip(OPTIONS, (shrink, 0, True), strict=True)) for shrink in (4, 2, 1)]
 SMALLEST = 160  # pixels of the shorter side, below which no frame is shrunk: the coarsest level would be all border
-SMALLEST_BINNED = 128  # the same of binned frames: 1080p, binned by 4, often does much better at half scale
+SMALLEST_BINNED = 128  # the same for half scale of binned frames, at which 1080p binned by 4 often does much better
 NEAR = 1.05  # times the least error, within which the faster size is taken
 
 
@@ -29,8 +29,8 @@ def size_of(network: FlowNetwork) -> dict[str, int]:
 def sizes_for(network: FlowNetwork, shorter_side: int, head: bool = False) -> list[Size]:
     """A network's sizes with or without the `head` that suit frames with such a shorter side, the fastest first."""
     sizes = (WITH_HEAD if head else SIZES) if size_of(network) else []
-    smallest = SMALLEST if binning_of(network) == 1 else SMALLEST_BINNED
-    return [one for one in sizes if one["shrink"] <= max(shorter_side // smallest, 1)]
+    most = max(shorter_side // SMALLEST, 2 if binning_of(network) > 1 and shorter_side >= 2 * SMALLEST_BINNED else 1)
+    return [one for one in sizes if one["shrink"] <= most]
 
 
 def candidate_sizes(network: FlowNetwork, suitable: Sequence[Size], typed: Container[str]) -> list[Size]:

@@ -19,6 +19,7 @@ from mdflow.evaluation._validation import labelled_size
 from mdflow.networks._sizes import binning_of, on_binned_video, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
+from mdflow.system.memory import _release_pages
 from mdflow.training._new_head import VIEW, VIEWS
 from mdflow.training._turn import Turn
 from mdflow.training.devices import pick_device
@@ -106,6 +107,7 @@ def set_up(
         has_begun = resumed is not None and begun(resumed)  # in a release that stored no split
         is_fixed = callable(binning) and (has_begun or size != AS_IT_IS)
         found = divide(video, config.score_pairs, size, other, 1 if is_fixed else binning)
+    _release_pages()  # of the whole frames
     division = ranks.from_first(found)
     assert division is not None
     return Material(config, ForTraining(video, division), division, size)

@@ -5,6 +5,7 @@ from contextlib import ExitStack
 from functools import partial
 
 from mdflow.config import UNTRAINED, DistillConfig
+from mdflow.data._for_threads import keep_one_file_open
 from mdflow.networks._one_decoder import start_with_one_decoder
 from mdflow.networks._sizes import set_size, size_of
 from mdflow.networks.checkpoint import load_weights, read_network
@@ -81,6 +82,8 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
     networks, dataset = networks_of(config, request), open_training_data(config, request.goes_on(config))
     for new in {turn.role for turn in turns if turn.one_decoder and turn.start == UNTRAINED}:
         start_with_one_decoder(networks[new])
+    if config.offline:  # which reads single pairs from all over the video
+        keep_one_file_open(dataset)
     size, binning = size_for(config, networks.values(), turns), binning_of_turns(config, networks, turns)
     material = _run.material_of(config, dataset, request, size, binning)
     binning = material.division.binning

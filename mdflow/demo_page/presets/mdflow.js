@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 6dc10771c1931610512da25602e20de9cf4c8a9fa133d44841fd60f4d0b8d290
+// Sources: 3944aa3fca5918e599ac30dfcbf7fa40b44f664a5dca9801e01909ef51d4fd1e

@@ -29,12 +29,13 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
         return f"{'compilation' if setup.compile else setup.precision} was asked for"
     if isinstance(plan := exported_plan(network, setup.refiner, setup.fit), str):
         return f"the C library does not compute {plan}"
-    is_padded = fit == pad(fit.original, network.stride) if fit else setup.fit in (None, "pad")
     reasons: dict[str, object] = {
         "the network is not on the CPU": not plan.tensors[0].is_cpu,
         "the frames are too large for the C library": fit and not _core.binding.takes(*fit.original),
     }
     if not setup.refiner:
+        stride = network._strides.get(network.shrink, 1) * network.binning
+        is_padded = fit == pad(fit.original, stride) if fit else setup.fit in (None, "pad")
         reasons |= {
             "the network has no head": not network.head,  # and so needs no compiled core
             "a variational refinement follows": setup.refine,

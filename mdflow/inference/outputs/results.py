@@ -129,7 +129,7 @@ class VideoFile:
 class _FlowVideo(VideoFile):
     """Pictures of flow gain little from the encoder's search for motion, which would take longer than the flow."""
 
-    _options: Mapping[str, str] = {"crf": "16", "preset": "superfast"}
+    _options: Mapping[str, str] = {"crf": "16", "preset": "superfast", "bf": "0"}
 
 
 class Results:
