@@ -51,6 +51,10 @@ def main() -> None:
     device = torch.device("cuda")
     torch.manual_seed(0)
     torch.backends.cudnn.benchmark = True
+    # As a user meets it: a plain call before would make things that the CUDA graph otherwise makes itself.
+    first = Predictor(load("fastflownet", shrink=2, fine_iterations=0, head=True), compile=True, device=device)
+    for _ in range(3):  # to warm up, to record, and to replay
+        first(*random_images(1, INFERENCE, device))
     speed = copy_speed(device, arguments.runs)
     print(f"{torch.cuda.get_device_name()}; {machine()}; copies memory at {speed:.0f} GB/s")
     for shape in ((1, 32, 112, 256), (1, 64, 56, 128), (32, 32, 112, 256)):

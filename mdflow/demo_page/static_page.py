@@ -15,7 +15,8 @@ from pathlib import Path
 
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.errors import InputError
-from mdflow.inference._core.plan import Plan, packed
+from mdflow.inference._core.fastflownet import WITH_BINNING
+from mdflow.inference._core.plan import MAGIC, Plan, packed, wholes
 from mdflow.inference.outputs.results import make_folder
 from mdflow.networks.network import FlowNetwork
 
@@ -53,7 +54,8 @@ def write_page(
         listed.append({"name": name, "file": file, "size": list(size)})
     for number, (name, content) in enumerate((_exported or {}).items(), start=1):
         (folder / (file := f"network{number}.mdflow")).write_bytes(content)
-        listed.append({"name": name, "weights": file, "size": list(size)})
+        bins = content.startswith(MAGIC + wholes(WITH_BINNING))  # no other file needs that version
+        listed.append({"name": name, "weights": file, "size": list(size), "bins": bins})
     if presets:
         listed += [{"name": speed, "preset": speed, "size": list(size)} for speed in presets]
         (folder / "presets.mdflow").write_bytes(packed(presets))

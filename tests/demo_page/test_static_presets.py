@@ -14,11 +14,14 @@ from test_static_page import BROWSER, MISSING, by_python
 from mdflow.commands import main
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import read_flow, write_image
+from mdflow.inference._core.choice import exported_plan
+from mdflow.inference._core.plan import packed
 from mdflow.inference.adapted import RESULT, speed_file
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import SKETCHERS, shipped_network
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
+from teachers import load
 
 RECORDED = Path(__file__).parents[2] / "core" / "tests" / "recorded"  # frames on which roundings decide little
 PAIR = [cv2.imread(str(RECORDED / name), cv2.IMREAD_COLOR_RGB) for name in ("1.ppm", "2.ppm")]
@@ -85,9 +88,9 @@ def downloaded(page, folder):
     return read_flow(folder / "web.flo")[0]
 
 
-def flows(page, folder, speeds):
+def flows(page, folder, speeds, pair=PAIR):
     """Of the page in folder/page, by speed."""
-    for name, image in zip("ab", PAIR, strict=True):
+    for name, image in zip("ab", pair, strict=True):
         write_image(folder / f"{name}.png", image)
     with by_python(folder / "page") as address:
         page.goto(address)
@@ -140,6 +143,14 @@ def test_an_exported_network_gives_its_flow_beside_a_preset(page, tmp_path):
         < 0.01
     )
     assert distance(found["fast"], Predictor(speed="fast")(*PAIR)) < 0.01
+
+
+def test_a_network_that_bins_gives_the_flow_of_whole_large_frames(page, tmp_path):
+    network = load("fastflownet", binning=4, shrink=2, fine_iterations=0, head=True)
+    (file := tmp_path / "large.mdflow").write_bytes(packed({"own": exported_plan(network)}))
+    assert main(["demo", "--static", str(tmp_path / "page"), "--network", str(file)]) == 0
+    pair = [cv2.resize(one, (1920, 1080)) for one in PAIR]
+    assert distance(dict(flows(page, tmp_path, [file.name], pair))[file.name], Predictor(network)(*pair)) < 0.04
 
 
 def test_the_camera_shows_its_motion_until_it_is_stopped(page, tmp_path):

@@ -1,11 +1,12 @@
 // What was dropped, as pairs of frames of one size.
 
 const LARGEST = 1280; // the longer side of what is shown and written: larger frames are shrunk to it
+const LARGEST_BINNED = 4096; // the same on a page with a network that bins the frames itself
 const SHORTEST = 0.004, LONGEST = 2.1; // seconds that a frame of a film may last
 const NEAR = 0.0165; // seconds: in less than this no frame is expected behind a longer one
 const PATIENCE = 250; // milliseconds that a film's picture may lag behind its events
 
-export function drawn(source, width, height, largestScale = LARGEST / Math.max(width, height)) {
+export function drawn(source, width, height, largestScale) {
   const scale = Math.min(largestScale, 1);
   const canvas = document.createElement("canvas");
   [canvas.width, canvas.height] = [width, height].map((side) => Math.max(Math.round(side * scale), 1));
@@ -13,31 +14,32 @@ export function drawn(source, width, height, largestScale = LARGEST / Math.max(w
   return canvas;
 }
 
-async function image(file) {
+async function image(file, longest) {
   try {
     const bitmap = await createImageBitmap(file);
-    return drawn(bitmap, bitmap.width, bitmap.height);
+    return drawn(bitmap, bitmap.width, bitmap.height, longest / Math.max(bitmap.width, bitmap.height));
   } catch {
     throw new Error(`This browser cannot read ${file.name} as an image; save it as JPEG or PNG.`);
   }
 }
 
 // {pair(seconds) -> [canvas, canvas], duration}; the duration of two images is 0.
-export async function open(files) {
+export async function open(files, bins = false) {
+  const longest = bins ? LARGEST_BINNED : LARGEST;
   const films = files.filter((file) => file.type.startsWith("video/"));
-  if (films.length === 1 && files.length === 1) return film(films[0]);
+  if (films.length === 1 && files.length === 1) return film(films[0], longest);
   if (films.length || files.length !== 2) {
     throw new Error(`Expected two images or one video, got ${files.length} ${files.length === 1 ? "file" : "files"}.`);
   }
   const byName = [...files].sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
-  const pair = await Promise.all(byName.map(image));
+  const pair = await Promise.all(byName.map((file) => image(file, longest)));
   if (pair[0].width !== pair[1].width || pair[0].height !== pair[1].height) {
     throw new Error("Both images must have the same size; crop or resize one of them.");
   }
   return { duration: 0, pair: async () => pair };
 }
 
-async function film(file) {
+async function film(file, longest) {
   const video = document.createElement("video");
   video.muted = true;
   video.preload = "auto"; // or "loadeddata" comes before any frame is decoded
@@ -53,7 +55,7 @@ async function film(file) {
     video.currentTime = Math.max(Math.min(seconds, video.duration), 0);
     await sought;
     for (let waited = 0; waited < PATIENCE && lags(video); waited += 5) await new Promise((go) => setTimeout(go, 5));
-    return drawn(video, video.videoWidth, video.videoHeight);
+    return drawn(video, video.videoWidth, video.videoHeight, longest / Math.max(video.videoWidth, video.videoHeight));
   };
   if (video.duration === Infinity) await at(Number.MAX_SAFE_INTEGER); // a browser's own recording does not say it
   const pair = async (seconds) => {

@@ -5,7 +5,7 @@ import { open } from "./frames.js";
 const SCALE_MEMORY = 0.95; // of the speed that has full colour, from one of a camera's pairs to the next
 
 const find = (id) => document.getElementById(id);
-const networks = await (await fetch("networks.json")).json(); // [{name, preset or weights or file, size: [height, width]}]
+const networks = await (await fetch("networks.json")).json(); // [{name, preset or weights or file, size: [height, width], bins}]
 const kindOf = (network) => (network.file ? "network" : "preset"); // by ONNX Runtime, or by the core
 const chosen = () => networks[find("network").selectedIndex];
 const HINT = find("vector").textContent, START = find("camera").textContent;
@@ -34,7 +34,7 @@ async function take(files) {
   stopCamera();
   asked++;
   say("Reading …");
-  source = await open([...files]);
+  source = await open([...files], networks.some((network) => network.bins));
   find("time").max = source.duration;
   find("time").value = 0;
   find("moment").hidden = !source.duration;
