@@ -13,6 +13,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.networks.unnamed import all_options
 from mdflow.system.values import named
 from teachers import (
+    _from_raft,
     _imported,
     _origin,
     _ptlflow,
@@ -48,6 +49,7 @@ RELEASES: dict[str, Release] = {
 KNOWN = [*dict.fromkeys([*NETWORKS, *RELEASES])]
 WEIGHTS = Path(__file__).parent / "weights"
 _HARMLESS = "iterations", "fine_training", "correlation", "uncertainty", "border", "head"  # how such options end
+_HARMLESS_SOLVING = "solver", "tolerance", "relative", "gradient", "gradient_steps", "damping", "corrections"
 _PUBLISHERS = {"torchvision": _torchvision, "ptlflow": _ptlflow}
 
 
@@ -164,15 +166,25 @@ def require_file(path: Path) -> None:
 
 def has_shipped(name: str) -> bool:
     """Whether weights of the network `name` come with mdflow."""
+    return _has_own_file("raft" if named(name, KNOWN) in _from_raft.NAMES else name)
+
+
+def _has_own_file(name: str) -> bool:
+    """Whether the network's shipped weights are not made of RAFT's. Only such weights are meant by `init: auto`."""
     return (WEIGHTS / f"{named(name, KNOWN)}.safetensors").exists()
+
+
+def _read_shipped(name: str) -> tuple[str, dict[str, object], State]:
+    """What read_network gives, of shipped weights."""
+    return _from_raft.read(name, WEIGHTS) if name in _from_raft.NAMES else read_network(WEIGHTS / f"{name}.safetensors")
 
 
 def _fits_shipped(name: str, options: dict[str, object]) -> bool:
     """Whether the network has shipped weights, and they still give good flow under these options."""
-    changed = {key: value for key, value in options.items() if not key.endswith(_HARMLESS)}
+    changed = {key: value for key, value in options.items() if not key.endswith(_HARMLESS + _HARMLESS_SOLVING)}
     if not changed or not has_shipped(name):
         return has_shipped(name)
-    usual = usual_options(known_name(name)) | {"upsampling": "convex"}
+    usual = _read_shipped(known_name(name))[1] | {"upsampling": "convex"}
     return all(usual.get(key) == value for key, value in changed.items())
 
 
@@ -180,7 +192,7 @@ def _is_near_shipped(network: FlowNetwork) -> bool:
     """Whether its weights differ from the shipped ones by as little as fine-tuning moves them."""
     if not has_shipped(name := network.description()["network"]):
         return False
-    shipped = read_network(WEIGHTS / f"{known_name(name)}.safetensors")[2]
+    shipped = _read_shipped(known_name(name))[2]
     both = [(one.detach().cpu(), shipped[key].float()) for key, one in network.named_parameters() if key in shipped]
     both = [(own, its) for own, its in both if own.dim() > 1]  # a bias may be zero in any network
     near = [own.shape == its.shape and bool((own - its).norm() <= 0.3 * its.norm()) for own, its in both]
@@ -190,7 +202,8 @@ def _is_near_shipped(network: FlowNetwork) -> bool:
 def load_shipped(name: str, options: dict[str, object]) -> FlowNetwork:
     """The weights in teachers/weights; a network without parameters needs none."""
     if has_shipped(name):
-        return load_own(name, WEIGHTS / f"{name}.safetensors", options)
+        file = WEIGHTS / f"{name if _has_own_file(name) else 'raft'}.safetensors"
+        return restore_named(name, [_read_shipped(name)], options, file)
     if name in NETWORKS and name not in RELEASES:
         network = create(name, **options)
         if not list(network.parameters()):
@@ -270,7 +283,7 @@ def _load_unnamed(name: str, state: State, options: dict[str, object], path: Pat
 
 def usual_options(name: str) -> dict[str, object]:
     """The options of the shipped weights, or else of a network as mdflow trains it."""
-    return read_network(WEIGHTS / f"{name}.safetensors")[1] if has_shipped(name) else all_options(name, {})
+    return _read_shipped(name)[1] if _has_own_file(name) else all_options(name, {})
 
 
 def where_to_find(name: str) -> str:

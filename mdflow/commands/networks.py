@@ -5,10 +5,9 @@ import argparse
 from mdflow.commands.training import parse_size
 from mdflow.deployment.profile import measure_cost
 from mdflow.networks import options_of
-from mdflow.networks.checkpoint import read_network
 from mdflow.reports.tables import text_table
 from mdflow.system.values import named
-from teachers import KNOWN, RELEASES, WEIGHTS, _published, blueprint, require_known, untrained
+from teachers import KNOWN, RELEASES, _published, _read_shipped, blueprint, has_shipped, require_known, untrained
 from teachers.release import Release
 
 SIZE = (448, 1024)
@@ -48,7 +47,7 @@ def run(arguments: argparse.Namespace) -> None:
         lines = [checkpoint_line(name, release) for name, release in released.items()]
         heading = ["checkpoint", "published error (EPE in px)", "licence", "from"]
         print("\n" + text_table(heading, lines, left=len(heading)))
-    shipped = [shipped_line(name) for name in names if (WEIGHTS / f"{name}.safetensors").exists()]
+    shipped = [shipped_line(name) for name in names if has_shipped(name)]
     print(f"\nWeights that come with mdflow: {'; '.join(shipped) or 'none'}.")
     for name in names:
         for variant, weights in _published.WEIGHTS.get(name, {}).items():
@@ -84,7 +83,7 @@ def cost_line(name: str, size: tuple[int, int]) -> list[str]:
 
 def shipped_line(name: str) -> str:
     """A network whose weights come with mdflow, and which of their options are not the network's own."""
-    network, recorded, _ = read_network(WEIGHTS / f"{name}.safetensors")
+    network, recorded, _ = _read_shipped(name)
     usual = options_of(network)
     chosen = ", ".join(f"{option}={value}" for option, value in recorded.items() if value != usual[option].default)
     return f"{name} ({chosen}: not counted above)" if chosen else name

@@ -16,7 +16,7 @@ from mdflow.legacy._fine_tuning._settings import (
 from mdflow.system.settings import build, split_setting
 from mdflow.training.pretrain import trained_start
 from mdflow.training.runs.folder import run_config
-from teachers import has_shipped
+from teachers import _has_own_file
 
 STUDENT, SPARING = "raft_small", _PRECONDITIONED
 AnyStage = PretrainConfig | DistillConfig | AdaptConfig
@@ -160,4 +160,4 @@ def distill_settings(arguments: argparse.Namespace, rounds: int) -> dict[str, An
 
 def student_start(arguments: argparse.Namespace) -> str:
     """The weights that the student starts from, as a NetworkConfig's init."""
-    return arguments.student_init or (SHIPPED if has_shipped(arguments.student or STUDENT) else UNTRAINED)
+    return arguments.student_init or (SHIPPED if _has_own_file(arguments.student or STUDENT) else UNTRAINED)

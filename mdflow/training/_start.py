@@ -19,7 +19,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training.devices import pick_device
 from mdflow.training.runs._resuming import DIVISION
-from teachers import _is_near_shipped, _is_published, has_shipped, load, untrained
+from teachers import _has_own_file, _is_near_shipped, _is_published, load, untrained
 
 GIVEN = "the given module"  # as `init`
 
@@ -66,7 +66,7 @@ def start_of(config: NetworkConfig) -> str:
     """Where the network's weights come from: a file, SHIPPED or UNTRAINED."""
     start = str(config.init)
     if start == AUTO:
-        start = SHIPPED if has_shipped(config.name) or _is_published(config.name) else UNTRAINED
+        start = SHIPPED if _has_own_file(config.name) or _is_published(config.name) else UNTRAINED
     return start
 
 

@@ -17,6 +17,7 @@ from mdflow.training.runs.folder import flat
 from mdflow.workflows import _run
 from mdflow.workflows._networks import resolved
 from mdflow.workflows._request import Request
+from teachers import _fits_shipped, _from_raft
 
 
 class Asked(NamedTuple):
@@ -71,6 +72,10 @@ def base_of(request: Request) -> dict[str, Any]:
                 "--student and --student-init, or set the other's steps to 0."
             )
         base |= {f"{role}_steps": 0 for role in OTHER if role not in named} | {"unsupervised": 0.0}
+    name, is_offline = request.name_of("student", asked), typed.get("offline", base["offline"])
+    # A config file meant random weights for these two before they had shipped ones, and still does.
+    if name in _from_raft.NAMES and is_offline and not request.file and _fits_shipped(name, asked.student.options):
+        base["student"] = {"init": SHIPPED}
     if start_of(asked.student) == _FROM_TEACHER:
         base["student"] = {"name": asked.teacher.name}
     return base

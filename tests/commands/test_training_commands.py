@@ -156,7 +156,7 @@ def test_a_distillation_starts_from_shipped_weights_unless_told_otherwise():
     new = build(DistillConfig, teacher__init="untrained")
     assert make_network(new.teacher, new).normalize
     strange = build(DistillConfig, student__name="gma")
-    assert make_network(strange.student, strange).name == "gma"  # no weights of it are shipped
+    assert make_network(strange.student, strange).name == "gma"  # from random weights
 
 
 @pytest.mark.parametrize("verb", ["pretrain", "distill", "supervise"])

@@ -15,3 +15,14 @@ def test_they_see_a_pan_and_have_the_published_tensors_in_half_precision(name, s
     *_, state = read_network(WEIGHTS / f"{name}.safetensors")
     assert {tensor.dtype for tensor in state.values() if tensor.is_floating_point()} == {torch.float16}
     create(name).load_state_dict(state)
+
+
+@torch.no_grad()
+def test_gma_has_the_flow_of_raft():
+    images = torch.rand(2, 1, 3, 64, 96, generator=torch.Generator().manual_seed(0))
+    assert torch.allclose(*(load(name, iterations=3)(*images)[-1] for name in ("gma", "raft")), atol=1e-3)
+
+
+@pytest.mark.parametrize("iterations", [12, 40])
+def test_deqflow_sees_a_pan(iterations):
+    assert error_of(load("deqflow", iterations=iterations)) < 0.1 * MOTION

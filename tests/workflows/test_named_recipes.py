@@ -166,3 +166,11 @@ def test_a_stored_config_gives_an_untrained_small_raft_the_defaults_of_its_relea
 def test_steps_over_a_published_config_hold_for_both_networks_in_python(name):
     config = build(DistillConfig, Path(__file__).parents[2] / "configs" / f"{name}.yaml", ["steps=2"])
     assert [turn.steps for turn in plan_of(config, [])] == [2, 2]
+
+
+@pytest.mark.parametrize("name", ["gma", "deqflow"])
+def test_rafts_relatives_start_from_shipped_weights_but_not_by_a_file_or_the_recipe_paper(name, tmp_path):
+    (file := tmp_path / "mine.yaml").write_text(f"student: {name}")
+    flags = {"student__name": name}
+    requests = Request(flags), Request({}, file=file), Request(flags, "paper")
+    assert [planned(one)[1][0].start for one in requests] == ["shipped", "untrained", "untrained"]
