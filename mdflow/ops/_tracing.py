@@ -1,17 +1,9 @@
 """What differs while PyTorch traces or exports a network."""
 
 from contextlib import AbstractContextManager, nullcontext
-from contextvars import ContextVar
 
 import torch
 from torch import Tensor
-
-FOR_ONNX = ContextVar("for_onnx", default=False)  # whether this thread's torch.jit.trace becomes an ONNX file
-
-
-def is_exporting() -> bool:
-    """Whether the operations go into an ONNX file, by torch.export or by a trace."""
-    return torch.compiler.is_exporting() or (torch.jit.is_tracing() and FOR_ONNX.get())
 
 
 def is_readable(tensor: Tensor) -> bool:

@@ -1,15 +1,15 @@
 """Where pixels go: coordinates, warping, resizing of flows, the range map."""
 
 from collections.abc import Sequence
+from contextvars import ContextVar
 
 import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from mdflow.ops._tracing import is_exporting, without_autocast
-
 FEW_CHANNELS = 16  # up to so many an exported sampling is no faster as a table of rows
 _COLOURS = 3
+_FOR_ONNX = ContextVar("for_onnx", default=False)  # whether this thread's torch.jit.trace becomes an ONNX file
 _MARGIN = 2  # pixels around a gathered map: both neighbours of a point far outside are read there
 _CUDA_FACTOR = 16  # CUDA's antialiasing keeps its filter in shared memory, which a factor near 100 exceeds
 
@@ -42,7 +42,7 @@ def sample(image: Tensor, points: Tensor, padding: str = "zeros", align_corners:
     """
     height, width = image.shape[-2:]
     scale = _constant([2 / max(width - 1, 1), 2 / max(height - 1, 1)], points).view(1, 2, 1, 1)
-    if is_exporting() and image.shape[1] > FEW_CHANNELS:
+    if _is_exporting() and image.shape[1] > FEW_CHANNELS:
         size = _vector([width, height], points).view(1, 2, 1, 1)
         return gathered_sampling(image, points if align_corners else (points * scale * size - 1) / 2, padding)
     grid = (points * scale - 1).permute(0, 2, 3, 1)
@@ -69,7 +69,7 @@ def warp(
     `origin` (B,2) is the place of flow12's first pixel in image2, for the full-image warping of crops
     (SMURF, Stone et al. 2021, section 3.3): a crop's loss then looks at the whole second frame.
     """
-    if is_exporting() and origin is None and padding != "reflection":
+    if _is_exporting() and origin is None and padding != "reflection":
         pixels = coordinate_grid(flow12.shape[2], flow12.shape[3], flow12.device, torch.long)
         last = _vector([image2.shape[3] - 1, image2.shape[2] - 1], flow12).view(1, 2, 1, 1)
         if not align_corners:
@@ -119,13 +119,13 @@ def enlarge(image: Tensor, factor: int) -> Tensor:
     as long; PyTorch's own a quarter of the convolution's time.
     """
     batch, channels, height, width = image.shape
-    if not torch.compiler.is_compiling() or is_exporting():
+    if not torch.compiler.is_compiling() or _is_exporting():
         size = height * factor, width * factor
         # With few channels last in memory the interpolation takes three times as long.
         return F.interpolate(image.contiguous(), size, mode="bilinear", align_corners=False)
     weight = bilinear_mix(factor, image)[:, None]
     padded = F.pad(image, (1,) * 4, mode="replicate").reshape(batch * channels, 1, height + 2, width + 2)
-    with without_autocast(image.device.type):
+    with torch.autocast(image.device.type, enabled=False):
         phases = F.conv2d(padded, weight)
     return F.pixel_shuffle(phases, factor).reshape(batch, channels, height * factor, width * factor)
 
@@ -162,7 +162,7 @@ def _constant(values: Sequence[float], like: Tensor) -> Tensor:
 
 def _resized(image: Tensor, size: Sequence[int], antialias: bool = True) -> Tensor:
     """F.interpolate's bilinear (B,C,*size) of an image, also by large factors on CUDA and with a gradient on MPS."""
-    if is_exporting():
+    if _is_exporting():
         return _antialiased(image, size) if antialias else F.interpolate(image, size, mode="bilinear")
     factor = max(image.shape[-2] / size[0], image.shape[-1] / size[1])
     if not antialias or image.device.type == "cpu" or (image.is_cuda and factor <= _CUDA_FACTOR):
@@ -174,7 +174,7 @@ def _resized_by_matrices(image: Tensor, size: Sequence[int]) -> Tensor:
     """The antialiased form as one product for the rows and one for the columns."""
     exact = image.to(torch.promote_types(image.dtype, torch.float32))
     rows, columns = (_triangle_filter(old, new, exact) for old, new in zip(image.shape[-2:], size, strict=True))
-    with without_autocast(image.device.type):
+    with torch.autocast(image.device.type, enabled=False):
         return (rows @ (exact @ columns.T)).to(image.dtype)
 
 
@@ -185,14 +185,19 @@ def _triangle_filter(old: int, new: int, like: Tensor) -> Tensor:
     return shares / shares.sum(dim=1, keepdim=True)
 
 
+def _is_exporting() -> bool:
+    """Whether the operations go into an ONNX file, by torch.export or by a trace."""
+    return torch.compiler.is_exporting() or (torch.jit.is_tracing() and _FOR_ONNX.get())
+
+
 def _is_recorded() -> bool:
     """Whether the operations go into a file, by torch.export or torch.jit.trace."""
-    return is_exporting() or torch.jit.is_tracing()
+    return _is_exporting() or torch.jit.is_tracing()
 
 
 def _is_any_size(maps: Tensor) -> bool:
     """Whether maps are being exported for frames of any size, so that no branch may depend on theirs."""
-    if not is_exporting():
+    if not _is_exporting():
         return False
     from torch.fx.experimental.symbolic_shapes import has_static_value  # it loads SymPy
 
@@ -209,7 +214,7 @@ def _vector(values: Sequence[float], like: Tensor) -> Tensor:
 def _quotient(integers: Tensor, divisor: Tensor) -> Tensor:
     """Rounded towards zero. The exporter's own divisions pass through floats, or booleans that cv2.dnn refuses."""
     exact = torch.div(integers, divisor, rounding_mode="trunc")
-    if is_exporting() and torch.onnx.is_in_onnx_export():
+    if _is_exporting() and torch.onnx.is_in_onnx_export():
         operator = torch._dynamo.dont_skip_tracing(torch.onnx.ops.symbolic)
         return operator("Div", (integers, divisor), dtype=exact.dtype, shape=exact.shape)
     return exact

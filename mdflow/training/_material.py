@@ -124,5 +124,5 @@ def affordable(config: RunConfig, pixels: int, is_large: bool) -> int:
     """How many pairs of so many pixels validate where `score_pairs` is not typed: in minutes of a CPU, only a few."""
     if not (minutes := getattr(config, "minutes", None)) or pick_device(config.device).type != "cpu":
         return config.score_pairs
-    fewest = FEWEST_LARGE if is_large else FEWEST
+    fewest = ranks.count() * math.ceil(FEWEST_LARGE / ranks.count()) if is_large else FEWEST
     return min(max(ranks.count() * round(VALIDATED * minutes / pixels), fewest), config.score_pairs)

@@ -196,7 +196,8 @@ def material_of(
     material = set_up(config.model_copy(update={"score_pairs": count}), dataset, other, resumed, size, binning)
     if is_large and not resumed:  # only now is it known how many pixels the binning leaves
         pairs = material.division.pairs
-        pairs[:] = spread(pairs, affordable(config, pairs[0].image1[..., 0].size, is_large))
+        # Each counts twice, since reading it and choosing the binning have taken as long as validation will.
+        pairs[:] = spread(pairs, affordable(config, 2 * pairs[0].image1[..., 0].size, is_large))
     return material
 
 

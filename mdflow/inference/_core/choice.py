@@ -47,7 +47,7 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
 
 def exported_plan(network: Any, refiner: str | None = None, fit: str | None = None) -> Plan | str:
     """The plan of a FastFlowNet, or of a LadderFlow before a preset's `refiner`; or else what no core can compute."""
-    if type(network) is not (LadderFlow if refiner else FastFlowNet):
+    if network.__class__ is not (LadderFlow if refiner else FastFlowNet):
         name = getattr(network, "name", type(network).__name__)
         return f"the network {name}{' before the refiner' * bool(refiner)}"
     for option, most in LIMITS[type(network)].items():
@@ -55,8 +55,8 @@ def exported_plan(network: Any, refiner: str | None = None, fit: str | None = No
             return f"the option {option}={getattr(network, option)} (it takes at most {most})"
     if part := changed_part(network):
         return f"{part}, which is quantised or otherwise changed"
-    if isinstance(network, FastFlowNet):
+    if not refiner:
         return fastflownet_plan(network)
     if fit not in SHRINK:
         return f"the fit {fit or 'pad'}"
-    return preset_plan(network, SHRINK[fit], *_plan_of(str(refiner), network))
+    return preset_plan(network, SHRINK[fit], *_plan_of(refiner, network))

@@ -91,11 +91,13 @@ class Labeller:
             pair = next(self.files.labelled(_Pairs([video.unbinned(place)]), [0], size))
             return bounded(binned(pair, video.binning), size)
         pair = video[place]
-        if size == AS_IT_IS:
-            usual = WIDE_WINDOW if labelling_shrink(pair.image1) > 2 or shrink > 2 else WINDOW
-            rows, columns = np.maximum(usual, LEAST_OF_CROP * shrink * np.array(crop)).astype(int)
-            pair = windowed(pair, (rows, columns))
-        return labelled(pair, flow_of, size)
+        if size != AS_IT_IS:
+            return labelled(pair, flow_of, size)
+        least = (LEAST_OF_CROP * shrink * np.array(crop)).astype(int)
+        wide, narrow = (tuple(np.maximum(window, least)) for window in (WIDE_WINDOW, WINDOW))
+        # At quarter scale the labelling network needs more of the surroundings than the samples do.
+        pair = labelled(windowed(pair, wide if labelling_shrink(pair.image1) > 2 else narrow), flow_of, size)
+        return windowed(pair, narrow)
 
     def size_for(self, flow_of: RefinedFlow) -> tuple[int, int]:
         """What frames are shrunk to cover."""
