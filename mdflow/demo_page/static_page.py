@@ -47,7 +47,7 @@ def write_page(
     make_folder(folder)
     if networks or not (presets or _exported):
         copy_runtime(folder, runtime)
-    listed = []
+    listed: list[dict[str, object]] = []
     for number, (name, network) in enumerate(networks.items(), start=1):
         file = f"network{number}.onnx"
         write_model(to_onnx(network, size), folder / file)

@@ -47,10 +47,11 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
 
 def exported_plan(network: Any, refiner: str | None = None, fit: str | None = None) -> Plan | str:
     """The plan of a FastFlowNet, or of a LadderFlow before a preset's `refiner`; or else what no core can compute."""
-    if network.__class__ is not (LadderFlow if refiner else FastFlowNet):
+    kind = type(network)
+    if kind is not (LadderFlow if refiner else FastFlowNet):
         name = getattr(network, "name", type(network).__name__)
         return f"the network {name}{' before the refiner' * bool(refiner)}"
-    for option, most in LIMITS[type(network)].items():
+    for option, most in LIMITS[kind].items():
         if (getattr(network, option) or 0) > most:
             return f"the option {option}={getattr(network, option)} (it takes at most {most})"
     if part := changed_part(network):
