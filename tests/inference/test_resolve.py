@@ -112,7 +112,10 @@ def test_weights_that_go_unused_are_a_warning(speed, given, expected, capsys):
 def test_a_preset_does_not_read_the_attributes_of_a_foreign_module():
     module = torch.nn.Identity()
     module.name, module.options = "ladderflow", argparse.Namespace()
-    assert Predictor(module, speed="best").describe().partition("; ")[0] == "Identity, then a variational refinement"
+    assert Predictor(module, speed="best").describe() == (
+        "Identity, then a variational refinement; in PyTorch, since the C library does not compute the network "
+        "torch.nn.modules.linear:Identity"
+    )
 
 
 def test_a_predictor_says_what_it_runs():
