@@ -6,7 +6,7 @@ import platform
 import subprocess
 import sys
 import warnings
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -150,6 +150,19 @@ def computes(*maps: Tensor) -> bool:
     return runs_native(*maps) and len({each.dtype for each in maps}) == 1
 
 
+def _learns(*maps: Tensor) -> bool:
+    """Whether these are float32 maps of a training step, for a kernel that compilers and tracers cannot follow."""
+    learns = torch.is_grad_enabled() and any(one.requires_grad for one in maps)
+    return learns and all(_is_eager(one) and one.dtype == torch.float32 for one in maps) and runs_native(*maps)
+
+
+def _is_eager(maps: Tensor) -> bool:
+    """Whether maps lie in the CPU's memory, and no compiler, transform or counter follows the operators."""
+    if torch.compiler.is_compiling() or type(maps) is not Tensor or torch.jit.is_tracing():
+        return False
+    return maps.is_cpu and not torch._C._len_torch_dispatch_stack() and torch._C._has_storage(maps)
+
+
 def require(name: str, maps: Tensor, shape: Sequence[int], *kinds: torch.dtype) -> None:
     """Raise InputError unless `maps` has this shape and one of these types, by which alone a kernel reads memory."""
     if maps.shape != shape or maps.dtype not in kinds:
@@ -205,9 +218,17 @@ def required_library() -> ctypes.CDLL:
 
 def call(function: str, tensors: Sequence[Tensor | None], sizes: Sequence[int], *flags: int | float) -> None:
     """A function of the library, on as many threads as PyTorch takes; flags that are numbers of C's type float too."""
+    _prepared(function, tensors, sizes, *flags)()
+
+
+def _prepared(
+    function: str, tensors: Sequence[Tensor | None], sizes: Sequence[int], *flags: float
+) -> Callable[[], None]:
+    """`call` for later; the caller keeps the tensors alive."""
     if not all(tensor is None or tensor.is_cpu for tensor in tensors):
         devices = ", ".join(str(tensor.device) for tensor in tensors if tensor is not None)
         raise InputError(f"The kernel needs all maps on the CPU, got them on {devices}.")
     pointers = [ctypes.c_void_p(None if tensor is None else tensor.data_ptr()) for tensor in tensors]
     given = [ctypes.c_float(flag) if isinstance(flag, float) else flag for flag in flags]
-    getattr(required_library(), function)(*pointers, *map(ctypes.c_long, sizes), *given, torch.get_num_threads())
+    arguments = *pointers, *map(ctypes.c_long, sizes), *given, torch.get_num_threads()
+    return functools.partial(getattr(required_library(), function), *arguments)

@@ -1,7 +1,10 @@
-"""Normalisation and ReLU of a map in two passes, on a CPU without gradients; the kernel is in cpp/normalization.cpp."""
+"""Normalisation and ReLU of a map in two passes, on a CPU; the kernel is in cpp/normalization.cpp."""
+
+from typing import Any
 
 import torch
 from torch import Tensor
+from torch.autograd.function import once_differentiable
 
 from mdflow.errors import InputError
 from mdflow.kernels.native import EITHER, are_half, call, channels_last, map_sizes, require
@@ -65,3 +68,26 @@ def _affine(x: Tensor, scale: Tensor, shift: Tensor, relu: bool, shortcut: Tenso
 @torch.library.register_fake("mdflow::affine_")
 def _change_nothing(x: Tensor, scale: Tensor, shift: Tensor, relu: bool, shortcut: Tensor | None) -> None:
     """Shapes stay."""
+
+
+class _InstanceNorm(torch.autograd.Function):
+    """Instance normalisation of maps (B,C,H,W), or the ReLU of that, with a gradient; in float32."""
+
+    @staticmethod
+    def forward(ctx: Any, x: Tensor, least: float, relu: bool) -> Tensor:
+        """`least` is added to the variance."""
+        require("a map", x, x.shape, torch.float32)
+        x, ctx.relu = channels_last(x), relu
+        scale, shift = statistics(x, least)
+        ctx.save_for_backward(x, scale, shift)
+        call("normalize", [x, scale, shift, y := torch.empty_like(x)], map_sizes(x), relu)
+        return y
+
+    @staticmethod
+    @once_differentiable
+    def backward(ctx: Any, *gradients: Tensor) -> tuple[Tensor, None, None]:
+        """The gradient of x."""
+        x, *factors = ctx.saved_tensors
+        result = torch.empty_like(x)
+        call("normalization_gradient", [x, *factors, channels_last(gradients[0]), result], map_sizes(x), ctx.relu)
+        return result, None, None

@@ -14,7 +14,7 @@ from torch.autograd.function import once_differentiable
 from mdflow.errors import InputError
 from mdflow.kernels.activation import activation_gradient
 from mdflow.kernels.kept import once
-from mdflow.kernels.native import call, channels_last, require, require_multiple, required_library
+from mdflow.kernels.native import _is_eager, _prepared, call, channels_last, require, require_multiple, required_library
 
 PLACES = {(3, 3): 36, (5, 1): 8, (1, 5): 8, (1, 1): 1}  # products of a tile, by kernel
 
@@ -41,11 +41,12 @@ def winograd(
     Then F.leaky_relu of a slope (1: none) and F.channel_shuffle by `parts` (1: none). The result has its channels last
     in memory. turned: the convolution that takes a gradient of the outputs to one of the inputs.
     """
-    return torch.ops.mdflow.winograd.default(x, weight, bias, groups, turned, slope, parts)
+    return (_convolved if _is_eager(x) else torch.ops.mdflow.winograd.default)(
+        x, weight, bias, groups, turned, slope, parts
+    )
 
 
-@torch.library.impl("mdflow::winograd", "cpu")
-def _winograd(
+def _convolved(
     x: Tensor, weight: Tensor, bias: Tensor | None, groups: int, turned: bool, slope: float, parts: int
 ) -> Tensor:
     inputs, outputs = weight.shape[1] * groups, len(weight)
@@ -60,6 +61,9 @@ def _winograd(
     sizes = [len(x), *x.shape[2:], x.shape[1], y.shape[1], groups]
     call("convolve", [x, values, bias, y], sizes, *weight.shape[2:], float(slope), parts)
     return y
+
+
+torch.library.impl("mdflow::winograd", "cpu", _convolved)
 
 
 @torch.library.register_fake("mdflow::winograd")
@@ -117,6 +121,32 @@ def new_gradient(x: Tensor, gradient: Tensor, weight: Tensor, groups: int) -> Te
     return torch.empty_like(weight, memory_format=torch.contiguous_format)
 
 
+def _all_gradients(
+    x: Tensor, weight: Tensor, y: Tensor | None, gradient: Tensor, groups: int, slope: float, parts: int
+) -> tuple[Tensor, Tensor, Tensor]:
+    """The gradients of x, the weights and the bias, after a forward pass that has checked the shapes.
+
+    The three kernels run in a row: each empties the processor's cache, after which Python takes several times as long.
+    """
+    (batch, inputs, *size), (outputs, _, *kernel) = x.shape, weight.shape
+    x, gradient = channels_last(x), channels_last(gradient)
+    of_x, of_weight, zeros = torch.empty_like(x), weight.new_empty(weight.shape), x.new_zeros(inputs)
+    if y is None:
+        before, of_bias, steps = gradient, gradient.sum((0, 2, 3)), []
+    else:
+        before, of_bias, y = torch.empty_like(gradient), x.new_empty(outputs), channels_last(y)
+        sizes = [y.numel() // outputs, parts, outputs // parts]
+        steps = [_prepared("activation_gradient", [gradient, y, before, of_bias], sizes, float(slope))]
+    sums = _prepared("weight_gradient", [x, before, of_weight], [batch, *size, inputs, outputs, groups], *kernel)
+    values = once(weight, (True, groups), lambda: transform_weights(weight, groups, True))
+    back = _prepared(
+        "convolve", [before, values, zeros, of_x], [batch, *size, outputs, inputs, groups], *kernel, 1.0, 1
+    )
+    for step in *steps, sums, back:
+        step()
+    return of_x, of_weight, of_bias
+
+
 class WinogradConvolution(torch.autograd.Function):
     """`winograd` with gradients."""
 
@@ -137,6 +167,9 @@ class WinogradConvolution(torch.autograd.Function):
         """The gradients that are wanted; that of x is a convolution of the same kind."""
         x, weight, y = ctx.saved_tensors
         of_x, of_weight, of_bias, *_ = ctx.needs_input_grad
+        if of_x and of_weight and _is_eager(gradient):
+            *found, bias = _all_gradients(x, weight, y, gradient, ctx.groups, ctx.slope, ctx.parts)
+            return *found, bias if of_bias else None, None, None, None
         if ctx.alone:
             bias = gradient.sum((0, 2, 3)) if of_bias else None
         else:

@@ -6,6 +6,8 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
+from mdflow.kernels._sweeps import KernelSweeps
+from mdflow.kernels.native import _learns
 from mdflow.ops.geometry import _is_recorded, _lerp
 
 
@@ -23,7 +25,7 @@ def relaxed(equations: Tensor, beyond: Tensor) -> Tensor:
     # A trace gives sizes as tensors, and exports their // with booleans that cv2.dnn refuses.
     half_row: Any = torch.div(length, 2, rounding_mode="trunc") if torch.jit.is_tracing() else length // 2
     if torch.is_grad_enabled() and not (_is_recorded() or torch.compiler.is_compiling()):
-        found = Sweeps.apply(colours, beyond, half_row)
+        found = (KernelSweeps if _learns(colours, beyond) else Sweeps).apply(colours, beyond, half_row)
     else:
         found = swept(colours, beyond, half_row)
     return found.permute(1, 2, 0).reshape(2, batch, rows, length)[..., :height, :width]

@@ -11,6 +11,7 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from mdflow.errors import InputError
+from mdflow.kernels._warp import Warp, has_warp
 from mdflow.networks._head import HEAD, Head, shipped_head, trend_of
 from mdflow.networks._pooling import binned, on_grid, pooled
 from mdflow.networks.convolution import Convolution
@@ -379,8 +380,8 @@ class FastFlowNet(FlowNetwork):
             start = feature1.new_zeros(feature1.shape[0], 2, *feature1.shape[-2:])
             warped2 = feature2
         else:
-            start = upsampled
-            warped2 = warp(feature2, upsampled * (self.div_flow / 2**level))
+            start, moved = upsampled, upsampled * (self.div_flow / 2**level)
+            warped2 = Warp.apply(feature2, moved) if has_warp(feature2, moved) else warp(feature2, moved)
         matched1, matched2 = normalize_features(feature1, warped2) if self.normalize else (feature1, warped2)
         flow = self.correction(level, feature1, matched1, matched2, start)
         return flow if upsampled is None else flow + upsampled

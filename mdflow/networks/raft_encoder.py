@@ -7,8 +7,8 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from mdflow.errors import InputError
-from mdflow.kernels.native import computes
-from mdflow.kernels.normalization import affine_, statistics
+from mdflow.kernels.native import _learns, computes
+from mdflow.kernels.normalization import _InstanceNorm, affine_, statistics
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import chained
 
@@ -74,8 +74,12 @@ def normalized(
     factors = norm.factors(y) if computes(*maps) and maps[-1].shape == y.shape else None
     if factors is not None:
         return affine_(y, *factors, relu, shortcut)
-    y = norm(y)
-    y = F.relu_(y) if relu else y
+    if type(norm) is InstanceNorm and _learns(y) and not (norm._forward_hooks or norm._forward_pre_hooks):
+        y = _InstanceNorm.apply(y, EPSILON, relu)
+        if shortcut is not None and shortcut.shape == y.shape:
+            return y.add_(shortcut).relu_()
+    else:
+        y = F.relu_(norm(y)) if relu else norm(y)
     return y if shortcut is None else F.relu_(shortcut + y)
 
 

@@ -1,10 +1,11 @@
 // The way back through LeakyReLU and a shuffle of channels that are last in memory.
 
+#include "lanes.h"
 #include "sums.h"
 
 // Pixels of `parts` times `size` numbers, number i of part p at place i·parts + p: of the gradient there and the outputs
-// y, above 0 where what LeakyReLU was given is, to the gradient before both. The sums over the pixels are added to `sums`;
-// `line` has room for a pixel. A known number of parts makes the loop short.
+// y, above 0 where what LeakyReLU was given is, to the gradient before both. The sums over the pixels are added to `sums`,
+// still shuffled; `line` has room for a pixel. A known number of parts makes the loop short.
 template <int known>
 static void block_gradient(const float *__restrict gradient, const float *__restrict y, float *__restrict result,
                            float *__restrict sums, float *__restrict line, long pixels, long parts, long size, float slope)
@@ -12,10 +13,15 @@ static void block_gradient(const float *__restrict gradient, const float *__rest
     if (known) parts = known;
     const long channels = parts * size;
     for (long pixel = 0; pixel < pixels; pixel++, gradient += channels, y += channels, result += channels) {
-        for (long i = 0; i < channels; i++) line[i] = y[i] > 0 ? gradient[i] : slope * gradient[i];
-        for (long part = 0; part < parts; part++)
-            for (long i = 0; i < size; i++) result[part * size + i] = line[i * parts + part];
-        for (long i = 0; i < channels; i++) sums[i] += result[i];
+        for (long i = 0; i < channels; i += LANES) {
+            const Lanes own = load_some(gradient + i, channels - i);
+            const Lanes before = load_some(y + i, channels - i) > 0 ? own : slope * own;
+            store_some((known == 1 ? result : line) + i, before, channels - i);
+            add_some(sums + i, before, channels - i);
+        }
+        if (known != 1)
+            for (long i = 0; i < size; i++)
+                for (long part = 0; part < parts; part++) result[part * size + i] = line[i * parts + part];
     }
 }
 
@@ -36,5 +42,5 @@ extern "C" void activation_gradient(const float *gradient, const float *y, float
         }
     };
     const Totals totals = totals_by_thread(blocks, channels, threads, add_blocks);
-    for (long channel = 0; channel < channels; channel++) bias[channel] = totals[channel];
+    for (long channel = 0; channel < channels; channel++) bias[channel % parts * size + channel / parts] = totals[channel];
 }

@@ -2,32 +2,21 @@
 // pixels is looked at once, a row of pairs at a time.
 
 #include <algorithm>
-#include <cstring>
 
 #include "lanes.h"
 
-// The first `count` of LANES numbers, zeros behind them.
-static inline Lanes load_some(const float *from, long count)
-{
-    if (count >= LANES) return load(from);
-    Lanes values = {};
-    std::memcpy(&values, from, count * sizeof(float));
-    return values;
-}
-
-static inline void add_some(float *to, Lanes values, long count)
-{
-    if (count >= LANES) return store(to, load(to) + values);
-    for (long i = 0; i < count; i++) to[i] += values[i];
-}
-
-// 1 / sqrt(values): a guess from their exponents and three of Newton's steps.
+// 1 / sqrt(values): a guess, the processor's or from their exponents, and Newton's steps.
 static inline Lanes inverse_root(Lanes values)
 {
+#ifdef __AVX512F__
+    const Lanes root = _mm512_rsqrt14_ps(values);
+    return root * (1.5f - 0.5f * values * root * root);
+#else
     typedef int Bits __attribute__((vector_size(LANES * sizeof(int))));
     Lanes root = (Lanes)(0x5f3759df - ((Bits)values >> 1));
     for (int i = 0; i < 3; i++) root *= 1.5f - 0.5f * values * root * root;
     return root;
+#endif
 }
 
 // A difference of gray levels, and the inverse root by which it is softened.

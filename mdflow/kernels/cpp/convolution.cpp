@@ -7,26 +7,6 @@
 // Tiles of a block: few enough to stay in the cache, but twice as many where many weights have to be fetched for each.
 constexpr long block_for(long weights) { return (weights < 500000 ? 2 : 4) * ROWS; }
 
-// ROWS lines of `channels` values times a panel of weights: PANEL products each, in lines of `width`.
-static inline void multiply(const float *values, long channels, const float *weights, float *products, long width)
-{
-    Lanes sums[ROWS][2] = {};
-    for (long channel = 0; channel < channels; channel++) {
-        Lanes weights1 = load(weights + channel * PANEL), weights2 = load(weights + channel * PANEL + LANES);
-#pragma GCC unroll 16
-        for (int row = 0; row < ROWS; row++) {
-            float value = values[row * channels + channel];
-            sums[row][0] += value * weights1;
-            sums[row][1] += value * weights2;
-        }
-    }
-#pragma GCC unroll 16
-    for (int row = 0; row < ROWS; row++) {
-        store(products + row * width, sums[row][0]);
-        store(products + row * width + LANES, sums[row][1]);
-    }
-}
-
 // What follows a convolution: LeakyReLU of a slope (1: none), and a shuffle that takes channel i of part p, of so many
 // parts, to place i·parts + p (1: none).
 struct After {
@@ -72,22 +52,31 @@ static void multiply_block(const Tiles<high, wide> &tiles, const Shape &shape, c
                            const float *x, const float *weights, const float *nothing)
 {
     constexpr int places = high * wide;
-    const long inputs = shape.group_inputs(), width = rounded_up(shape.group_outputs(), PANEL);
+    const long inputs = shape.group_inputs(), line = apart(inputs), outputs = shape.group_outputs(),
+               width = rounded_up(outputs, PANEL);
     for (long tile = 0; tile < block.count; tile++) {
         const float *pixels[places];
         tiles.locate_inputs(block.start + tile, x + group * inputs, shape.inputs, nothing, pixels);
-        transform_tile<high, wide, false>(pixels, inputs, block.values + tile * inputs, block.value_step);
+        transform_tile<high, wide, false>(pixels, inputs, block.values + tile * line, block.value_step);
     }
     const float *panel = weights + group * places * width * inputs;
     for (long place = 0; place < places; place++)
         for (long column = 0; column < width; column += PANEL, panel += PANEL * inputs)
-            for (long tile = 0; tile < block.count; tile += ROWS)
-                multiply(block.values + place * block.value_step + tile * inputs, inputs, panel,
-                         block.products + place * block.product_step + tile * width + column, width);
+            for (long tile = 0; tile < block.count; tile += ROWS) {
+                const float *values = block.values + place * block.value_step;
+                float *products = block.products + place * block.product_step + tile * apart(outputs) + column;
+                // The first rows fetch the next panel, and the others the next place's values.
+                const long fetched = tile / ROWS * CACHE_LINE;
+                const float *ahead =
+                    fetched < PANEL ? panel + (PANEL + fetched) * inputs
+                                    : values + block.value_step + std::min(column + fetched - PANEL, block.count) * inputs;
+                multiply({values + tile * line, line, 1, panel, PANEL, inputs, products, apart(outputs), false, ahead},
+                         block.count - tile, outputs - column);
+            }
 }
 
 // Number i of part p, of `parts` with `size` numbers each, to place i·parts + p. A known number makes the loop short.
-template <int known> static inline void shuffle(const float *from, float *to, long parts, long size)
+template <int known> static inline void shuffle(const float *__restrict from, float *__restrict to, long parts, long size)
 {
     if (known) parts = known;
     for (long i = 0; i < size; i++)
@@ -115,8 +104,8 @@ static void convolve_tiles(const Shape &shape, const float *x, const float *weig
     const Tiles<high, wide> tiles(shape);
     constexpr int places = high * wide, pixels_of_tile = outputs_of(high) * outputs_of(wide);
     const long inputs = shape.group_inputs(), outputs = shape.group_outputs(), width = rounded_up(outputs, PANEL);
-    const long most = block_for(places * width * inputs), value_step = apart(most * inputs);
-    const long product_step = apart(most * width);
+    const long most = block_for(places * width * inputs), value_step = apart(most * apart(inputs));
+    const long product_step = apart(most * apart(outputs));
     const bool shuffled = after.parts > 1;
     const long together = shuffled ? shape.groups : 1;  // groups that a shuffle wants at once
     const Floats nothing(inputs);
@@ -139,8 +128,8 @@ static void convolve_tiles(const Shape &shape, const float *x, const float *weig
                                 pixels[i] = unshuffled + (tile * pixels_of_tile + i) * shape.outputs + group * outputs;
                         else
                             tiles.locate_outputs(start + tile, y + group * outputs, shape.outputs, waste, pixels);
-                        restore_tile<high, wide, linear>(products + tile * width, product_step, bias + group * outputs,
-                                                         after.slope, pixels, outputs);
+                        restore_tile<high, wide, linear>(products + tile * apart(outputs), product_step,
+                                                         bias + group * outputs, after.slope, pixels, outputs);
                     }
                 }
                 if (shuffled) shuffle_block(tiles, shape, block, after.parts, unshuffled, y, waste);

@@ -17,18 +17,6 @@ struct Maps {
     {
         for (long i = 0; i < 2 * count; i++) reach = std::max(reach, std::abs(displacements[i]));
     }
-
-    // Calls `found` with the number of each displacement that leads from a pixel, `sign` times, to another, and that one.
-    template <typename Found> void around(long pixel, long sign, Found found) const
-    {
-        const long y = pixel / width % height, x = pixel % width;
-        const bool inner = y >= reach && x >= reach && y + reach < height && x + reach < width;
-        for (long k = 0; k < count; k++) {
-            const long dy = sign * displacements[2 * k], dx = sign * displacements[2 * k + 1];
-            if (inner || (y + dy >= 0 && y + dy < height && x + dx >= 0 && x + dx < width))
-                found(k, pixel + dy * width + dx);
-        }
-    }
 };
 
 constexpr int BLOCKS = 2;       // registers of pixels that are multiplied at once
@@ -97,7 +85,6 @@ static void correlate_row(const Maps &maps, const float *pixels, const std::vect
 {
     const long count = maps.count;
     const float *others[LANES];
-    float rest[LANES];
     for (long x = 0; x < maps.width; x += BLOCKS * LANES)
         for (long k = 0; k < count; k += LANES) {
             Lanes found[BLOCKS * LANES] = {};
@@ -106,15 +93,8 @@ static void correlate_row(const Maps &maps, const float *pixels, const std::vect
                 multiply(pixels + x, others + i, maps.channels, line, found + i);
             for (int block = 0; block < BLOCKS; block++) transpose(found + block * LANES);
             float *to = costs + x * count + k;
-            for (long i = 0; i < std::min<long>(BLOCKS * LANES, maps.width - x); i++, to += count) {
-                const Lanes means = found[i] * (1.0f / maps.channels);
-                if (count - k >= LANES) {
-                    store(to, means);
-                } else {
-                    store(rest, means);
-                    std::copy_n(rest, count - k, to);
-                }
-            }
+            for (long i = 0; i < std::min<long>(BLOCKS * LANES, maps.width - x); i++, to += count)
+                store_some(to, found[i] * (1.0f / maps.channels), count - k);
         }
 }
 
@@ -140,41 +120,53 @@ extern "C" void correlate(const float *features1, const float *features2, const 
     }
 }
 
-// The sum of pixels of a map, each times its weight, for PIECE channels.
-static inline void weighted_sum(const float *map, const std::vector<long> &pixels, const std::vector<float> &weights,
-                                long count, float *sum)
+// From a pixel to a displaced one, and to the gradient of their cost.
+struct Partner {
+    long dx, pixel, cost;
+};
+
+// For `count` pixels in a row from column x on, and PIECE channels: the sum of the partners times their costs' gradients.
+template <int count>
+static inline void weighted_sums(const Maps &maps, const std::vector<Partner> &partners, long x, const float *gradients,
+                                 const float *other, float *result)
 {
     constexpr int lines = PIECE / LANES;
-    Lanes sums[2][lines] = {};  // two that do not wait for each other
-    for (long k = 0; k < count; k += 2) {
-#pragma GCC unroll 2
-        for (int i = 0; i < 2; i++)
+    Lanes sums[count][lines] = {};
+    for (const Partner &partner : partners) {
+        if (count == 1 && (x + partner.dx < 0 || x + partner.dx >= maps.width)) continue;
+#pragma GCC unroll 4
+        for (int i = 0; i < count; i++)
 #pragma GCC unroll 4
             for (int line = 0; line < lines; line++)
-                sums[i][line] += weights[k + i] * load(map + pixels[k + i] + line * LANES);
+                sums[i][line] += gradients[partner.cost + i * maps.count] *
+                                 load(other + partner.pixel + i * maps.channels + line * LANES);
     }
-    for (int line = 0; line < lines; line++) store(sum + line * LANES, sums[0][line] + sums[1][line]);
+    for (int i = 0; i < count; i++)
+        for (int line = 0; line < lines; line++)
+            store(result + i * maps.channels + line * LANES, sums[i][line] * (1.0f / maps.channels));
 }
 
 // The gradient of the features of image 1 (`sign` 1, `other` those of image 2) or of image 2 (-1, those of image 1).
 static void sum_gradients(const Maps &maps, const float *gradients, const float *other, long sign, float *result,
                           int threads)
 {
-#pragma omp parallel num_threads(threads)
-    {
-        std::vector<long> pixels(maps.count + 1);
-        std::vector<float> weights(maps.count + 1);
-#pragma omp for schedule(static)
-        for (long pixel = 0; pixel < maps.batch * maps.height * maps.width; pixel++) {
-            long count = 0;
-            maps.around(pixel, sign, [&](long k, long found) {
-                weights[count] = gradients[(sign > 0 ? pixel : found) * maps.count + k] / maps.channels;
-                pixels[count++] = found * maps.channels;
-            });
-            weights[count] = 0;  // there may be an odd number of them
-            pixels[count] = 0;
-            for (long piece = 0; piece < maps.channels; piece += PIECE)
-                weighted_sum(other + piece, pixels, weights, count, result + pixel * maps.channels + piece);
+    constexpr int together = LANES / 4;  // pixels away from the border, whose sums do not wait for each other
+#pragma omp parallel for schedule(static) num_threads(threads)
+    for (long row = 0; row < maps.batch * maps.height; row++) {
+        std::vector<Partner> partners;
+        for (long k = 0, y = row % maps.height; k < maps.count; k++) {
+            const long dy = sign * maps.displacements[2 * k], dx = sign * maps.displacements[2 * k + 1];
+            const long away = dy * maps.width + dx;
+            if (y + dy >= 0 && y + dy < maps.height)
+                partners.push_back({dx, away * maps.channels, k + (sign > 0 ? 0 : away * maps.count)});
+        }
+        for (long x = 0; x < maps.width;) {
+            const bool inner = x >= maps.reach && x + together + maps.reach <= maps.width;
+            const auto run = inner ? weighted_sums<together> : weighted_sums<1>;
+            const long pixel = row * maps.width + x;
+            for (long piece = pixel * maps.channels; piece < (pixel + 1) * maps.channels; piece += PIECE)
+                run(maps, partners, x, gradients + pixel * maps.count, other + piece, result + piece);
+            x += inner ? together : 1;
         }
     }
 }

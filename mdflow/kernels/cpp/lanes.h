@@ -2,9 +2,11 @@
 
 #pragma once
 
+#include <cstring>
 #include <utility>
 
 #ifdef __AVX512F__
+#include <immintrin.h>
 #define WIDE_LANES  // tests define it to imitate such a processor
 #endif
 
@@ -21,6 +23,31 @@ typedef float LooseLanes __attribute__((vector_size(LANES * sizeof(float)), alig
 
 static inline Lanes load(const float *from) { return *reinterpret_cast<const LooseLanes *>(from); }
 static inline void store(float *to, Lanes values) { *reinterpret_cast<LooseLanes *>(to) = values; }
+
+// The first `count` of LANES numbers, zeros behind them.
+static inline Lanes load_some(const float *from, long count)
+{
+    if (count >= LANES) return load(from);
+#ifdef __AVX512F__
+    return _mm512_maskz_loadu_ps((1 << count) - 1, from);
+#else
+    Lanes values = {};
+    std::memcpy(&values, from, count * sizeof(float));
+    return values;
+#endif
+}
+
+static inline void store_some(float *to, Lanes values, long count)
+{
+    if (count >= LANES) return store(to, values);
+#ifdef __AVX512F__
+    _mm512_mask_storeu_ps(to, (1 << count) - 1, values);
+#else
+    for (long i = 0; i < count; i++) to[i] = values[i];
+#endif
+}
+
+static inline void add_some(float *to, Lanes values, long count) { store_some(to, load_some(to, count) + values, count); }
 
 #ifdef __clang__
 #define SHUFFLED(a, b, ...) __builtin_shufflevector(a, b, __VA_ARGS__)
@@ -40,6 +67,15 @@ template <int step, int... lane> static inline Lanes with(Lanes a, Lanes b, std:
 }
 
 constexpr auto EVERY_LANE = std::make_integer_sequence<int, LANES>();
+
+// The sum of a register's numbers.
+template <int step = 1> static inline float sum_of(Lanes values)
+{
+    if constexpr (step == LANES)
+        return values[0];
+    else
+        return sum_of<2 * step>(values + with<step>(values, values, EVERY_LANE));
+}
 
 // The sum over each of LANES registers, in one; they are used up.
 template <int step = 1> static inline Lanes summed(Lanes *registers)

@@ -2,6 +2,7 @@
 
 #include <cmath>
 
+#include "lanes.h"
 #include "sums.h"
 
 template <typename Number>
@@ -74,4 +75,54 @@ extern "C" void affine(void *x, const float *scale, const float *shift, const vo
                     shortcut ? at<Number>(shortcut, place) : nullptr, std::min(piece, count - start), line);
             }
     });
+}
+
+// `affine` in float32 without a shortcut, into y: the way back needs x.
+extern "C" void normalize(const float *x, const float *scale, const float *shift, float *y, long batch, long pixels,
+                          long channels, int relu, int threads)
+{
+#pragma omp parallel for schedule(static) collapse(2) num_threads(threads)
+    for (long item = 0; item < batch; item++)
+        for (long pixel = 0; pixel < pixels; pixel++)
+            for (long i = 0; i < channels; i += LANES) {
+                const long at = (item * pixels + pixel) * channels + i, own = item * channels + i, left = channels - i;
+                const Lanes value = load_some(x + at, left) * load_some(scale + own, left) + load_some(shift + own, left);
+                store_some(y + at, relu ? (value < 0 ? Lanes{} : value) : value, left);
+            }
+}
+
+// The way back through `statistics` and `normalize`: from the outputs' gradient to that of x.
+extern "C" void normalization_gradient(const float *x, const float *scale, const float *shift, const float *gradient,
+                                       float *result, long batch, long pixels, long channels, int relu, int threads)
+{
+    for (long item = 0; item < batch; item++, scale += channels, shift += channels) {
+        // Calls `found` for a pixel's channels, LANES at a time, with their normalised values and those values' gradients.
+        const auto visit = [&](long pixel, auto found) {
+            for (long i = 0, at = (item * pixels + pixel) * channels; i < channels; i += LANES, at += LANES) {
+                const long left = channels - i;
+                const Lanes value = load_some(x + at, left) * load_some(scale + i, left) + load_some(shift + i, left);
+                const Lanes own = load_some(gradient + at, left);
+                found(i, at, value, relu ? (value > 0 ? own : Lanes{}) : own);
+            }
+        };
+        const long line = channels + LANES;
+        const Totals totals = totals_by_thread(pixels, 2 * line, threads, [&](long first, long last, Totals &totals) {
+            for (; first < last; first += BLOCK) {
+                std::vector<float> sums(2 * line);
+                for (long pixel = first; pixel < std::min(last, first + BLOCK); pixel++)
+                    visit(pixel, [&](long i, long, Lanes value, Lanes own) {
+                        add_some(&sums[i], own, LANES);
+                        add_some(&sums[line + i], own * value, LANES);
+                    });
+                for (long i = 0; i < 2 * line; i++) totals[i] += sums[i] / pixels;
+            }
+        });
+        const std::vector<float> means(totals.begin(), totals.end());
+#pragma omp parallel for schedule(static) num_threads(threads)
+        for (long pixel = 0; pixel < pixels; pixel++)
+            visit(pixel, [&](long i, long at, Lanes value, Lanes own) {
+                const Lanes centred = own - load(&means[i]) - value * load(&means[line + i]);
+                store_some(result + at, centred * load_some(scale + i, channels - i), channels - i);
+            });
+    }
 }

@@ -4,10 +4,11 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <type_traits>
 #include <vector>
 
-#include "lines.h"
+#include "products.h"
 
 typedef std::vector<float> Floats;
 
@@ -27,11 +28,12 @@ constexpr long apart(long count) { return (rounded_up(count, 16) / 16 | 1) * 16;
 // Channels are taken LANES at once; the last ones overlap those before, so as to stay inside.
 static inline long first_lane(long chunk, long channels) { return std::min(chunk, channels - LANES); }
 
-// At least `count` numbers. Kept by the thread: pages that are given back are cleared at the next use.
+// At least `count` numbers from the start of a cache line on: a register that straddles two takes twice as long. Kept by
+// the thread: pages that are given back are cleared at the next use.
 static inline float *room(Floats &kept, size_t count)
 {
-    if (kept.size() < count) kept.resize(count);
-    return kept.data();
+    if (kept.size() < count + CACHE_LINE) kept.resize(count + CACHE_LINE);
+    return kept.data() + -reinterpret_cast<uintptr_t>(kept.data()) / sizeof(float) % CACHE_LINE;
 }
 
 // The tiles of a convolution whose lines have `high` places downwards and `wide` across.
@@ -63,17 +65,23 @@ template <int high, int wide> struct Tiles {
 
   private:
     template <typename Pointer>
-    void locate(long tile, int above, int before, int rows, int columns, Pointer map, long channels, Pointer elsewhere,
-                Pointer *pixels) const
+    [[gnu::always_inline]] void locate(long tile, int above, int before, int rows, int columns, Pointer map, long channels,
+                                       Pointer elsewhere, Pointer *pixels) const
     {
-        long image = tile / (down * across), place = tile % (down * across);
-        long top = place / across * tall - above, left = place % across * broad - before;
-        for (int i = 0; i < rows; i++)
-            for (int j = 0; j < columns; j++) {
-                bool inside = top + i >= 0 && top + i < height && left + j >= 0 && left + j < width;
-                long pixel = (image * height + top + i) * width + left + j;
-                pixels[i * columns + j] = inside ? map + pixel * channels : elsewhere;
-            }
+        // In 32 bits, since a division of 64 takes as long as a narrow tile's transform.
+        const long row = uint32_t(tile) / uint32_t(across), image = uint32_t(row) / uint32_t(down);
+        const long top = (row - image * down) * tall - above, left = (tile - row * across) * broad - before;
+        const bool whole = top >= 0 && top + rows <= height && left >= 0 && left + columns <= width;
+        for (int i = 0; i < rows; i++) {
+            const long first = ((image * height + top + i) * width + left) * channels;
+            if (whole)
+                for (int j = 0; j < columns; j++) pixels[i * columns + j] = map + first + j * channels;
+            else
+                for (int j = 0; j < columns; j++) {
+                    const bool inside = top + i >= 0 && top + i < height && left + j >= 0 && left + j < width;
+                    pixels[i * columns + j] = inside ? map + (first + j * channels) : elsewhere;
+                }
+        }
     }
 };
 

@@ -2,8 +2,8 @@
 
 #include "tiles.h"
 
-// Tiles that the sums of the gradient take up at once: what one panel of them needs stays in the first cache.
-constexpr int block_for(int places) { return places == 1 ? 512 : 64; }
+// Tiles that the gradient takes up at once. Few sums stay in the cache beside few tiles; many have to be fetched for each.
+constexpr long block_for(int places, long sums) { return places == 1 ? 128 : sums < 400000 ? 24 : 64; }
 
 // Where a weight is: the distance in memory from one output, and one input, to the next; whether taps run backwards.
 struct Weights {
@@ -16,28 +16,37 @@ static void transform_all(const Shape &shape, const float *from, Weights order, 
 {
     constexpr int rows = taps_of(high), columns = taps_of(wide), taps = rows * columns, places = high * wide;
     const long inputs = shape.group_inputs(), outputs = shape.group_outputs(), width = rounded_up(outputs, PANEL);
+    const long count = shape.outputs * inputs * taps;
 #pragma omp parallel for schedule(static) collapse(3) num_threads(threads)
     for (long group = 0; group < shape.groups; group++)
-        for (long output = 0; output < width; output += LANES)
-            for (long input = 0; input < inputs; input++) {
-                Lanes kernel[taps] = {}, half[high * columns], line[8];
-                const float *weights = from + group * inputs * outputs * taps + input * order.input_step;
-                for (long lane = 0; lane < std::min<long>(LANES, outputs - output); lane++)
-                    for (int tap = 0; tap < taps; tap++) {
-                        float weight = weights[(output + lane) * order.output_step + tap];
-                        kernel[order.turned ? taps - 1 - tap : tap][lane] = weight;
+        for (long column = 0; column < width; column += PANEL)
+            for (long input = 0; input < inputs; input++)
+                for (long output = column; output < column + PANEL; output += LANES) {
+                    Lanes kernel[LANES < taps ? 2 * LANES : LANES], half[high * columns], line[8];
+                    const long first =
+                        group * inputs * outputs * taps + input * order.input_step + output * order.output_step;
+                    for (int tap = 0; tap < taps; tap += LANES) {
+                        for (long lane = 0; lane < LANES; lane++) {
+                            const long at = first + lane * order.output_step + tap;
+                            kernel[tap + lane] = output + lane < outputs ? load_some(from + at, count - at) : Lanes{};
+                        }
+                        transpose(kernel + tap);
                     }
-                float *panel = values + (group * places * width + output / PANEL * PANEL) * inputs;
-                for (int j = 0; j < columns; j++) {
-                    for (int i = 0; i < rows; i++) line[i] = kernel[i * columns + j];
-                    transform_taps<high>(line, half + j, columns);
+                    if (order.turned) std::reverse(kernel, kernel + taps);
+                    float *panel = values + (group * places * width + output / PANEL * PANEL) * inputs;
+                    for (int j = 0; j < columns; j++) {
+                        for (int i = 0; i < rows; i++) line[i] = kernel[i * columns + j];
+                        transform_taps<high>(line, half + j, columns);
+                    }
+                    for (int i = 0; i < high; i++) {
+                        transform_taps<wide>(half + i * columns, line, 1);
+                        for (int j = 0; j < wide; j++) {
+                            float *to = panel + (i * wide + j) * width * inputs + input * PANEL + output % PANEL;
+                            __builtin_prefetch(to + 2 * PANEL, 0, 2);
+                            store(to, line[j]);
+                        }
+                    }
                 }
-                for (int i = 0; i < high; i++) {
-                    transform_taps<wide>(half + i * columns, line, 1);
-                    for (int j = 0; j < wide; j++)
-                        store(panel + (i * wide + j) * width * inputs + input * PANEL + output % PANEL, line[j]);
-                }
-            }
 }
 
 // To (groups, places, panels of outputs, inputs, PANEL). `weights` are (outputs, inputs of a group, taps); `turned`: of
@@ -56,90 +65,74 @@ extern "C" void transform_weights(const float *weights, float *values, long inpu
 
 extern "C" int panel() { return PANEL; }
 
-// ROWS lines of PANEL sums, `width` apart, over `count` tiles: values times gradients, added to `total` or in its
-// place.
-static inline void accumulate(const float *values, long value_step, const float *gradients, long gradient_step, long count,
-                              bool added, float *total, long width)
-{
-    Lanes sums[ROWS][2] = {};
-    for (long tile = 0; tile < count; tile++) {
-        const float *line = gradients + tile * gradient_step;
-        Lanes gradients1 = load(line), gradients2 = load(line + LANES);
-#pragma GCC unroll 16
-        for (int row = 0; row < ROWS; row++) {
-            float value = values[tile * value_step + row];
-            sums[row][0] += value * gradients1;
-            sums[row][1] += value * gradients2;
-        }
-    }
-    for (int row = 0; row < ROWS; row++) {
-        float *line = total + row * width;
-        store(line, added ? load(line) + sums[row][0] : sums[row][0]);
-        store(line + LANES, added ? load(line + LANES) + sums[row][1] : sums[row][1]);
-    }
-}
-
-// One input's sums, `step` numbers from place to place, to the gradient of its weights, `output_step` from output to
-// output.
+// The sums of up to LANES inputs and outputs, `step` numbers from place to place, to the gradient of their weights,
+// `output_step` from output to output.
 template <int high, int wide>
-static inline void restore_gradient(const float *sums, long step, float *gradient, long output_step, long outputs)
+static inline void restore_gradient(const float *sums, long step, float *gradient, long output_step, long inputs,
+                                    long outputs)
 {
     constexpr int rows = taps_of(high), columns = taps_of(wide), taps = rows * columns;
-    for (long output = 0; output < outputs; output += LANES) {
-        Lanes line[8], half[rows * wide], kernel[taps];
+    Lanes kernels[LANES * taps] = {};
+    for (long input = 0; input < inputs; input++, sums += PANEL) {
+        Lanes line[8], half[rows * wide];
         for (int j = 0; j < wide; j++) {
-            for (int i = 0; i < high; i++) line[i] = load(sums + (i * wide + j) * step + output);
+            for (int i = 0; i < high; i++) line[i] = load(sums + (i * wide + j) * step);
             restore_taps<high>(line, half + j, wide);
         }
-        for (int i = 0; i < rows; i++) restore_taps<wide>(half + i * wide, kernel + i * columns, 1);
-        for (long lane = 0; lane < std::min<long>(LANES, outputs - output); lane++)
-            for (int tap = 0; tap < taps; tap++) gradient[(output + lane) * output_step + tap] = kernel[tap][lane];
+        for (int i = 0; i < rows; i++) restore_taps<wide>(half + i * wide, kernels + input * taps + i * columns, 1);
+    }
+    for (long first = 0; first < inputs * taps; first += LANES) {
+        transpose(kernels + first);
+        for (long output = 0; output < outputs; output++)
+            store_some(gradient + output * output_step + first, kernels[first + output], inputs * taps - first);
     }
 }
 
+// The gradient of one group's weights; x, the outputs' gradient and the result begin at that group.
 template <int high, int wide>
 static void sum_gradients(const Shape &shape, const float *x, const float *gradient, float *result, int threads)
 {
     const Tiles<high, wide> tiles(shape);
-    constexpr int places = high * wide, taps = taps_of(high) * taps_of(wide), block = block_for(places);
+    constexpr int places = high * wide, taps = taps_of(high) * taps_of(wide);
     const long inputs = shape.group_inputs(), outputs = shape.group_outputs();
-    const long lines = rounded_up(inputs, ROWS), width = rounded_up(outputs, PANEL), planes = shape.groups * places;
-    static thread_local Floats kept_values, kept_gradients, kept_sums;
-    const long value_step = apart(lines), gradient_step = apart(width);  // from tile to tile
-    const long value_plane = apart(block * value_step), gradient_plane = apart(block * gradient_step);
-    float *values = room(kept_values, planes * value_plane);
-    float *gradients = room(kept_gradients, planes * gradient_plane);
+    const long lines = rounded_up(inputs, ROWS / 3), width = rounded_up(outputs, PANEL);
+    const long block = block_for(places, places * lines * width), sum_plane = apart(lines * width);
+    static thread_local Floats kept_values, kept_sums;
+    const long value_count = rounded_up(lines, CACHE_LINE), step = apart(value_count + outputs), plane = apart(block * step);
+    float *values = room(kept_values, places * plane), *gradients = values + value_count;  // side by side for each tile
+    float *sums = room(kept_sums, places * sum_plane);  // (places, panels of outputs, lines, PANEL)
     const Floats nothing(std::max(inputs, outputs));
-    float *sums = room(kept_sums, planes * lines * width);
-    if (!tiles.count) std::fill_n(sums, planes * lines * width, 0.0f);
+    if (!tiles.count) std::fill_n(sums, places * sum_plane, 0.0f);
 #pragma omp parallel num_threads(threads)
     {
         for (long start = 0; start < tiles.count; start += block) {
-            long count = std::min<long>(block, tiles.count - start);
+            const long count = std::min(block, tiles.count - start);
+#pragma omp for schedule(static)
+            for (long tile = 0; tile < count; tile++) {
+                const float *pixels[places];
+                tiles.locate_inputs(start + tile, x, shape.inputs, nothing.data(), pixels);
+                transform_tile<high, wide, false>(pixels, inputs, values + tile * step, plane);
+                tiles.locate_outputs(start + tile, gradient, shape.outputs, nothing.data(), pixels);
+                transform_tile<high, wide, true>(pixels, outputs, gradients + tile * step, plane);
+            }
 #pragma omp for schedule(static) collapse(2)
-            for (long group = 0; group < shape.groups; group++)
-                for (long tile = 0; tile < count; tile++) {
-                    const float *pixels[places];
-                    tiles.locate_inputs(start + tile, x + group * inputs, shape.inputs, nothing.data(), pixels);
-                    transform_tile<high, wide, false>(
-                        pixels, inputs, values + group * places * value_plane + tile * value_step, value_plane);
-                    tiles.locate_outputs(start + tile, gradient + group * outputs, shape.outputs, nothing.data(), pixels);
-                    transform_tile<high, wide, true>(
-                        pixels, outputs, gradients + group * places * gradient_plane + tile * gradient_step, gradient_plane);
-                }
-#pragma omp for schedule(static) collapse(2)
-            for (long plane = 0; plane < planes; plane++)
+            for (long place = 0; place < places; place++)
                 for (long column = 0; column < width; column += PANEL)
-                    for (long line = 0; line < lines; line += ROWS)
-                        accumulate(values + plane * value_plane + line, value_step,
-                                   gradients + plane * gradient_plane + column, gradient_step, count, start > 0,
-                                   sums + (plane * lines + line) * width + column, width);
+                    for (long line = 0; line < lines; line += ROWS) {
+                        const long first = place * plane, done = (column / PANEL * lines + line) / ROWS;
+                        const float *ahead = values + first + plane + std::min(done * CACHE_LINE, step) * count;
+                        float *total = sums + place * sum_plane + column * lines + line * PANEL;
+                        multiply({values + first + line, 1, step, gradients + first + column, step, count, total, PANEL,
+                                  start > 0, ahead},
+                                 lines - line, outputs - column);
+                    }
         }
 #pragma omp for schedule(static) collapse(2)
-        for (long group = 0; group < shape.groups; group++)
-            for (long input = 0; input < inputs; input++)
-                restore_gradient<high, wide>(sums + (group * places * lines + input) * width, lines * width,
-                                             result + (group * outputs * inputs + input) * taps, inputs * taps, outputs);
+        for (long output = 0; output < outputs; output += LANES)
+            for (long input = 0; input < inputs; input += LANES)
+                restore_gradient<high, wide>(sums + (output / PANEL * lines + input) * PANEL + output % PANEL, sum_plane,
+                                             result + (output * inputs + input) * taps, inputs * taps,
+                                             std::min<long>(LANES, inputs - input), std::min<long>(LANES, outputs - output));
     }
 }
 
@@ -148,6 +141,11 @@ extern "C" void weight_gradient(const float *x, const float *gradient, float *re
                                 long inputs, long outputs, long groups, int rows, int columns, int threads)
 {
     Shape shape{batch, height, width, inputs, outputs, groups};
-    with_places(rows, columns,
-                [&](auto high, auto wide) { sum_gradients<high.value, wide.value>(shape, x, gradient, result, threads); });
+    for (long group = 0; group < groups; group++) {
+        const long input = group * shape.group_inputs(), output = group * shape.group_outputs();
+        float *own = result + output * shape.group_inputs() * rows * columns;
+        with_places(rows, columns, [&](auto high, auto wide) {
+            sum_gradients<high.value, wide.value>(shape, x + input, gradient + output, own, threads);
+        });
+    }
 }
