@@ -5,7 +5,7 @@ from torch import Tensor
 
 from mdflow.ops.directions import BothDirections
 from mdflow.ops.geometry import inside_frame, warp
-from mdflow.ops.losses import census, inside_border
+from mdflow.ops.losses import _census_of_grays, gray255, inside_border
 from mdflow.ops.occlusion import forward_backward
 
 CENSUS_RADIUS = 3
@@ -45,7 +45,7 @@ def label_free_scores(image1: Tensor, image2: Tensor, flow12: Tensor, flow21: Te
 
 def unexplained(image1: Tensor, image2: Tensor, flow12: Tensor) -> Tensor:
     """The census distance (B,1,H,W), 7×7, that each pixel of image1 (B,3,H,W) keeps from where its flow leads."""
-    return census(image1, warp(image2, flow12, padding="border"), CENSUS_RADIUS)
+    return _census_of_grays(gray255(image1), warp(gray255(image2), flow12, padding="border"), CENSUS_RADIUS)
 
 
 def middle(planes: Tensor) -> Tensor:

@@ -42,6 +42,7 @@ from mdflow.networks._modes import evaluating
 from mdflow.networks._own import as_flow_network
 from mdflow.networks._sizes import for_shrunk_frames
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.raft import RAFT
 from mdflow.ops.directions import BothDirections, JudgedDirections
 from mdflow.ops.occlusion import forward_backward
 from mdflow.ops.padding import FITS, Fit, Size, resize
@@ -218,7 +219,8 @@ class Predictor:
             *flows, hidden1, hidden2 = found
             return JudgedDirections.of(BothDirections(*flows, hidden1 == 0, hidden2 == 0), *pair)
         if self.review and has_review():
-            flow12, flow21 = self._reviewed(pair, fit), self._reviewed(pair[::-1], fit)
+            forth, back = self._both_sketches(pair, fit) or (None, None)
+            flow12, flow21 = self._reviewed(pair, fit, None, forth), self._reviewed(pair[::-1], fit, None, back)
         else:
             with self._mixed(self._device().type):
                 flows12, flows21 = self._both_directions(*(self._fitted(image, fit) for image in pair), last_only=True)
@@ -242,6 +244,20 @@ class Predictor:
             flows = (self._sketch or self._running.sketch)(*(self._fitted(image, fit) for image in pair))
         return [grid_of(flow, fit) for flow in flows.float().cpu().numpy()]
 
+    def _both_sketches(self, pair: list[Image], fit: Fit) -> list[list[Grid]] | None:
+        """The `_sketches` of both directions from one run of a RAFT's encoder; None where each needs its own."""
+        network = self._running
+        if type(network) is not RAFT or vars(network).keys() & {"forward", "sketch"} or self._sketch:
+            return None
+        if isinstance(pair[0], Tensor) or not all(
+            map(np.array_equal, lit := evenly_lit(*pair), evenly_lit(*pair[::-1])[::-1])
+        ):
+            return None
+        with self._mixed(self._device().type):
+            features = network.encode_pair(*(self._fitted(image, fit) for image in lit))
+            flows = [network.estimate_last(*both)[-1][0] for both in (features, features[::-1])]
+        return [[grid_of(flow.float().cpu().numpy(), fit)] for flow in flows]
+
     def _evenly_lit(self, pair: list[Image]) -> list[Image]:
         """Images of `_prepare` as the review sees them; tensors keep their bits where it changes nothing."""
         if not isinstance(pair[0], Tensor):
@@ -253,7 +269,9 @@ class Predictor:
                     batch[index] = image_tensor(lit)[0]
         return pair
 
-    def _reviewed(self, pair: list[Image], fit: Fit, before: Image | None = None) -> Tensor:
+    def _reviewed(
+        self, pair: list[Image], fit: Fit, before: Image | None = None, sketches: list[Grid] | None = None
+    ) -> Tensor:
         """The flows (B,2,H,W) of the network after their review, which is on the processor."""
         images = [rgb_batch(image) for image in pair]
         earlier = flows_before(before, (len(images[0]), 2, *fit.original))
@@ -261,7 +279,7 @@ class Predictor:
             each = zip(*images, earlier, strict=True)
             found = [self._core(plan, two, ["flow"], one)[0].transpose(2, 0, 1) for *two, one in each]
         else:
-            starts = zip(*images, self._sketches(pair, fit), earlier, strict=True)
+            starts = zip(*images, sketches or self._sketches(pair, fit), earlier, strict=True)
             found = [reviewed(self.review, *each, self._core.background, self.network) for each in starts]
         return torch.from_numpy(found[0][None] if len(found) == 1 else np.stack(found)).to(self._device())
 

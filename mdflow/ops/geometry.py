@@ -82,8 +82,9 @@ def warp(
 def inside_frame(flow12: Tensor, size: tuple[int, int] | None = None, origin: Tensor | None = None) -> Tensor:
     """Mask (B,1,h,w) of the pixels whose target x + flow12(x) lies in a frame of `size` (height, width)."""
     height, width = size or flow12.shape[-2:]
-    x, y = target_points(flow12, origin).split(1, dim=1)
-    return ((x >= 0) & (x <= width - 1) & (y >= 0) & (y <= height - 1)).to(flow12.dtype)
+    x, y = target_points(flow12, origin).detach().split(1, dim=1)
+    # In place the comparisons give floats, for which a CPU has vector code.
+    return (x.clamp(0, width - 1).eq_(x) * y.clamp(0, height - 1).eq_(y)).to(flow12.dtype)
 
 
 def resize_flow(flow: Tensor, size: tuple[int, int]) -> Tensor:
@@ -121,6 +122,8 @@ def enlarge(image: Tensor, factor: int) -> Tensor:
     batch, channels, height, width = image.shape
     if not torch.compiler.is_compiling() or _is_exporting():
         size = height * factor, width * factor
+        if image.requires_grad and _suits_matrices(image, size):
+            return _resized_by_matrices(image, size)
         # With few channels last in memory the interpolation takes three times as long.
         return F.interpolate(image.contiguous(), size, mode="bilinear", align_corners=False)
     weight = bilinear_mix(factor, image)[:, None]
@@ -139,18 +142,19 @@ def range_map(flow21: Tensor) -> Tensor:
     points = target_points(flow21)
     corner = points.floor()
     fraction = points - corner
-    count = flow21.new_zeros(batch, height * width + 1)
-    for step_x in (0, 1):
-        for step_y in (0, 1):
-            x, y = corner[:, 0] + step_x, corner[:, 1] + step_y
-            weight = (fraction[:, 0] if step_x else 1 - fraction[:, 0]) * (
-                fraction[:, 1] if step_y else 1 - fraction[:, 1]
-            )
-            inside = (x >= 0) & (x < width) & (y >= 0) & (y < height)
-            # What falls outside goes to one waste cell, so that no index depends on the data.
-            index = torch.where(inside, y * width + x, torch.full_like(x, height * width)).long()
-            count.scatter_add_(1, index.flatten(1), weight.flatten(1))
-    return count[:, : height * width].view(batch, 1, height, width)
+    # What falls outside goes to a margin, so that no shape depends on the data.
+    rows, columns = height + 2 * _MARGIN, width + 2 * _MARGIN
+    (x, y), (right, down) = corner.nan_to_num(-_MARGIN).flatten(2).unbind(1), fraction.flatten(2).unbind(1)
+    index = (
+        y.float().clamp(-_MARGIN, height).long() * columns
+        + x.float().clamp(-_MARGIN, width).long()
+        + _MARGIN * (columns + 1)
+    )
+    count = flow21.new_zeros(batch, rows * columns)
+    for step_x, across in enumerate((1 - right, right)):
+        for step_y, along in enumerate((1 - down, down)):
+            count.scatter_add_(1, index + (step_y * columns + step_x), across * along)
+    return count.view(batch, 1, rows, columns)[..., _MARGIN:-_MARGIN, _MARGIN:-_MARGIN].contiguous()
 
 
 def _constant(values: Sequence[float], like: Tensor) -> Tensor:
@@ -168,6 +172,13 @@ def _resized(image: Tensor, size: Sequence[int], antialias: bool = True) -> Tens
     if not antialias or image.device.type == "cpu" or (image.is_cuda and factor <= _CUDA_FACTOR):
         return F.interpolate(image, size, mode="bilinear", align_corners=False, antialias=antialias)
     return _resized_by_matrices(image, size)
+
+
+def _suits_matrices(maps: Tensor, size: Sequence[int]) -> bool:
+    """Whether these are training crops on a CPU, which matrices resize in a third of F.interpolate's time."""
+    if _is_recorded() or torch.compiler.is_compiling() or not (maps.is_cpu and torch.is_grad_enabled()):
+        return False
+    return 64 < max(*maps.shape[-2:], *size) <= 512
 
 
 def _resized_by_matrices(image: Tensor, size: Sequence[int]) -> Tensor:

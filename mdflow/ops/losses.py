@@ -32,7 +32,12 @@ def masked_mean(values: Tensor, weight: Tensor | None = None) -> Tensor:
 
 def robust(values: Tensor, exponent: float = 0.4, epsilon: float = 0.01) -> Tensor:
     """(|x| + ε)^q, which forgives outliers (DDFlow, Liu et al., AAAI 2019)."""
-    return (values.abs() + epsilon) ** exponent
+    return _power(values.abs() + epsilon, exponent) if epsilon > 0 else (values.abs() + epsilon) ** exponent
+
+
+def _power(values: Tensor, exponent: float) -> Tensor:
+    """A power of positive values. On a CPU, torch.pow and its gradient take several times as long as this."""
+    return (exponent * values.log()).exp() if values.is_cpu and values.dtype == torch.float32 else values**exponent
 
 
 def l1(image1: Tensor, image2: Tensor) -> Tensor:
@@ -67,7 +72,7 @@ def ssim(image1: Tensor, image2: Tensor) -> Tensor:
 def gray255(image: Tensor) -> Tensor:
     """Luminance (B,1,H,W) in 0..255 of an RGB image in [0,1]."""
     red, green, blue = image.split(1, dim=1)
-    return (LUMA[0] * red + LUMA[1] * green + LUMA[2] * blue) * 255
+    return (255 * LUMA[0] * red).add_(green, alpha=255 * LUMA[1]).add_(blue, alpha=255 * LUMA[2])
 
 
 def census(image1: Tensor, image2: Tensor, radius: int = 3) -> Tensor:
@@ -78,7 +83,10 @@ def census(image1: Tensor, image2: Tensor, radius: int = 3) -> Tensor:
     the border the window is incomplete: mask it out with `inside_border`. InputError if the shapes differ.
     """
     require_one_shape(image1, image2)
-    gray1, gray2 = gray255(image1), gray255(image2)
+    return _census_of_grays(gray255(image1), gray255(image2), radius)
+
+
+def _census_of_grays(gray1: Tensor, gray2: Tensor, radius: int) -> Tensor:
     if gray1.is_cuda and HAS_TRITON and triton_runs(gray1.device):
         from mdflow.kernels.triton_census import census_distance  # not installed on every machine
 

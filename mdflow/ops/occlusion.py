@@ -16,6 +16,7 @@ def forward_backward(flow12: Tensor, flow21: Tensor) -> Tensor:
     Outside the frame b_w is zero, as in MDFlow's release. On an untrained network this calls nearly
     everything occluded: start with `range_map_visibility` or no mask.
     """
+    flow12 = flow12.contiguous()  # two channels that are last in memory make every operation slow
     backward = warp(flow21, flow12)
     squared = (flow12**2).sum(1, keepdim=True) + (backward**2).sum(1, keepdim=True)
     difference = ((flow12 + backward) ** 2).sum(1, keepdim=True)

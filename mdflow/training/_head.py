@@ -25,6 +25,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.ops._arrays import length, sampled
 from mdflow.ops._motion_weights import is_mostly_still, motion_weights
 from mdflow.ops.geometry import enlarge
+from mdflow.ops.losses import _power
 from mdflow.training.optimiser import make_optimiser
 
 EXPONENT = 0.8  # of the end-point error
@@ -88,7 +89,7 @@ def head_loss(head: torch.nn.Module, batch: Batch) -> Tensor:
     def error(flow: Tensor) -> Tensor:
         times = width // flow.shape[-1]
         squares = (enlarge(times * flow, times) - batch["flow12"]).square().sum(1, keepdim=True)
-        return ((squares + 1e-3) ** (EXPONENT / 2) * batch["weight"]).mean((1, 2, 3)) + FLOOR
+        return (_power(squares + 1e-3, EXPONENT / 2) * batch["weight"]).mean((1, 2, 3)) + FLOOR
 
     return ((error(flows[-1]) + EARLIER * error(flows[-2])) / error(start)).mean()
 

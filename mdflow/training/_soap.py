@@ -7,6 +7,7 @@ from torch import Tensor, device
 
 BETAS, COVARIANCES = (0.9, 0.99), 0.98  # decays of Adam's moments, and of what the bases are made from
 RENEWED_EVERY = 20  # steps: new bases take as long as a light network's step
+WIDEST = 7  # taps a side of a kernel
 NO_EIGH = ("mps",)  # devices whose bases are found on the CPU
 
 
@@ -22,6 +23,28 @@ class Soap(SOAP):
             super().step()
         return super().step(closure)
 
+    def project(self, grad: Tensor, state: Any, *more: Any, **named: Any) -> Tensor:
+        """Into a weight's bases, or back. A kernel's rows and columns go in one product, since each has few taps."""
+        if not is_convolution(state):
+            return super().project(grad, state, *more, **named)
+        outputs, inputs, rows, columns = state["Q"]
+        taps = (rows[:, None, :, None] * columns[:, None]).flatten(2).flatten(0, 1)
+        found, is_back = grad, named.get("project_type") == "backward"
+        for basis in outputs, inputs, taps:
+            found = found.reshape(len(basis), -1).T @ (basis.T if is_back else basis)
+        return found.view(grad.shape)
+
+    def update_pre_conditioner(self, grad: Tensor, state: Any, *more: Any, **named: Any) -> None:
+        """Add a gradient to the covariances, with one product for a kernel's rows and columns; renew bases when due."""
+        if is_convolution(state):
+            sides = grad.flatten(1), grad.transpose(0, 1).flatten(1), grad.flatten(2).flatten(0, 1).T
+            outputs, inputs, taps = (one @ one.T for one in sides)
+            rows, columns = (taps.view(grad.shape[2:] * 2).diagonal(0, axis, axis + 2).sum(2) for axis in (1, 0))
+            for mean, new in zip(state["GG"], (outputs, inputs, rows, columns), strict=True):
+                mean.lerp_(new, 1 - state["shampoo_beta"])
+            grad = grad.flatten()  # of a vector the library keeps no covariance
+        super().update_pre_conditioner(grad, state, *more, **named)
+
     @staticmethod
     def get_orthogonal_matrix(mat: Any) -> list[Tensor]:
         """The first bases, of a weight's covariances."""
@@ -35,6 +58,12 @@ class Soap(SOAP):
         bases = super().get_orthogonal_matrix_qr(there, *more, **named)
         state["exp_avg_sq"] = there["exp_avg_sq"].to(home)
         return moved(bases, home)
+
+
+def is_convolution(state: Any) -> bool:
+    """Whether a weight has four axes with a covariance each, of which the last two are as short as a kernel's."""
+    sides = [len(one) for one in state["GG"]]
+    return len(sides) == 4 and all(sides) and max(sides[2:]) <= WIDEST
 
 
 def moved(tensors: Any, to: device | str) -> Any:

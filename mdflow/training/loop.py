@@ -17,6 +17,7 @@ from mdflow.data.batches import Batch
 from mdflow.errors import InputError
 from mdflow.evaluation.examine import Examination
 from mdflow.networks._modes import start_training
+from mdflow.networks._one_decoder import OneDecoder, copies
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.stopping import Stopped, stop_signal
@@ -176,21 +177,33 @@ class Average:
 
     def __init__(self, learner: FlowNetwork, decay: float) -> None:
         self.network, self.decay = copy.deepcopy(learner).eval().requires_grad_(False), decay
+        self._kept: tuple[list[int], list[tuple[Tensor, Tensor]]] | None = None
 
     @torch.no_grad()
     def update(self, learner: FlowNetwork, number: int) -> None:
         """Move towards the learner after step `number`."""
         share = 1 - min(self.decay, (1 + number) / (10 + number))
+        for value, new in self._paired(learner):
+            if not value.is_floating_point():
+                value.copy_(new)
+            elif new.requires_grad:
+                value.lerp_(new, share)
+            else:  # it may be infinite, as an attention mask is
+                mean = value.lerp(new, share)
+                value.copy_(mean.where(mean.isfinite(), new))
+
+    def _paired(self, learner: FlowNetwork) -> list[tuple[Tensor, Tensor]]:
+        """Each tensor of the average with the learner's. State dicts are slow, so they are read only for new ones."""
+        parts = *learner.modules(), *self.network.modules()
+        own = [id(one) for part in parts for one in (*part._parameters.values(), *part._buffers.values())]
+        if self._kept and self._kept[0] == own:
+            return self._kept[1]
         current = learner.state_dict(keep_vars=True)
         once = {value: name for name, value in self.network.state_dict(keep_vars=True).items()}  # of tied weights
-        for value, name in once.items():
-            if not value.is_floating_point():
-                value.copy_(current[name])
-            elif current[name].requires_grad:
-                value.lerp_(current[name], share)
-            else:  # it may be infinite, as an attention mask is
-                mean = value.lerp(current[name], share)
-                value.copy_(mean.where(mean.isfinite(), current[name]))
+        derived = dict(copies(self.network)) if type(self.network) is OneDecoder else {}
+        pairs = [(value, current[name]) for value, name in once.items() if value not in derived]
+        self._kept = (own, pairs) if set(own).issuperset(map(id, current.values())) else None
+        return pairs
 
 
 class Progress:

@@ -3,6 +3,7 @@
 torch.optim.Muon takes no convolutions, and computes in bfloat16, which most processors only emulate.
 """
 
+from collections import defaultdict
 from collections.abc import Callable
 from functools import reduce
 from typing import Any
@@ -25,16 +26,15 @@ class Orthogonal(torch.optim.AdamW):
     def step(self, closure: Callable[[], float] | None = None) -> Any:
         """One step by the gradients that are there; those of convolutions are used up."""
         for group in self.param_groups:
+            alike = defaultdict(list)  # such as a layer of each decoder, which then share their small products
             for weight in group["params"]:
-                if weight.grad is None or weight.dim() < 2 or len(weight) < NARROWEST:
-                    continue
-                state = self.state[weight]
-                if not state:
-                    state.update(step=torch.zeros(()), exp_avg=torch.zeros_like(weight))  # AdamW asks for a step
-                ahead = weight.grad.lerp(state["exp_avg"].lerp_(weight.grad, 1 - MOMENTUM), MOMENTUM).flatten(1)
-                weight.mul_(1 - group["lr"] * group["weight_decay"])
-                weight.sub_(evened(ahead).reshape(weight.shape), alpha=group["lr"] * TYPICAL * max(ahead.shape) ** 0.5)
-                weight.grad = None
+                if weight.grad is not None and weight.dim() >= 2 and len(weight) >= NARROWEST:
+                    alike[weight.shape, weight.dtype, weight.device].append(weight)
+            for layers in alike.values():
+                steps = evened(torch.stack([self._ahead(weight) for weight in layers]))
+                for weight, step in zip(layers, steps, strict=True):
+                    weight.mul_(1 - group["lr"] * group["weight_decay"])
+                    weight.sub_(step.reshape(weight.shape), alpha=group["lr"] * TYPICAL * max(step.shape) ** 0.5)
         weights = [weight for group in self.param_groups for weight in group["params"] if weight.grad is not None]
         heads = [(weight, weight.clone()) for weight in weights if weight.shape[1:].numel() > _MOST_INPUTS]
         loss = super().step(closure)
@@ -42,18 +42,29 @@ class Orthogonal(torch.optim.AdamW):
             weight.lerp_(before, 1 - _MOST_INPUTS / weight.shape[1:].numel())
         return loss
 
+    def _ahead(self, weight: Any) -> Tensor:
+        """Use up a weight's gradient; its Nesterov momentum as a matrix."""
+        state, gradient, weight.grad = self.state[weight], weight.grad, None
+        if not state:
+            state.update(step=torch.zeros(()), exp_avg=torch.zeros_like(weight))  # AdamW asks for a step
+        return torch.lerp(gradient, state["exp_avg"].lerp_(gradient, 1 - MOMENTUM), MOMENTUM).flatten(1)
+
 
 def evened(matrix: Tensor) -> Tensor:
-    """The matrix with its singular values near 1."""
-    if matrix.shape[0] > matrix.shape[1]:
-        return evened(matrix.T).T
+    """The matrix, or each of a batch, with its singular values near 1."""
+    if matrix.dim() == 2:
+        return evened(matrix[None])[0]
+    if matrix.shape[1] > matrix.shape[2]:
+        return evened(matrix.mT).mT
     first, third, fifth = QUINTIC
-    matrix = matrix / (matrix.norm() + 1e-12)
-    if matrix.is_cpu and matrix.element_size() >= 4 and matrix.shape[1] > 2 * len(matrix):
-        return _evening_factor(matrix @ matrix.T) @ matrix
+    matrix = matrix / (torch.linalg.matrix_norm(matrix, keepdim=True) + 1e-12)
+    if matrix.is_cpu and matrix.element_size() >= 4 and matrix.shape[2] > 2 * matrix.shape[1]:
+        return _evening_factor(matrix @ matrix.mT) @ matrix
     for _ in range(5):
-        square = matrix @ matrix.T
-        matrix = torch.addmm(matrix, torch.addmm(square, square, square, beta=third, alpha=fifth), matrix, beta=first)
+        square = matrix @ matrix.mT
+        matrix = torch.baddbmm(
+            matrix, torch.baddbmm(square, square, square, beta=third, alpha=fifth), matrix, beta=first
+        )
     return matrix
 
 
@@ -66,6 +77,6 @@ def _evening_factor(square: Tensor) -> Tensor:
     factors: list[Tensor] = []
     for _ in range(5):
         square = factors[-1] @ square @ factors[-1] if factors else square
-        factors.append(torch.addmm(square, square, square, beta=third, alpha=fifth))
-        factors[-1].diagonal().add_(first)
+        factors.append(torch.baddbmm(square, square, square, beta=third, alpha=fifth))
+        factors[-1].diagonal(0, 1, 2).add_(first)
     return reduce(lambda product, factor: factor @ product, factors)

@@ -1,7 +1,8 @@
 """The unsupervised loss: how well two frames explain each other under the flows between them."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from functools import reduce
 from typing import NamedTuple
 
 import torch
@@ -50,13 +51,23 @@ class Crops:
     def at_sizes(self, factors: Sequence[int]) -> list[Reduced]:
         """What is compared, reduced by each factor, both directions in one batch: half as many calls of every term."""
         image, other = torch.cat([self.image1, self.image2]), torch.cat([self.frame2, self.frame1])
-        origin = torch.cat([self.origin, self.origin])
-        return [Reduced(factor, reduced(image, factor), reduced(other, factor), origin / factor) for factor in factors]
+        sizes = {1: Reduced(1, image, other, torch.cat([self.origin, self.origin]))}
+        for factor in sorted(set(factors) - sizes.keys()):
+            by, *maps, origin = sizes[max(known for known in sizes if factor % known == 0)]
+            image, other = (reduced(one, factor // by) for one in maps)
+            sizes[factor] = Reduced(factor, image, other, origin * by / factor)
+        return [sizes[factor] for factor in factors]
 
 
 def reduced(maps: Tensor, factor: int) -> Tensor:
     """The means of blocks of factor×factor pixels."""
-    return maps if factor == 1 else F.avg_pool2d(maps, factor)
+    if factor == 1:
+        return maps
+    if maps.requires_grad or not maps.is_cpu or min(maps.shape[-2:]) < factor:
+        return F.avg_pool2d(maps, factor)
+    # Sums of whole rows and columns take a fifth of the time of pooling, which has no vector code for few channels.
+    rows = reduce(torch.add, maps.unfold(-2, factor, factor).unbind(-1))
+    return reduce(torch.add, rows.unfold(-1, factor, factor).unbind(-1)) / factor**2
 
 
 def visibility(
@@ -81,6 +92,12 @@ def visibility(
 
 def photometric(image1: Tensor, warped2: Tensor, visible1: Tensor, config: UnsupervisedConfig) -> dict[str, Tensor]:
     """Each photometric term of frame 1, weighted, on the visible pixels."""
+
+    def census(radius: int) -> Tensor:
+        if warped2.shape[1] == 1:  # as `_looked_up` gave it
+            return losses._census_of_grays(losses.gray255(image1), warped2, radius)
+        return losses.census(image1, warped2, radius)
+
     terms = {}
     if config.l1:
         terms["l1"] = config.l1 * masked_mean(losses.l1(image1, warped2), visible1)
@@ -90,12 +107,17 @@ def photometric(image1: Tensor, warped2: Tensor, visible1: Tensor, config: Unsup
         terms["ssim"] = config.ssim * masked_mean(losses.ssim(image1, warped2), visible1)
     if config.census:
         radius = config.census_radius
-        distance = losses.robust(losses.census(image1, warped2, radius))
+        distance = losses.robust(census(radius))
         terms["census"] = config.census * masked_mean(distance, visible1 * losses.inside_border(visible1, radius))
     if config.ternary:
-        distance = losses.census(image1, warped2, 1) / 9
+        distance = census(1) / 9
         terms["ternary"] = config.ternary * masked_mean(distance, visible1 * losses.inside_border(visible1, 1))
     return terms
+
+
+def _looked_up(frame: Tensor, config: UnsupervisedConfig) -> Tensor:
+    """A frame to be warped: only its gray levels (B,1,H,W) if no term reads colours, which is a third of the work."""
+    return frame if config.l1 or config.charbonnier or config.ssim or frame.shape[1] != 3 else losses.gray255(frame)
 
 
 def sizes_compared(config: UnsupervisedConfig, progress: float) -> tuple[int, ...]:
@@ -119,16 +141,20 @@ def photometric_at_sizes(
 ) -> dict[str, Tensor]:
     """The sums of the photometric terms of all sizes, of a flow and a mask of full size."""
     total: dict[str, Tensor] = {}
+    smaller = {1: (flow, visible)}
     for factor, image, other, origin in sizes:
-        warped = warp(other, reduced(flow, factor) / factor, padding="border", origin=origin)
-        add_terms(total, photometric(image, warped, reduced(visible, factor), config))
+        by = max(known for known in smaller if factor % known == 0)
+        own, mask = smaller[factor] = reduced(smaller[by][0], factor // by), reduced(smaller[by][1], factor // by)
+        warped = warp(other, own / factor, padding="border", origin=origin)
+        add_terms(total, photometric(image, warped, mask, config))
     return total
 
 
 def smoothness_terms(flow: Tensor, image: Tensor, config: UnsupervisedConfig) -> dict[str, Tensor]:
     """First and second order smoothness, weighted, on a grid 1/smooth_at of the image."""
     size = (image.shape[-2] // config.smooth_at, image.shape[-1] // config.smooth_at)
-    small = image if size == image.shape[-2:] else F.interpolate(image, size, mode="area")
+    divides = not any(side % config.smooth_at for side in image.shape[-2:])
+    small = reduced(image, config.smooth_at) if divides else F.interpolate(image, size, mode="area")
     local = resize_flow(flow, size) * (1 if config.smooth_in_pixels else 1 / min(size))
     weights = {1: config.smooth1, 2: config.smooth2}
     return {
@@ -149,7 +175,7 @@ def _forward_terms(
     image1: Tensor, image2: Tensor, flow12: Tensor, visible1: Tensor, config: UnsupervisedConfig
 ) -> dict[str, Tensor]:
     """The photometric and smoothness terms of one direction, where pseudo-labels have said what is visible."""
-    warped, inside = warp(image2, flow12, padding="border"), inside_frame(flow12.detach())
+    warped, inside = warp(_looked_up(image2, config), flow12, padding="border"), inside_frame(flow12.detach())
     return photometric(image1, warped, visible1 * inside, config) | smoothness_terms(flow12, image1, config)
 
 
@@ -165,12 +191,13 @@ def coarse_terms(
     coarser = [pair for pair in zip(flows12, flows21, strict=True) if height // pair[0].shape[-2] > SEEN_AT]
     factors = [min(height // flow12.shape[-2] // SEEN_AT, MOST_REDUCED) for flow12, _ in coarser]
     sizes = {one.factor: one for one in crops.at_sizes(sorted(set(factors)))}  # several flows are of one size
+    masks = {factor: reduced(visible, factor) for factor in sizes}
     total: dict[str, Tensor] = {}
     for pair, size, weight in zip(coarser, factors, sequence_weights(len(coarser) + 1, config.gamma), strict=False):
         factor, image, other, origin = sizes[size]
         flow = resize_flow(torch.cat(pair).float(), image.shape[-2:])
         warped = warp(other, flow, padding="border", origin=origin)
-        terms = photometric(image, warped, reduced(visible, factor), config)
+        terms = photometric(image, warped, masks[factor], config)
         add_terms(total, terms | smoothness_terms(flow, image, config), weight)
     return total
 
@@ -192,6 +219,7 @@ def unsupervised_loss(
     """
     if not config.full_image_warp:
         crops = Crops.whole(crops.image1, crops.image2)
+    crops = replace(crops, frame1=_looked_up(crops.frame1, config), frame2=_looked_up(crops.frame2, config))
     size = crops.image1.shape[-2:]
     sizes = crops.at_sizes(sizes_compared(config, progress))
     image = sizes[0].image

@@ -31,8 +31,9 @@ def add_wall(images: list[np.ndarray], flow: np.ndarray, period: float, rng: np.
     normal /= np.hypot(*normal)
     to_edge = np.array([[*normal, -normal @ (rng.uniform(0.3, 0.8, 2) * [width, height])]])
     for image, to_second in zip(images, (np.vstack([onwards, [0, 0, 1]]), np.eye(3)), strict=True):
-        flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
-        wall = cv2.warpAffine(tile, to_tile @ to_second, (width, height), flags=flags, borderMode=cv2.BORDER_WRAP)
+        # OpenCV wraps one pixel at a time, which takes three times as long.
+        columns, rows = (one - 16 * np.floor(one / 16) for one in cv2.split(cv2.transform(places, to_tile @ to_second)))
+        wall = cv2.remap(np.tile(tile, (2, 2, 1)), columns, rows, cv2.INTER_LINEAR)
         share = cv2.transform(places, to_edge @ to_second).clip(0, 1)
         image[:] = cv2.blendLinear(wall, image, share, 1 - share)
         if image is images[0]:

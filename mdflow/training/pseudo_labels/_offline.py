@@ -132,7 +132,7 @@ def masked(pair: Sample, confidence: ConfidenceConfig, device: torch.device) -> 
     """A labelled pair whose flow is valid only where the confidence mask keeps it."""
     assert pair.flow12 is not None
     image1, image2 = image_tensor(pair.image1).to(device), image_tensor(pair.image2).to(device)
-    forth = image_planes(pair.flow12).to(device)
+    forth = image_planes(pair.flow12).to(device).contiguous()
 
     def valid(mask: Tensor, known: np.ndarray | None) -> np.ndarray:
         return (mask[0, 0].cpu().numpy() > 0) & (True if known is None else known)
@@ -140,7 +140,7 @@ def masked(pair: Sample, confidence: ConfidenceConfig, device: torch.device) -> 
     if pair.flow21 is None:  # from files: the census distance alone has to find occlusions
         fits = reliable_mask(image1, image2, forth, forth, confidence.model_copy(update={"occlusion": False}))
         return replace(pair, valid1=valid(fits * inside_frame(forth) if confidence.occlusion else fits, pair.valid1))
-    back = image_planes(pair.flow21).to(device)
+    back = image_planes(pair.flow21).to(device).contiguous()
     valid1 = valid(reliable_mask(image1, image2, forth, back, confidence), pair.valid1)
     valid2 = valid(reliable_mask(image2, image1, back, forth, confidence), pair.valid2)
     return replace(pair, valid1=valid1, valid2=valid2)
