@@ -16,6 +16,7 @@ from mdflow.networks.convolution import Convolution
 
 # What it is, inputs, outputs, kernel, groups, and its maps: batch, height, width.
 LAYERS = (
+    ("RAFT's encoder, on a training crop", 64, 64, (3, 3), 1, (1, 96, 128)),
     ("RAFT's gates", 256, 256, (1, 5), 1, (1, 56, 128)),
     ("RAFT's motion encoder", 256, 192, (3, 3), 1, (1, 56, 128)),
     ("the first of FastFlowNet's decoder", 87, 96, (3, 3), 1, (1, 112, 256)),

@@ -83,14 +83,3 @@ def plain_terms(network: FlowNetwork, batch: Batch) -> Tensor:
     image1, image2 = batch["image1"], batch["image2"]
     flow12, flow21 = (forward(*pair)[-1] for pair in ((image1, image2), (image2, image1)))
     return plain_loss(image1, image2, flow12, flow21)
-
-
-def ternary_loss(image1: Tensor, image2: Tensor, flow12: Tensor, flow21: Tensor) -> Tensor:
-    """ARFlow's: the 3×3 ternary census at four scales, both directions."""
-    total = flow12.new_zeros(())
-    for scale in (1, 2, 4, 8):
-        size = [side // scale for side in image1.shape[-2:]]
-        small = [F.interpolate(image, size, mode="area") for image in (image1, image2)]
-        flows = [resize_flow(flow, size) for flow in (flow12, flow21)]
-        total = total + plain_loss(*small, *flows, radius=1)
-    return total

@@ -5,13 +5,17 @@ import sys
 import pytest
 import torch
 
-from benchmarks import gpu, time_to_epe
+from benchmarks import gpu
+from benchmarks.plain import plain_terms
+from mdflow.config import PretrainConfig
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.errors import InputError
 from mdflow.networks import create
 from mdflow.networks.fastflownet import DISPLACEMENTS
 from mdflow.ops.correlation import backend
 from mdflow.system import processor
+from mdflow.system.settings import build
+from mdflow.training.pretrain import pretrain_step
 
 
 def moving_network():
@@ -68,27 +72,19 @@ def test_the_gpu_benchmark_has_the_head_and_its_operations():
 
 def test_the_plain_training_has_the_loss_of_this_projects():
     size = (64, 128)
-    given = time_to_epe.parse(["--test", "", "--target", "1", "--size", "64x128"])
+    masks = {"loss__mask_from": 0.0, "loss__forward_backward_from": 0.0, "loss__full_image_warp": False}
+    config = build(PretrainConfig, self_weight=0.0, augment__crop=size, data__frame=size, **masks)
     network, sample = moving_network(), Synthetic(length=1, size=size, texture_count=2)[0]
     images = [torch.from_numpy(image).permute(2, 0, 1)[None] / 255 for image in (sample.image1, sample.image2)]
     batch = {"image1": images[0], "image2": images[1], "coloured1": images[0], "coloured2": images[1]}
-    found = time_to_epe.own_terms(network, time_to_epe.settings(given), batch)
+    found = sum(pretrain_step(network, config, batch, progress=0.5).values())
     found.backward()
     own = [parameter.grad.clone() for parameter in network.parameters()]
     network.zero_grad()
     with backend("plain"):
-        expected = time_to_epe.plain_terms(network, batch)
+        expected = plain_terms(network, batch)
     expected.backward()
     assert abs(found - expected) < 1e-5 * expected
     largest = max(float(gradient.abs().max()) for gradient in own)
     for gradient, parameter in zip(own, network.parameters(), strict=True):
         assert (gradient - parameter.grad).abs().max() < 1e-3 * largest
-
-
-def test_time_to_epe_ends_at_the_target_or_says_that_it_was_not_reached(capsys):
-    small = ["--size", "64x64", "--batch-size", "1", "--pairs", "1"]
-    tiny = [*small, "--every", "1", "--steps", "1", "--test", "synthetic"]
-    time_to_epe.main([*tiny, "--target", "1000", "--ways", "plain", "mdflow, float32"])
-    assert "mdflow, float32: step 0" in capsys.readouterr().out
-    with pytest.raises(InputError, match=r"'mdflow, float32' did not reach 0\.001 px in 1 steps"):
-        time_to_epe.main([*tiny, "--target", "0.001", "--ways", "mdflow, float32"])
