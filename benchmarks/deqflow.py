@@ -1,6 +1,6 @@
 """DEQ-Flow's claims against RAFT (Bai et al., CVPR 2022), with the shipped weights.
 
-    python -m benchmarks.deqflow PAIRS... [--pairs 2] [--frames 101] [--tolerance 0.01] [--checkpoint FILE]
+    python -m benchmarks.deqflow PAIRS... [--pairs 2] [--frames 101] [--tolerance 0.02] [--checkpoint FILE]
 
 PAIRS have ground truth, and are halved. Errors are geometric means over the pairs. A change is that of the state in one
 step, as a share of the state's size. The video is the first of these frames under a swaying camera, so its flow is
@@ -118,7 +118,7 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("sets", nargs="+", metavar="PAIRS")
     parser.add_argument("--pairs", type=int, default=2, help="of each set")
     parser.add_argument("--frames", type=int, default=101, help="of the video")
-    parser.add_argument("--tolerance", type=float, default=0.01, help="the change at which the video's solver stops")
+    parser.add_argument("--tolerance", type=float, default=0.02, help="the change at which the video's solver stops")
     parser.add_argument("--checkpoint", metavar="FILE")
     arguments = parser.parse_args(words)
     halved = [binned(pair, 2) for root in arguments.sets for pair in spread(pairs_at(root), arguments.pairs)]

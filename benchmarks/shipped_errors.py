@@ -20,7 +20,7 @@ from benchmarks.shares import error, from_frames, pairs_at
 from mdflow import InputError, Predictor
 from mdflow.commands.evaluate import FITS_OF_SETS
 from mdflow.commands.predictor import name_and_checkpoint
-from teachers import load
+from teachers import KNOWN, load
 
 ROOT = Path(__file__).parents[1]
 RECORDS, PAGE = Path(__file__).with_suffix(".yaml"), ROOT / "docs" / "evaluation.md"
@@ -43,8 +43,8 @@ PEERS = {"zero": "zero flow", "dis": "DIS", "raft_small=raft-small.pth": "RAFT (
 
 
 def networks() -> list[str]:
-    """Those with shipped weights."""
-    return sorted(file.stem for file in (ROOT / "teachers" / "weights").glob("*.safetensors"))
+    """Those with a whole file of shipped weights."""
+    return sorted(file.stem for file in (ROOT / "teachers" / "weights").glob("*.safetensors") if file.stem in KNOWN)
 
 
 def hashes(name: str) -> dict[str, str]:

@@ -10,11 +10,14 @@ import argparse
 from collections.abc import Sequence
 from pathlib import Path
 
+from safetensors.torch import save_file
+
 from mdflow.commands.predictor import parse_option
 from mdflow.networks._mixing import mixed_weights
 from mdflow.networks.checkpoint import load_network, save_network
 from mdflow.networks.network import FlowNetwork
 from teachers import WEIGHTS
+from teachers._from_raft import UPDATE
 
 
 def main(words: Sequence[str] | None = None) -> None:
@@ -29,7 +32,11 @@ def main(words: Sequence[str] | None = None) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
     options = dict(parse_option(option) for option in arguments.option)
     networks = [load_network(checkpoint, **options) for checkpoint in arguments.checkpoints]
-    save_network(path, mean_of(networks), half=True)
+    if path.name == UPDATE:  # the rest of DEQ-Flow is RAFT's
+        update = mean_of(networks).get_submodule("update").half()
+        save_file(update.state_dict(prefix="update."), path)
+    else:
+        save_network(path, mean_of(networks), half=True)
     print(f"Wrote {path} ({path.stat().st_size / 2**20:.1f} MB).")
 
 

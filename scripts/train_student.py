@@ -1,4 +1,4 @@
-"""One stage of the recipes of RAFT, PWC-Net, LightFlow and the head in configs/shipped/, which make_weights.py runs.
+"""One stage of the recipes of the students and the head in configs/shipped/, which make_weights.py runs.
 
 python scripts/train_student.py NETWORK METHOD [--init FILE] -o FILE --set textures=FOLDER [--set KEY=VALUE ...]
 """

@@ -1,9 +1,10 @@
-"""The shipped weights of GMA and DEQ-Flow, which are made of the shipped RAFT's."""
+"""The shipped weights of GMA and DEQ-Flow, which are the shipped RAFT's but for DEQ-Flow's update block."""
 
 from pathlib import Path
 
 import torch
 import torch.nn.functional as F
+from safetensors.torch import load_file
 
 from mdflow.networks.checkpoint import read_network
 from mdflow.networks.raft import SIZES
@@ -12,6 +13,7 @@ from mdflow.networks.unnamed import all_options
 from teachers.release import State
 
 NAMES = "gma", "deqflow"
+UPDATE = "deqflow_update.safetensors"  # the tensors of DEQ-Flow that differ from RAFT's
 WIDTH = SIZES["base"].hidden  # channels of the hidden state, and as many of the context and of the motion features
 DEQFLOW_OPTIONS: dict[str, object] = {"weight_norm": False, "border": "replicate"}  # with which RAFT's tensors fit
 
@@ -21,7 +23,8 @@ def read(name: str, folder: Path) -> tuple[str, dict[str, object], State]:
     _, options, raft = read_network(folder / "raft.safetensors")
     if name == "gma":
         return name, options | {"aggregate": True}, as_gma(raft)
-    return name, all_options(name, DEQFLOW_OPTIONS), as_deqflow(raft)
+    update = {key: one.float() for key, one in load_file(folder / UPDATE).items()}
+    return name, all_options(name, DEQFLOW_OPTIONS), as_deqflow(raft) | update
 
 
 def as_deqflow(raft: State) -> State:

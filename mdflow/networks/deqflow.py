@@ -144,8 +144,10 @@ class DEQFlow(FlowNetwork):
 
     def dynamics(self, features1: Features, features2: Features) -> Function:
         """The function of the state, hidden channels and flow, whose fixed point is the estimate."""
-        context = F.relu(self.context(features1[1]))
-        refine = Refinement(self, features1[0], features2[0], context, self.correlation, self.stop.steps)
+        return self._dynamics_of(features1[0], features2[0], F.relu(self.context(features1[1])))
+
+    def _dynamics_of(self, matched1: Tensor, matched2: Tensor, context: Tensor) -> Function:
+        refine = Refinement(self, matched1, matched2, context, self.correlation, self.stop.steps)
 
         def function(state: Tensor) -> Tensor:
             hidden, flow = state.tensor_split([self.hidden], dim=1)

@@ -1,4 +1,4 @@
-"""Short ways to trained weights of RAFT, PWC-Net, LightFlow and FastFlowNet's head: their settings, without torch."""
+"""Short ways to trained weights of the students and of FastFlowNet's head: their settings, without torch."""
 
 from pathlib import Path
 
@@ -11,6 +11,7 @@ from mdflow.system.settings import Settings
 # Functions of (network, stage) in the module of that name.
 METHODS = {
     "raft": ("solve_encoders", "train_features", "solve_update", "train_update", "train_whole"),
+    "deqflow": ("train_update",),
     "pwcnet": ("solve", "train_levels"),
     "lightflow": ("initialize", "train_levels"),
     "head": ("train",),

@@ -1,4 +1,4 @@
-"""The recipes of RAFT, PWC-Net, LightFlow and the head, cut down to seconds."""
+"""The recipes of the students and of the head, cut down to seconds."""
 
 import sys
 from pathlib import Path
@@ -12,6 +12,7 @@ from torch import nn
 from mdflow.networks import create
 from mdflow.networks._head import shipped_head
 from teachers import load
+from teachers._from_raft import UPDATE
 from teachers.recognise import MOTION, error_of
 
 ROOT = Path(__file__).parents[2]
@@ -37,8 +38,8 @@ def make(tmp_path, monkeypatch):
         words += [f"--set={one}" for one in ("minutes=0.00001", "texture_count=4", "size=[128,128]", *settings)]
         monkeypatch.setattr(sys, "argv", list(map(str, words)))
         assert make_weights.main() == 0
-        path = tmp_path / f"{name}.safetensors"
-        return load_file(path) if name == "head" else load(name, path)
+        path = tmp_path / (UPDATE if name == "deqflow" else f"{name}.safetensors")
+        return load_file(path) if name in ("head", "deqflow") else load(name, path)
 
     return call
 
@@ -107,3 +108,10 @@ def test_pwcnet_holds_the_features_of_fastflownet():
     copy_encoder(network.encoder, fast)
     found = [their_features(one, level) for level, one in enumerate(network.encode(*images)[0], 2)]
     torch.testing.assert_close(found, fast.encode(*images)[0], atol=1e-4, rtol=0)
+
+
+@pytest.mark.slow
+def test_deqflows_recipe_starts_from_rafts_update_block_and_writes_only_that(make):
+    trained, start = make("deqflow", "synthetic=1"), load("raft").update.state_dict(prefix="update.")
+    assert trained.keys() == start.keys()
+    assert 0 < max((trained[key] - start[key]).abs().max() for key in start) < 1e-3
