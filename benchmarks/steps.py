@@ -24,11 +24,11 @@ from mdflow.training.runs._resuming import CLOCK
 HERE = Path(__file__).parents[1]
 START = "START"  # stands for briefly pretrained weights, the same in both checkouts
 RUNS = {  # the minutes and the command
-    "pretrain": (2, "pretrain"),
-    "distill": (4, "distill --teacher fastflownet --student raft"),
-    "label_free": (2.5, f"distill --config configs/label_free/distill.yaml --init {START}"),
+    "pretrain": (1.5, "pretrain"),
+    "distill": (3, "distill --teacher fastflownet --student raft"),
+    "label_free": (2, f"distill --config configs/label_free/distill.yaml --init {START}"),
     "raft": (
-        1.5,
+        1,
         f"distill --student raft --student-init untrained --init {START} --set teacher_steps=0 --set refiner=false "
         "--set reference_flow=false",
     ),

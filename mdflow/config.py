@@ -114,7 +114,7 @@ class AugmentConfig(Settings):
 
 
 class OptimiserConfig(Settings):
-    """AdamW, gradient clipping and the course of the learning rate: warm-up, constant, linear decay."""
+    """The optimiser, gradient clipping and the course of the learning rate: warm-up, constant, linear decay."""
 
     learning_rate: Annotated[float, Field(gt=0)] = 4e-4
     """The highest learning rate; `distill` fine-tunes at a share of it, and prints the rate that applies."""

@@ -168,8 +168,8 @@ class WinogradConvolution(torch.autograd.Function):
         x, weight, y = ctx.saved_tensors
         of_x, of_weight, of_bias, *_ = ctx.needs_input_grad
         if of_x and of_weight and _is_eager(gradient):
-            *found, bias = _all_gradients(x, weight, y, gradient, ctx.groups, ctx.slope, ctx.parts)
-            return *found, bias if of_bias else None, None, None, None
+            *found, sums = _all_gradients(x, weight, y, gradient, ctx.groups, ctx.slope, ctx.parts)
+            return *found, sums if of_bias else None, None, None, None
         if ctx.alone:
             bias = gradient.sum((0, 2, 3)) if of_bias else None
         else:

@@ -30,7 +30,7 @@ VERBS: dict[str, type[RunConfig]] = {
 }
 OPENING = """# Settings
 
-This page lists every setting of `mdflow adapt`, `pretrain`, `distill`, `supervise` and `quantize --stage qat`.
+This page lists the settings of `mdflow adapt`, `pretrain`, `distill`, `supervise` and `quantize --stage qat`.
 Give a setting by `--set`. All of these commands but `adapt` also read settings from a YAML file:
 
     mdflow pretrain --config mine.yaml --set augment.crop=192x256 --set data.sources=[clips,more/clips]
@@ -39,6 +39,7 @@ Flags override the file, and `--set` overrides both. A run folder's `config.yaml
 Values may be written as `192x256`, `2e3`, `5%` or `~/clips`. If a file has a key twice, the last value counts.
 A group such as `--set 'network.options={iterations: 6}'` is merged with the file's, and `network.options={}` clears it.
 
+The values of a single turn, such as `share`, are explained [in the code](../mdflow/training/_turn.py).
 This page is made from `mdflow/config.py` by `make settings`.
 """
 _RECIPES = """## Recipes
@@ -61,7 +62,7 @@ _COMMON = {
     "teacher.name": ("--teacher", "to the small network that you will deploy"),
     "teacher.init": ("--init", "to the result of `pretrain`"),
     "student.name": ("--student", "to a network that is accurate on your video"),
-    "student.init": ("--student-init", "to trained weights: a new student is slow to get ahead"),
+    "student.init": ("--student-init", "to trained weights: an untrained student is slow to get ahead"),
     "label_folder": ("--labels", "to learn another program's flow"),
     "device": ("--device", "to choose a GPU"),
     "seed": ("--seed", "to see how far runs differ"),
@@ -98,10 +99,11 @@ def _recipes() -> str:
     rows = []
     for verb in ("pretrain", "distill"):
         for name, file in config._recipes_of(verb).items():
-            networks = {one: f" with `{one}`" for one in sorted(config._read_recipe(file).get("networks", {}))}
-            for network, words in (networks | {"": " with other networks" * bool(networks)}).items():
-                values = flat(config._recipe(verb, name, network))
-                rows.append(f"| `{verb} --recipe {name}`{words} | {listed(values) or 'nothing'} |")
+            rows.append(f"| `{verb} --recipe {name}` | {listed(flat(config._recipe(verb, name))) or 'nothing'} |")
+            own = {one: listed(flat(values)) for one, values in config._read_recipe(file).get("networks", {}).items()}
+            for values in dict.fromkeys(own.values()):
+                names = ", ".join(f"`{one}`" for one in own if own[one] == values)
+                rows.append(f"| on top for {names} | {values} |")
     return "\n".join([_RECIPES, "| recipe | changes |", "|---|---|", *rows, ""])
 
 

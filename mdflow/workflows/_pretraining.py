@@ -12,6 +12,7 @@ from mdflow.data._division import AS_IT_IS
 from mdflow.data.sample import Sample
 from mdflow.evaluation._validation import affordable_pixels
 from mdflow.networks._one_decoder import has_one_decoder, start_with_one_decoder
+from mdflow.networks._raft_start import start_as_matcher
 from mdflow.networks._sizes import binning_of, on_binned_video, set_size, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports._last_table import Learned
@@ -60,6 +61,8 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
     network = _run.only_network(config, request)
     if config.one_decoder and start_of(config.network) == UNTRAINED:
         start_with_one_decoder(network)
+    if recipe == "scratch" and start_of(config.network) == UNTRAINED and not request.modules:
+        start_as_matcher(network)
     if config.one_decoder and has_one_decoder(network) and not request.goes_on(config):
         for sentence in long_with_one_decoder("one_decoder", config.steps, config.minutes):
             _run.warn(sentence)

@@ -52,7 +52,7 @@ def test_it_pays_on_another_video_of_the_kind(run):
     assert "Adapted: fast" in page and "<img" in page
 
 
-@pytest.mark.xfail(strict=True, raises=AssertionError, reason="the slower presets gain less: docs/review.md, Limits")
+@pytest.mark.xfail(strict=True, raises=AssertionError, reason="so short a run gains too little at the slower presets")
 @pytest.mark.parametrize(("speed", "share"), [("balanced", 0.9), ("balanced", 0.85), ("best", 0.85)])
 def test_the_slower_presets_gain_as_much(run, speed, share):
     assert epe(flow(run, speed)) < share * epe(flow(None, speed))

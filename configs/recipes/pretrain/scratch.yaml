@@ -1,4 +1,4 @@
-# The default for new weights: photometric and smoothness losses, with an optimiser that gets far in minutes.
+# The default for random weights: photometric and smoothness losses, with an optimiser that gets far in minutes.
 score_every: 1000
 panel_every: 1000
 self_weight: 0.0
@@ -12,3 +12,11 @@ networks:  # on top, for each of these
     one_decoder: true
     network: {options: {border: replicate}}
     optimiser: {learning_rate: 2.0e-3, orthogonal: false, soap: true}
+  # No gradient passes from an iteration's flow to the one before, so each is judged. For hundreds of steps, the
+  # forward-backward check would call most pixels occluded.
+  raft: {loss: {outputs: 12, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}
+  raft_small: {loss: {outputs: 12, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}
+  gma: {loss: {outputs: 12, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}
+  deqflow: {loss: {occlusion: range_map, reduced_until: 1.0}}
+  # Its levels do not add to the coarser flow, so each must be judged to learn soon.
+  pwcnet: {loss: {outputs: 4, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}
