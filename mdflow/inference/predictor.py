@@ -247,11 +247,11 @@ class Predictor:
     def _both_sketches(self, pair: list[Image], fit: Fit) -> list[list[Grid]] | None:
         """The `_sketches` of both directions from one run of a RAFT's encoder; None where each needs its own."""
         network = self._running
-        if type(network) is not RAFT or vars(network).keys() & {"forward", "sketch"} or self._sketch:
+        is_plain = type(network) is RAFT and not vars(network).keys() & {"forward", "sketch"}
+        if not is_plain or self._sketch or isinstance(pair[0], Tensor):
             return None
-        if isinstance(pair[0], Tensor) or not all(
-            map(np.array_equal, lit := evenly_lit(*pair), evenly_lit(*pair[::-1])[::-1])
-        ):
+        lit, backwards = self._evenly_lit(pair), self._evenly_lit(pair[::-1])
+        if not all(map(np.array_equal, lit, backwards[::-1])):
             return None
         with self._mixed(self._device().type):
             features = network.encode_pair(*(self._fitted(image, fit) for image in lit))

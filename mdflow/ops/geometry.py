@@ -145,11 +145,8 @@ def range_map(flow21: Tensor) -> Tensor:
     # What falls outside goes to a margin, so that no shape depends on the data.
     rows, columns = height + 2 * _MARGIN, width + 2 * _MARGIN
     (x, y), (right, down) = corner.nan_to_num(-_MARGIN).flatten(2).unbind(1), fraction.flatten(2).unbind(1)
-    index = (
-        y.float().clamp(-_MARGIN, height).long() * columns
-        + x.float().clamp(-_MARGIN, width).long()
-        + _MARGIN * (columns + 1)
-    )
+    row, column = (one.float().clamp(-_MARGIN, side).long() + _MARGIN for one, side in ((y, height), (x, width)))
+    index = row * columns + column
     count = flow21.new_zeros(batch, rows * columns)
     for step_x, across in enumerate((1 - right, right)):
         for step_y, along in enumerate((1 - down, down)):
