@@ -15,10 +15,10 @@ RUN_TESTS = $(BIN)/python -m compileall -q mdflow teachers benchmarks && OMP_NUM
 help:  ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
 
-demo: $(READY)  ## Train from random weights on the sample camera for eight minutes, and measure the true error
-	$(BIN)/python scripts/pretrain_unsup.py --data data/room.mp4 --minutes 3 -o runs/demo/first --overwrite
+demo: $(READY)  ## Train from random weights on the sample camera for six minutes, and measure the true error
+	$(BIN)/python scripts/pretrain_unsup.py --data data/room.mp4 --minutes 2.25 -o runs/demo/first --overwrite
 	$(BIN)/python scripts/distill.py --teacher fastflownet --student raft --init runs/demo/first/network.safetensors \
-	  --data data/room.mp4 --minutes 5 --judge data/room_test -o runs/demo/second --overwrite
+	  --data data/room.mp4 --minutes 3.75 --judge data/room_test -o runs/demo/second --overwrite
 	$(BIN)/python scripts/eval_sintel_kitti.py --data data/room_test --network zero \
 	  --network fastflownet=runs/demo/first/network.safetensors \
 	  --network fastflownet=runs/demo/second/teacher.safetensors --network dis \
