@@ -7,7 +7,7 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from mdflow.errors import InputError
-from mdflow.kernels.native import _learns, computes
+from mdflow.kernels.native import _is_eager, _learns, computes
 from mdflow.kernels.normalization import _InstanceNorm, affine_, statistics
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import chained
@@ -161,7 +161,9 @@ class ResidualEncoder(nn.Module):
 
     def has_kernels(self, image: Tensor) -> bool:
         """Whether instances are normalised by a kernel, of several images as well as of one."""
-        return computes(image) and not (torch.is_grad_enabled() and self.conv1.weight.requires_grad)
+        if torch.is_grad_enabled() and self.conv1.weight.requires_grad:
+            return computes(image) and _is_eager(image) and not torch.is_autocast_enabled("cpu")
+        return computes(image)
 
 
 def initialize(module: nn.Module) -> None:
