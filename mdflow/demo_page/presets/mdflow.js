@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 3944aa3fca5918e599ac30dfcbf7fa40b44f664a5dca9801e01909ef51d4fd1e
+// Sources: 5800cb4215e857132fcd9eafd62e5aca5ce37e19250741b5239fd9209c2da6c9
