@@ -394,7 +394,9 @@ class PretrainConfig(RunConfig):
     labels: Weight = 0.0
     """Weight of the distance from the starting weights' flow on visible pixels."""
     one_decoder: bool = False
-    """Whether a new FastFlowNet learns with one decoder for all levels, and then gets the size that suits the video."""
+    """Whether an untrained FastFlowNet learns with one decoder for all levels, and then gets a size for the video."""
+    matching_start: bool = False
+    """Whether an untrained RAFT, GMA or DEQ-Flow starts with channels that move its flow towards better matches."""
     reference_flow: _Reference = True
     """Whether the presets' flow validates and chooses the size; classical: DIS's does; false: nothing does."""
     minutes: _Minutes | None = None

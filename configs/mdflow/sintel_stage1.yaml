@@ -16,7 +16,7 @@ network:
   name: fastflownet  # release
   init: untrained
   options:
-    normalize: true  # false in the release; without it a new network stays at zero flow for thousands of steps
+    normalize: true  # false in the release; without it an untrained network stays at zero flow for thousands of steps
     activate_costs: false  # release
     coarse_passes: 0  # release, as are the next three
     fine_iterations: 0

@@ -193,9 +193,7 @@ def own_defaults(kind: type[RunConfig]) -> str:
     if kind is DistillConfig:
         online = ", ".join(f"`{key}`" for key in config._ONLINE_ONLY)
         both = ", ".join(f"`{key}`" for key in config._OFFLINE_TOO)
-        sentences.append(
-            f"Only the recipe `paper` reads {online}. The exceptions, which both recipes read, are {both}."
-        )
+        sentences.append(f"Both recipes read {both}. All other settings under {online} need the recipe `paper`.")
     return "\n\n".join(sentences)
 
 

@@ -32,7 +32,7 @@ from mdflow.workflows._request import Request, described, for_device
 
 PASSES = 2.2  # both directions, and the photometric loss
 NO_GAIN = "The trained weights are not ahead of those that the run began with, checkpoints/start_network.safetensors."
-STILL, FAST = 0.5, 10  # pixels a frame: video moves too little to learn from, or further than a new network matches
+STILL, FAST = 0.5, 10  # pixels a frame: video moves too little to learn from, or further than random weights match
 
 
 @_training_modes()
@@ -61,7 +61,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
     network = _run.only_network(config, request)
     if config.one_decoder and start_of(config.network) == UNTRAINED:
         start_with_one_decoder(network)
-    if recipe == "scratch" and start_of(config.network) == UNTRAINED and not request.modules:
+    if config.matching_start and start_of(config.network) == UNTRAINED and not request.modules:
         start_as_matcher(network)
     if config.one_decoder and has_one_decoder(network) and not request.goes_on(config):
         for sentence in long_with_one_decoder("one_decoder", config.steps, config.minutes):
@@ -123,7 +123,7 @@ def advice_for(references: Sequence[Sample]) -> str:
     slow, fast = np.percentile(np.concatenate(speeds), [10, 90])
     if slow > FAST:
         return (
-            f"Nearly all of the video moves by {slow:.0f} px a frame or more, and a new network learns from slow "
-            "motion first. Add slower video, start from trained weights (--init shipped), or train for longer."
+            f"Nearly all of the video moves by {slow:.0f} px a frame or more, and an untrained network learns from "
+            "slow motion first. Add slower video, start from trained weights (--init shipped), or train for longer."
         )
     return f"Train for longer (--minutes){', or on video with more motion' * bool(fast < STILL)}."

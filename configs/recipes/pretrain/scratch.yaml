@@ -14,9 +14,9 @@ networks:  # on top, for each of these
     optimiser: {learning_rate: 2.0e-3, orthogonal: false, soap: true}
   # No gradient passes from an iteration's flow to the one before, so each is judged. For hundreds of steps, the
   # forward-backward check would call most pixels occluded.
-  raft: {loss: {outputs: 12, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}
-  raft_small: {loss: {outputs: 12, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}
-  gma: {loss: {outputs: 12, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}
-  deqflow: {loss: {occlusion: range_map, reduced_until: 1.0}}
+  raft: {matching_start: true, loss: {outputs: 12, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}
+  raft_small: {matching_start: true, loss: {outputs: 12, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}
+  gma: {matching_start: true, loss: {outputs: 12, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}
+  deqflow: {matching_start: true, loss: {occlusion: range_map, reduced_until: 1.0}}
   # Its levels do not add to the coarser flow, so each must be judged to learn soon.
   pwcnet: {loss: {outputs: 4, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}

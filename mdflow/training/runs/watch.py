@@ -25,7 +25,7 @@ _IF_BLIND = (
     "the unsupervised loss has almost nothing to learn from, so set loss.occlusion to range_map, raise "
     "loss.forward_backward_from, or start from trained weights (--init)"
 )
-_WITH_LABELS = "a new network needs more steps, one that was trained before a smaller optimiser.learning_rate"
+_WITH_LABELS = "an untrained network needs more steps, a trained one a smaller optimiser.learning_rate"
 
 log = logging.getLogger(__name__)
 
