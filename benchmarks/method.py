@@ -5,8 +5,8 @@
 
 Each row is a file in benchmarks/plans, which has all values that the training reads. No row has a head, and none is
 rolled back. A stopped run goes on when the command is repeated, and a finished one is only measured. For the row
-`student_labels` one `raft_small` is trained first, from random weights, and for `full_student_labels` one `raft`. So
-these rows end MDFlow's three stages.
+`student_labels` each seed first trains a `raft_small` from random weights, and for `full_student_labels` a `raft`. So
+these rows end MDFlow's three stages. `long_distillation` takes as long as `student_labels` with its student.
 
 A row's EPE is the geometric mean over seeds and pairs. Its ratio to the row `distillation` has a 95 % interval, for
 other seeds and other pairs. That takes the pairs to be independent, so it is too narrow for frames of one scene.
@@ -15,7 +15,7 @@ A second table gives the ratios on each SET, since a part can pay on one kind of
 
 import argparse
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 import numpy as np
@@ -37,6 +37,7 @@ PLANS = Path(__file__).with_name("plans")
 START, BASE = "stage1", "distillation"
 STUDENTS = {"student_labels": "student", "full_student_labels": "full_student"}  # the plan of each row's stage 2
 ROWS = "pretraining", BASE, "no_mask", "no_augmentation", "no_unsupervised", "raft_labels", *STUDENTS
+RIVAL = "long_distillation"  # the only row with more steps
 
 
 def trained(row: str, seed: int, init: Path | None, arguments: argparse.Namespace) -> Path:
@@ -46,9 +47,14 @@ def trained(row: str, seed: int, init: Path | None, arguments: argparse.Namespac
     words = [verb, "--config", PLANS / f"{row}.yaml", "--data", arguments.video, "--seed", seed]
     words += ["--init", init] * bool(init) + ["--steps", arguments.steps] * bool(arguments.steps)
     if row in STUDENTS:
-        words += ["--student-init", trained(STUDENTS[row], 0, init, arguments)]
+        words += ["--student-init", student_of(row, seed, init, arguments)]
     with taking_snapshots(run):
         return _finish(words, run) / f"{role}.safetensors"
+
+
+def student_of(row: str, seed: int, init: Path | None, arguments: argparse.Namespace) -> Path:
+    """The weights of the stage 2 that labels for a row's seed."""
+    return trained(STUDENTS[row], max(seed - 1, 0), init, arguments)
 
 
 def errors_of(file: Path, pairs: Sequence[Sample], refine: int = 0, step: int | None = None) -> list[float]:
@@ -61,25 +67,25 @@ def errors_of(file: Path, pairs: Sequence[Sample], refine: int = 0, step: int | 
     return [error(ways[labelling_shrink(one.image1)], [one]) for one in pairs]
 
 
-def over_time(files: Mapping[str, Path], pairs: Sequence[Sample]) -> str:
+def over_time(files: Iterable[Path], pairs: Sequence[Sample]) -> str:
     """The error of each run's snapshots, as text."""
     lines = [
-        [row, str(step), f"{stats.gmean(errors_of(file, pairs, step=step)):.3f}"]
-        for row, file in files.items()
+        [file.parent.name, str(step), f"{stats.gmean(errors_of(file, pairs, step=step)):.3f}"]
+        for file in files
         for step in steps_of(file.parent)
     ]
     return text_table(["run", "step", "EPE"], lines)
 
 
-def student_against(start: Path, student: Path, pairs: Sequence[Sample]) -> str:
-    """The student's error beside that of the network that labelled for it, as text."""
+def student_against(start: Path, students: Sequence[Path], pairs: Sequence[Sample]) -> str:
+    """The error of each seed's student beside that of the network that labelled for them, as text."""
     lines = []
     for name, refine in ("the network's flow", 0), ("after the variational step", 2):
-        its, own = (np.array([errors_of(file, pairs, refine)]) for file in (start, student))
+        its, own = (np.array([errors_of(file, pairs, refine) for file in files]) for files in ([start], students))
         ratio, low, high = ratio_of(own, its)
-        figures = stats.gmean(its[0]), stats.gmean(own[0]), ratio
+        figures = stats.gmean(its[0]), stats.gmean(own, axis=None), ratio
         lines.append([name, *(f"{one:.3f}" for one in figures), f"{low:.3f} to {high:.3f}"])
-    return text_table(["", START, student.parent.name, "ratio", "95 % interval"], lines)
+    return text_table(["", START, read_network(students[0])[0], "ratio", "95 % interval"], lines)
 
 
 def ratio_of(errors: np.ndarray, others: np.ndarray) -> tuple[float, float, float]:
@@ -123,11 +129,11 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("video", metavar="VIDEO", help="unlabelled, to learn from")
     parser.add_argument("--on", nargs="+", required=True, metavar="SET", help="other pairs, with ground truth")
     parser.add_argument("-o", "--out", type=Path, required=True)
-    parser.add_argument("--rows", nargs="+", choices=ROWS, default=ROWS)
-    parser.add_argument("--seeds", nargs="+", type=int, default=[1, 2, 3], help="of the rows; stages 1 and 2 have 0")
+    parser.add_argument("--rows", nargs="+", choices=(*ROWS, RIVAL), default=ROWS)
+    parser.add_argument("--seeds", nargs="+", type=int, default=[1, 2, 3], help="stage 1 has 0, stage 2 one less")
     parser.add_argument("--init", type=Path, metavar="FILE", help="a stage 1 that you have already")
     parser.add_argument("--steps", type=int, help="of every run, in place of its plan's")
-    parser.add_argument("--over-time", action="store_true", help="also the error during the first seed's runs")
+    parser.add_argument("--over-time", action="store_true", help="also the error during each run")
     arguments = parser.parse_args(words)
     sets, pairs = zip(*((root, pair) for root in arguments.on for pair in pairs_at(root)), strict=True)
     asked, record = json.dumps([arguments.video, str(arguments.init), arguments.steps]), arguments.out / "asked.json"
@@ -144,11 +150,12 @@ def main(words: Sequence[str] | None = None) -> None:
     dis = from_frames(Predictor(load("dis")))
     errors["DIS"] = np.array([[error(dis, [one]) for one in pairs]])
     print(table_of(errors), _by_set(errors, sets), sep="\n\n")
-    for student in (STUDENTS[row] for row in STUDENTS if row in files):
-        files[student] = [trained(student, 0, start, arguments)]
-        print(student_against(start, files[student][0], pairs))
+    for row, student in STUDENTS.items():
+        if row in files:
+            files[student] = [student_of(row, seed, start, arguments) for seed in arguments.seeds]
+            print(student_against(start, files[student], pairs))
     if arguments.over_time:
-        print(over_time({row: own[0] for row, own in files.items()}, pairs))
+        print(over_time((file for own in files.values() for file in own), pairs))
 
 
 if __name__ == "__main__":

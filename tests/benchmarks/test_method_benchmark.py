@@ -31,6 +31,15 @@ def test_a_row_changes_only_what_it_names(row):
     assert (turn := turn_of(row)).steps == 1800 and turn.differences(turn_of(method.BASE), ()) == CHANGED[row]
 
 
+def test_the_rival_of_equal_minutes_only_has_more_steps():
+    assert turn_of(method.RIVAL) == turn_of(method.BASE).model_copy(update={"steps": 7800})
+
+
+def test_each_seed_has_a_student_of_its_own(monkeypatch):
+    monkeypatch.setattr(method, "trained", lambda *given: given)
+    assert len({method.student_of("student_labels", seed, None, None) for seed in (1, 2, 3)}) == 3
+
+
 def test_the_full_student_has_half_the_steps_of_the_small_one_and_its_other_values():
     small, full = (turn_of(plan) for plan in method.STUDENTS.values())
     assert (
@@ -76,7 +85,7 @@ def test_a_repeated_command_trains_only_what_is_missing(tmp_path, monkeypatch, c
     monkeypatch.setattr(_snapshots, "EVERY", 1)
     method.main([*words, "--steps", "1", "--rows", "student_labels", "--over-time"])
     rows = [line.split() for line in capsys.readouterr().out.splitlines()]
-    result, snapshot = (row for row in rows if row[:1] == ["student_labels"])
+    result, snapshot = (row for row in rows if row[:1] in (["student_labels"], ["student_labels_seed1"]))
     assert verbs[3:] == ["distill", "distill"] and snapshot[1:] == ["1", result[1]]
     assert "student_seed0" in (tmp_path / "out" / "student_labels_seed1" / "config.yaml").read_text()
     with pytest.raises(SystemExit):
