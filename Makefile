@@ -10,7 +10,7 @@ CPP = $(shell find mdflow/kernels core/include core/src core/tests examples/c ex
 RUN_TESTS = $(BIN)/python -m compileall -q mdflow teachers benchmarks && OMP_NUM_THREADS=1 GOMP_SPINCOUNT=1000 \
   $(BIN)/python -m pytest --dist worksteal $(TEST_FLAGS)
 
-.PHONY: help demo test test-all test-fast coverage lint types format settings refiner sanitize package machines oldest browser hooks clean
+.PHONY: help demo headline test test-all test-fast coverage lint types format settings refiner sanitize package machines oldest browser hooks clean
 
 help:  ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -23,6 +23,10 @@ demo: $(READY)  ## Train from random weights on the sample camera for six minute
 	  --network fastflownet=runs/demo/first/network.safetensors \
 	  --network fastflownet=runs/demo/second/teacher.safetensors --network dis \
 	  --brief "zero flow" "after pretrain" "after distill" DIS --picture runs/demo/errors.png --overwrite
+
+headline: $(READY)  ## Train on the sample camera for five minutes, and measure the README's table
+	$(BIN)/mdflow distill --teacher fastflownet --student raft --data data/room.mp4 --minutes 5 -o runs/headline --overwrite
+	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.head runs/headline=data/room_test $(FLAGS)
 
 test: $(READY)  ## Run the tests that QUICK names in tests/conftest.py: some of every package, and the three scripts
 	$(RUN_TESTS) -n 2 -m quick --durations=10
@@ -87,8 +91,8 @@ hooks: $(READY)  ## Check each commit as `make lint types` does
 	$(BIN)/pip install --quiet pre-commit
 	$(BIN)/pre-commit install
 
-clean:  ## Remove the environments and the demo's results
-	rm -rf $(VENV) .venv-oldest .venv-parity build runs/demo
+clean:  ## Remove the environments and the results of demo and headline
+	rm -rf $(VENV) .venv-oldest .venv-parity build runs/demo runs/headline
 
 # Which build of torch the pinned version is, with CUDA or for the CPU alone, the package index decides.
 CONSTRAINTS ?= constraints.txt

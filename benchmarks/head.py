@@ -1,64 +1,102 @@
 """What the size, the shipped head and the training each gave a distillation, beside DIS and the presets.
 
-    python -m benchmarks.head RUN=TEST... [--runs 5]
+    python -m benchmarks.head RUN=TEST... [--runs 3] [--sizes] [--record TABLE]
 
-RUN is the folder of a finished `distill`, and TEST has other pairs of its camera with ground truth. A cell gives the
-true EPE, and in brackets the time as a multiple of DIS's. The times are taken by turns on one pair.
+RUN is the folder of a finished `distill`. TEST has other pairs of its camera with ground truth, or is a video, which is
+then only timed. All methods take turns on each pair, on as many threads as OMP_NUM_THREADS says. A time is the median
+and the range of the turns, as a multiple of DIS's. The presets and a FastFlowNet with its head run in the C library.
 """
 
 import argparse
-import statistics
+import time
 from collections.abc import Sequence
-from functools import partial
+from itertools import product
 from pathlib import Path
 
 import cv2
+import numpy as np
 import torch
 
-from benchmarks.shares import error, from_frames, pairs_at
-from benchmarks.timing import machine, take_turns
-from mdflow import Predictor
+from benchmarks import results
+from benchmarks.timing import machine
+from mdflow import Predictor, open_dataset
+from mdflow.data.sample import Sample, spread
 from mdflow.evaluation._by_reference import as_users_call
-from mdflow.networks._sizes import size_of
+from mdflow.evaluation._five_frames import FlowOf
+from mdflow.networks._sizes import SMALLEST_BINNED, WITH_HEAD, as_flags, binning_of, size_of
+from mdflow.networks.fastflownet import _BINNINGS
+from mdflow.ops._arrays import length
 from mdflow.reports.tables import text_table
 from mdflow.system.memory import keep_pages
 from teachers import load
 
+PAIRS = 16  # at most
+LARGEST = 540  # pixels of the shorter side that a network looks at in `--sizes`
 
-def column(run: Path, test: str, runs: int) -> dict[str, str]:
-    """The cell of each row."""
-    pairs, trained = pairs_at(test), load("fastflownet", run / "teacher.safetensors")
-    size = size_of(trained)
+
+def other_sizes(pair: Sample) -> dict[str, FlowOf]:
+    """The shipped weights and head at each binning and input scale that suits the frames."""
+    return {
+        f"binning={binning}, shrink={size['shrink']}": Predictor(load("fastflownet", **size, binning=binning))
+        for binning, size in product(_BINNINGS, WITH_HEAD)
+        if SMALLEST_BINNED <= min(pair.image1.shape[:2]) // (binning * size["shrink"]) <= LARGEST
+    }
+
+
+def measured(flow_of: FlowOf, pair: Sample) -> tuple[float, float]:
+    """The seconds of a pair, and its EPE if that is known."""
+    began = time.perf_counter()
+    flow = flow_of(pair.image1, pair.image2)
+    seconds = time.perf_counter() - began
+    return seconds, np.nan if pair.flow12 is None else length(flow - pair.flow12)[pair.known1].mean()
+
+
+def figures_of(run: Path, test: str, runs: int, sizes: bool = False) -> results.Figures:
+    """The `size` that a run chose, each method's `epe` and `time`, and the milliseconds of DIS."""
+    pairs, trained = spread(open_dataset(test), PAIRS), load("fastflownet", run / "teacher.safetensors")
+    size = size_of(trained) | {"binning": binning_of(trained)}
     ways = {
         "DIS": as_users_call(load("dis"), "pad", pairs[0]),
-        **{f"the preset {speed}": Predictor(speed=speed) for speed in ("fast", "balanced")},
-        "FastFlowNet, shipped": Predictor(load("fastflownet")),
+        **{speed: Predictor(speed=speed) for speed in ("fastest", "fast", "balanced")},
+        "shipped": Predictor(load("fastflownet")),
         "at the chosen size": Predictor(load("fastflownet", **size | {"head": False})),
-        "with the shipped head": Predictor(load("fastflownet", **size)),
-        "and trained": Predictor(trained),
+        "with the head": Predictor(load("fastflownet", **size)),
+        "trained": Predictor(trained),
+        **(other_sizes(pairs[0]) if sizes else {}),
     }
-    times = take_turns({name: partial(way, pairs[0].image1, pairs[0].image2) for name, way in ways.items()}, runs)
-    shares = {name: [own / its for own, its in zip(times[name], times["DIS"], strict=True)] for name in ways}
-    cells = {
-        name: f"{error(from_frames(ways[name]), pairs):.2f} ({statistics.median(shares[name]):.2f})" for name in ways
+    found = [[measured(way, pair) for way in ways.values()] for pair in (pairs[0], *pairs * runs)]
+    seconds, errors = np.array(found[1:]).T  # the first turn has warmed them up
+    times = np.quantile(seconds / seconds[0], (0.5, 0, 1), axis=1).T
+    return {
+        "size": size,
+        "epe": dict(zip(ways, errors.mean(1).round(4).tolist(), strict=True)),
+        "time": dict(zip(ways, times.round(3).tolist(), strict=True)),
+        "dis_ms": round(1000 * float(np.median(seconds[0]))),
     }
-    return {"shrink": str(size["shrink"])} | cells
 
 
 def main(words: Sequence[str] | None = None) -> None:
-    """Print the table."""
+    """Print a table for each run."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("runs_and_tests", nargs="+", metavar="RUN=TEST")
-    parser.add_argument("--runs", type=int, default=5)
+    parser.add_argument("--runs", type=int, default=3, help="turns on each pair")
+    parser.add_argument("--sizes", action="store_true", help="also the shipped weights and head at the other sizes")
+    parser.add_argument("--record", choices=("headline", "cameras"), help="replace this table in results.yaml")
     arguments = parser.parse_args(words)
     keep_pages()
     cv2.setNumThreads(torch.get_num_threads())
-    given = [one.partition("=") for one in arguments.runs_and_tests]
-    columns = [column(Path(run), test, arguments.runs) for run, _, test in given]
     print(machine())
-    print(
-        text_table(["", *(run for run, *_ in given)], [[row, *(one[row] for one in columns)] for row in columns[0]], 1)
-    )
+    found = {}
+    for run, _, test in (one.partition("=") for one in arguments.runs_and_tests):
+        found[Path(run).name] = own = figures_of(Path(run), test, arguments.runs, arguments.sizes)
+        print(f"\n'{run}' chose {as_flags(own['size'])}. DIS takes {own['dis_ms']} ms.")
+        rows = [
+            [name, "-" if np.isnan(epe) else f"{epe:.3f}", results.with_range(own["time"][name])]
+            for name, epe in own["epe"].items()
+        ]
+        print(text_table(["flow by", "EPE", "time, DIS = 1"], rows, 1), flush=True)
+    if arguments.record:
+        results.record(arguments.record, found)
 
 
 if __name__ == "__main__":

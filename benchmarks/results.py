@@ -1,0 +1,149 @@
+"""Write the tables and the curves of README.md and docs/ablation.md from results.yaml.
+
+    python -m benchmarks.results
+
+The file has each table's figures, with the commit and the machine that they were measured on. `benchmarks.head
+--record` stores the headline and the cameras there; the others are what the page's commands print.
+"""
+
+import argparse
+import re
+import subprocess
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+from statistics import geometric_mean
+from typing import Any
+
+import yaml
+from matplotlib.figure import Figure
+
+from benchmarks.timing import machine
+
+Figures = dict[str, Any]
+Rows = Iterator[list[str]]
+
+ROOT = Path(__file__).parents[1]
+RECORDS, CURVES = Path(__file__).with_suffix(".yaml"), ROOT / "docs" / "three_stages.png"
+PAGES = ROOT / "README.md", ROOT / "docs" / "ablation.md"
+MARKED = re.compile(r"(<!-- benchmarks.results: (\w+) -->\n\n)(?:\|.*\n)+")
+CAMERAS = {  # by the name of the run's folder
+    "kitti": "car (KITTI 2012)",
+    "icl": "room (ICL-NUIM, rendered)",
+    "tartanair": "flight (TartanAir, rendered)",
+    "fixed": "fixed (simulated), moving things",
+    "tum": "hand-held (TUM)",
+    "tum_1080p": "TUM enlarged to 1080p",
+    "tum_4k": "TUM enlarged to 4K",
+}
+STAGES = {  # by plan
+    "stage1": "1. FastFlowNet, unsupervised",
+    "student": "2. RAFT, on stage 1's labels",
+    "student_labels": "3. FastFlowNet, on RAFT's labels",
+    "distillation": "own labels, equal steps",
+    "long_distillation": "own labels, equal minutes",
+}
+
+
+def read_records() -> Figures:
+    """Each table's `commit`, `machine` and `figures`."""
+    return yaml.safe_load(RECORDS.read_text(encoding="utf-8"))
+
+
+def record(name: str, figures: Figures) -> None:
+    """Replace a table's figures by those of this commit and machine."""
+    commit = subprocess.check_output(["git", "rev-parse", "--short", "HEAD"], cwd=ROOT, encoding="utf-8").strip()
+    records = read_records() | {name: {"commit": commit, "machine": machine(), "figures": figures}}
+    text = yaml.safe_dump(records, sort_keys=False, default_flow_style=None, width=120)
+    RECORDS.write_text(f"# The manual's results. After a change, run: python -m benchmarks.results\n{text}", "utf-8")
+
+
+def with_range(values: Sequence[float]) -> str:
+    """A figure, and in brackets the two ends that may follow it."""
+    return f"{values[0]:g}" if len(set(values)) == 1 else "{:.2f} ({:.2f} to {:.2f})".format(*values)
+
+
+def headline(figures: Figures) -> Rows:
+    """The error and the time on the sample camera."""
+    (run,) = figures.values()
+    yield ["flow by", "error in pixels", "time, DIS = 1"]
+    titles = {"DIS": "OpenCV's DIS (medium)", **{speed: f"the preset `{speed}`" for speed in ("fast", "balanced")}}
+    for name, title in (titles | {"trained": "**FastFlowNet after five minutes on this video**"}).items():
+        yield [title, f"{run['epe'][name]:.2f}", with_range(run["time"][name])]
+
+
+def cameras(figures: Figures) -> Rows:
+    """The errors on each camera, and the time of its result."""
+    methods = "DIS", "`fast`", "`balanced`", "shipped", "with the head", "trained"
+    yield ["camera", *methods, "scale", "its time, DIS = 1"]
+    for name, run in figures.items():
+        errors = (f"{run['epe'][method.strip('`')]:.2f}" for method in methods)
+        scale = f"1/{run['size']['binning'] * run['size']['shrink']}".removesuffix("/1")
+        yield [CAMERAS.get(name, name), *errors, scale, with_range(run["time"]["trained"])]
+
+
+def label_free(figures: Figures) -> Rows:
+    """The errors without shipped weights, beside DIS's."""
+    yield ["", *figures]
+    for method in "DIS", "trained":
+        yield [method, *(f"{errors[method]:.2f}" for errors in figures.values())]
+
+
+def parts(figures: Figures) -> Rows:
+    """What each part of the method gains."""
+    yield ["plan", "EPE (range of the seeds)", "ratio (95 % interval)", "the same on KITTI's 22 pairs"]
+    for plan, row in figures.items():
+        yield [f"`{plan}`", *(with_range(row[key]) for key in ("epe", "ratio", "ratio_on_kitti"))]
+
+
+def stages(figures: Figures) -> Rows:
+    """Where each curve ends."""
+    yield ["run", "minutes", "EPE by seed", "mean"]
+    for plan, title in STAGES.items():
+        ends = [run["epe"][max(run["epe"])] for run in figures[plan]["runs"]]
+        by_seed = ", ".join(f"{end:.2f}" for end in ends)
+        yield [title, f"{figures[plan]['minutes']:.0f}", by_seed, f"{geometric_mean(ends):.2f}"]
+
+
+TABLES: dict[str, Callable[[Figures], Rows]] = {
+    one.__name__: one for one in (headline, cameras, label_free, parts, stages)
+}
+
+
+def table(name: str) -> str:
+    """One of TABLES as Markdown."""
+    titles, *rows = TABLES[name](read_records()[name]["figures"])
+    first, *others = (f"| {' | '.join(row)} |\n" for row in (titles, *rows))
+    return "".join([first, "|---" * len(titles) + "|\n", *others])
+
+
+def page(file: Path) -> str:
+    """A page with the tables of the records."""
+    return MARKED.sub(lambda found: found[1] + table(found[2]), file.read_text(encoding="utf-8"))
+
+
+def curves(figures: Figures) -> Figure:
+    """The error of each run of STAGES over the minutes since stage 1 began."""
+    axes = (figure := Figure((7.5, 3.8), layout="constrained")).subplots()
+    before = {"stage1": (), "student_labels": ("stage1", "student")}
+    for colour, (plan, title) in enumerate(STAGES.items()):
+        began = sum(figures[one]["minutes"] for one in before.get(plan, ("stage1",)))
+        for number, errors in enumerate(run["epe"] for run in figures[plan]["runs"]):
+            minutes = [began + figures[plan]["minutes"] * step / max(errors) for step in errors]
+            axes.plot(minutes, list(errors.values()), f"C{colour}.-", linewidth=1, label=None if number else title)
+    axes.set(xlabel="minutes of one core", ylabel="EPE in pixels", xlim=0)
+    axes.grid(alpha=0.3)
+    axes.legend()
+    return figure
+
+
+def main(words: Sequence[str] | None = None) -> None:
+    """Write the pages and the picture."""
+    argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter).parse_args(words)
+    for file in PAGES:
+        file.write_text(page(file), encoding="utf-8")
+    figures = read_records()["stages"]["figures"]
+    curves(figures).savefig(CURVES, dpi=110, metadata={"Description": yaml.safe_dump(figures)})
+
+
+if __name__ == "__main__":
+    main()
