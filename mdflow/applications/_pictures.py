@@ -19,7 +19,7 @@ from mdflow.data.decoding._alpha import without_alpha
 from mdflow.data.decoding.upright import _as_flagged, _has_alpha, _is_sideways
 
 BT709, UNSPECIFIED, BT470, BT601 = 1, 2, 5, 6  # ITU-T H.273; the last two are one matrix
-EXACT = Interpolation.BILINEAR | Interpolation.ACCURATE_RND
+EXACT = Interpolation.BILINEAR | 0x40000  # FFmpeg's SWS_ACCURATE_RND, which PyAV 17 does not name
 TO_RGB = np.array([[1.164, 0, 1.793, -248.1], [1.164, -0.213, -0.533, 76.9], [1.164, 2.112, 0, -289.0]])  # BT.709
 
 

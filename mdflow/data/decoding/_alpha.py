@@ -56,7 +56,7 @@ def may_have_alpha(data: bytes) -> bool:
 
 def with_alpha(data: bytes) -> np.ndarray | None:
     """The pixels (H,W,4) of an image file, turned as its EXIF data say; None if it has no alpha after all."""
-    pixels, kinds, notes = cv2.imdecodeWithMetadata(np.frombuffer(data, np.uint8), cv2.IMREAD_UNCHANGED)
+    pixels, kinds, notes = cv2.imdecodeWithMetadata(np.frombuffer(data, np.uint8), flags=cv2.IMREAD_UNCHANGED)
     if pixels is None or pixels.ndim != 3 or pixels.shape[2] != 4:
         return None
     exif = next(

@@ -273,10 +273,17 @@ def grid_of(flow: np.ndarray, fit: Fit) -> Grid:
     across = (first + inner + last) / flow.shape[:0:-1]  # fitted pixels from one of its vectors to the next
     cell = 8 if across.min() >= 8 or (across * original / inner).min() > 6 else 2
     step = cell * inner / original / across
-    to_source = np.column_stack([np.diag(step), first / across + (step - 1) / 2])
-    size, flags = (-(-original // cell)).tolist(), cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
-    planes = [cv2.warpAffine(plane, to_source, size, flags=flags, borderMode=cv2.BORDER_REPLICATE) for plane in flow]
-    return Grid(np.stack(planes) / step.astype(np.float32)[:, None, None], cell)
+    start, size = first / across + (step - 1) / 2, -(-original // cell)
+    columns, rows = (start[axis] + step[axis] * np.arange(size[axis]) for axis in (0, 1))
+    planes = _rows_at(_rows_at(flow.mT, columns).mT, rows)
+    return Grid(planes / step.astype(np.float32)[:, None, None], cell)
+
+
+def _rows_at(planes: np.ndarray, places: np.ndarray) -> np.ndarray:
+    """Planes (C,h,w), interpolated linearly between their rows. OpenCV 4 would round the places to 1/32."""
+    fraction, row = np.modf(places.clip(0, planes.shape[1] - 1))
+    above, below = (planes.take(row.astype(int) + down, axis=1, mode="clip") for down in (0, 1))
+    return above + fraction.astype(np.float32)[:, None] * (below - above)
 
 
 def camera_motion(flow: np.ndarray) -> np.ndarray:

@@ -212,7 +212,7 @@ def test_a_texture_seen_from_afar_is_averaged():
 
 @pytest.mark.parametrize("step", [1, 2, 4, 8])
 def test_a_texture_seen_from_afar_stays_in_its_place(step):
-    ramp = np.full((256, 256, 4), 255, np.uint8)
+    ramp = np.full((256, 256, 4), 255, np.float32)  # in 8 bits, rounding would pass for a shift
     ramp[..., 0], ramp[..., 1] = np.arange(256), np.arange(256)[:, None]
     points = grid()[:, :HEIGHT] * step + 24
-    assert np.abs(sample_texture(Layer(ramp, slide(0, 0, 0, 0)), points)[..., :2] - points).max() < 0.6
+    assert np.abs(sample_texture(Layer(ramp, slide(0, 0, 0, 0)), points)[..., :2] - points).max() < 0.01
