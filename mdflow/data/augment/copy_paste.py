@@ -48,7 +48,7 @@ def _states_of(seed: int) -> list[Mapping[str, Any]]:
 
 @lru_cache(4 * OUTLINES)
 def _outline_of(seed: int, number: int) -> np.ndarray:
-    """One of `outlines_of`. A new head's views have a seed for each pair, and need only a few of its outlines."""
+    """One of `outlines_of`. An untrained head's views have a seed for each pair, and need only a few outlines."""
     mask, rng = np.zeros((SIDE, SIDE), np.uint8), np.random.default_rng(seed)
     rng.bit_generator.state = _states_of(seed)[number]
     draw_outline(rng, mask)
