@@ -6,7 +6,7 @@ turns:
   network: fastflownet
   start: stage1/network.safetensors
   labels: teacher
-  steps: 7800
+  steps: 8500
   share: 1.0
   shift: 3000
   rate_share: 1.0
@@ -39,8 +39,8 @@ settings:
   precision: float32
   reference_flow: false
   score_pairs: 2
-  score_every: 7800
-  panel_every: 7800
+  score_every: 8500
+  panel_every: 8500
   data: {frame: [218, 320], resize: true, workers: 0}
   student: {name: raft_small, init: untrained}
   pairs: 128

@@ -32,7 +32,7 @@ def test_a_row_changes_only_what_it_names(row):
 
 
 def test_the_rival_of_equal_minutes_only_has_more_steps():
-    assert turn_of(method.RIVAL) == turn_of(method.BASE).model_copy(update={"steps": 7800})
+    assert turn_of(method.RIVAL) == turn_of(method.BASE).model_copy(update={"steps": 8500})
 
 
 def test_each_seed_has_a_student_of_its_own(monkeypatch):
