@@ -165,8 +165,17 @@ raft:
 raft_small:
   epe:
     chairs: 1.95
+    eth3d: 0.8178
     kitti2015: 2.92
+    kitti_stereo: 1.3547
     middlebury: 0.16
+    middlebury2014: 4.687
+    oxford: 10.7055
+    piv: 0.2026
+    room_test: 0.5041
+    sintel_alley_1: 0.1518
+    sintel_clean: 3.4701
+    sintel_final: 20.6201
   sha256:
     teachers/weights/raft_small.safetensors: a67e9051a977b3caf17e27f54c0ab78ab710e69c5714adbe2611ef0a4bca4322
 raft_small=raft-small.pth:
