@@ -11,7 +11,6 @@ import re
 import subprocess
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
-from statistics import geometric_mean
 from typing import Any
 
 import yaml
@@ -25,12 +24,13 @@ Rows = Iterator[list[str]]
 ROOT = Path(__file__).parents[1]
 RECORDS, CURVES = Path(__file__).with_suffix(".yaml"), ROOT / "docs" / "three_stages.png"
 PAGES = ROOT / "README.md", ROOT / "docs" / "ablation.md"
-MARKED = re.compile(r"(<!-- benchmarks.results: (\w+) -->\n\n)(?:\|.*\n)+")
-CAMERAS = {  # by the name of the run's folder
+MARKED = re.compile(r"(<!-- benchmarks.results: (\w+) -->\n\n)(?:\|.*\n)+(?:\nMeasured at .*\n)?")
+CAMERAS = {  # by the name of the camera's folder
     "kitti": "car (KITTI 2012)",
     "icl": "room (ICL-NUIM, rendered)",
     "tartanair": "flight (TartanAir, rendered)",
     "fixed": "fixed (simulated), moving things",
+    "sintel": "varied film (Sintel, rendered)",
     "tum": "hand-held (TUM)",
     "tum_1080p": "TUM enlarged to 1080p",
     "tum_4k": "TUM enlarged to 4K",
@@ -78,7 +78,14 @@ def cameras(figures: Figures) -> Rows:
     for name, run in figures.items():
         errors = (f"{run['epe'][method.strip('`')]:.2f}" for method in methods)
         scale = f"1/{run['size']['binning'] * run['size']['shrink']}".removesuffix("/1")
-        yield [CAMERAS.get(name, name), *errors, scale, with_range(run["time"]["trained"])]
+        camera = re.sub(r"^raft_|_seed\d+$", "", name)  # as benchmarks.cameras names its runs
+        yield [CAMERAS.get(camera, camera), *errors, scale, with_range(run["time"]["trained"])]
+
+
+def demo(figures: Figures) -> Rows:
+    """The errors that `make demo` prints."""
+    yield ["", *figures]
+    yield ["EPE", *(f"{error:.2f}" for error in figures.values())]
 
 
 def label_free(figures: Figures) -> Rows:
@@ -96,24 +103,27 @@ def parts(figures: Figures) -> Rows:
 
 
 def stages(figures: Figures) -> Rows:
-    """Where each curve ends."""
-    yield ["run", "minutes", "EPE by seed", "mean"]
+    """Where each curve ends. The student is compared with stage 1, and the others with `distillation`."""
+    yield ["run", "minutes", "EPE by seed", "ratio (95 % interval)"]
     for plan, title in STAGES.items():
-        ends = [run["epe"][max(run["epe"])] for run in figures[plan]["runs"]]
-        by_seed = ", ".join(f"{end:.2f}" for end in ends)
-        yield [title, f"{figures[plan]['minutes']:.0f}", by_seed, f"{geometric_mean(ends):.2f}"]
+        row, other = figures[plan], "stage 1" if plan == "student" else "equal steps"
+        by_seed = ", ".join(f"{run['epe'][max(run['epe'])]:.2f}" for run in row["runs"])
+        ratio = f"{with_range(row['ratio'])} of {other}" if "ratio" in row else ""
+        yield [title, f"{row['minutes']:.0f}", by_seed, ratio]
 
 
 TABLES: dict[str, Callable[[Figures], Rows]] = {
-    one.__name__: one for one in (headline, cameras, label_free, parts, stages)
+    one.__name__: one for one in (headline, cameras, demo, label_free, parts, stages)
 }
 
 
 def table(name: str) -> str:
-    """One of TABLES as Markdown."""
-    titles, *rows = TABLES[name](read_records()[name]["figures"])
+    """One of TABLES as Markdown, with its commit and processor below it."""
+    found = read_records()[name]
+    titles, *rows = TABLES[name](found["figures"])
     first, *others = (f"| {' | '.join(row)} |\n" for row in (titles, *rows))
-    return "".join([first, "|---" * len(titles) + "|\n", *others])
+    source = f"\nMeasured at commit `{found['commit']}` ({found['machine'].partition(',')[0]}).\n"
+    return "".join([first, "|---" * len(titles) + "|\n", *others, source])
 
 
 def page(file: Path) -> str:

@@ -74,7 +74,7 @@ turns:
       # An update block that learns a weaker network's labels gets worse. Four iterations give twice the steps.
       trained: {frozen_update: true, cpu: {iterations: 4}}
     raft_small:
-      new:
+      new:  # the matching loss gains little alone; with the other values it nearly halves the error after 150 steps
         matching: 1.0
         plain: 0.5
         cpu: {iterations: 4, student_options: {normalize: true, context_norm: instance}}
