@@ -240,7 +240,7 @@ def distillation_steps(batch: Batch, device: torch.device) -> Ways:
 
 
 def stepper(device: torch.device, bits: str, loss: Callable[[FlowNetwork], Tensor]) -> Callable[[], None]:
-    """Learn, update: a new FastFlowNet."""
+    """Learn, update: an untrained FastFlowNet."""
     network = create("fastflownet").to(device).train()
     config = build(PretrainConfig, precision=bits)
     optimiser = make_optimiser(network, config.optimiser)

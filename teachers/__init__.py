@@ -92,7 +92,7 @@ def untrained(name: str, **options: object) -> FlowNetwork:
     """The network, or the one that the release of that name is of, with fresh weights; InputError as load.
 
     A network's own name gives it as one trains it: what a release's weights want, such as features that are not
-    normalised, would keep a new one at zero flow for thousands of steps.
+    normalised, would keep an untrained one at zero flow for thousands of steps.
     """
     if is_code(name):
         return _source_of(name).untrained(name, options)

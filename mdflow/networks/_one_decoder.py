@@ -97,7 +97,7 @@ def one_decoder(network: nn.Module, wanted: bool = True) -> Iterator[None]:
 
 @torch.no_grad()
 def start_with_one_decoder(network: nn.Module) -> None:
-    """Make a new FastFlowNet's decoders one, in which four channels move the flow towards the better matches.
+    """Make an untrained FastFlowNet's decoders one, in which four channels move the flow towards the better matches.
 
     LadderFlow._start_as_matcher says why. Any other network stays as it is.
     """

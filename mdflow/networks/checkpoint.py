@@ -197,7 +197,7 @@ def load_weights(network: FlowNetwork, state: dict[str, Tensor], path: Path) -> 
         state = with_limits(state, f"{HEAD}.")
     expected = holder.state_dict(keep_vars=True)
     given, own = _head_keys(network, state), _head_keys(network, expected)
-    if not (given and own):  # the option `head` was changed: a new head keeps the shipped weights
+    if not (given and own):  # the option `head` was changed: an added head keeps the shipped weights
         state = {key: state[key] for key in state if key not in given} | {key: expected[key] for key in own}
     state = _completed(state, expected)
     problems = {

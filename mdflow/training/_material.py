@@ -64,7 +64,7 @@ class Material:
         """A turn's config with as many pairs and workers as a folder has room for; InputError if for hardly any."""
         sides = max((pair.image1.shape[:2] for pair in self.division.pairs), key=math.prod)
         padded = math.prod(side + -side % learner.stride for side in sides)
-        padded += VIEWS * math.prod(VIEW) * (config.reference_flow == _CLASSICAL)  # a new head also learns from views
+        padded += VIEWS * math.prod(VIEW) * (config.reference_flow == _CLASSICAL)  # an untrained head also has views
         each = PIXEL_BYTES * math.prod(sides) + HEAD_BYTES * padded * turn.trains_head(learner)
         room, least = ranks.from_first(room_at(cache)), min(config.pairs, FEWEST * ranks.count())
         if room < least * PIXEL_BYTES * math.prod(sides):  # the head's files may then take the disk's other half

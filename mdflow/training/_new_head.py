@@ -58,7 +58,7 @@ def normalise_inputs(head: Head, network: FlowNetwork, pairs: Sequence[Sample], 
 
 
 def examples_of(network: FlowNetwork, pair: Sample, augment: AugmentConfig, rng: np.random.Generator) -> list[Example]:
-    """What a new head learns from a pair with masked pseudo-labels: the pair itself, and augmented views of it."""
+    """What an untrained head learns from a pair with masked pseudo-labels: the pair, and augmented views of it."""
     parts = _Pairs(shrunk_part(pair, VIEWED, 1, rng) for _ in range(VIEWS))
     flips = augment.flip_horizontal, augment.flip_vertical
     views = HardViews(parts, VIEW, int(rng.integers(2**31)), colour=0, flips=flips)

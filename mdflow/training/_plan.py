@@ -97,7 +97,7 @@ def is_new(config: RunConfig, role: str) -> bool:
 
 
 def is_outmatched(config: DistillConfig) -> bool:
-    """Whether a new student lacks the budget to get ahead of the teacher."""
+    """Whether an untrained student lacks the budget to get ahead of the teacher."""
     enough = config.minutes >= LONG_MINUTES if config.minutes else config.turns()[0] >= LONG_STEPS
     is_long = enough and pick_device(config.device).type != "cpu"
     return is_new(config, "student") and not (is_new(config, "teacher") or is_long) and all(config.turns())

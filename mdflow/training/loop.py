@@ -63,7 +63,7 @@ def train(
     twin_step: TwinStep | None = None,
     optimiser: torch.optim.Optimizer | None = None,
     *,
-    _warns: bool = True,  # of collapsed flow, which is no news of a new network that gets only a few steps
+    _warns: bool = True,  # of collapsed flow, which is no news of an untrained network with a few steps
     _warm_up_steps: int = 1,  # the fewest in which the rate rises, unless the config has no warm-up
 ) -> None:
     """Train `learner` for `steps` steps; it leaves with the averaged weights (EMA).

@@ -1,4 +1,4 @@
-"""The matching loss, which trains a new RAFT's features directly.
+"""The matching loss, which trains an untrained RAFT's features directly.
 
 Without it the features learn only through the update block, which cannot learn to read costs until the features match.
 """
