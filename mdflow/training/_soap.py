@@ -9,6 +9,7 @@ BETAS, COVARIANCES = (0.9, 0.99), 0.98  # decays of Adam's moments, and of what 
 RENEWED_EVERY = 20  # steps: new bases take as long as a light network's step
 WIDEST = 7  # taps a side of a kernel
 NO_EIGH = ("mps",)  # devices whose bases are found on the CPU
+MOMENTUM = "exp_avg_projected"  # in a weight's state, so that a resumed run rounds as one that never stopped
 
 
 class Soap(SOAP):
@@ -24,15 +25,23 @@ class Soap(SOAP):
         return super().step(closure)
 
     def project(self, grad: Tensor, state: Any, *more: Any, **named: Any) -> Tensor:
-        """Into a weight's bases, or back. A kernel's rows and columns go in one product, since each has few taps."""
+        """A step's gradient or the momentum into a weight's bases, or the step back from them.
+
+        The projection is linear. So until the bases are renewed, a convolution's projected momentum is the running mean
+        of its projected gradients, which saves one of a step's three projections.
+        """
         if not is_convolution(state):
             return super().project(grad, state, *more, **named)
-        outputs, inputs, rows, columns = state["Q"]
-        taps = (rows[:, None, :, None] * columns[:, None]).flatten(2).flatten(0, 1)
-        found, is_back = grad, named.get("project_type") == "backward"
-        for basis in outputs, inputs, taps:
-            found = found.reshape(len(basis), -1).T @ (basis.T if is_back else basis)
-        return found.view(grad.shape)
+        if named.get("project_type") == "backward":
+            return projected(grad, state["Q"], is_back=True)
+        if grad is state["exp_avg"]:
+            if MOMENTUM not in state:
+                state[MOMENTUM] = projected(grad, state["Q"])
+            return state[MOMENTUM]
+        found = projected(grad, state["Q"])
+        if MOMENTUM in state:
+            state[MOMENTUM].lerp_(found, 1 - BETAS[0])
+        return found
 
     def update_pre_conditioner(self, grad: Tensor, state: Any, *more: Any, **named: Any) -> None:
         """Add a gradient to the covariances, with one product for a kernel's rows and columns; renew bases when due."""
@@ -53,11 +62,21 @@ class Soap(SOAP):
 
     def get_orthogonal_matrix_qr(self, state: dict[str, Any], *more: Any, **named: Any) -> Any:
         """The next ones; the second moments are sorted with them."""
+        state.pop(MOMENTUM, None)
         home = state["exp_avg_sq"].device
         there = {key: moved(state[key], "cpu" if home.type in NO_EIGH else home) for key in ("GG", "Q", "exp_avg_sq")}
         bases = super().get_orthogonal_matrix_qr(there, *more, **named)
         state["exp_avg_sq"] = there["exp_avg_sq"].to(home)
         return moved(bases, home)
+
+
+def projected(kernels: Tensor, bases: list[Tensor], is_back: bool = False) -> Tensor:
+    """Into a convolution's four bases, or back. Rows and columns go in one product, since each has few taps."""
+    outputs, inputs, rows, columns = bases
+    taps, found = (rows[:, None, :, None] * columns[:, None]).flatten(2).flatten(0, 1), kernels
+    for basis in outputs, inputs, taps:
+        found = found.reshape(len(basis), -1).T @ (basis.T if is_back else basis)
+    return found.view(kernels.shape)
 
 
 def is_convolution(state: Any) -> bool:

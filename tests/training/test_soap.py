@@ -6,6 +6,7 @@ from torch import nn
 
 from mdflow.config import OptimiserConfig
 from mdflow.system.pickled import read_pickled
+from mdflow.training._soap import MOMENTUM
 from mdflow.training.optimiser import make_optimiser
 
 CONFIG = OptimiserConfig(soap=True, learning_rate=0.02)
@@ -40,6 +41,17 @@ def test_it_learns_and_goes_on_alike_from_a_checkpoint(tmp_path):
     twin.load_state_dict(network.state_dict())
     resumed.load_state_dict(read_pickled(stored.getvalue(), tmp_path))
     assert learn(network, optimiser, 15) == learn(twin, resumed, 15)
+
+
+def test_it_goes_on_from_a_state_without_the_projected_momentum():
+    network, twin = small(), small()
+    optimiser, older = make_optimiser(network, CONFIG), make_optimiser(twin, CONFIG)
+    assert learn(network, optimiser, 5) == learn(twin, older, 5)
+    for layer in twin:
+        del older.state[layer.weight][MOMENTUM]
+    learn(network, optimiser, 5)
+    learn(twin, older, 5)
+    torch.testing.assert_close(twin.state_dict(), network.state_dict(), atol=1e-3, rtol=0)
 
 
 def test_a_device_without_eigh_has_its_bases_found_on_the_cpu(monkeypatch):
