@@ -16,6 +16,7 @@ from mdflow.config import AugmentConfig
 from mdflow.data.augment._hard_views import HardViews
 from mdflow.data.augment._head_crops import Example, crop_of
 from mdflow.data.augment._label_samples import shrunk_part
+from mdflow.data.augment.copy_paste import outlines_of
 from mdflow.data.sample import Sample, _Pairs
 from mdflow.networks._head import HEAD, Head
 from mdflow.networks._sizes import set_size, size_of
@@ -28,6 +29,15 @@ from mdflow.training.devices import to_device
 MEASURED_PAIRS, MEASURED_CROPS = 3, 4  # the inputs' mean and deviation come from so many pairs, and crops of each
 VIEWS = 3  # augmented views of each labelled pair
 VIEW, VIEWED = (256, 320), (384, 512)  # the size of a view, and of the largest part of a frame that it shows
+
+
+class _Views(HardViews):
+    """Augmented views with one set of outlines for all seeds: each pair has a seed, and a set takes a second."""
+
+    @property
+    def outlines(self) -> np.ndarray:
+        """The masks of the pasted things."""
+        return outlines_of(0)
 
 
 def add_new_head(network: FlowNetwork, pairs: Sequence[Sample], seed: int) -> None:
@@ -61,6 +71,6 @@ def examples_of(network: FlowNetwork, pair: Sample, augment: AugmentConfig, rng:
     """What an untrained head learns from a pair with masked pseudo-labels: the pair, and augmented views of it."""
     parts = _Pairs(shrunk_part(pair, VIEWED, 1, rng) for _ in range(VIEWS))
     flips = augment.flip_horizontal, augment.flip_vertical
-    views = HardViews(parts, VIEW, int(rng.integers(2**31)), colour=0, flips=flips)
+    views = _Views(parts, VIEW, int(rng.integers(2**31)), colour=0, flips=flips)
     hard = [example_of(network, views.sample(number), np.ones(VIEW, np.float32)) for number in range(VIEWS)]
     return [camera_example(network, pair, False, rng), *hard]

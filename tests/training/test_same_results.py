@@ -9,7 +9,6 @@ import torch.nn.functional as F
 from pytorch_optimizer import SOAP
 
 from mdflow import Predictor
-from mdflow.data.augment.copy_paste import OUTLINES, _outline_of, outlines_of
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.networks import create
 from mdflow.networks._one_decoder import one_decoder, start_with_one_decoder
@@ -74,10 +73,6 @@ def test_frames_are_reduced_as_by_pooling():
 def test_a_flow_is_enlarged_alike_with_and_without_a_gradient():
     flow = torch.randn(2, 2, 24, 31, requires_grad=True)
     torch.testing.assert_close(enlarge(flow, 4), enlarge(flow.detach(), 4))
-
-
-def test_outlines_that_are_drawn_singly_are_those_of_their_seed():
-    assert np.array_equal([_outline_of(3, number) for number in range(0, OUTLINES, 15)], outlines_of(3)[::15])
 
 
 def test_raft_labels_both_directions_with_one_run_of_its_encoder():

@@ -17,6 +17,7 @@ from toy import Translation
 from mdflow.config import AugmentConfig, DistillConfig
 from mdflow.data._label_cache import LabelCache
 from mdflow.data.augment._label_samples import packed, unpacked
+from mdflow.data.augment.copy_paste import outlines_of
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError
 from mdflow.evaluation._classical import ByClassicalReference
@@ -87,6 +88,15 @@ def test_a_new_head_learns_masked_labels_and_augmented_views(tmp_path):
     own, *views = unpacked(cache.read("0.head"))
     assert np.array_equal(own.weight[..., 0] > 0, kept) and len({one.image1.tobytes() for one in views}) == 3
     assert all(0 < np.abs(one.flow12 * one.weight).max() < 500 for one in views)
+
+
+def test_each_pair_has_its_own_views_but_outlines_are_drawn_once():
+    pair = Sample("", *panning(2), np.zeros((64, 128, 2), np.float32))
+    network = create("fastflownet", shrink=2, head=True).eval()
+    outlines_of.cache_clear()
+    found = [examples_of(network, pair, AugmentConfig(), np.random.default_rng(place))[1:] for place in range(3)]
+    assert len({view.flow12.tobytes() for views in found for view in views}) == 9
+    assert outlines_of.cache_info().misses == 1
 
 
 @pytest.mark.parametrize(("typed", "meant"), [("Classical", "classical"), ("no", False), ("1", True)])

@@ -4,10 +4,9 @@ A small network learns from a pair in a fifth of the time that a scene takes to 
 and looks as a shrunk frame does: sharp, and full of small things.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from functools import lru_cache
 from itertools import count
-from typing import Any
 
 import cv2
 import numpy as np
@@ -17,7 +16,7 @@ from mdflow.config import RunConfig
 from mdflow.data.augment.distractors import add_wall, shadowed, vignetted
 from mdflow.data.batches import Batch, cut, either_way, planes
 from mdflow.data.sample import Dataset, Sample
-from mdflow.data.scenes.scenery import _skip_outline, draw_outline, random_direction
+from mdflow.data.scenes.scenery import draw_outline, random_direction
 from mdflow.ops._arrays import pixel_grid
 from mdflow.system import ranks
 
@@ -34,25 +33,6 @@ def outlines_of(seed: int) -> np.ndarray:
     for mask in masks:
         draw_outline(rng, mask)
     return masks
-
-
-@lru_cache(4)
-def _states_of(seed: int) -> list[Mapping[str, Any]]:
-    """The state of the random generator before each of `outlines_of`."""
-    rng, states = np.random.default_rng(seed), []
-    for _ in range(OUTLINES):
-        states.append(rng.bit_generator.state)
-        _skip_outline(rng, SIDE)
-    return states
-
-
-@lru_cache(4 * OUTLINES)
-def _outline_of(seed: int, number: int) -> np.ndarray:
-    """One of `outlines_of`. An untrained head's views have a seed for each pair, and need only a few outlines."""
-    mask, rng = np.zeros((SIDE, SIDE), np.uint8), np.random.default_rng(seed)
-    rng.bit_generator.state = _states_of(seed)[number]
-    draw_outline(rng, mask)
-    return mask
 
 
 class Things:
@@ -81,7 +61,7 @@ class Things:
         middle, radius = rng.random(2) * self.sides, min(self.sides) * np.exp(rng.uniform(np.log(0.06), np.log(0.35)))
         colours = cv2.getRectSubPix(texture, (SIDE, SIDE), (rng.uniform(0.2, 0.8, 2) * self.sides).tolist())
         tint = np.column_stack([rng.permutation(np.eye(3)) * rng.uniform(0.2, 1.3), rng.normal(20, 35, 3)])
-        colours, outline = cv2.transform(colours, tint), _outline_of(self.seed, int(rng.integers(OUTLINES)))
+        colours, outline = cv2.transform(colours, tint), self.outlines[rng.integers(OUTLINES)]
         way = random_direction(rng) * pace * rng.gamma(2, 0.5)
         wobble = min(0.25 * float(np.hypot(*way)) / radius, 0.14) * rng.random()
         change = np.eye(2) * np.exp(rng.normal(0, wobble)) + rng.normal(0, wobble, (2, 2))

@@ -5,10 +5,9 @@ import numpy as np
 
 from mdflow.data.scenes.motion import Camera, PlaneMotion, SurfaceMotion
 from mdflow.data.scenes.scene import MAX_BEND_SLOPE, Layer
-from mdflow.data.scenes.textures import _octaves, noise_field, star_polygon
+from mdflow.data.scenes.textures import noise_field, star_polygon
 
 Textures = list[np.ndarray]
-_BLOBS = 0.25  # the share of the outlines that are level lines of noise
 
 
 def layered_scene(
@@ -229,21 +228,10 @@ def shape(rng: np.random.Generator, textures: Textures, radius: float) -> np.nda
 
 def draw_outline(rng: np.random.Generator, alpha: np.ndarray) -> None:
     """Fill a random outline into the square mask."""
-    _draw_kind(rng.random(), rng, alpha)
-
-
-def _skip_outline(rng: np.random.Generator, side: int) -> None:
-    """Use up the random numbers that `draw_outline` would, in a quarter of its time."""
-    if (kind := rng.random()) < _BLOBS:
-        _octaves(rng, 1)
-    else:
-        _draw_kind(kind, rng, np.zeros((side, side), np.uint8))
-
-
-def _draw_kind(kind: float, rng: np.random.Generator, alpha: np.ndarray) -> None:
     side = len(alpha)
-    if kind < _BLOBS:
-        field = noise_field(rng, 1, 0.35)[:, :, 0]
+    kind = rng.random()
+    if kind < 0.25:
+        field = noise_field(rng, 1, 0.35, coarsest=3)[:, :, 0]
         field = cv2.resize(field, (side, side))
         x = np.linspace(-1, 1, side)
         field = field - 3.5 * np.maximum(np.hypot(x, x[:, None]) - 0.55, 0) * 3

@@ -52,20 +52,15 @@ def random_colors(rng: np.random.Generator, count: int) -> np.ndarray:
     return np.clip(mean + rng.normal(0, spread, (count, 1)) + rng.normal(0, 0.5 * spread, (count, 3)), 0, 255)
 
 
-def _octaves(rng: np.random.Generator, channels: int, coarsest: int = 3) -> list[np.ndarray]:
-    """All random numbers of a `noise_field`."""
-    sides = (coarsest << octave for octave in range((SIZE // coarsest).bit_length()))
-    return [rng.standard_normal((side, side, channels)) for side in sides]
-
-
 def noise_field(rng: np.random.Generator, channels: int, persistence: float, coarsest: int = 3) -> np.ndarray:
     """Multi-octave smooth noise (SIZE,SIZE,channels), zero mean, unit deviation; persistence 0.5 gives about 1/f."""
     field = np.zeros((SIZE, SIZE * channels), np.float32)
-    amplitude = 1.0
-    for octave in _octaves(rng, channels, coarsest):
-        fine = cv2.resize(octave.astype(np.float32), (SIZE, SIZE), interpolation=cv2.INTER_CUBIC)
+    cells, amplitude = coarsest, 1.0
+    while cells <= SIZE:
+        octave = rng.standard_normal((cells, cells, channels)).astype(np.float32)
+        fine = cv2.resize(octave, (SIZE, SIZE), interpolation=cv2.INTER_CUBIC)
         cv2.scaleAdd(fine.reshape(field.shape), amplitude, field, field)
-        amplitude *= persistence
+        cells, amplitude = cells * 2, amplitude * persistence
     mean, deviation = (float(value.item()) for value in cv2.meanStdDev(field))
     return ((field - mean) / (deviation + 1e-6)).reshape(SIZE, SIZE, channels)
 
