@@ -52,7 +52,7 @@ QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, exc
     ".": "config docs opencv",
     "adaptation": "synthetic_pairs video_windows",
     "applications": "interpolate interpolated_video points warp",
-    "benchmarks": "results shipped_errors",
+    "benchmarks": "result_tables shipped_errors",
     "commands": "command_line predict_command",
     "data": "division flow_files held_out io mixture parts previous sample sample_camera",
     "data/augment": "*",
