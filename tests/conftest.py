@@ -49,7 +49,7 @@ SLOW = (  # files and folders whose tests train, export, start processes or comp
 )
 NOT_SLOW = ("commands/test_command_line.py", "networks/test_upsampling.py", "networks/test_raft_update.py")  # of those
 QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, except tests that are marked slow there
-    ".": "config docs opencv",
+    ".": "config docs fast_paths opencv",
     "adaptation": "synthetic_pairs video_windows",
     "applications": "interpolate interpolated_video points warp",
     "benchmarks": "result_tables shipped_errors",

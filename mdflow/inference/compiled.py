@@ -5,7 +5,7 @@ import shlex
 import shutil
 import threading
 from collections.abc import Callable
-from functools import partial
+from functools import wraps
 from typing import Any
 
 import torch
@@ -35,15 +35,24 @@ def compiled(function: Callable) -> Callable:
         os.environ["TORCHINDUCTOR_CACHE_DIR"] = str(writable_cache("compiled"))
     panel()  # which the compiler could not load itself
     plain = torch.compile(function, dynamic=False)
-    return partial(_for_many_sizes, _with_graph(function, plain) if torch.cuda.is_available() else plain)
+    chosen = _with_graph(function, plain) if torch.cuda.is_available() else plain
+    if isinstance(chosen, torch.nn.Module):
+        chosen.register_forward_pre_hook(_allow_many_sizes)
+        return chosen
+
+    @wraps(chosen)
+    def call(*arguments: Any, **named: Any) -> Any:
+        _allow_many_sizes()
+        return chosen(*arguments, **named)
+
+    return call
 
 
-def _for_many_sizes(function: Callable, *arguments: Any, **named: Any) -> Any:
-    """Call a compiled function. PyTorch gives up after eight sizes of all networks, and each thread has that limit."""
+def _allow_many_sizes(*_: object) -> None:
+    """PyTorch gives up after eight sizes of all networks, and each thread has that limit."""
     for limit in ("recompile_limit", "accumulated_recompile_limit"):
         if getattr(torch._dynamo.config, limit) < SIZES:
             setattr(torch._dynamo.config, limit, SIZES)
-    return function(*arguments, **named)
 
 
 def _with_graph(function: Callable, plain: Callable) -> Callable:

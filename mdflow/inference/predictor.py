@@ -301,7 +301,8 @@ class Predictor:
         if pair[0].shape != pair[1].shape:
             sizes = " and ".join("x".join(map(str, size_of(image))) for image in pair)
             raise InputError(f"Both images must have the same size, got {sizes}; crop or resize one of them.")
-        return pair, self._fit(size_of(pair[0]), self.network.stride)
+        is_given = self._setup.size and isinstance(self.network, FlowNetwork)
+        return pair, self._fit(size_of(pair[0]), self.network._least_stride() if is_given else self.network.stride)
 
     def _fitted(self, image: Image, fit: Fit) -> Tensor:
         """An image of `_prepare` as the network wants it."""

@@ -160,7 +160,8 @@ def _is_eager(maps: Tensor) -> bool:
     """Whether maps lie in the CPU's memory, and no compiler, transform or counter follows the operators."""
     if torch.compiler.is_compiling() or type(maps) is not Tensor or torch.jit.is_tracing():
         return False
-    return maps.is_cpu and not torch._C._len_torch_dispatch_stack() and torch._C._has_storage(maps)
+    is_followed = torch._C._len_torch_dispatch_stack() or torch._C._are_functorch_transforms_active()
+    return maps.is_cpu and not is_followed and torch._C._has_storage(maps)
 
 
 def require(name: str, maps: Tensor, shape: Sequence[int], *kinds: torch.dtype) -> None:

@@ -126,7 +126,7 @@ def require_named(name: str, typed: Sequence[object]) -> None:
 def check_crop(network: FlowNetwork, crop: tuple[int, int]) -> None:
     """InputError unless the network gives flows for images of this height and width."""
     height, width = crop
-    stride = getattr(network.module, "stride", 1) if isinstance(network, OwnNetwork) else network._training_stride()
+    stride = getattr(network.module, "stride", 1) if isinstance(network, OwnNetwork) else network._least_stride()
     if height % stride or width % stride:
         raise InputError(
             f"The crop {height}x{width} does not fit '{network.name}'; give a --size of multiples of {stride}."

@@ -36,7 +36,7 @@ from mdflow.networks.network import Features, FlowNetwork
 from mdflow.networks.upsampling import BORDERS
 from mdflow.ops._tracing import without_autocast
 from mdflow.ops.correlation import LocalCorrelation
-from mdflow.ops.geometry import enlarge, resize_flow, warp
+from mdflow.ops.geometry import _resized, enlarge, resize_flow, warp
 
 RADIUS = 4
 FINEST, COARSEST = 2, 6  # pyramid levels, at 1/4 and 1/64 of the image
@@ -90,7 +90,8 @@ class FastFlowNet(FlowNetwork):
     the last flow, on the frames at their own size (mdflow.networks._head). It has shipped weights until others are
     loaded, and a FastFlowNet without a head passes over a head's weights. At full scale and without fine iterations the
     head replaces the finest decoder. `binning`: in evaluation, each so many pixels a side are averaged into one before
-    all of this, the head included; the last flow still has the frames' size.
+    all of this, the head included; the last flow still has the frames' size. `stride` grows with it. Frames that fit
+    only the stride without binning are first stretched to fit.
     """
 
     stride = 64
@@ -194,8 +195,14 @@ class FastFlowNet(FlowNetwork):
         """Feature maps of levels 2 to 6.
 
         For coarse passes those of the smaller images too, the smallest last, and for fine iterations behind them all
-        level 2 of the enlarged images. For the head, last of all the images themselves.
+        level 2 of the enlarged images. Then, for the head, the images themselves. If the images had to be stretched,
+        last of all a map without channels that has their size.
         """
+        sides = image1.shape[-2:]
+        is_stretched = self._binned_by() > 1 and any(side % self.stride for side in sides)
+        if is_stretched:
+            fitting = [side + -side % self.stride for side in sides]
+            image1, image2 = (_resized(image, fitting, antialias=False) for image in (image1, image2))
         image1, image2 = (binned(image, self._binned_by()) for image in (image1, image2))
         images, real = torch.cat(self._centred(image1, image2)), {}
         for size in (size for size in (4, 2) if size <= self._shrunk_by()):
@@ -211,6 +218,8 @@ class FastFlowNet(FlowNetwork):
             )
         halves = [level.chunk(2) for level in levels]
         halves += [(image1, image2)] * self._runs_head()
+        if is_stretched:
+            halves.append((image1.new_empty(image1.shape[0], 0, *sides),) * 2)
         return [half[0] for half in halves], [half[1] for half in halves]
 
     def _runs_head(self) -> bool:
@@ -235,7 +244,7 @@ class FastFlowNet(FlowNetwork):
     def _binned_by(self) -> int:
         return 1 if self.training else self.binning
 
-    def _training_stride(self) -> int:
+    def _least_stride(self) -> int:
         return self.stride // self.binning
 
     def _centred(self, image1: Tensor, image2: Tensor) -> tuple[Tensor, Tensor]:
@@ -297,6 +306,8 @@ class FastFlowNet(FlowNetwork):
         """
         flows, cell = self._decoded(features1, features2)
         height, width = (side * 2**FINEST * self._shrunk_by() * self._binned_by() for side in features1[0].shape[-2:])
+        if _was_stretched(features1):
+            (height, width), features1, features2 = features1[-1].shape[-2:], features1[:-1], features2[:-1]
         last = flows[-1]
         if self._runs_head():
             steps = self.get_submodule(HEAD)(features1[-1], features2[-1], last, trend_of(last, cell), cell, whole=True)
@@ -340,7 +351,7 @@ class FastFlowNet(FlowNetwork):
 
     def by_frame_size(self, features: Features) -> tuple[list[Features], Features]:
         """What `encode` put into one list: a pyramid for each pass, the frames' own first; maps of enlarged frames."""
-        features = features[:-1] if self._runs_head() else features
+        features = features[: len(features) - self._runs_head() - _was_stretched(features)]
         passes = len(features) // LEVELS  # the fine stages are fewer than its levels
         pyramids = [features[LEVELS * number : LEVELS * (number + 1)] for number in range(passes)]
         return pyramids, features[LEVELS * passes :]
@@ -393,6 +404,11 @@ class FastFlowNet(FlowNetwork):
             cost = activated_cost(cost)
         decoder = getattr(self, f"decoder{level}")
         return decoder(joined(cost, chained(feature1, getattr(self, f"rconv{level}")), start)).float()
+
+
+def _was_stretched(features: Features) -> bool:
+    """Whether these features of `FastFlowNet.encode` end in the map that holds the frames' size."""
+    return bool(features[-1].shape[1] == 0)
 
 
 def from_smaller_frames(flow: Tensor, coarsest: Tensor) -> Tensor:

@@ -94,8 +94,8 @@ class FlowNetwork(nn.Module, ABC):
         """Whether it needs enlarged crops, because it ends on enlarged frames in use but never in training."""
         return False
 
-    def _training_stride(self) -> int:
-        """What the sides of a training crop must be multiples of."""
+    def _least_stride(self) -> int:
+        """What the sides of images must be multiples of. Only multiples of `stride` are never stretched."""
         return self.stride
 
     def grown(self, state: dict[str, Tensor]) -> dict[str, Tensor]:
@@ -129,7 +129,7 @@ class FlowNetwork(nn.Module, ABC):
 
         Measured on a CPU: training and inference of FastFlowNet 5 to 14 % faster, of PWC-Net 11 to 16 %.
         """
-        check_images(image1, image2, self._training_stride() if self.training else self.stride)
+        check_images(image1, image2, self._least_stride())
         image1, image2 = (image.contiguous(memory_format=torch.channels_last) for image in (image1, image2))
         return self.encode(image1, image2)
 

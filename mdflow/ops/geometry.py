@@ -7,6 +7,8 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
+from mdflow.ops._tracing import is_readable
+
 FEW_CHANNELS = 16  # up to so many an exported sampling is no faster as a table of rows
 _COLOURS = 3
 _FOR_ONNX = ContextVar("for_onnx", default=False)  # whether this thread's torch.jit.trace becomes an ONNX file
@@ -122,7 +124,7 @@ def enlarge(image: Tensor, factor: int) -> Tensor:
     batch, channels, height, width = image.shape
     if not torch.compiler.is_compiling() or _is_exporting():
         size = height * factor, width * factor
-        if image.requires_grad and _suits_matrices(image, size):
+        if _suits_matrices(image, size):
             return _resized_by_matrices(image, size)
         # With few channels last in memory the interpolation takes three times as long.
         return F.interpolate(image.contiguous(), size, mode="bilinear", align_corners=False)
@@ -172,10 +174,13 @@ def _resized(image: Tensor, size: Sequence[int], antialias: bool = True) -> Tens
 
 
 def _suits_matrices(maps: Tensor, size: Sequence[int]) -> bool:
-    """Whether these are training crops on a CPU, which matrices resize in a third of F.interpolate's time."""
-    if _is_recorded() or torch.compiler.is_compiling() or not (maps.is_cpu and torch.is_grad_enabled()):
+    """Whether these are training crops on a CPU, which matrices resize in a third of F.interpolate's time.
+
+    A product with a matrix would spread one value that is not finite over the whole map.
+    """
+    if not (torch.is_grad_enabled() and is_readable(maps) and maps.requires_grad and maps.is_cpu):
         return False
-    return 64 < max(*maps.shape[-2:], *size) <= 512
+    return 64 < max(*maps.shape[-2:], *size) <= 512 and bool(maps.detach().sum().isfinite())
 
 
 def _resized_by_matrices(image: Tensor, size: Sequence[int]) -> Tensor:

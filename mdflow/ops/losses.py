@@ -32,7 +32,8 @@ def masked_mean(values: Tensor, weight: Tensor | None = None) -> Tensor:
 
 def robust(values: Tensor, exponent: float = 0.4, epsilon: float = 0.01) -> Tensor:
     """(|x| + ε)^q, which forgives outliers (DDFlow, Liu et al., AAAI 2019)."""
-    return _power(values.abs() + epsilon, exponent) if epsilon > 0 else (values.abs() + epsilon) ** exponent
+    base = values.abs() + epsilon
+    return _power(base, exponent) if isinstance(epsilon, float) and epsilon > 0 else base**exponent
 
 
 def _power(values: Tensor, exponent: float) -> Tensor:

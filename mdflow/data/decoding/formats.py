@@ -43,7 +43,7 @@ def _write_flo(path: Path, flow: np.ndarray, valid: np.ndarray) -> None:
 
 
 def _marked(flow: np.ndarray, valid: np.ndarray, unknown: float) -> np.ndarray:
-    return flow if valid.all() else np.where(valid[..., None], flow, np.float32(unknown))
+    return flow if flow.dtype == np.float32 and valid.all() else np.where(valid[..., None], flow, np.float32(unknown))
 
 
 def _read_pfm(path: Path) -> tuple[np.ndarray, np.ndarray]:

@@ -97,7 +97,7 @@ class VideoFile:
     def write(self, name: str, picture: np.ndarray) -> None:
         """Add one frame; it is scaled if the first one had another size."""
         height, width = picture.shape[:2]
-        even = cv2.copyMakeBorder(picture, 0, height % 2, 0, width % 2, cv2.BORDER_REPLICATE)
+        even = cv2.copyMakeBorder(np.asarray(picture), 0, height % 2, 0, width % 2, cv2.BORDER_REPLICATE)
         if not self.stream.codec_context.is_open:
             self.stream.height, self.stream.width = even.shape[:2]
         frame = av.VideoFrame.from_ndarray(even, format="rgb24")

@@ -32,20 +32,22 @@ def flow_to_colour(flow: np.ndarray, largest: float | None = None, valid: np.nda
 
     `largest` is the speed in pixels that has full colour, by default the fastest known pixel's; what is
     faster has it too (the original darkens it). Pixels that are unknown or not `valid` (H,W) are black.
+    Vectors (...,2) in any other shape, such as a stack of flows, give colours (...,3).
     """
     known = known_pixels(flow)
     if valid is not None:
         known &= valid
     is_whole = known.all()
-    flow = np.asarray(flow if is_whole else np.where(known[..., None], flow, 0), np.float32)
+    flow = np.asarray(flow if is_whole else np.where(known[..., None], flow, 0), np.float32).reshape(1, -1, 2)
     if largest is None:
         largest = float(_polar(flow)[0].max())
-    colour, rows = np.empty((*known.shape, 3), np.uint8), max(_STRIP // known.shape[1], 1)
-    for top in range(0, len(flow), rows):
-        speed, angle = _polar(flow[top : top + rows])
+    colour = np.empty((*known.shape, 3), np.uint8)
+    for strip in (slice(first, first + _STRIP) for first in range(0, known.size, _STRIP)):
+        speed, angle = _polar(flow[:, strip])
         ink = _INKS.take(np.rint(angle * (ANGLES / (2 * np.pi))).astype(np.intp), axis=0)
         ink *= cv2.merge([np.minimum(speed / np.float32(max(largest, 1e-6)), 1)] * 4)
-        colour[top : top + rows] = cv2.cvtColor(cv2.convertScaleAbs(ink, alpha=-1, beta=255), cv2.COLOR_RGBA2RGB)
+        levels = cv2.convertScaleAbs(ink, alpha=-1, beta=255)
+        colour.reshape(1, -1, 3)[:, strip] = cv2.cvtColor(levels, cv2.COLOR_RGBA2RGB)
     if not is_whole:
         colour[~known] = UNKNOWN_COLOUR
     return colour
