@@ -7,8 +7,8 @@ from typing import Any
 
 import torch
 from torch import Tensor
-from torch.autograd.function import once_differentiable
 
+from mdflow.kernels._twice import recorded_gradients, sampled
 from mdflow.kernels.native import PIECE, _learns, call, channels_last, require, require_multiple
 
 
@@ -27,15 +27,23 @@ class Warp(torch.autograd.Function):
         require("maps", maps, maps.shape, torch.float32)
         require("a flow", flow, (batch, 2, height, width), torch.float32)
         require_multiple("channels", channels, PIECE)
-        maps, flow, ctx.sizes = channels_last(maps), flow.contiguous(), (batch, height, width, channels)
         ctx.save_for_backward(maps, flow)
+        maps, flow, ctx.sizes = channels_last(maps), flow.contiguous(), (batch, height, width, channels)
         call("warp", [maps, flow, warped := torch.empty_like(maps)], ctx.sizes)
         return warped
 
     @staticmethod
-    @once_differentiable
     def backward(ctx: Any, *gradients: Tensor) -> tuple[Tensor, ...]:
         """The gradients of the maps and of the flow."""
-        found = tuple(map(torch.empty_like, given := ctx.saved_tensors))
+        maps, flow = ctx.saved_tensors
+        if torch.is_grad_enabled():
+            return recorded_gradients(plain_warp, (maps, flow), gradients)
+        found = tuple(map(torch.empty_like, given := (channels_last(maps), flow.contiguous())))
         call("warp_gradients", [*given, channels_last(gradients[0]), *found], ctx.sizes)
         return found
+
+
+def plain_warp(maps: Tensor, flow: Tensor) -> Tensor:
+    """`Warp` in PyTorch's operations."""
+    rows, columns = (torch.arange(side, device=flow.device) for side in flow.shape[2:])
+    return sampled(maps, columns + flow[:, 0], rows[:, None] + flow[:, 1])

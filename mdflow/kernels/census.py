@@ -4,9 +4,10 @@ On a CPU in float32 a kernel takes all of it (cpp/census.cpp), else PyTorch offs
 """
 
 import torch
+import torch.nn.functional as F
 from torch import Tensor
-from torch.autograd.function import once_differentiable
 
+from mdflow.kernels._twice import recorded_gradients
 from mdflow.kernels.native import call, panel, require_gray
 
 SOFTNESS = 0.81  # of a gray-level step, in 0..255 units squared (DDFlow)
@@ -56,9 +57,10 @@ class CensusDistance(torch.autograd.Function):
         return distance
 
     @staticmethod
-    @once_differentiable
     def backward(context, gradient: Tensor) -> tuple[Tensor | None, Tensor | None, None]:
         gray1, gray2 = context.saved_tensors
+        if torch.is_grad_enabled():
+            return recorded_gradients(_plain_distance, (gray1, gray2, context.radius), gradient)
         if has_kernel(gray1, gray2):
             return *kernel_gradients(gray1, gray2, gradient, context.radius, context.needs_input_grad), None
         gradients = [torch.zeros_like(gray1) if needed else None for needed in context.needs_input_grad[:2]]
@@ -66,6 +68,19 @@ class CensusDistance(torch.autograd.Function):
             found = [None if whole is None else whole[index, 0] for whole in gradients]
             add_gradients(gray1[index, 0], gray2[index, 0], gradient[index, 0], context.radius, found)
         return gradients[0], gradients[1], None
+
+
+def _plain_distance(gray1: Tensor, gray2: Tensor, radius: int) -> Tensor:
+    """`CensusDistance` in operations that autograd follows."""
+
+    def windows(gray: Tensor) -> Tensor:
+        return F.unfold(gray, 2 * radius + 1, padding=radius).unflatten(2, gray.shape[2:])
+
+    one, other = (
+        step * (step.square() + SOFTNESS).rsqrt() for step in (windows(gray) - gray for gray in (gray1, gray2))
+    )
+    squared = windows(torch.ones_like(gray1)) * (one - other).square()
+    return (squared / (squared + TOLERANCE)).sum(1, keepdim=True)
 
 
 def has_kernel(*grays: Tensor) -> bool:

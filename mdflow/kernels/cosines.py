@@ -3,6 +3,7 @@
 import torch
 from torch import Tensor
 
+from mdflow.kernels._twice import recorded_gradients
 from mdflow.kernels.native import EITHER, are_half, call, channels_last, map_sizes, require
 
 torch.library.define(
@@ -70,6 +71,14 @@ def new_gradients(
     return torch.empty_like(features1, memory_format=last), torch.empty_like(features2, memory_format=last)
 
 
+def _plain_cosines(features1: Tensor, features2: Tensor, flat: float) -> tuple[Tensor, ...]:
+    """`cosines` in PyTorch's operations."""
+    both = torch.stack([features1.float(), features2.float()])
+    centred = both - both.mean((0, 3, 4), keepdim=True)
+    squares = centred.square().mean(2, keepdim=True)
+    return (centred * (squares + flat * squares.mean((0, 3, 4), keepdim=True) + 1e-8).rsqrt()).unbind()
+
+
 def remember(ctx, inputs: tuple, output: tuple) -> None:
     """What the way back needs."""
     features1, features2, ctx.flat = inputs
@@ -78,6 +87,8 @@ def remember(ctx, inputs: tuple, output: tuple) -> None:
 
 def back(ctx, gradient1: Tensor, gradient2: Tensor, _: Tensor) -> tuple[Tensor, Tensor, None]:
     """The gradients of both maps."""
+    if torch.is_grad_enabled():
+        return recorded_gradients(_plain_cosines, (*ctx.saved_tensors[:2], ctx.flat), (gradient1, gradient2))
     back1, back2 = torch.ops.mdflow.cosine_gradients.default(gradient1, gradient2, *ctx.saved_tensors, ctx.flat)
     return back1, back2, None
 

@@ -6,6 +6,7 @@ import torch
 from torch import Tensor
 
 from mdflow.errors import InputError
+from mdflow.kernels._twice import plain_costs, recorded_gradients
 from mdflow.kernels.native import PIECE, call, channels_last, panel, require, require_multiple
 
 torch.library.define(
@@ -103,6 +104,9 @@ def remember(ctx, inputs: tuple, output: Tensor) -> None:
 
 def back(ctx, gradient: Tensor) -> tuple[Tensor, Tensor, None]:
     """The gradients of both features."""
+    if torch.is_grad_enabled():
+        listed = list(zip(ctx.displacements[::2], ctx.displacements[1::2], strict=True))
+        return recorded_gradients(plain_costs, (*ctx.saved_tensors, listed), gradient.movedim(-1, 1))
     back1, back2 = torch.ops.mdflow.correlate_listed_backward.default(gradient, *ctx.saved_tensors, ctx.displacements)
     return back1, back2, None
 

@@ -4,9 +4,9 @@ from typing import Any
 
 import torch
 from torch import Tensor
-from torch.autograd.function import once_differentiable
 
 from mdflow.errors import InputError
+from mdflow.kernels._twice import recorded_gradients
 from mdflow.kernels.native import EITHER, are_half, call, channels_last, map_sizes, require
 
 torch.library.define("mdflow::statistics", "(Tensor x, float least) -> (Tensor, Tensor)")
@@ -70,6 +70,13 @@ def _change_nothing(x: Tensor, scale: Tensor, shift: Tensor, relu: bool, shortcu
     """Shapes stay."""
 
 
+def _plain_norm(x: Tensor, least: float, relu: bool) -> Tensor:
+    """`_InstanceNorm` in PyTorch's operations."""
+    variance, mean = torch.var_mean(x, (2, 3), correction=0, keepdim=True)
+    y = (x - mean) * (variance + least).rsqrt()
+    return y.relu() if relu else y
+
+
 class _InstanceNorm(torch.autograd.Function):
     """Instance normalisation of maps (B,C,H,W), or the ReLU of that, with a gradient; in float32."""
 
@@ -77,17 +84,18 @@ class _InstanceNorm(torch.autograd.Function):
     def forward(ctx: Any, x: Tensor, least: float, relu: bool) -> Tensor:
         """`least` is added to the variance."""
         require("a map", x, x.shape, torch.float32)
-        x, ctx.relu = channels_last(x), relu
+        given, x, ctx.least, ctx.relu = x, channels_last(x), least, relu
         scale, shift = statistics(x, least)
-        ctx.save_for_backward(x, scale, shift)
+        ctx.save_for_backward(given, scale, shift)
         call("normalize", [x, scale, shift, y := torch.empty_like(x)], map_sizes(x), relu)
         return y
 
     @staticmethod
-    @once_differentiable
     def backward(ctx: Any, *gradients: Tensor) -> tuple[Tensor, None, None]:
         """The gradient of x."""
         x, *factors = ctx.saved_tensors
-        result = torch.empty_like(x)
+        if torch.is_grad_enabled():
+            return recorded_gradients(_plain_norm, (x, ctx.least, ctx.relu), gradients)
+        result = torch.empty_like(x := channels_last(x))
         call("normalization_gradient", [x, *factors, channels_last(gradients[0]), result], map_sizes(x), ctx.relu)
         return result, None, None

@@ -13,9 +13,12 @@ anything. Forward and backward are operators of their own, which torch.compile c
 take it minutes.
 """
 
+from itertools import product
+
 import torch
 from torch import Tensor
 
+from mdflow.kernels._twice import plain_costs, recorded_gradients
 from mdflow.kernels.banded_correlation import banded_correlation
 from mdflow.kernels.native import require_one_shape
 
@@ -101,6 +104,9 @@ def _save(ctx, inputs: tuple, output: Tensor) -> None:
 
 
 def _differentiate(context, gradient: Tensor) -> tuple[Tensor, Tensor, None]:
+    if torch.is_grad_enabled():
+        square = list(product(range(-context.radius, context.radius + 1), repeat=2))
+        return recorded_gradients(plain_costs, (*context.saved_tensors, square), gradient.movedim(-1, 1))
     back1, back2 = correlate_tiles_backward(gradient, *context.saved_tensors, context.radius)
     return back1, back2, None
 

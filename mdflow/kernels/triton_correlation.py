@@ -14,6 +14,7 @@ import triton.language as tl
 from torch import Tensor
 
 from mdflow.errors import InputError
+from mdflow.kernels._twice import plain_costs, recorded_gradients
 from mdflow.kernels.native import require, require_one_shape
 from mdflow.kernels.triton_tiles import DEVICES, inside, tile_pixels, tiles
 
@@ -104,6 +105,9 @@ def _save(ctx, inputs: tuple, output: Tensor) -> None:
 
 
 def _differentiate(context, gradient: Tensor) -> tuple[Tensor, Tensor, None, None]:
+    if torch.is_grad_enabled():
+        listed = list(zip(context.rows, context.columns, strict=True))
+        return *recorded_gradients(plain_costs, (*context.saved_tensors, listed), gradient), None
     back1, back2 = correlate_backward(gradient, *context.saved_tensors, context.rows, context.columns)
     return back1, back2, None, None
 

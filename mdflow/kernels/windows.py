@@ -5,12 +5,14 @@ matrix unit (AMX) in cpp/half_windows.cpp.
 """
 
 from collections.abc import Sequence
+from functools import partial
 
 import torch
 import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.errors import InputError
+from mdflow.kernels._twice import recorded_gradients, sampled
 from mdflow.kernels.native import PIECE, asks_matrix_unit, call, channels_last, panel, require, require_multiple
 
 WIDEST, TALLEST = 8, 7  # the largest radius, and that of the matrix unit's kernel
@@ -180,6 +182,18 @@ def sizes_of(features1: Tensor, level: Tensor, radius: int, costs: Tensor) -> li
     return [batch, height, width, *level.shape[2:], channels, radius, costs.shape[1]]
 
 
+def _plain_windows(points: Tensor, radius: int, features1: Tensor, *levels: Tensor) -> Tensor:
+    """`windows` in PyTorch's operations, from the costs of all pairs."""
+    steps = torch.arange(-radius, radius + 1, device=points.device)
+    across, down = torch.meshgrid(steps, steps, indexing="ij")
+    x, y = points.transpose(0, 1).reshape(2, -1, 1, 1)
+    found = []
+    for number, level in enumerate(levels):
+        costs = (features1.flatten(2).mT @ level.flatten(2)).view(-1, 1, *level.shape[2:])
+        found.append(sampled(costs, x / 2**number + across, y / 2**number + down))
+    return torch.cat(found, 1).view(len(points), *points.shape[2:], -1).movedim(-1, 1)
+
+
 def remember(ctx, inputs: tuple, output: Tensor) -> None:
     """What the way back needs."""
     features1, levels, packed, points, ctx.radius = inputs
@@ -190,8 +204,11 @@ def remember(ctx, inputs: tuple, output: Tensor) -> None:
 def back(ctx, gradient: Tensor) -> tuple[Tensor, list[Tensor], list[None], None, None]:
     """The gradients of the features; the points have none."""
     features1, points, *levels = ctx.saved_tensors
-    found = torch.ops.mdflow.windows_gradients.default(gradient, features1, levels, points, ctx.radius)
-    return found[0], found[1:], [None] * ctx.packed, None, None
+    if torch.is_grad_enabled():
+        found = recorded_gradients(partial(_plain_windows, points.detach(), ctx.radius), (features1, *levels), gradient)
+    else:
+        found = torch.ops.mdflow.windows_gradients.default(gradient, features1, levels, points, ctx.radius)
+    return found[0], list(found[1:]), [None] * ctx.packed, None, None
 
 
 torch.library.register_autograd("mdflow::windows", back, setup_context=remember)

@@ -8,10 +8,11 @@ those of a direct convolution, about twice as much as those do from float64. The
 """
 
 import torch
+import torch.nn.functional as F
 from torch import Tensor
-from torch.autograd.function import once_differentiable
 
 from mdflow.errors import InputError
+from mdflow.kernels._twice import recorded_gradients
 from mdflow.kernels.activation import activation_gradient
 from mdflow.kernels.kept import once
 from mdflow.kernels.native import _is_eager, _prepared, call, channels_last, require, require_multiple, required_library
@@ -147,6 +148,12 @@ def _all_gradients(
     return of_x, of_weight, of_bias
 
 
+def _plain_convolution(x: Tensor, weight: Tensor, bias: Tensor | None, groups: int, slope: float, parts: int) -> Tensor:
+    """`winograd` in PyTorch's operations."""
+    y = F.leaky_relu(F.conv2d(x, weight, bias, padding="same", groups=groups), slope)
+    return y.unflatten(1, (parts, -1)).transpose(1, 2).flatten(1, 2)
+
+
 class WinogradConvolution(torch.autograd.Function):
     """`winograd` with gradients."""
 
@@ -157,15 +164,16 @@ class WinogradConvolution(torch.autograd.Function):
         """(B,I,H,W) to (B,O,H,W)."""
         y = winograd(x, weight, bias, groups, slope=slope, parts=parts)
         ctx.alone = slope == 1 and parts == 1
-        ctx.save_for_backward(x, weight, None if ctx.alone else y)
+        ctx.save_for_backward(x, weight, bias, None if ctx.alone else y)
         ctx.groups, ctx.slope, ctx.parts = groups, slope, parts
         return y
 
     @staticmethod
-    @once_differentiable
     def backward(ctx, gradient: Tensor) -> tuple[Tensor | None, ...]:
         """The gradients that are wanted; that of x is a convolution of the same kind."""
-        x, weight, y = ctx.saved_tensors
+        x, weight, bias, y = ctx.saved_tensors
+        if torch.is_grad_enabled():
+            return recorded_gradients(_plain_convolution, (x, weight, bias, ctx.groups, ctx.slope, ctx.parts), gradient)
         of_x, of_weight, of_bias, *_ = ctx.needs_input_grad
         if of_x and of_weight and _is_eager(gradient):
             *found, sums = _all_gradients(x, weight, y, gradient, ctx.groups, ctx.slope, ctx.parts)

@@ -6,9 +6,10 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from mdflow.kernels._sweeps import KernelSweeps
+from mdflow.kernels._sweeps import KernelSweeps, swept
+from mdflow.kernels._twice import recorded_gradients
 from mdflow.kernels.native import _learns
-from mdflow.ops.geometry import _is_recorded, _lerp
+from mdflow.ops.geometry import _is_recorded
 
 
 def relaxed(equations: Tensor, beyond: Tensor) -> Tensor:
@@ -31,33 +32,6 @@ def relaxed(equations: Tensor, beyond: Tensor) -> Tensor:
     return found.permute(1, 2, 0).reshape(2, batch, rows, length)[..., :height, :width]
 
 
-def swept(equations: Tensor, beyond: Tensor, half_row: int) -> Tensor:
-    """From zero on, the cells of each colour in turn go `beyond` times as far as their equations (2,9,n) ask.
-
-    This is `Sweeps` in four operations for each half sweep. A cell's solution is linear in its neighbours, so the
-    factors are computed once. Copies of the other colour are joined with gaps, which shift each against the one before:
-    cut into rows of n, they are the neighbours below, to the right, to the left and above.
-    """
-    factors, count = [factors_of(one) for one in equations.unbind()], equations.shape[2]
-    zeros = torch.zeros_like(equations[0, :2])
-    found, ones, row, cell = [zeros, zeros], zeros + 1, zeros[:, :half_row], zeros[:, :1]
-    ends = [(half_row + colour, count - half_row - 1 + colour) for colour in (0, 1)]
-    lerp = _lerp if torch.jit.is_tracing() else torch.lerp  # whose trace would be exported with a Where
-    for half, far in enumerate(beyond.unbind()):
-        colour = half % 2
-        other, (start, end) = found[1 - colour], ends[colour]
-        around = torch.cat([other[:, start:], row, other, cell, other, row, other[:, :end], ones], 1)
-        found[colour] = lerp(found[colour], (factors[colour] * around.view(10, count)).sum(1), far)
-    return torch.stack(found)
-
-
-def factors_of(equations: Tensor) -> Tensor:
-    """From a colour's equations (9,n), the factors (2,10,n) of its neighbours' u, of 1, of their v, and of 1 again."""
-    of_u, of_v, uu, vv, uv, right, down, left_and_up = equations.split([1] * 7 + [2])
-    pulls = torch.cat([down, right, left_and_up, of_u, down, right, left_and_up, of_v]).view(2, 5, -1)
-    return (torch.cat([uu, uv, uv, vv]).view(2, 2, 1, -1) * pulls).flatten(1, 2)
-
-
 class Sweeps(torch.autograd.Function):
     """Equations (2 colours,9,n) to their solution (2 colours,2,n), with gradients that are summed in place."""
 
@@ -65,7 +39,7 @@ class Sweeps(torch.autograd.Function):
     def forward(ctx: Any, equations: Tensor, beyond: Tensor, half_row: int) -> Tensor:
         """All half sweeps, from zero."""
         ctx.half_row, ctx.beyond, ctx.steps = half_row, beyond.tolist(), []
-        ctx.save_for_backward(equations)
+        ctx.save_for_backward(equations, beyond)
         found = list(torch.zeros_like(equations[:, :2]))
         for half, far in enumerate(ctx.beyond):
             colour = half % 2
@@ -81,7 +55,9 @@ class Sweeps(torch.autograd.Function):
     @staticmethod
     def backward(ctx: Any, *gradients: Tensor) -> tuple[Tensor, Tensor, None]:
         """The same way back."""
-        (equations,), margin = ctx.saved_tensors, ctx.half_row + 1
+        (equations, beyond), margin = ctx.saved_tensors, ctx.half_row + 1
+        if torch.is_grad_enabled():
+            return recorded_gradients(swept, (equations, beyond, ctx.half_row), gradients)
         of_found, of_beyond = F.pad(gradients[0], (margin, margin)).contiguous(), []
         sums = equations.new_zeros(2, 7, 2, equations.shape[-1])  # for u and v apart
         for half, (around, pull, change) in reversed(list(enumerate(ctx.steps))):

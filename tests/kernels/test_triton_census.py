@@ -71,3 +71,11 @@ def test_the_compiler_is_told_the_truth():
     tests = "test_schema", "test_autograd_registration", "test_faketensor"
     found = torch.library.opcheck(census_distance, (*grays(4, 5), 1), test_utils=tests)
     assert set(found.values()) == {"SUCCESS"}
+
+
+def test_it_has_second_derivatives():
+    from mdflow.kernels.triton_census import census_distance
+
+    one, two = grays(3, 4)
+    pair = [each.detach().div(100).requires_grad_() for each in (one, two)]
+    assert torch.autograd.gradgradcheck(lambda *images: census_distance(*images, 1), pair, fast_mode=True)

@@ -94,3 +94,14 @@ def test_torch_compile_takes_it_whole():
     found = torch.compile(total, fullgraph=True, backend="aot_eager")(one, two)
     expected = plain_correlation(one, two, 1, square_displacements(1)[:2]).square().sum()
     assert torch.allclose(found, expected, atol=1e-5)
+
+
+def test_it_has_second_derivatives():
+    one, two = features(3, 4, 2)
+    with backend("triton"):
+        cost = local_correlation(one, two, 2, SOME)
+    firsts = [
+        torch.autograd.grad(each.square().sum(), one, create_graph=True)[0]
+        for each in (cost, plain_correlation(one, two, 2, SOME))
+    ]
+    torch.testing.assert_close(*(torch.autograd.grad(first.square().sum(), two) for first in firsts))

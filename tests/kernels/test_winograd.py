@@ -4,7 +4,7 @@ import torch.nn.functional as F
 
 from mdflow.kernels.kept import made
 from mdflow.kernels.native import panel, without_kernels
-from mdflow.kernels.winograd import WinogradConvolution, winograd
+from mdflow.kernels.winograd import winograd
 from mdflow.networks.convolution import Convolution
 
 # Inputs and outputs off every multiple; sizes off the tiles, one smaller than a tile; groups.
@@ -158,13 +158,3 @@ def test_the_other_width_of_registers_gives_the_same(other_registers):
     for kernel, inputs, outputs, size, groups in CASES:
         test_outputs_and_gradients_are_those_of_float64(kernel, inputs, outputs, size, groups)
     test_leaky_relu_and_a_shuffle_behind_it_are_those_of_float64(96, 96, 3, 3, slope=0.3)
-
-
-def test_the_gradient_of_a_gradient_is_refused():
-    x, weight = torch.randn(1, 16, 8, 8).requires_grad_(), torch.randn(16, 16, 3, 3).requires_grad_()
-    if panel() is None:
-        pytest.skip("no kernels for this processor, or no compiler")
-    y = WinogradConvolution.apply(x, weight, None, 1)
-    (first,) = torch.autograd.grad(y.square().sum(), x, create_graph=True)
-    with pytest.raises(RuntimeError, match="once_differentiable"):
-        first.sum().backward()

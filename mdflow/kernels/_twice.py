@@ -1,0 +1,39 @@
+"""Gradients that can be differentiated again, as a gradient penalty needs.
+
+Autograd cannot follow a kernel's backward pass. Where that pass is to be recorded (`create_graph=True`, which turns
+gradients on within it), the operation is repeated in PyTorch's own operations, and those are differentiated.
+"""
+
+from collections.abc import Callable, Sequence
+from typing import Any
+
+import torch
+import torch.nn.functional as F
+from torch import Tensor
+
+from mdflow.kernels.banded_correlation import banded_correlation
+
+
+def recorded_gradients(
+    plain: Callable[..., Any], inputs: Sequence[Any], gradients: Tensor | Sequence[Tensor]
+) -> tuple[Any, ...]:
+    """The gradient of each of the inputs from those of plain(*inputs); None for what asks for none."""
+    # By views, or an input that was made of another would add its gradient to that one's.
+    own = [one.view_as(one) if isinstance(one, Tensor) else one for one in inputs]
+    asking = {place: one for place, one in enumerate(own) if isinstance(one, Tensor) and one.requires_grad}
+    with torch.autocast(own[0].device.type, enabled=False):
+        found = torch.autograd.grad(plain(*own), list(asking.values()), gradients, create_graph=True, allow_unused=True)
+    return tuple(map(dict(zip(asking, found, strict=True)).get, range(len(own))))
+
+
+def plain_costs(features1: Tensor, features2: Tensor, displacements: list[tuple[int, int]]) -> Tensor:
+    """The local cost volume (B,K,H,W) of features (B,C,H,W) at K displacements (dy, dx), in float32 at least."""
+    radius = max(abs(step) for displacement in displacements for step in displacement)
+    kind = torch.promote_types(features1.dtype, torch.float32)
+    return banded_correlation(features1.to(kind), features2.to(kind), radius, displacements)
+
+
+def sampled(maps: Tensor, x: Tensor, y: Tensor) -> Tensor:
+    """Bilinear values (B,C,h,w) of maps (B,C,H,W) at the pixels x and y (B,h,w); zero outside."""
+    grid = torch.stack([(2 * x + 1) / maps.shape[3], (2 * y + 1) / maps.shape[2]], -1) - 1
+    return F.grid_sample(maps, grid, align_corners=False)
