@@ -94,11 +94,17 @@ hooks: $(READY)  ## Check each commit as `make lint types` does
 clean:  ## Remove the environments and the results of demo and headline
 	rm -rf $(VENV) .venv-oldest .venv-parity build runs/demo runs/headline
 
-# Which build of torch the pinned version is, with CUDA or for the CPU alone, the package index decides.
+# Which build of torch the pinned version is, with CUDA or for the CPU alone, the package index decides. With CUDA it is
+# gigabytes, so pip shows its progress. An environment whose Python does not suit, or has no pip, is made anew.
+SUITS = -c 'import sys; sys.exit(not (3, 11) <= sys.version_info[:2] <= (3, 14))'
 CONSTRAINTS ?= constraints.txt
 $(READY): setup.cfg pyproject.toml $(CONSTRAINTS)
-	$(PYTHON) -m venv $(VENV)
-	$(BIN)/pip install --quiet --constraint $(CONSTRAINTS) --editable '.[test]'
+	@if ! { $(BIN)/python $(SUITS) && $(BIN)/pip --version; } >/dev/null 2>&1; then \
+	  $(PYTHON) $(SUITS) || { echo "mdflow needs Python 3.11 to 3.14, and $(PYTHON) is $$($(PYTHON) -V 2>/dev/null || echo missing)." \
+	    "Name another one, as in: make $(MAKECMDGOALS) PYTHON=python3.12" >&2; exit 1; }; \
+	  $(PYTHON) -m venv $(if $(wildcard $(VENV)/pyvenv.cfg),--clear) $(VENV); \
+	fi
+	$(BIN)/pip install --constraint $(CONSTRAINTS) --editable '.[test]'
 	touch $@
 
 $(VENV)/.browser: $(READY)
