@@ -21,7 +21,7 @@ from mdflow.data.previous import WithPrevious, before
 from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
 from mdflow.system import ranks
-from mdflow.system._spawning import can_spawn, in_one_piece, spawning, taken_apart
+from mdflow.system._spawning import ByFile, can_spawn, in_one_piece, spawning, taken_apart
 from mdflow.system.memory import _shareable_bytes
 from mdflow.system.stopping import ignore_stop_signal, kill_helpers, leave_at_once
 
@@ -286,7 +286,7 @@ def _loaded(samples: object, sampler: Iterable[list], workers: int, ahead: int =
         # A loader that is still referred to, as by the traceback of an error, does not end its workers itself.
         Finalize(None, kill_helpers, exitpriority=1)
     loader = DataLoader(
-        samples,
+        ByFile(samples) if workers else samples,
         batch_sampler=sampler,
         num_workers=workers,
         prefetch_factor=ahead if workers else None,
@@ -302,7 +302,8 @@ def _loaded(samples: object, sampler: Iterable[list], workers: int, ahead: int =
 def readable(loader: DataLoader) -> Iterator[Batch]:
     """The loader's batches; an InputError of a worker comes as its one sentence, without the worker's traceback."""
     try:
-        with spawning(loader.dataset) if loader.num_workers else nullcontext():
+        files = loader.dataset if isinstance(loader.dataset, ByFile) else nullcontext()
+        with files, spawning(loader.dataset) if loader.num_workers else nullcontext():
             started = iter(loader)
         yield from started
     except InputError as error:

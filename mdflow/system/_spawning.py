@@ -3,12 +3,16 @@
 import inspect
 import io
 import multiprocessing
+import os
 import pickle
 import re
 import sys
+import tempfile
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager, suppress
+from multiprocessing import context, reduction
 from types import FunctionType, ModuleType
+from typing import Any
 
 import numpy as np
 import torch
@@ -53,6 +57,38 @@ def spawning(work: object) -> Iterator[None]:
         yield
     finally:
         sys.modules["__main__"] = script
+
+
+class ByFile(ExitStack):
+    """Work that a new process gets through a file, and finds in place of this object. Start the processes within.
+
+    A pipe holds 64 KB, and a new process empties it only after it has imported PyTorch. So more than that, such as a
+    long video's index, would make each process wait for the one before it.
+    """
+
+    def __init__(self, work: object) -> None:
+        super().__init__()
+        self.work = work
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        if sys.platform != "win32" and context.get_spawning_popen():
+            with suppress(OSError), ExitStack() as files:  # without room for a file, the pipe will do
+                file = files.enter_context(tempfile.TemporaryFile())
+                reduction.dump(self.work, file)
+                file.flush()
+                self.push(files.pop_all())
+                return _read_work, (reduction.DupFd(file.fileno()),)
+        return _same, (self.work,)
+
+
+def _read_work(inherited: Any) -> object:
+    with os.fdopen(inherited.detach(), "rb") as file:
+        file.seek(0)
+        return pickle.load(file)
+
+
+def _same(work: object) -> object:
+    return work
 
 
 def in_one_piece(samples: list[dict[str, Tensor]]) -> tuple[Tensor, bytes]:

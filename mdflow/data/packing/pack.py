@@ -14,7 +14,7 @@ from tqdm import tqdm
 from mdflow.data.packing.packed import DESCRIPTION, arrays_of, open_store, sample_key
 from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
-from mdflow.system._spawning import can_spawn, spawning
+from mdflow.system._spawning import ByFile, can_spawn, spawning
 
 if TYPE_CHECKING:
     import lmdb
@@ -91,7 +91,7 @@ def read_in_order(dataset: Dataset, indices: list[int], workers: int) -> Iterato
         return
     # Spawned: a forked process inherits the locks of OpenCV's threads, and waits for them for ever.
     context = multiprocessing.get_context("spawn")
-    with ProcessPoolExecutor(workers, context, initializer=partial(hold, dataset)) as pool:
+    with ByFile(dataset) as sent, ProcessPoolExecutor(workers, context, initializer=partial(hold, sent)) as pool:
         waiting: list[tuple[int, Future]] = []
         try:
             for index in indices:
