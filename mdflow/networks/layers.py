@@ -11,6 +11,7 @@ from mdflow.kernels.cosines import cosines
 from mdflow.kernels.half import convolve_chain
 from mdflow.kernels.native import require_one_shape, runs_native
 from mdflow.networks.convolution import Convolution, link, takes_float, takes_half
+from mdflow.ops._layout import in_fast_layout, in_safe_layout
 from mdflow.ops.geometry import _is_recorded, _resized, enlarge, warp
 
 HALF = (torch.bfloat16, torch.float16)
@@ -97,7 +98,7 @@ def scaled(images: Tensor, size: float, stride: int) -> Tensor:
         return images
     changed = halved(images, stride) if size < 1 else enlarge(images, size)
     # As the images came: the first convolutions would keep another order of channels, and take twice as long.
-    return changed.contiguous(memory_format=torch.channels_last)
+    return in_fast_layout(changed)
 
 
 def scaled_frames(images: Tensor, sizes: Iterable[float], stride: int) -> list[Tensor]:
@@ -120,10 +121,9 @@ def rounded(x: Tensor) -> Tensor:
 
 def joined(*maps: Tensor) -> Tensor:
     """The channels of several maps in a row, as a convolution wants them: last in memory, and rounded."""
-    last = torch.channels_last
-    alike = [rounded(one).contiguous(memory_format=last) for one in maps]
+    alike = [in_fast_layout(rounded(one)) for one in maps]
     # A map of one channel counts as channels first too, and torch.cat then lays out the whole so.
-    return torch.cat(alike, dim=1).contiguous(memory_format=last)
+    return in_fast_layout(torch.cat(alike, dim=1))
 
 
 def shuffle_channels(x: Tensor, groups: int) -> Tensor:
@@ -137,7 +137,8 @@ def shuffle_channels(x: Tensor, groups: int) -> Tensor:
         return F.channel_shuffle(x, groups)
     if x.dtype not in HALF:
         # Of channels that are last in memory in half of the time.
-        return x.movedim(1, -1).unflatten(-1, (groups, -1)).transpose(-1, -2).flatten(-2).contiguous().movedim(-1, 1)
+        shuffled = x.movedim(1, -1).unflatten(-1, (groups, -1)).transpose(-1, -2).flatten(-2).contiguous()
+        return in_safe_layout(shuffled.movedim(-1, 1))
     order = F.channel_shuffle(torch.eye(x.shape[1], dtype=x.dtype, device=x.device)[None], groups)[0]
     return F.conv2d(x, order[..., None, None])
 

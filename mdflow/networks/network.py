@@ -12,6 +12,7 @@ from torch import Tensor, nn
 from mdflow.errors import InputError
 from mdflow.networks._calling import called
 from mdflow.networks._modes import MEANT
+from mdflow.ops._layout import in_fast_layout
 
 Features = list[Tensor]
 
@@ -125,13 +126,12 @@ class FlowNetwork(nn.Module, ABC):
         return [half[0] for half in halves], [half[1] for half in halves]
 
     def encode_pair(self, image1: Tensor, image2: Tensor) -> tuple[Features, Features]:
-        """`encode` of images that were checked and have their channels last in memory.
+        """`encode` of images that were checked and have their channels last in memory, except on Apple's GPUs.
 
         Measured on a CPU: training and inference of FastFlowNet 5 to 14 % faster, of PWC-Net 11 to 16 %.
         """
         check_images(image1, image2, self._least_stride())
-        image1, image2 = (image.contiguous(memory_format=torch.channels_last) for image in (image1, image2))
-        return self.encode(image1, image2)
+        return self.encode(in_fast_layout(image1), in_fast_layout(image2))
 
 
 def check_images(image1: Tensor, image2: Tensor, stride: int) -> None:

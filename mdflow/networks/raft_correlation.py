@@ -14,6 +14,7 @@ from torch.utils.checkpoint import checkpoint
 
 from mdflow.kernels.windows import has_windows, pack, windows
 from mdflow.networks.raft_windows import window_costs
+from mdflow.ops._layout import in_safe_layout
 from mdflow.ops._tracing import without_autocast
 from mdflow.ops.geometry import _is_recorded, sample
 
@@ -34,7 +35,7 @@ class AllPairs:
     def __call__(self, points: Tensor) -> Tensor:
         """Costs (B, LEVELS·(2·radius+1)², h, w) around points (B,2,h,w), in pixels of features2."""
         costs = look_up(self.pyramid, as_queries(points), self.window, self.align_corners)
-        return costs.unflatten(1, points.shape[-2:]).movedim(-1, 1)
+        return in_safe_layout(costs.unflatten(1, points.shape[-2:]).movedim(-1, 1))
 
 
 class OnDemand:
@@ -64,7 +65,7 @@ class OnDemand:
         """The same, from the costs of the whole level."""
         cost = inner_products(as_queries(self.features1), level)
         found = look_up([cost], as_queries(points), window_offsets(self.radius, points), self.align_corners)
-        return found.unflatten(1, points.shape[-2:]).movedim(-1, 1)
+        return in_safe_layout(found.unflatten(1, points.shape[-2:]).movedim(-1, 1))
 
 
 def open_correlation(

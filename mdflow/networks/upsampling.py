@@ -11,6 +11,7 @@ from mdflow.kernels.mixing import convex_mix
 from mdflow.kernels.native import computes
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import Head
+from mdflow.ops._layout import in_safe_layout, needs_channels_first
 from mdflow.ops._tracing import without_autocast
 from mdflow.ops.geometry import bilinear_mix
 
@@ -52,6 +53,8 @@ class ConvexUpsampling(nn.Module):
         logits = self.weights(features)
         if computes(logits) and computes(flow) and flow.dtype == torch.float32:
             return convex_mix(logits, self.factor * flow, self.factor, TEMPERATURE, self.border == "replicate")
+        if logits.requires_grad and needs_channels_first(logits):  # their gradient would have the channels last
+            logits.register_hook(in_safe_layout)
         logits = TEMPERATURE * logits.permute(0, 2, 3, 1)
         mix = logits.reshape(batch, height * width, 9, self.factor**2).softmax(dim=2)
         # Not in half precision, which would round 10 px to 0.04 px.

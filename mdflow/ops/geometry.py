@@ -7,6 +7,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
+from mdflow.ops._layout import in_safe_layout
 from mdflow.ops._tracing import is_readable
 
 FEW_CHANNELS = 16  # up to so many an exported sampling is no faster as a table of rows
@@ -48,7 +49,7 @@ def sample(image: Tensor, points: Tensor, padding: str = "zeros", align_corners:
         size = _vector([width, height], points).view(1, 2, 1, 1)
         return gathered_sampling(image, points if align_corners else (points * scale * size - 1) / 2, padding)
     grid = (points * scale - 1).permute(0, 2, 3, 1)
-    return F.grid_sample(image, grid, padding_mode=padding, align_corners=align_corners)
+    return F.grid_sample(in_safe_layout(image), grid, padding_mode=padding, align_corners=align_corners)
 
 
 def gathered_sampling(image: Tensor, points: Tensor, padding: str) -> Tensor:

@@ -7,6 +7,7 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.errors import InputError
+from mdflow.ops._layout import in_safe_layout
 from mdflow.ops.geometry import _resized, resize_flow
 
 Size = tuple[int, int]
@@ -31,6 +32,7 @@ class Fit:
 
     def apply(self, image: Tensor) -> Tensor:
         """Image (B,3,H,W) float, ready for the network; the padding repeats the border."""
+        image = in_safe_layout(image)
         if self.inner != self.original:
             shrinks = self.inner[0] < self.original[0] or self.inner[1] < self.original[1]
             image = _resized(image, self.inner, antialias=shrinks)
