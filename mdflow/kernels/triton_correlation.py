@@ -107,8 +107,9 @@ def _save(ctx, inputs: tuple, output: Tensor) -> None:
 def _differentiate(context, gradient: Tensor) -> tuple[Tensor, Tensor, None, None]:
     if torch.is_grad_enabled():
         listed = list(zip(context.rows, context.columns, strict=True))
-        return *recorded_gradients(plain_costs, (*context.saved_tensors, listed), gradient), None
-    back1, back2 = correlate_backward(gradient, *context.saved_tensors, context.rows, context.columns)
+        back1, back2, _ = recorded_gradients(plain_costs, (*context.saved_tensors, listed), gradient)
+    else:
+        back1, back2 = correlate_backward(gradient, *context.saved_tensors, context.rows, context.columns)
     return back1, back2, None, None
 
 

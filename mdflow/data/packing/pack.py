@@ -7,7 +7,7 @@ from concurrent.futures import Future, ProcessPoolExecutor
 from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from tqdm import tqdm
 
@@ -91,7 +91,8 @@ def read_in_order(dataset: Dataset, indices: list[int], workers: int) -> Iterato
         return
     # Spawned: a forked process inherits the locks of OpenCV's threads, and waits for them for ever.
     context = multiprocessing.get_context("spawn")
-    with ByFile(dataset) as sent, ProcessPoolExecutor(workers, context, initializer=partial(hold, sent)) as pool:
+    sent: Any = ByFile(dataset)  # which arrives as the dataset
+    with sent, ProcessPoolExecutor(workers, context, initializer=partial(hold, sent)) as pool:
         waiting: list[tuple[int, Future]] = []
         try:
             for index in indices:
