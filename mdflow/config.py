@@ -1,11 +1,12 @@
 """Every setting of a run, with its default and, below it, its meaning; `make settings` makes docs/settings.md of it."""
 
+from collections.abc import Sequence
 from copy import deepcopy
 from functools import cache
 from pathlib import Path
-from typing import Annotated, Any, Literal
+from typing import Annotated, Any, Literal, TypeVar
 
-from pydantic import Field, NonNegativeInt, ValidationError, ValidatorFunctionWrapHandler, WrapValidator
+from pydantic import AfterValidator, Field, NonNegativeInt, ValidationError, ValidatorFunctionWrapHandler, WrapValidator
 from pydantic_core import PydanticCustomError
 
 from mdflow.errors import InputError, hint
@@ -19,6 +20,41 @@ def _one_error(value: Any, check: ValidatorFunctionWrapHandler) -> Any:
     except ValidationError as error:
         raise PydanticCustomError("reference_flow", "It must be true, false or classical") from error
 
+
+def _known_format(number: int) -> int:
+    """The checked number of a stored file's format."""
+    if number > _FORMAT:
+        raise PydanticCustomError("format", f"This mdflow reads formats up to {_FORMAT}, so install a newer one")
+    return number
+
+
+def _whole_recipe(recipe: dict[str, Any]) -> dict[str, Any]:
+    """A checked entry of `recipe_values`. The values in its rows are checked when a turn takes them."""
+
+    def is_row(row: Any) -> bool:
+        if not (isinstance(row, dict) and isinstance(row.get("batch_factor", 1), int)):
+            return False
+        groups = (row.get(key, {}) for key in ("settings", "options", "student_options"))
+        return all(isinstance(one, dict) for one in groups) and ("cpu" not in row or is_row(row["cpu"]))
+
+    try:
+        table = recipe["turns"]
+        entries = table["defaults"], *table["roles"].values(), *table["networks"].values()
+        rows = [row for entry in (*entries, table.get("untrained_student", {})) for row in entry.values()]
+        is_whole = isinstance(recipe["name"], str) and all(map(is_row, [*rows, table.get("outmatched", {})]))
+    except (KeyError, TypeError, AttributeError):
+        is_whole = False
+    if not is_whole:
+        raise PydanticCustomError("recipe", "It is no recipe; leave out recipe_values to take the installed recipes")
+    return recipe
+
+
+_FORMAT = 1  # of config.yaml and plan.yaml; mdflow/training/runs/_upgrade.py reads the earlier ones
+
+# Both recipes of `distill` read a setting, unless its type names one. Other commands read all that they have.
+_Type = TypeVar("_Type")
+_OnlyPaper = Annotated[_Type, "paper"]
+_OnlyOffline = Annotated[_Type, "offline"]
 
 Weight = Annotated[float, Field(ge=0)]
 Share = Annotated[float, Field(ge=0, le=1)]
@@ -95,21 +131,21 @@ class AugmentConfig(Settings):
     """Probability of mirroring left and right."""
     flip_vertical: Share = 0.1
     """Probability of mirroring top and bottom."""
-    zoom: tuple[float, float] = (-0.2, 0.6)
+    zoom: _OnlyPaper[tuple[float, float]] = (-0.2, 0.6)
     """Range of the magnification, as powers of 2."""
-    stretch: float = 0.2
+    stretch: _OnlyPaper[float] = 0.2
     """Largest stretch of one side against the other, as a power of 2."""
-    rotation: float = 10.0
+    rotation: _OnlyPaper[float] = 10.0
     """Largest rotation, in degrees."""
-    relative: float = 0.0
+    relative: _OnlyPaper[float] = 0.0
     """Largest motion that is added between the two frames, in pixels."""
     colour: Annotated[float, Field(ge=0, le=3)] = 1.0
     """Strength of changes of colour, blur and noise; 0: none."""
     asymmetric: Share = 0.2
     """Share of the pairs whose two frames get different colours."""
-    eraser: Share = 0.5
+    eraser: _OnlyPaper[Share] = 0.5
     """Probability that boxes of the second frame are painted over."""
-    eraser_size: tuple[float, float] = (50.0, 100.0)
+    eraser_size: _OnlyPaper[tuple[float, float]] = (50.0, 100.0)
     """Smallest and largest side of such a box, in pixels."""
 
 
@@ -145,6 +181,8 @@ class OptimiserConfig(Settings):
 class RunConfig(Settings):
     """What all trainings have, beside the groups below."""
 
+    format: Annotated[Count, AfterValidator(_known_format)] = _FORMAT
+    """The format of a stored `config.yaml` or `plan.yaml`. Your own files need none."""
     out: Path = Path("runs/run")
     """The run folder."""
     steps: Count = 1000
@@ -207,9 +245,9 @@ class UnsupervisedConfig(Settings):
     """Radius of the census window: 3 compares 7×7 pixels."""
     ternary: Weight = 0.0
     """Weight of ARFlow's census distance, the mean of 3×3 pixels."""
-    reduced: tuple[Count, ...] = (2, 4, 8)
+    reduced: _OnlyPaper[tuple[Count, ...]] = (2, 4, 8)
     """The photometric terms also count on frames reduced by each of these factors: large motion is found sooner."""
-    reduced_until: Share = 0.5
+    reduced_until: _OnlyPaper[Share] = 0.5
     """Share of the run after which the `reduced` frames no longer count."""
     smooth1: Weight = 4.0
     """Weight of first-order smoothness: neighbours move alike."""
@@ -217,27 +255,27 @@ class UnsupervisedConfig(Settings):
     """Weight of second-order smoothness: the flow changes evenly."""
     smooth_at: Count = 4
     """Smoothness is measured on a grid of 1/this of the image."""
-    smooth_native: bool = False
+    smooth_native: _OnlyPaper[bool] = False
     """Whether a pyramid's own flow on that grid is measured (UFlow); false: the last flow, shrunk and so blurred."""
     smooth_in_pixels: bool = True
     """Whether it is measured in pixels (UFlow); false: in shares of the shorter side (ARFlow)."""
-    smooth_until: Share = 1.0
+    smooth_until: _OnlyPaper[Share] = 1.0
     """Share of the run after which smoothness is off."""
-    smooth_outputs: Count | None = None
+    smooth_outputs: _OnlyPaper[Count | None] = None
     """As `outputs`, for smoothness alone (ARFlow: 1); none: the same."""
     edge: Weight = 150.0
     """How far smoothness gives way at edges of the image."""
-    outputs: Count = 1
+    outputs: _OnlyPaper[Count] = 1
     """How many of the network's last flows are judged."""
-    gamma: Annotated[float, Field(gt=0, le=1)] = 0.8
+    gamma: _OnlyPaper[Annotated[float, Field(gt=0, le=1)]] = 0.8
     """Each earlier flow counts this much of the next one."""
-    occlusion: Literal["none", "range_map", "forward_backward"] = "forward_backward"
+    occlusion: _OnlyPaper[Literal["none", "range_map", "forward_backward"]] = "forward_backward"
     """How occluded pixels are found, which the photometric loss then leaves out."""
-    mask_from: Share = 0.2
+    mask_from: _OnlyPaper[Share] = 0.2
     """Share of the run before which all pixels inside the frame count."""
-    forward_backward_from: Share = 0.5
+    forward_backward_from: _OnlyPaper[Share] = 0.5
     """Share of the run before which `range_map` takes the place of `forward_backward`."""
-    full_image_warp: bool = True
+    full_image_warp: _OnlyPaper[bool] = True
     """Whether a crop is compared with the whole other frame, not with its crop alone."""
 
 
@@ -265,7 +303,11 @@ class SupervisedConfig(Settings):
 
 
 class ConfidenceConfig(Settings):
-    """Which of a teaching network's labels are learned from."""
+    """Which of a teaching network's labels are learned from.
+
+    In the recipe `paper` only the student's turn has this mask. The teacher's turn masks by the teacher's own
+    occlusion, and reads only `deviation`.
+    """
 
     occlusion: bool = True
     """Whether pixels are left out that the other frame does not show."""
@@ -273,9 +315,9 @@ class ConfidenceConfig(Settings):
     """Largest census distance between the frames under a label, at most 46.8; none: any."""
     quantile: Share | None = 0.9
     """Share of each image's pixels that is kept, those of the smallest census distance; none: all."""
-    soft: Positive | None = None
+    soft: _OnlyPaper[Positive | None] = None
     """Census distance at which a label's weight has fallen to 1/e; none: all weigh alike."""
-    deviation: Positive | None = None
+    deviation: _OnlyPaper[Positive | None] = None
     """Error in pixels, predicted by the student, at which its label's weight has fallen to 1/e (U2Flow); none: off."""
 
 
@@ -419,7 +461,7 @@ class DistillConfig(RunConfig):
     """Weight of the photometric and smoothness losses in the teacher's turn."""
     labels: Weight = 1.0
     """Weight of the distance from the pseudo-labels in the teacher's turn."""
-    multi_frame: Weight = 0.0
+    multi_frame: _OnlyPaper[Weight] = 0.0
     """Weight of labels for pixels that the next frame hides, from the frame before (SMURF); needs video."""
     supervised: SupervisedConfig = SupervisedConfig()
     confidence: ConfidenceConfig = ConfidenceConfig()
@@ -431,9 +473,9 @@ class DistillConfig(RunConfig):
     """As in `pretrain`; false: every turn is taken and kept; classical: an added head starts from random weights."""
     offline: bool = False
     """Whether pseudo-labels are made once for a pair, refined, and learned many times under augmentation."""
-    pairs: Count = 256
+    pairs: _OnlyOffline[Count] = 256
     """Most pairs that get pseudo-labels in an offline turn; with `renew`, the most that are kept at once."""
-    renew: bool = False
+    renew: _OnlyOffline[bool] = False
     """Whether new pairs replace the oldest during a turn. The default recipe does so unless you set `pairs`."""
     refiner: bool = False
     """Whether pseudo-labels may go through the refiner, which learned from synthetic truth; false: a plain step."""
@@ -443,6 +485,10 @@ class DistillConfig(RunConfig):
     """Values of the student's turns alone, named as in `plan.yaml`: `student_turn.iterations=8`."""
     teacher_turn: dict[str, Any] = Field(default_factory=dict)
     """Values of the teacher's turns alone. A learning rate that is given here is not scaled for fine-tuning."""
+    recipe_values: tuple[Annotated[dict[str, Any], AfterValidator(_whole_recipe)], ...] = Field(
+        default_factory=lambda: _installed("distill"), repr=False
+    )
+    """The recipes, which a run stores so that its files mean the same after an update. Delete it for today's."""
 
     def turns(self) -> tuple[int, int]:
         """The steps of a round in which the student learns, and the teacher."""
@@ -466,15 +512,26 @@ def _recipes_of(verb: str) -> dict[str, Path]:
     return {path.stem: path for path in sorted((_RECIPES / verb).glob("*.yaml"))}
 
 
-def _recipe(verb: str, name: str, network: str = "") -> dict[str, Any]:
-    """The settings of a recipe, with those that it has for a network; InputError for an unknown name."""
+def _installed(verb: str) -> tuple[dict[str, Any], ...]:
+    """A command's recipes, each with its `name`."""
+    return tuple({"name": name} | deepcopy(_read_recipe(file)) for name, file in _recipes_of(verb).items())
+
+
+def _named_recipe(verb: str, name: str, stored: Sequence[dict[str, Any]] = ()) -> dict[str, Any]:
+    """One of the recipes that a file has `stored`, or else the installed one; not to be changed."""
+    if found := [one for one in stored if one["name"] == name]:
+        return found[0]
     files = _recipes_of(verb)
     if name not in files:
         raise InputError(f"Unknown recipe '{name}': {hint(name, files)}")
-    settings = deepcopy(_read_recipe(files[name]))
-    own = settings.pop("networks", {}).get(network, {})
-    settings.pop("turns", None)
-    return overlay(settings, own)
+    return _read_recipe(files[name])
+
+
+def _recipe(verb: str, name: str, network: str = "", stored: Sequence[dict[str, Any]] = ()) -> dict[str, Any]:
+    """The settings of a recipe, with those that it has for a network; InputError for an unknown name."""
+    recipe = _named_recipe(verb, name, stored)
+    settings = {key: one for key, one in recipe.items() if key not in ("name", "networks", "turns")}
+    return deepcopy(overlay(settings, recipe.get("networks", {}).get(network, {})))
 
 
 @cache
@@ -483,9 +540,21 @@ def _read_recipe(file: Path) -> dict[str, Any]:
     return read_yaml(file)
 
 
-def _recipe_turns(verb: str, name: str) -> dict[str, Any]:
+def _recipe_turns(verb: str, name: str, stored: Sequence[dict[str, Any]] = ()) -> dict[str, Any]:
     """The table of a recipe for its turns; not to be changed."""
-    return _read_recipe(_recipes_of(verb)[name])["turns"]
+    return _named_recipe(verb, name, stored)["turns"]
+
+
+@cache
+def _only_in(recipe: str, kind: type[Settings] = DistillConfig) -> tuple[str, ...]:
+    """The settings that no other recipe of `distill` reads, by keys such as "augment.zoom"."""
+    keys = []
+    for name, field in kind.model_fields.items():
+        if isinstance(group := field.annotation, type) and issubclass(group, Settings):
+            keys += [f"{name}.{key}" for key in _only_in(recipe, group)]
+        elif recipe in field.metadata:
+            keys.append(name)
+    return tuple(keys)
 
 
 # `adapt --network`: the clock replaces the steps, and the video's shape the crop, unless they are given.
@@ -500,10 +569,3 @@ _ADAPTING: dict[str, Any] = {
 # Over those, for FastFlowNet. Replay alone forgets as little but gains a third as much; without the decay the loss on
 # other scenes grows with the steps; and the finest level would learn the pseudo-labels' own small errors.
 _PRECONDITIONED: dict[str, Any] = {"sparing": 6.0, "fading": 0.005, "slow_pace": 0.3, "detail": 0.0, "trust": 1.0}
-# Settings of `distill` that only the paper's way has, in which the other network labels each batch; not those below.
-_ONLINE_ONLY = ("augment", "loss", "multi_frame", "confidence.soft", "confidence.deviation")
-_OFFLINE_TOO = (
-    *(f"augment.{key}" for key in ("crop", "colour", "asymmetric", "flip_horizontal", "flip_vertical")),
-    *(f"loss.{key}" for key in ("l1", "charbonnier", "ssim", "census", "census_radius", "ternary")),
-    *(f"loss.{key}" for key in ("smooth1", "smooth2", "smooth_at", "smooth_in_pixels", "edge")),
-)

@@ -3,7 +3,7 @@
 import ast
 import inspect
 import json
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from mdflow import config
@@ -19,6 +19,7 @@ from mdflow.config import (
     SuperviseConfig,
 )
 from mdflow.system.settings import Settings, build
+from mdflow.training._turn import FIXED, Size, Turn
 
 VERBS: dict[str, type[RunConfig]] = {
     "adapt": config._AdaptPresetsConfig,
@@ -39,8 +40,8 @@ Flags override the file, and `--set` overrides both. A run folder's `config.yaml
 Values may be written as `192x256`, `2e3`, `5%` or `~/clips`. If a file has a key twice, the last value counts.
 A group such as `--set 'network.options={iterations: 6}'` is merged with the file's, and `network.options={}` clears it.
 
-The values of a single turn, such as `share`, are explained [in the code](../mdflow/training/_turn.py).
-This page is made from `mdflow/config.py` by `make settings`.
+The keys of `plan.yaml`, such as `share`, are listed under [A turn](#a-turn).
+This page is made from `mdflow/config.py` and `mdflow/training/_turn.py` by `make settings`.
 """
 _RECIPES = """## Recipes
 
@@ -51,6 +52,12 @@ defaults. By default `pretrain` follows `scratch` with `fastflownet`, and `disti
 [The device](training.md#what-follows-from-the-device) decides `batch_size`, `data.workers` and `pairs`.
 The [recipes of `distill`](../configs/recipes/distill) also have values for single roles and networks, and
 `distill --dry-run` prints [those that apply](training.md#the-plan).
+"""
+_TURN = """## A turn
+
+These are the keys of a turn in `plan.yaml`. `student_turn.KEY` and `teacher_turn.KEY` set all but {fixed}.
+The [recipe](../configs/recipes/distill) gives their values; the default holds where it has none.
+Only the recipe `offline` reads {offline}.
 """
 _COMMON = {
     "data.sources": ("--data", "to learn from your video"),
@@ -85,7 +92,7 @@ def settings_page() -> str:
     sections = [_common(), _recipes(), section("Every training", RunConfig)]
     sections += [section(f"`{verb}`", kind, own_defaults(kind)) for verb, kind in VERBS.items()]
     sections += [section(heading(found), kind, above=common_key(found)) for kind, found in places.items()]
-    return "\n".join([OPENING, *sections])
+    return "\n".join([OPENING, *sections, _turn()])
 
 
 def _common() -> str:
@@ -105,6 +112,25 @@ def _recipes() -> str:
                 names = ", ".join(f"`{one}`" for one in own if own[one] == values)
                 rows.append(f"| on top for {names} | {values} |")
     return "\n".join([_RECIPES, "| recipe | changes |", "|---|---|", *rows, ""])
+
+
+def _turn() -> str:
+    """The section on the values of a distillation's turn."""
+    rows = []
+    for above, kind in (("", Turn), ("size.", Size)):
+        schema = kind.model_json_schema()["properties"]
+        for name, meaning in meanings_of(kind).items():
+            field = kind.model_fields[name]
+            default = "" if field.is_required() or isinstance(field.default, Size) else shown(field.default)
+            rows.append(f"| `{above}{name}` | {default} | {in_words(schema[name])} | {cell(meaning)} |")
+    fixed, offline = (key for key in Turn.model_fields if key in FIXED), config._only_in("offline", Turn)
+    lead = _TURN.format(fixed=_keys(fixed), offline=_keys(offline))
+    return "\n".join([lead, "| key | default | takes | |", "|---|---|---|---|", *rows, ""])
+
+
+def _keys(keys: Iterable[str]) -> str:
+    """Keys in a sentence."""
+    return ", ".join(f"`{key}`" for key in keys)
 
 
 def section(title: str, kind: type[Settings], after: str = "", above: str = "") -> str:
@@ -130,7 +156,8 @@ def _defaults_of(kind: type[Settings]) -> dict[str, Any]:
         base = config._recipe("pretrain", "scratch", NetworkConfig().name)
     elif kind is DistillConfig:
         base = config._recipe("distill", "offline")
-    return build(kind, base=base).model_dump(mode="json")
+    found = build(kind, base=base).model_dump(mode="json")
+    return found | {"recipe_values": "the installed ones"} if kind is DistillConfig else found
 
 
 def groups() -> dict[type[Settings], dict[str, list[str]]]:
@@ -178,8 +205,8 @@ def own_defaults(kind: type[RunConfig]) -> str:
     changed = {key: value for key, value in used.items() if usual.get(key, value) != value}
     sentences = [f"This command changes these defaults of the other tables: {listed(changed)}."] if changed else []
     if kind in (PretrainConfig, DistillConfig):
-        plain = flat(kind().model_dump(mode="json"))
-        others = {key: plain[key] for key in meanings_of(kind) if plain.get(key) != used.get(key)}
+        plain = flat(kind().model_dump(mode="json", exclude={"recipe_values"}))
+        others = {key: plain[key] for key in meanings_of(kind) if key in plain and plain[key] != used.get(key)}
         sentences.append(
             f"The table below includes the default recipe. Without any recipe it would have {listed(others)}."
         )
@@ -191,9 +218,7 @@ def own_defaults(kind: type[RunConfig]) -> str:
             f"`scenes` or `sparing` is 0, the defaults are {listed(plain)}."
         )
     if kind is DistillConfig:
-        online = ", ".join(f"`{key}`" for key in config._ONLINE_ONLY)
-        both = ", ".join(f"`{key}`" for key in config._OFFLINE_TOO)
-        sentences.append(f"Both recipes read {both}. All other settings under {online} need the recipe `paper`.")
+        sentences += [f"Only the recipe `{one}` reads {_keys(config._only_in(one))}." for one in ("paper", "offline")]
     return "\n\n".join(sentences)
 
 
@@ -211,8 +236,8 @@ def flat(values: dict[str, Any], above: str = "") -> dict[str, Any]:
 
 
 def meanings_of(kind: type[Settings]) -> dict[str, str]:
-    """The text below each setting of a class in mdflow/config.py; "" where there is none."""
-    tree = ast.parse(inspect.getsource(config))
+    """The text below each setting of a class in its source; "" where there is none."""
+    tree = ast.parse(inspect.getsource(inspect.getmodule(kind) or config))
     body = next(node.body for node in tree.body if isinstance(node, ast.ClassDef) and node.name == kind.__name__)
     found = {}
     for node, below in zip(body, [*body[1:], None], strict=True):
@@ -238,10 +263,12 @@ def in_words(schema: dict[str, Any]) -> str:
     """What a setting takes, by its JSON schema."""
     if "anyOf" in schema:
         return ", ".join("none" if one.get("type") == "null" else in_words(one) for one in schema["anyOf"])
+    if "$ref" in schema:
+        return "a group"
     if "const" in schema:
         return str(schema["const"])
     if "enum" in schema:
-        return ", ".join(schema["enum"])
+        return ", ".join(map(str, schema["enum"]))
     if schema.get("type") == "array":
         parts = schema.get("prefixItems")
         return f"{len(parts)} of: {in_words(parts[0])}" if parts else f"several of: {in_words(schema['items'])}"

@@ -120,7 +120,26 @@ def split_setting(override: str) -> tuple[str, str]:
 
 def dump(config: Settings) -> str:
     """The config as YAML that `build` reads back."""
-    return yaml.safe_dump(config.model_dump(mode="json"), sort_keys=False)
+    return _as_yaml(config.model_dump(mode="json"))
+
+
+def _as_yaml(values: Mapping[str, Any], flow_style: bool | None = False) -> str:
+    """Values as YAML in their order. `flow_style` is PyYAML's."""
+    return yaml.dump(values, Dumper=_ShortRows, sort_keys=False, default_flow_style=flow_style)
+
+
+class _ShortRows(yaml.SafeDumper):
+    """Writes each row of a stored recipe in braces, which takes a fifth of the lines."""
+
+    def represent_dict(self, data: Any) -> yaml.MappingNode:
+        node = super().represent_dict(data)
+        for key, value in node.value:
+            if key.value in ("new", "trained") or ("turns" in data and "name" in data and key.value != "turns"):
+                value.flow_style = True
+        return node
+
+
+_ShortRows.add_representer(dict, _ShortRows.represent_dict)
 
 
 def read_yaml(file: Path) -> dict[str, Any]:
@@ -224,6 +243,14 @@ def overlay(defaults: dict[str, Any], values: dict[str, Any]) -> dict[str, Any]:
             value = {NAME: value}
         laid[key] = overlay(default, value) if isinstance(value, dict) and isinstance(default, dict) else value
     return defaults | laid
+
+
+def _flat(values: dict[str, Any], above: str = "") -> dict[str, Any]:
+    """A nested mapping with keys such as "data.frame"."""
+    found: dict[str, Any] = {}
+    for key, value in values.items():
+        found |= _flat(value, f"{above}{key}.") if isinstance(value, dict) else {above + key: value}
+    return found
 
 
 def explain(kind: type[BaseModel], problem: Mapping[str, Any]) -> str:

@@ -9,7 +9,7 @@ from typing import Any
 import torch
 from torch.nn.modules.batchnorm import _BatchNorm
 
-from mdflow.config import UNTRAINED, DistillConfig
+from mdflow.config import UNTRAINED, DistillConfig, _only_in
 from mdflow.data.previous import require_previous
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
@@ -21,16 +21,14 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.ops.losses import output_weights
 from mdflow.system import ranks
 from mdflow.system.settings import _warn_once
-from mdflow.training._paper import without_effect
+from mdflow.training._paper import unread_by, without_effect
 from mdflow.training._plan import LONG_MINUTES, LONG_STEPS
 from mdflow.training._turn import FIXED, PER_TURN, SCHEDULE, Turn
 from mdflow.training.devices import pick_device
 from mdflow.training.pseudo_labels.uncertainty import foretelling
-from mdflow.training.runs._resuming import CACHE
 from mdflow.training.runs.folder import flat
 
 LEVELS = "supervised.level_weights"
-OFFLINE_ONLY = "plain", "enlarged", "halved", "first_pairs", "pair_every", "head_rate", "matching"  # values of a turn
 
 
 def check_settings(config: DistillConfig) -> None:
@@ -61,12 +59,26 @@ def unread(typed: Mapping[str, Any], turns: Sequence[Turn], run: DistillConfig) 
             yield f"{key} has no effect: the {role} has no turn."
         elif name == "share" and not (by_clock and len(roles) > 1):
             yield f"{key} has no effect: it divides --minutes between two networks that learn."
-        elif (key.startswith(PER_TURN) and key not in read) or (key in CACHE and not run.offline):
+        elif (key.startswith(PER_TURN) and key not in read) or (key in _only_in("offline") and not run.offline):
             yield f"{key} has no effect: no turn of this plan reads it."
         elif value and key == "never_worse" and not run.reference_flow:
             yield f"{key} has no effect: it needs reference_flow=true."
         elif value and key in (("student_steps", "teacher_steps") if by_clock else ("minutes",)):
             yield f"{key} has no effect: the turns go by {'the clock' if by_clock else 'their steps'}."
+
+
+def unread_in_paper(turns: Sequence[Turn], recipe: Mapping[str, Turn]) -> Iterator[str]:
+    """A warning for each changed value that a turn of the recipe paper ignores, unless it applies in another turn."""
+    for turn in turns:
+        changed = turn.differences(recipe.get(turn.role, turn))
+        for key in (key for key in unread_by(turn) if key in changed):
+            if not any(key not in unread_by(one) and one.values().get(key) == changed[key] for one in turns):
+                reason = "with" if turn.photometric else "without"
+                mask = ", and masks by the learner's own occlusion" * (turn.photometric and "confidence" in key)
+                yield (
+                    f"{turn.role}_turn.{key} has no effect: in the recipe paper, a turn {reason} the photometric loss "
+                    f"does not read it{mask}."
+                )
 
 
 def check_turns(
@@ -77,6 +89,7 @@ def check_turns(
     has_begun: bool,
 ) -> Iterator[str]:
     """Check every turn and give the warnings. A run that `has_begun` goes on as it is, so errors only warn it."""
+    yield from () if run.offline else unread_in_paper(turns, recipe)
     for role, network in networks.items():
         try:
             if role not in recipe:  # it only labels frames, which are padded to its stride
@@ -150,7 +163,7 @@ def runnable(turn: Turn, run: DistillConfig) -> Turn:
 
 def why_without_effect(key: str, turn: Turn, network: FlowNetwork, config: DistillConfig) -> str:
     """Why the recipe, the network or other values leave a key of the turn no effect; empty if they do not."""
-    if key in OFFLINE_ONLY and not config.offline:
+    if key in _only_in("offline", Turn) and not config.offline:
         return "only the recipe offline has it"
     if key.startswith(("size", "one_decoder", "head_rate")) and not size_of(network):
         return f"only FastFlowNet has it, and this is {turn.network}"

@@ -5,7 +5,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from mdflow.config import _OFFLINE_TOO, _ONLINE_ONLY, DistillConfig
+from mdflow.config import DistillConfig, _only_in
 from mdflow.data.batches import Batch
 from mdflow.networks._modes import fewer_iterations
 from mdflow.networks._sizes import for_shrunk_frames
@@ -77,12 +77,13 @@ def teach_teacher(
     return terms | {"supervised": config.labels * supervised}
 
 
-def only_in_paper(key: str) -> bool:
-    """Whether a setting is one that only these steps read."""
-    return f"{key}.".startswith(tuple(f"{one}." for one in _ONLINE_ONLY)) and key not in _OFFLINE_TOO
-
-
 def without_effect(config: DistillConfig) -> dict[str, Any]:
-    """Such settings that an offline config has changed, with their defaults."""
+    """The settings that only these steps read and that an offline config has changed, with their defaults."""
     usual, own = (flat(one.model_dump()) for one in (DistillConfig(), config))
-    return {key: value for key, value in usual.items() if config.offline and only_in_paper(key) and own[key] != value}
+    return {key: usual[key] for key in _only_in("paper") if config.offline and own[key] != usual[key]}
+
+
+def unread_by(turn: Turn) -> tuple[str, ...]:
+    """The settings that a turn has, but that its step does not read."""
+    mask = (f"confidence.{key}" for key in ("occlusion", "threshold", "quantile", "soft"))
+    return (*mask, "multi_frame", "supervised.uncertainty") if turn.photometric else ("confidence.deviation",)

@@ -1,16 +1,15 @@
 """The plan of a distillation: all that is decided before its first step. The numbers are in configs/recipes/distill."""
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import reduce
 from itertools import product
 from typing import Any
 
 from mdflow.config import _FROM_TEACHER, UNTRAINED, DistillConfig, RunConfig, _recipe, _recipe_turns
 from mdflow.networks._own import is_code
-from mdflow.system.settings import overlay
-from mdflow.training._paper import only_in_paper
+from mdflow.system.settings import _validated, overlay
 from mdflow.training._start import GIVEN, start_of
-from mdflow.training._turn import PER_TURN, RATE, Turn, nested
+from mdflow.training._turn import RATE, Turn, is_per_turn, nested
 from mdflow.training.devices import pick_device
 from mdflow.training.runs.folder import flat
 
@@ -21,8 +20,18 @@ LONG_STEPS, LONG_MINUTES = 10_000, 120  # of a GPU: a tenth of the steps of RAFT
 def plan_of(config: DistillConfig, trained: Collection[str]) -> tuple[Turn, ...]:
     """The turns of a config that gives every setting. `trained`: the roles whose weights are only fine-tuned."""
     values = flat(config.model_dump(mode="json"))
-    first = [recipe_turn(config, role, role in trained, values).steered(values) for role in steps_of(config)]
-    return tuple(turn.trimmed() for turn in in_rounds(first, config))
+    return turns_of(config, [recipe_turn(config, role, role in trained, values) for role in steps_of(config)], values)
+
+
+def turns_of(
+    config: DistillConfig,
+    recipe: Iterable[Turn],
+    typed: Mapping[str, Any],
+    stored: Callable[[list[Turn]], Iterable[Turn]] | None = None,
+) -> tuple[Turn, ...]:
+    """All turns, from the `recipe`'s turn of each role and the typed settings. `stored` replaces them by a plan's."""
+    turns = in_rounds([turn.steered(typed) for turn in recipe], config)
+    return tuple(turn.trimmed() for turn in (stored(turns) if stored else turns))
 
 
 def recipe_turn(config: DistillConfig, role: str, trained: bool, defaults: Mapping[str, Any]) -> Turn:
@@ -36,7 +45,8 @@ def recipe_turn(config: DistillConfig, role: str, trained: bool, defaults: Mappi
     if is_new(config, role):  # the head would learn to mend the flow of random weights
         row.pop("head_rate", None)
     row.setdefault("frozen_norm", not (is_new(config, role) or is_code(own.name) or start_of(own) == GIVEN))
-    return Turn(**{key: value for key, value in row.items() if key in Turn.model_fields}).at_rate(defaults[RATE])
+    turn = _validated(Turn, {key: value for key, value in row.items() if key in Turn.model_fields})
+    return turn.at_rate(defaults[RATE])
 
 
 def in_rounds(first: Sequence[Turn], config: DistillConfig) -> list[Turn]:
@@ -58,20 +68,18 @@ def in_rounds(first: Sequence[Turn], config: DistillConfig) -> list[Turn]:
     return turns
 
 
-def is_per_turn(key: str, offline: bool) -> bool:
-    """Whether each turn of a recipe has its own value of a setting."""
-    return key.startswith(PER_TURN) and not (offline and only_in_paper(key))
-
-
 def row_of(config: DistillConfig, role: str, trained: bool) -> dict[str, Any]:
-    """What the recipe's table says of a role: defaults, then the role, then the network."""
-    table, state = _recipe_turns("distill", recipe_of(config)), "trained" if trained else "new"
+    """What the config's recipe says of a role: defaults, then the role, then the network."""
+    name, state = recipe_of(config), "trained" if trained else "new"
+    table = _recipe_turns("distill", name, config.recipe_values)
     is_mutual = all(config.turns()) and start_of(config.student) != _FROM_TEACHER
     kind = role if role == "teacher" or is_mutual else "student_alone"
     entries = table["defaults"], table["roles"].get(kind, {}), table["networks"].get(getattr(config, role).name, {})
-    rows = [{"settings": _recipe("distill", recipe_of(config))}, *(entry.get(state, {}) for entry in entries)]
-    row = reduce(overlay, rows)
+    settings = _recipe("distill", name, stored=config.recipe_values)
+    row = reduce(overlay, [{"settings": settings}, *(entry.get(state, {}) for entry in entries)])
     row = overlay(row, row.get(pick_device(config.device).type, {}))
+    if role == "student" and start_of(config.student) == UNTRAINED:
+        row = overlay(row, table.get("untrained_student", {}).get(config.student.name, {}))
     return row | table.get("outmatched", {}) if role == "student" and is_outmatched(config) else row
 
 

@@ -1,18 +1,19 @@
 """One turn of a distillation with all of its values, and how typed settings change it."""
 
 import math
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from typing import Any, Literal
 
 from pydantic import Field, NonNegativeInt, SerializerFunctionWrapHandler, model_serializer
 
-from mdflow.config import Count, DistillConfig, Positive, Share, Weight
+from mdflow.config import Count, DistillConfig, Positive, Share, Weight, _only_in, _OnlyOffline
 from mdflow.errors import InputError, hint
 from mdflow.networks._sizes import at_size, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.settings import Settings, _validated, build, overlay, put
-from mdflow.training.runs.folder import flat
+from mdflow.system.settings import _flat as flat
+from mdflow.training.runs._resuming import STEPS
 
 RATE, CROP = "optimiser.learning_rate", "augment.crop"
 FIXED = {"stage", "role", "network", "start", "settings"}  # what `ROLE_turn` does not set
@@ -22,12 +23,16 @@ PER_TURN = "batch_size", "augment.", "confidence.", "supervised.", "optimiser.",
 
 
 class Size(Settings):
-    """Options of FastFlowNet; none: as the network has it."""
+    """Options of FastFlowNet. With none, an option stays as the network has it."""
 
     shrink: Literal[1, 2, 4] | None = None
+    """The input scale: the network sees the frames shrunk by this factor."""
     fine_iterations: NonNegativeInt | None = None
+    """Number of iterations at the finest level."""
     head: bool | None = None
-    binning: Literal[1, 2, 4, 8] | None = None  # of the video of the whole run, which the last turn decides
+    """Whether the network has a refinement head."""
+    binning: Literal[1, 2, 4, 8] | None = None
+    """Factor by which the video is binned before all else. The last turn's value holds for the whole run."""
 
     @model_serializer(mode="wrap")
     def _without_unset_binning(self, dump: SerializerFunctionWrapHandler) -> dict[str, Any]:
@@ -35,32 +40,56 @@ class Size(Settings):
 
 
 class Turn(Settings):
-    """One network learns. The defaults are also what a stored plan means by a value that it lacks."""
+    """One network learns. A stored plan that lacks a value means its default, so no default may change."""
 
     stage: str = Field(pattern=r"^round[1-9]\d{0,5}_(student|teacher)$")
+    """The turn's name in logs and checkpoints, such as `round1_student`."""
     role: Literal["student", "teacher"]
+    """Who learns."""
     network: str
+    """The name of the network that learns."""
     start: str
-    labels: Literal["student", "teacher", "files"]  # whose it learns, unless validation finds them clearly worse
-    steps: Count | None  # none: by the clock
-    share: Share = 1  # of the minutes that are left; in a recipe and as typed, of a round's
-    shift: NonNegativeInt = 0  # added to the seed: no turn sees the batches of another again
-    rate_share: Positive = 1  # of the setting optimiser.learning_rate
-    warm_up_steps: Count = 1  # the fewest in which the rate rises, unless optimiser.warm_up is 0
-    size: Literal["auto"] | Size = Size()  # auto: chosen on the held-out pairs
-    head_rate: Weight = 0  # the learning rate of a FastFlowNet's refinement head; 0: the head does not learn
-    one_decoder: bool = False  # whether a FastFlowNet that is new, or has learned with one decoder, learns so
-    plain: Share = 0  # of the samples: crops that are not augmented
-    enlarged: Share = 0  # of these, if the network has fine iterations: as those see the frames
-    halved: bool = False  # whether they have the size at which the network labels
-    photometric: bool = False  # whether they also have the photometric and smoothness losses
-    frozen_norm: bool = False  # whether BatchNorm keeps its statistics
-    frozen_update: bool = False  # whether a RAFT's update block keeps its weights
-    iterations: Count | None = None  # the most that a RAFT takes in a step; it labels and is stored with all of its own
-    matching: Weight = 0  # of a loss that makes a RAFT's features match where the labels point
-    first_pairs: Count = 24  # that each process labels, one a step; then one in ...
-    pair_every: Count = 16  # ... so many steps
-    settings: dict[str, Any]  # those that it reads, with the rate that applies
+    """The weights that the role begins the run with, as `teacher.init` names them."""
+    labels: Literal["student", "teacher", "files"]
+    """Whose pseudo-labels are learned, unless they are clearly worse. A number sets the weight `labels` instead."""
+    steps: Count | None
+    """Number of training steps; none: the clock ends the turn."""
+    share: Share = 1
+    """Share of a round's minutes. In `plan.yaml` it is the share of the minutes that are left when the turn begins."""
+    shift: NonNegativeInt = 0
+    """A number that is added to the seed, so that no turn sees the batches of another."""
+    rate_share: Positive = 1
+    """Factor on the plain setting `optimiser.learning_rate`. A rate that is given for the turn is not scaled."""
+    warm_up_steps: Count = 1
+    """Fewest steps in which the learning rate rises, unless `optimiser.warm_up` is 0."""
+    size: Literal["auto"] | Size = Size()
+    """FastFlowNet's options below; auto: they are chosen on the held-out pairs."""
+    head_rate: _OnlyOffline[Weight] = 0
+    """Learning rate of FastFlowNet's refinement head; 0: the head does not learn."""
+    one_decoder: bool = False
+    """Whether all levels of FastFlowNet share one decoder. The weights must be untrained, or have learned that way."""
+    plain: _OnlyOffline[Share] = 0
+    """Share of the training samples that are plain crops, without augmentation."""
+    enlarged: _OnlyOffline[Share] = 0
+    """Share of the plain crops that have twice the scale, as FastFlowNet's fine iterations see them, if it has any."""
+    halved: _OnlyOffline[bool] = False
+    """Whether plain crops come from frames at the reduced scale at which the network makes pseudo-labels."""
+    photometric: bool = False
+    """Whether the turn also has the photometric and smoothness losses. The recipe `offline` has them on plain crops."""
+    frozen_norm: bool = False
+    """Whether batch normalisation keeps its statistics."""
+    frozen_update: bool = False
+    """Whether RAFT's update block keeps its weights."""
+    iterations: Count | None = None
+    """Most iterations of RAFT in a training step; none: all. It labels and is stored with all of its iterations."""
+    matching: _OnlyOffline[Weight] = 0
+    """Weight of a loss that makes RAFT's features match where the pseudo-labels point."""
+    first_pairs: _OnlyOffline[Count] = 24
+    """Number of pairs that each process labels at the start of the turn, one in each step."""
+    pair_every: _OnlyOffline[Count] = 16
+    """Steps between newly labelled pairs, after the first pairs."""
+    settings: dict[str, Any]
+    """The turn's batch size, augmentation, mask, losses and optimiser, with the learning rate that applies."""
 
     @property
     def round(self) -> int:
@@ -147,6 +176,18 @@ class Turn(Settings):
                 f"Unknown setting '{prefix}{unread[0]}': only a turn with {prefix}photometric=true has it."
             )
         return turn
+
+
+def is_per_turn(key: str, offline: bool) -> bool:
+    """Whether each turn of a recipe has its own value of a setting."""
+    return key.startswith(PER_TURN) and key not in _only_in("paper" if offline else "offline")
+
+
+def beside_roles(settings: dict[str, Any], roles: Iterable[str]) -> dict[str, Any]:
+    """Those of a run's settings that the turns of these roles do not have, so that each stands once in a plan."""
+    own = [f"{role}{key}" for role in roles for key in (".name", ".init", "_turn")]
+    elsewhere = *PER_TURN, *STEPS, *own, "rounds", "offline", "out", "format"
+    return nested({key: value for key, value in flat(settings).items() if not key.startswith(elsewhere)})
 
 
 def nested(values: Mapping[str, Any]) -> dict[str, Any]:

@@ -8,8 +8,8 @@ import copy
 import math
 import shutil
 import sys
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import closing, nullcontext
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import closing, contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from functools import partial
 
@@ -18,7 +18,7 @@ from torch import nn
 
 from mdflow import _AlsoAWorkflow
 from mdflow.config import _CLASSICAL, _FROM_TEACHER, DistillConfig
-from mdflow.data._division import AS_IT_IS, is_same
+from mdflow.data._division import AS_IT_IS, Binning, is_same
 from mdflow.data._label_cache import LabelCache
 from mdflow.data.augment._label_samples import packed
 from mdflow.data.batches import Batch, batches
@@ -52,7 +52,7 @@ from mdflow.training.loop import Step, train
 from mdflow.training.pseudo_labels._offline import label_terms, masked
 from mdflow.training.pseudo_labels._renewal import Window
 from mdflow.training.runs._kept import kept
-from mdflow.training.runs._planned import beside_turns, resumed_turns, store_plan
+from mdflow.training.runs._planned import beside_turns, resumed_turns, store_plan, with_stored_recipes
 from mdflow.training.runs._resuming import LABELS
 from mdflow.training.runs.folder import RunFolder
 
@@ -137,29 +137,41 @@ def run(
     unless given. InputError if config.multi_frame is set and no pair has a frame before it, or
     config.confidence.deviation and the student does not estimate its uncertainty.
     """
-    check_settings(config)
+    check_settings(config := with_stored_recipes(config, folder.path))
     networks = {"student": as_flow_network(student), "teacher": as_flow_network(teacher)}
     given = {role: {"name": one.description()["network"], "init": GIVEN} for role, one in networks.items()}
     is_good = partial(is_trained, may_open_shipped=config.reference_flow is True)
     trained = [role for role, one in networks.items() if (is_good(one) if config.offline else one._fine_tuned)]
     turns = resumed_turns(folder.path, plan_of(DistillConfig.model_validate(config.model_dump() | given), trained))
-    require_inputs(turns, networks, dataset)
     # The paper's recipe learns from all that its caller gives it.
     is_other = (
         not config.offline or config.data.held_out or dataset.name == "synthetic" or not is_same(dataset, held_out)
     )
-    size = size_for(config, networks.values(), turns)
-    decides, binning = config.never_worse and config.reference_flow, binning_of_turns(config, networks, turns)
-    if callable(binning) and (validation or not decides):  # no size is chosen, or it is on the caller's own pairs
-        binning = binning_of(networks[turns[-1].role])
-    material = set_up(config, dataset, held_out if is_other else None, folder.path, size, binning)
+    decides = bool(config.never_worse and config.reference_flow)
+
+    def split(size: tuple[int, int], binning: Binning) -> Material:
+        if callable(binning) and (validation or not decides):  # no size is chosen, or it is on the caller's own pairs
+            binning = binning_of(networks[turns[-1].role])
+        return set_up(config, dataset, held_out if is_other else None, folder.path, size, binning)
+
+    material = _material_for(config, networks, turns, dataset, split)
     material.video = material.video if config.offline else dataset
-    done = _Run(
-        config, networks, material, folder, clock or (Clock(config.minutes, folder) if config.minutes else None)
-    )
-    with material.binned_for(networks, turns):
-        done.validation = validation or (material.validation(networks.values()) if decides else None)
-        return done.follow(done.begin(with_fitting_weights(turns, networks, config))).remarks
+    clock = clock or (Clock(config.minutes, folder) if config.minutes else None)
+    done = _Run(config, networks, material, folder, clock, validation)
+    with done.begun(with_fitting_weights(turns, networks, config), validates=decides) as sized:
+        return done.follow(sized).remarks
+
+
+def _material_for(
+    config: DistillConfig,
+    networks: Mapping[str, FlowNetwork],
+    turns: Sequence[Turn],
+    video: Dataset,
+    split: Callable[[tuple[int, int], Binning], Material],
+) -> Material:
+    """The video, `split` at the size and the binning that the turns need; InputError if it cannot serve them."""
+    require_inputs(turns, networks, video)
+    return split(size_for(config, networks.values(), turns), binning_of_turns(config, networks, turns))
 
 
 @dataclass
@@ -177,6 +189,20 @@ class _Run:
     examples: dict[str, Sample] = field(default_factory=dict)  # a labelled pair of each role, for the report
     labelled: int = 0  # pairs of this rank in the turns so far: the next one goes on behind them
     student_start: FlowNetwork | None = None  # of the turn that has just ended, if that hardly changed the student
+
+    @contextmanager
+    def begun(
+        self, turns: Sequence[Turn], validates: bool, announce: Callable[[], None] = lambda: None
+    ) -> Iterator[list[Turn]]:
+        """Set the networks up for the binned video, make the validation, and `begin`; yields the turns to follow.
+
+        `announce` is called before the validation is made, which takes a while.
+        """
+        with self.material.binned_for(self.networks, turns):
+            announce()
+            if validates and not self.validation:
+                self.validation = self.material.validation(self.networks.values())
+            yield self.begin(turns)
 
     def begin(self, turns: Sequence[Turn]) -> list[Turn]:
         """Choose each `size` that is `auto`, and store the plan."""

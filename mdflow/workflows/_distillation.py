@@ -6,6 +6,7 @@ from functools import partial
 
 from mdflow.config import UNTRAINED, DistillConfig
 from mdflow.data._for_threads import keep_one_file_open
+from mdflow.data.sample import Dataset
 from mdflow.networks._one_decoder import start_with_one_decoder
 from mdflow.networks._sizes import set_size, size_of
 from mdflow.networks.checkpoint import load_weights, read_network
@@ -13,9 +14,6 @@ from mdflow.reports._last_table import Learned, table_of, true_errors
 from mdflow.reports._plan import lost_head, plan_lines, size_line
 from mdflow.system import ranks
 from mdflow.training import distill
-from mdflow.training._binning import binning_of_turns
-from mdflow.training._checks import require_inputs
-from mdflow.training._material import size_for
 from mdflow.training._plan import is_outmatched, recipe_of
 from mdflow.training._start import open_training_data, origin_of
 from mdflow.training._turn import Turn
@@ -76,6 +74,15 @@ def summary(config: DistillConfig, turns: tuple[Turn, ...], request: Request, pr
     return described(recipe_of(config), request, turns[-1].config(config) if turns else config, processes)
 
 
+def say_plan(run: distill._Run, turns: tuple[Turn, ...], steps: dict[str, int], video: Dataset) -> None:
+    """Say how long each role's `steps` will take, what is read, and the turns."""
+    config = run.config
+    work = {turn.role: (run.networks[turn.role], turn.config(config), steps[turn.role]) for turn in turns}
+    _run.say_time(run.folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
+    _run.say_data(video, run.material)
+    _run.say(plan_lines(turns, config))
+
+
 def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began: float) -> _run.Trained:
     """What each rank does."""
     config = resolved(asked, request)
@@ -84,24 +91,20 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         start_with_one_decoder(networks[new])
     if config.offline:  # which reads single pairs from all over the video
         keep_one_file_open(dataset)
-    size, binning = size_for(config, networks.values(), turns), binning_of_turns(config, networks, turns)
-    material = _run.material_of(config, dataset, request, size, binning)
+    material = distill._material_for(
+        config, networks, turns, dataset, partial(_run.material_of, config, dataset, request)
+    )
     binning = material.division.binning
     material.labeller.place_of(0)  # flow files are refused before an earlier run is replaced
-    require_inputs(turns, networks, dataset)
     steps = {role: sum(turn.steps or 0 for turn in turns if turn.role == role) for role in networks}
     with open_run(asked, request.resume, request.overwrite) as folder, _advice_on_memory(config), ExitStack() as stack:
         lead = _run.announce(folder, config, [(getattr(config, role), steps[role]) for role in networks])
         _run.say(summary(config, turns, request))
         networks = dict(zip(networks, folder.keep_start(**networks), strict=True))
-        stack.enter_context(material.binned_for(networks, turns))
-        work = {turn.role: (networks[turn.role], turn.config(config), steps[turn.role]) for turn in turns}
-        _run.say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
-        _run.say_data(dataset, material)
-        _run.say(plan_lines(turns, config))
-        validation = material.validation(networks.values()) if config.reference_flow else None
-        done = distill._Run(config, networks, material, folder, validation=validation)
-        turns, learned = tuple(done.begin(turns)), dict[str, Learned]()
+        done = distill._Run(config, networks, material, folder)
+        say = partial(say_plan, done, turns, steps, dataset)
+        turns = tuple(stack.enter_context(done.begun(turns, bool(config.reference_flow), say)))
+        validation, learned = done.validation, dict[str, Learned]()
         for role, network in networks.items():
             own = [turn for turn in turns if turn.role == role]
             is_halved = own[-1].halved if own else role == "student"

@@ -1,18 +1,18 @@
-"""The one adapter from flags, config files and the plan.yaml of any release to settings and stored turns."""
+"""From the flags of `distill` and its config file or plan.yaml to settings and stored turns."""
 
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from mdflow.config import _FROM_TEACHER, SHIPPED, UNTRAINED, DistillConfig, _recipe
+from mdflow.config import _FROM_TEACHER, SHIPPED, DistillConfig, _recipe
 from mdflow.errors import InputError
-from mdflow.system.settings import _validated, overlay, read_yaml, with_plain_keys
+from mdflow.system.settings import _validated, overlay
 from mdflow.training._paper import without_effect
-from mdflow.training._plan import OTHER, is_per_turn
+from mdflow.training._plan import OTHER
 from mdflow.training._start import start_of
-from mdflow.training._turn import RATE, Turn, nested
-from mdflow.training.runs._planned import beside_turns
+from mdflow.training._turn import RATE, Turn, is_per_turn, nested
+from mdflow.training.runs._upgrade import lists_last_role, upgraded_config, upgraded_plan
 from mdflow.training.runs.folder import flat
 from mdflow.workflows import _run
 from mdflow.workflows._networks import resolved
@@ -27,6 +27,7 @@ class Asked(NamedTuple):
     base: dict[str, Any]  # the defaults that its flags imply
     typed: dict[str, Any]  # what is laid over the turns: the file's settings, then the flags
     stored: list[Turn]  # the turns of the file, if that is a plan
+    of_last_role: bool  # whether the file's settings are the last role's, of which the other has only changed ones
 
 
 def translated(request: Request) -> Asked:
@@ -34,8 +35,12 @@ def translated(request: Request) -> Asked:
     if request.recipe:
         request = replace(request, flags=request.flags | {"offline": _recipe("distill", request.recipe)["offline"]})
     values, implied, stored = request.file_values(), dict[str, Any](), list[Turn]()
+    of_last_role = lists_last_role(values)
     if request.file and "turns" in values:
-        values, implied, stored = read_plan(request.file, "steps" in request.typed_flags())
+        plan = upgraded_plan(values, request.file)
+        values, implied, stored = read_plan(plan, request.file, "steps" in request.typed_flags())
+    elif request.file:
+        values = upgraded_config(values, request.file)
     request = replace(request, values=values).with_one_optimiser(DistillConfig)
     values, flags = flat(request.file_values()), request.typed_flags()
     if len(left := {key: one for key, one in values.items() if not is_beaten(key, flags)}) < len(values):
@@ -43,7 +48,7 @@ def translated(request: Request) -> Asked:
     request = request.as_begun(DistillConfig)
     typed = request.typed()
     request = replace(request, values=overlay(implied, request.file_values()))
-    return Asked(request, base_of(request), typed, stored)
+    return Asked(request, base_of(request), typed, stored, of_last_role)
 
 
 def is_beaten(key: str, flags: Mapping[str, Any]) -> bool:
@@ -88,13 +93,11 @@ def kept_starts(config: DistillConfig, request: Request) -> dict[str, Any]:
     return {role: {"init": SHIPPED} for role in roles}
 
 
-def read_plan(file: Path, by_steps: bool) -> tuple[dict[str, Any], dict[str, Any], list[Turn]]:
+def read_plan(plan: dict[str, Any], file: Path, by_steps: bool) -> tuple[dict[str, Any], dict[str, Any], list[Turn]]:
     """A plan's settings, the settings that its turns imply, and the turns. `by_steps`: whether --steps is given.
 
-    An older plan has its settings in the config.yaml beside it. `steps` or `minutes` that were written into the
-    settings replace the turns' lengths.
+    `steps` or `minutes` that were written into the settings replace the turns' lengths.
     """
-    plan, record = with_plain_keys(read_yaml(file)), file.with_name("config.yaml")
     try:
         offline = _recipe("distill", str(plan.get("recipe")))["offline"]
         turns = [_validated(Turn, one).changed({}) for one in plan["turns"]]
@@ -105,7 +108,7 @@ def read_plan(file: Path, by_steps: bool) -> tuple[dict[str, Any], dict[str, Any
         stray = {
             key: value for one in turns for key, value in flat(one.settings).items() if not is_per_turn(key, offline)
         }
-        values = plan.get("settings") or beside_turns(read_yaml(record) if record.exists() else {}, turns)
+        values = plan.get("settings") or {}
         others = plan.keys() - {"mdflow", "recipe", "split", "turns", "settings"}
         values = nested(flat(values) | flat({key: plan[key] for key in others}) | stray)
     except (InputError, TypeError, AttributeError, KeyError) as error:
@@ -128,21 +131,9 @@ def read_plan(file: Path, by_steps: bool) -> tuple[dict[str, Any], dict[str, Any
     return values, implied | {one.role: {"name": one.network, "init": one.start} for one in turns}, turns
 
 
-def predates_matching(config: DistillConfig, request: Request) -> bool:
-    """Whether a RAFT student has random weights in a config.yaml of release 0.2.0 or before."""
-    keys = flat(request.file_values()).keys()
-    is_older = {"keep", "loss.smooth_at", "student.init"} <= keys and "loss.smooth_native" not in keys
-    return is_older and config.student.name in ("raft", "raft_small") and start_of(config.student) == UNTRAINED
-
-
 def for_turns(asked: Asked, defaults: Mapping[str, Any]) -> dict[str, Any]:
-    """The typed settings that are laid over the turns. `defaults`: those of the last role that learns.
-
-    A config.yaml from before `student_turn` lists all of the teacher's settings, of which the student had only those
-    that were changed.
-    """
-    missing = DistillConfig.model_fields.keys() - asked.request.file_values().keys()
-    if missing - {"reference_flow"} != {"student_turn", "teacher_turn"}:
+    """The typed settings that are laid over the turns. `defaults`: those of the last role that learns."""
+    if not asked.of_last_role:
         return asked.typed
     return {key: one for key, one in asked.typed.items() if defaults.get(key) != one} | asked.request.typed_flags()
 

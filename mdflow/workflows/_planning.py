@@ -1,62 +1,71 @@
 """From what was asked of `distill` to its plan: resolve the starting weights, overlay each turn, and check it."""
 
 from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
 from typing import Any
 
-from mdflow.config import SHIPPED, UNTRAINED, DistillConfig
+from mdflow.config import SHIPPED, UNTRAINED, DistillConfig, _only_in
 from mdflow.system.settings import build, overlay
-from mdflow.training._checks import OFFLINE_ONLY, check_settings, check_turns, runnable, unread, with_fitting_weights
-from mdflow.training._plan import OTHER, in_rounds, recipe_turn, row_of, steps_of
+from mdflow.training._checks import check_settings, check_turns, runnable, unread, with_fitting_weights
+from mdflow.training._plan import OTHER, recipe_turn, row_of, steps_of, turns_of
 from mdflow.training._start import start_of
 from mdflow.training._turn import PER_TURN, RATE, SCHEDULE, Turn, nested
 from mdflow.training.runs._planned import edited_settings, lowered, resumed_turns, unheeded
-from mdflow.training.runs._resuming import CACHE
 from mdflow.training.runs.folder import flat
 from mdflow.workflows import _entrance, _run
 from mdflow.workflows._networks import networks_of, resolved
 from mdflow.workflows._request import Request, for_device
 
-# What release 0.2.0 gave a RAFT from random weights, and so what its config.yaml means where it says nothing.
-OLDER_TURN = {"student_turn.matching": 0.0, "student_turn.plain": 0.0, "student_turn.iterations": None}
-OLDER_OPTIONS = {"normalize": False, "context_norm": "none"}  # of raft_small
+NAMED = SHIPPED, UNTRAINED  # the starts that take the recipe's options; a file of weights has its own
 
 
 def planned(request: Request) -> tuple[DistillConfig, tuple[Turn, ...]]:
     """The settings for config.yaml, and the turns. Nothing is written; InputError for a value that cannot apply."""
-    request, base, _, stored = asked = _entrance.translated(request)
-    # 1. The starting weights choose each role's rows of the recipe.
-    starts = resolved(request.config(DistillConfig, base), request)
+    asked = _entrance.translated(request)
+    # 1. The recipe gives each role a turn, and a stored plan has its own in their place.
+    config, recipe, defaults = from_recipe(asked)
+    starts, goes_on = resolved(config, asked.request), asked.request.goes_on(config)
+    stored = partial(from_plan, asked, offline=config.offline) if asked.stored else None
+    # 2. Over those turns lie the file's settings, and then the flags.
+    typed = flat(config.model_dump(mode="json")) if goes_on and not stored else _entrance.for_turns(asked, defaults)
+    turns = [runnable(turn, config) for turn in turns_of(starts, recipe.values(), typed, stored)]
+    # 3. Each turn is checked against its network.
+    turns = checked(asked, config, turns, recipe)
+    return config if goes_on else recorded(config, turns, recipe), tuple(turns)
+
+
+def from_recipe(asked: _entrance.Asked) -> tuple[DistillConfig, dict[str, Turn], dict[str, Any]]:
+    """The run's settings, the recipe's turn for each role that learns, and the defaults of the last such role."""
+    request = asked.request
+    starts = resolved(request.config(DistillConfig, asked.base), request)  # the weights choose the recipe's rows
     trained = [role for role in steps_of(starts) if _run.starts_trained(role, starts, request)]
     defaults = {role: defaults_of(starts, role, trained, asked) for role in steps_of(starts) or ["teacher"]}
     last = list(defaults.values())[-1]
-    shared = {key: one for turn in stored[-1:] for key, one in flat(turn.settings).items() if key != RATE}
+    shared = {key: one for turn in asked.stored[-1:] for key, one in flat(turn.settings).items() if key != RATE}
     config = _entrance.without_unused(request.config(DistillConfig, nested(last | shared)), request)
     check_settings(config)
+    starts = resolved(config, request)
+    return config, {role: recipe_turn(starts, role, role in trained, defaults[role]) for role in steps_of(starts)}, last
+
+
+def checked(asked: _entrance.Asked, config: DistillConfig, wanted: list[Turn], recipe: dict[str, Turn]) -> list[Turn]:
+    """The turns that will run, which are the stored ones if the run is resumed. It warns of what has no effect."""
+    request = asked.request
     starts, goes_on = resolved(config, request), request.goes_on(config)
-
-    # 2. Over the recipe's turn or the stored one lies the file, and over that the flags.
-    recipe = {role: recipe_turn(starts, role, role in trained, defaults[role]) for role in steps_of(starts)}
-    typed = flat(config.model_dump(mode="json")) if goes_on and not stored else _entrance.for_turns(asked, last)
-    typed = OLDER_TURN | typed if _entrance.predates_matching(starts, request) else typed
-    turns = in_rounds([turn.steered(typed) for turn in recipe.values()], starts)
-    turns = [
-        runnable(turn.trimmed(), config) for turn in (from_plan(asked, turns, config.offline) if stored else turns)
-    ]
-    wanted, turns = turns, lowered(resumed_turns(config.out, turns), config) if goes_on else turns
-
-    # 3. Each turn is checked against its network.
+    turns = lowered(resumed_turns(config.out, wanted), config) if goes_on else wanted
     networks = networks_of(starts, request, download=False)
     turns = with_fitting_weights(turns, networks, starts)
-    # A config file may list settings that nobody chose, and so may a plan for its label cache.
-    edits = {key: one for key, one in asked.typed.items() if stored and key not in CACHE} | request.typed_flags()
-    warnings = [*unread(edits, turns, config), *check_turns(turns, recipe, networks, starts, goes_on)]
-    if goes_on and stored:
+    # A config file may list settings that nobody chose, and a plan lists those of the other recipe too.
+    edits = {key: one for key, one in asked.typed.items() if asked.stored and key not in _only_in("offline")}
+    warnings = [*unread(edits | request.typed_flags(), turns, config)]
+    warnings += check_turns(turns, recipe, networks, starts, goes_on)
+    if goes_on and asked.stored:
         warnings += unheeded(config, turns, with_fitting_weights(wanted, networks, starts))
     elif goes_on and (edited := edited_settings(config.out)):
         warnings.append(f"--resume does not read the settings in plan.yaml; give {', '.join(edited)} by --set.")
     for sentence in dict.fromkeys(warnings):
         _run.warn(sentence)
-    return config if goes_on else recorded(config, turns, recipe), tuple(turns)
+    return turns
 
 
 def defaults_of(starts: DistillConfig, role: str, trained: list[str], asked: _entrance.Asked) -> dict[str, Any]:
@@ -69,13 +78,8 @@ def defaults_of(starts: DistillConfig, role: str, trained: list[str], asked: _en
     for one in OTHER:
         start = start_of(getattr(starts, one))
         row = row_of(starts, one, one in trained or start == SHIPPED)
-        # A plan lists the options of its new small RAFT, which in release 0.2.0 had none.
-        listed = [(turn.role, turn.network, turn.start) for turn in asked.stored if turn.network == "raft_small"]
-        is_new = start == UNTRAINED and (one, getattr(starts, one).name, start) not in listed
-        found[one]["options"] = row.get(f"{one}_options", row.get("options", {})) if is_new or start == SHIPPED else {}
+        found[one]["options"] = row.get(f"{one}_options", row.get("options", {})) if start in NAMED else {}
         found[f"{one}_steps"] = None if starts.minutes or "steps" in asked.typed else row.get("default_steps")
-    if starts.offline and starts.student.name == "raft_small" and _entrance.predates_matching(starts, asked.request):
-        found["student"]["options"] = dict(OLDER_OPTIONS)
     return flat(overlay(found, asked.base))
 
 
@@ -101,7 +105,7 @@ def from_plan(asked: _entrance.Asked, fresh: Sequence[Turn], offline: bool) -> I
             ("labels",): "label_folder" in flags,
             ("size", "head_rate", "one_decoder", "enlarged", "iterations"): turn.network != new.network,
             ("frozen_update", "matching"): turn.network != new.network or turn.start != new.start == UNTRAINED,
-            OFFLINE_ONLY: "offline" in typed and not offline,
+            _only_in("offline", Turn): "offline" in typed and not offline,
         }
         settings = {key: flat(turn.settings).get(key, one) for key, one in flat(new.settings).items()}
         fixed = [] if turn.size == "auto" else [*turn.options(), "binning"]

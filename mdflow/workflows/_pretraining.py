@@ -26,6 +26,7 @@ from mdflow.training._material import size_for
 from mdflow.training._start import open_training_data, start_of
 from mdflow.training.devices import _advice_on_memory, _training_modes
 from mdflow.training.runs._resuming import DIVISION
+from mdflow.training.runs._upgrade import pretraining_recipes
 from mdflow.training.runs.folder import open_run
 from mdflow.workflows import _run
 from mdflow.workflows._request import Request, described, for_device
@@ -50,7 +51,7 @@ def config_of(request: Request) -> tuple[str, PretrainConfig]:
     if not recipe:
         for_new = "paper" if request.file_has_method() else "scratch"
         recipe = "finetune" if _run.starts_trained("network", asked, request) else for_new
-    base = _recipe("pretrain", recipe, request.name_of("network", asked))
+    base = _recipe("pretrain", recipe, request.name_of("network", asked), pretraining_recipes(request.file_values()))
     if start_of(asked.network) != UNTRAINED:
         base.pop("network", None)  # weights bring their options
     return recipe, request.config(PretrainConfig, overlay(base, for_device(asked, recipe == "scratch")))

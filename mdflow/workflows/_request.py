@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from mdflow.config import _FROM_TEACHER, _ONLINE_ONLY, DistillConfig, PretrainConfig, RunConfig
+from mdflow.config import _FROM_TEACHER, DistillConfig, PretrainConfig, RunConfig, _only_in
 from mdflow.data._label_cache import MOST_BYTES, room_at
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
@@ -18,13 +18,12 @@ from mdflow.system.settings import _typed, _warn_once, overlay
 from mdflow.training._turn import nested
 from mdflow.training.devices import pick_device
 from mdflow.training.runs._planned import ANEW, stored_settings
+from mdflow.training.runs._upgrade import CHOOSING_PAPER, CORRECTED
 from mdflow.training.runs.folder import Run, begun, flat, run_config
 from teachers import known_name
 
 MOST_WORKERS = 16  # of a rank
 PAIR_BYTES = 144  # for each pixel of data.frame: two wide frames of twice its sides, with their flows and masks
-# How the settings begin in which the files of configs/ differ from those of release 0.2.0.
-CORRECTED = "self_weight", "self_loss.", "loss.smooth_native", "augment.flip_vertical", "augment.rotation"
 # The values that choose AdamW, SOAP and Adam, each with the settings of a recipe that would override the choice.
 CHOOSING = {
     "orthogonal": (False, ["soap"]),
@@ -100,8 +99,7 @@ class Request:
 
     def file_has_method(self) -> bool:
         """Whether the file sets losses or augmentation, as published trainings do, which build on the recipe paper."""
-        keys = flat(self.file_values()).keys() - {"augment.crop", "augment.flip_horizontal", "augment.flip_vertical"}
-        return any(key.startswith((*_ONLINE_ONLY, "unsupervised", "labels", "self_")) for key in keys)
+        return bool(flat(self.file_values()).keys() & {*CHOOSING_PAPER, *_only_in("paper")})
 
     def name_of(self, role: str, config: RunConfig) -> str:
         """The name of the network in a role, as mdflow writes it."""

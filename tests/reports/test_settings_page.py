@@ -3,6 +3,7 @@ from pathlib import Path
 from mdflow.config import AdaptConfig, PretrainConfig, RunConfig
 from mdflow.legacy._fine_tuning._settings import config_for
 from mdflow.reports.settings_page import VERBS, flat, groups, meanings_of, settings_page, shown
+from mdflow.training._turn import Size, Turn
 
 PAGE = Path(__file__).parents[2] / "docs" / "settings.md"
 
@@ -26,7 +27,7 @@ def test_pretrain_is_shown_with_the_optimiser_and_the_decoder_that_it_uses():
 
 
 def test_every_setting_has_a_meaning_and_a_row():
-    for kind in (*groups(), *VERBS.values(), RunConfig):
+    for kind in (*groups(), *VERBS.values(), RunConfig, Turn, Size):
         for name, meaning in meanings_of(kind).items():
             group = isinstance(kind.model_fields[name].annotation, type) and hasattr(
                 kind.model_fields[name].annotation, "model_fields"

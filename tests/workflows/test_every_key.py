@@ -101,7 +101,7 @@ def keys_of(plan):
     """For each key of a plan: where it stands in the file, how it is typed, and a seeded other value."""
     rng = random.Random(0)
     for key, value in flat(plan["settings"]).items():
-        if ".options." not in key:
+        if ".options." not in key and key != "recipe_values":
             yield ("settings", *key.split(".")), key, other_value(key, value, rng)
     for place, turn in enumerate(plan["turns"]):
         own = {key: one for key, one in turn.items() if key not in ("stage", "role", "network", "start")}
@@ -193,6 +193,11 @@ def test_a_value_that_cannot_apply_is_refused_before_the_earlier_run_is_touched(
         "offline=false student_turn.matching=1",
         "offline=false teacher_turn.plain=1",
         "teacher_turn.steps=none",
+        "offline=false teacher_turn.confidence.quantile=0.5",
+        "offline=false student_steps=0 confidence.soft=5",
+        "offline=false teacher_turn.multi_frame=1",
+        "offline=false student_turn.confidence.deviation=2",
+        "offline=false pairs=5",
     ],
 )
 def test_a_value_without_effect_is_named_in_a_warning(settings, capsys):
@@ -200,7 +205,10 @@ def test_a_value_without_effect_is_named_in_a_warning(settings, capsys):
     assert f"{settings.split()[-1].partition('=')[0]} has no effect" in capsys.readouterr().err
 
 
-@pytest.mark.parametrize("settings", [USUAL, "minutes=5 rounds=2", "teacher.init=untrained", "offline=false"])
+@pytest.mark.parametrize(
+    "settings",
+    [USUAL, "minutes=5 rounds=2", "teacher.init=untrained", "offline=false", "offline=false confidence.quantile=0.5"],
+)
 def test_a_run_and_its_own_files_give_no_warning(settings, capsys):
     plan = begun(settings)
     for asked in ({"file": written(plan)}, {"file": Path("runs/run/config.yaml")}, {}):

@@ -1,6 +1,5 @@
 """A recipe decides the method, and the device the sizes."""
 
-import re
 from pathlib import Path
 
 import pytest
@@ -150,16 +149,6 @@ def test_a_change_of_recipe_that_nobody_asked_for_keeps_the_shipped_weights(text
 def test_a_dry_run_warns_of_what_the_recipe_paper_costs(flag, words, capsys):
     assert main(["distill", "--student", "raft", "--minutes", "5", "--dry-run", flag]) == 0
     assert words in capsys.readouterr().err
-
-
-@pytest.mark.parametrize("is_older", [True, False])
-def test_a_stored_config_gives_an_untrained_small_raft_the_defaults_of_its_release(is_older, tmp_path):
-    text = dump(DistillConfig(offline=True, device="cpu", student={"name": "raft_small", "init": "untrained"}))
-    (file := tmp_path / "config.yaml").write_text(re.sub(".*smooth_native.*", "", text) if is_older else text)
-    for _ in range(2):  # the second time by the config.yaml that this run would write
-        config, turns = planned(Request({}, file=file))
-        assert config.student.options["normalize"] == bool(turns[0].matching) == (not is_older)
-        file.write_text(dump(config))
 
 
 @pytest.mark.parametrize("name", ["mdflow_kitti", "mdflow_sintel", "mdflow/kitti_stages2_3", "mdflow/sintel_stages2_3"])

@@ -186,22 +186,9 @@ def test_a_new_raft_keeps_its_samples_and_iterations_in_a_run_that_began_without
     assert (student.plain, student.iterations, teacher.plain) == (0, None, fresh[1].plain)
 
 
-def test_a_new_small_raft_has_normalised_features_unless_its_stored_plan_had_none(tmp_path):
-    new = "device=cpu student.name=raft_small student.init=untrained"
-    assert planned(file=stored(new, tmp_path))[0].student.options["normalize"]
-    assert not planned(file=stored(new, tmp_path, lambda plan: plan["settings"].pop("student")))[0].student.options
-
-
 def test_a_plan_by_the_clock_is_repeated_by_steps(tmp_path):
     config, turns = planned("steps=3", file=stored("minutes=5", tmp_path))
     assert config.minutes is None and [turn.steps for turn in turns] == [3, 3]
-
-
-def test_an_older_config_leaves_the_student_its_own_defaults(tmp_path):
-    config, turns = planned("supervised.exponent=1")
-    older = config.model_dump(mode="json", exclude={"student_turn", "teacher_turn", "reference_flow"})
-    (tmp_path / "config.yaml").write_text(yaml.safe_dump(older))
-    assert planned(file=tmp_path / "config.yaml")[1] == turns
 
 
 @pytest.mark.parametrize("settings", ["student_turn.share=0.25", "teacher_turn.share=75%"])

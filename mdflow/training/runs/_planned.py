@@ -5,24 +5,25 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 import numpy as np
-import yaml
 
 from mdflow import __version__
-from mdflow.config import UNTRAINED, DistillConfig, RunConfig
+from mdflow.config import _FORMAT, DistillConfig, RunConfig
 from mdflow.data._division import Division
 from mdflow.errors import InputError
 from mdflow.system import ranks
-from mdflow.system.settings import Settings, read_yaml
+from mdflow.system.settings import Settings, _as_yaml, _validated, read_yaml
 from mdflow.system.storage import write_whole
 from mdflow.training._plan import OTHER
-from mdflow.training._turn import PER_TURN, SCHEDULE, Size, Turn, nested
-from mdflow.training.runs._resuming import DIVISION, MEMORY, PLAN, STEPS
+from mdflow.training._turn import SCHEDULE, Turn, beside_roles
+from mdflow.training.runs._resuming import DIVISION, MEMORY, PLAN
+from mdflow.training.runs._upgrade import RECIPES, NewerFormat, begun_without_plan, read_config, read_turns
 from mdflow.training.runs.folder import RunFolder, flat
 
 AnyTurn = TypeVar("AnyTurn", bound=Settings)
 ANEW = "To change them, start another -o from its weights with --init."
 NOTE = """# `mdflow distill --config` takes this file, or an edited copy. `split` only tells what the settings gave.
 # A turn's learning_rate is the one that applies; its rate_share scales only a typed optimiser.learning_rate.
+# recipe_values gives only what the turns lack, as when a flag names another network.
 """
 
 
@@ -34,17 +35,14 @@ def store_plan(
         division.save(folder.path / DIVISION)
         split = {"pairs": division.length, "training": len(division.training), "file": DIVISION}
         split["validation"] = [pair.name for pair in division.pairs]
-        plan: dict[str, object] = {"mdflow": __version__, "recipe": recipe, "split": split}
+        plan: dict[str, object] = {"format": _FORMAT, "mdflow": __version__, "recipe": recipe, "split": split}
         plan |= {"turns": [turn.model_dump(mode="json") for turn in turns]} | ({"settings": run} if run else {})
-        text = yaml.safe_dump(plan, sort_keys=False, default_flow_style=None)
-        write_whole(folder.path / PLAN, (NOTE * bool(run) + text).encode())
+        write_whole(folder.path / PLAN, (NOTE * bool(run) + _as_yaml(plan, flow_style=None)).encode())
 
 
 def beside_turns(settings: dict[str, Any], turns: Sequence[Turn]) -> dict[str, Any]:
     """Those of a run's settings that its turns do not have, so that each value stands once in a plan."""
-    own = [f"{turn.role}{key}" for turn in turns for key in (".name", ".init", "_turn")]
-    elsewhere = *PER_TURN, *STEPS, *own, "rounds", "offline", "out"
-    return nested({key: value for key, value in flat(settings).items() if not key.startswith(elsewhere)})
+    return beside_roles(settings, {turn.role for turn in turns})
 
 
 def resumed_turns(run: Path, fresh: Sequence[Turn]) -> tuple[Turn, ...]:
@@ -65,12 +63,8 @@ def resumed_turns(run: Path, fresh: Sequence[Turn]) -> tuple[Turn, ...]:
             if not any(one.role == turn.role and one.stage in begun for one in stored[place + 1 :]):
                 steps, owed[turn.role] = steps + max(owed[turn.role], 0), 0
         turns.append(turn.model_copy(update={"steps": steps, "share": (new if more else turn).share}))
-    # A run that began without a plan goes on with its losses, and with the tensors that its optimiser has.
-    older = {"size": Size(), "one_decoder": False, "frozen_update": False, "matching": 0.0} if begun else {}
     for one in more:
-        is_new_student = begun and one.role == "student" and one.start == UNTRAINED
-        own = {"plain": 0.0, "iterations": None} if is_new_student else {}  # all samples augmented, all iterations
-        model = by_role.get(one.role, one.model_copy(update=older | own))
+        model = by_role.get(one.role, begun_without_plan(one) if begun else one)
         turns.append(model.model_copy(update=one.model_dump(include={"stage", *SCHEDULE})))
     return tuple(turns)
 
@@ -99,19 +93,29 @@ def edited_settings(run: Path) -> list[str]:
         return []
     settings, record = read_yaml(run / PLAN).get("settings"), flat(read_yaml(run / "config.yaml"))
     own = flat(settings) if isinstance(settings, dict) else {}
+    own.pop(RECIPES, None)
     return [key for key, value in own.items() if record.get(key) != value and not key.endswith((".name", ".init"))]
 
 
 def stored_settings(run: RunConfig) -> dict[str, Any]:
     """The settings in a resumed run's config.yaml, by keys such as "data.frame"; without that file, the given ones."""
     has_file = ranks.number() == 0 and (run.out / "config.yaml").exists()
-    return ranks.from_first(flat(read_yaml(run.out / "config.yaml") if has_file else run.model_dump(mode="json")))
+    return ranks.from_first(flat(read_config(run.out / "config.yaml") if has_file else run.model_dump(mode="json")))
 
 
 def stored_turns(run: Path, kind: type[AnyTurn]) -> list[AnyTurn]:
-    """The turns in a run's plan.yaml; none where an earlier release wrote the run."""
+    """The turns in a run's plan.yaml, each with all of its settings; none if the run has no plan."""
+    has_plan = ranks.number() == 0 and (run / PLAN).exists()
     try:
-        has_plan = ranks.number() == 0 and (run / PLAN).exists()
-        return ranks.from_first([kind(**one) for one in read_yaml(run / PLAN)["turns"]] if has_plan else [])
-    except (KeyError, TypeError, ValueError) as error:
+        return ranks.from_first([kind(**one) for one in read_turns(run / PLAN)] if has_plan else [])
+    except NewerFormat:
+        raise
+    except (KeyError, TypeError, ValueError, AttributeError) as error:
         raise InputError(f"'{run / PLAN}' is damaged; remove it, and resume again.") from error
+
+
+def with_stored_recipes(config: DistillConfig, run: Path) -> DistillConfig:
+    """The config with the recipes in a run's config.yaml, which a resumed run has kept from its start."""
+    has_file = ranks.number() == 0 and (run / "config.yaml").exists()
+    stored = ranks.from_first(read_config(run / "config.yaml").get(RECIPES) if has_file else None)
+    return _validated(DistillConfig, config.model_dump() | {RECIPES: stored}) if stored else config

@@ -44,7 +44,7 @@ def may_change(key: str, before: dict[str, Any], now: dict[str, Any], run: Path)
 
 
 def ended_without_plan(config: RunConfig, results: Iterable[Path]) -> bool:
-    """Whether a release that stored no plan has finished this run: today's turns would train it again."""
+    """Whether this run has finished without storing a plan: today's turns would train it again."""
     run, now = config.out, config.model_dump()
     if (run / PLAN).exists() or not all(path.exists() for path in (run / "config.yaml", *results)):
         return False

@@ -9,7 +9,6 @@ from typing import Any, Self, TypeVar, cast
 
 import numpy as np
 import torch
-import yaml
 from torch.utils.tensorboard import SummaryWriter
 
 from mdflow.config import NetworkConfig, RunConfig
@@ -23,10 +22,11 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system._lock import Lock, locked
 from mdflow.system.pickled import read_pickled
-from mdflow.system.settings import _typed, build, dump, read_yaml
+from mdflow.system.settings import _as_yaml, _flat, _typed, build
 from mdflow.system.storage import write_whole, writing
 from mdflow.training.runs._events import forget_events
 from mdflow.training.runs._resuming import FINGERPRINTS, LABELS, PLAN, may_change, note_changes
+from mdflow.training.runs._upgrade import RECIPES, read_config
 
 Run = TypeVar("Run", bound=RunConfig)
 
@@ -224,7 +224,7 @@ def run_config(
     config = build(kind, file, overrides, base, **typed)
     record, resume = config.out / "config.yaml", resume or ranks.restarted()
     goes_on = ranks.number() == 0 and resume and record.exists() and begun(config.out)
-    own = ranks.from_first(read_yaml(record) if goes_on else None)
+    own = ranks.from_first(read_config(record) if goes_on else None)
     if own is not None:
         config = build(kind, file, overrides, own | {"out": config.out}, **typed)
     for _, group in config:
@@ -250,9 +250,12 @@ def open_run(config: RunConfig, resume: bool = False, overwrite: bool = False) -
             clear(path)
         folder = RunFolder(path, config.keep)
     folder._lock = lock
-    before = flat(read_yaml(record)) if record.exists() and begun(path) else {}
-    note_changes(before, flat(config.model_dump(mode="json")), path)
-    write_whole(record, dump(config).encode())
+    before = flat(read_config(record)) if record.exists() and begun(path) else {}
+    values = config.model_dump(mode="json")
+    note_changes(before, flat(values), path)
+    if RECIPES in before and RECIPES in values:  # a run keeps the recipes that it began with
+        values[RECIPES] = before[RECIPES]
+    write_whole(record, _as_yaml(values).encode())
     return folder
 
 
@@ -306,9 +309,9 @@ def differences(record: Path, config: RunConfig) -> str:
     A setting that the record does not know, because it is newer than the run, counts as its default. What `may_change`
     does not count.
     """
-    before = flat(yaml.safe_load(dump(type(config)()))) | flat(read_yaml(record))
-    now = flat(yaml.safe_load(dump(config)))
-    changed = [key for key in {**before, **now} if before.get(key) != now.get(key)]
+    before = flat(type(config)().model_dump(mode="json")) | flat(read_config(record))
+    now = flat(config.model_dump(mode="json"))
+    changed = [key for key in {**before, **now} if before.get(key) != now.get(key) and key != RECIPES]
     changed = [key for key in changed if not may_change(key, before, now, record.parent)]
     shown = [f"{key} {before.get(key)} -> {now.get(key)}" for key in changed[:3]]
     return ", ".join(shown + ([f"and {len(changed) - 3} more"] if len(changed) > 3 else []))
@@ -316,7 +319,4 @@ def differences(record: Path, config: RunConfig) -> str:
 
 def flat(values: dict[str, Any], above: str = "") -> dict[str, Any]:
     """A nested mapping with keys such as "data.frame"."""
-    found: dict[str, Any] = {}
-    for key, value in values.items():
-        found |= flat(value, f"{above}{key}.") if isinstance(value, dict) else {above + key: value}
-    return found
+    return _flat(values, above)
