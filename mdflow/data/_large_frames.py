@@ -6,13 +6,16 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
+from mdflow.data._overlays import overlay_of
 from mdflow.data.batches import scaled
+from mdflow.data.curation._small_things import detailed
 from mdflow.data.sample import Dataset, Sample
 
 WINDOW = 480, 640  # of a large frame, for a network that sees it at half scale
 WIDE_WINDOW = 896, 1024  # for one that may see it at quarter scale
 WHOLE = 500_000  # pixels up to which a frame is never cut; those of KITTI and Sintel have fewer
 CELL = 16  # pixels a side over which a change between two frames is averaged, so that noise counts little
+OVERLAY = 10  # odds of all cells of a timecode together: above those of a still scene, in case it is a thing that moves
 
 
 def binned(pair: Sample, binning: int) -> Sample:
@@ -40,15 +43,19 @@ def windowed(pair: Sample, window: tuple[int, int]) -> Sample:
     """A part of a large pair with the pixels of a `window` (height, width), in that shape if the frames allow.
 
     The frames decide the place. It is likelier where they differ more, so a fixed camera's window has what moves.
+    What changes in place, as a timecode does, counts little.
     """
     sides, pixels = np.array(pair.image1.shape[:2]), window[0] * window[1]
     if sides.prod() <= max(1.05 * pixels, WHOLE):
         return pair
     height = min(pixels // min(window[1], sides[1]), sides[0])
     size, cells = np.array([height, min(pixels // height, sides[1])]), np.maximum(sides // CELL, 1)
-    grays = (cv2.cvtColor(image, cv2.COLOR_RGB2GRAY) for image in (pair.image1, pair.image2))
+    grays = [cv2.cvtColor(image, cv2.COLOR_RGB2GRAY) for image in (pair.image1, pair.image2)]
     change = cv2.resize(cv2.absdiff(*grays), cells[::-1].tolist(), interpolation=cv2.INTER_AREA)
     odds = (change - np.median(change) - 1).clip(0.01).ravel() ** 2
+    overlay = overlay_of(*map(detailed, grays)).astype(np.float32)
+    covered = cv2.resize(overlay, cells[::-1].tolist(), interpolation=cv2.INTER_AREA).ravel() > 0
+    odds[covered] = odds[covered].clip(max=OVERLAY / max(covered.sum(), 1))
     cell = np.random.default_rng(zlib.crc32(change.tobytes())).choice(odds.size, p=odds / odds.sum())
     corner = (CELL * np.array(divmod(cell, cells[1])) - size // 2).clip(0, sides - size)
     return part_of(pair, *corner, *size)
