@@ -19,7 +19,8 @@ from torch.utils.data import get_worker_info
 
 from mdflow.data._held_out import LONGEST, split
 from mdflow.data._large_frames import WIDE_WINDOW, binned, windowed
-from mdflow.data._screening import has_flow, is_repeat
+from mdflow.data._repeats import Changes, is_repeat, neighbours
+from mdflow.data._screening import has_flow
 from mdflow.data.batches import _covering, cut, scaled
 from mdflow.data.order import runs_of
 from mdflow.data.previous import before
@@ -115,7 +116,7 @@ def divide(
                 frames.update(() if other is None else checksums(pair))
                 yield index, pair
 
-    found = islice(with_motion(), count)
+    found = islice(without_repeats(with_motion(), source, places), count)
     first = dict(islice(found, JUDGED))
     if callable(binning):
         binning = binning(list(first.values())) if first else 1
@@ -124,6 +125,20 @@ def divide(
     return Division(
         _Pairs(map(pairs.__getitem__, sorted(pairs))), frozenset(frames), training, len(video), bool(first), binning
     )
+
+
+def without_repeats(
+    pairs: Iterator[tuple[int, Sample]], video: Dataset, places: Sequence[int]
+) -> Iterator[tuple[int, Sample]]:
+    """Those of the pairs, each with its index in `places`, that are no repeats; the first one if all of them are."""
+    changes, first, has_other = Changes(), None, False
+    for index, pair in pairs:
+        first = first or (index, pair)
+        if not is_repeat(pair, video, places[index], changes):
+            has_other = True
+            yield index, pair
+    if first and not has_other:
+        yield first
 
 
 def bounded(pair: Sample, size: tuple[int, int], most: int = LARGEST) -> Sample:
@@ -184,7 +199,7 @@ class ForTraining:
         self.name, self.video, self.places = video.name, video, division.training
         self.frames, self.screened = division.frames, division.screened
         self.usable: dict[int, bool] = {}
-        self.binning, self.changes = division.binning, dict[int, float]()
+        self.binning, self.changes, self.repeats = division.binning, Changes(), set[int]()
 
     def __len__(self) -> int:
         return len(self.video)
@@ -195,7 +210,7 @@ class ForTraining:
     def unbinned(self, index: int) -> Sample:
         """The pair at a place, or the one that replaces it, at its own size."""
         for place in self.candidates(index):
-            if pair := self.own(place):
+            if pair := self.own(place) or self.beside_repeat(place):
                 return pair
         pairs = map(self.video.__getitem__, self.candidates(index))
         return next((pair for pair in pairs if self.frames.isdisjoint(checksums(pair))), self.video[index])
@@ -205,6 +220,11 @@ class ForTraining:
         yield index
         yield from (self.places[drawn] for drawn in np.random.default_rng(index).integers(len(self.places), size=TRIES))
 
+    def beside_repeat(self, place: int) -> Sample | None:
+        """The next usable pair, if that at a place was found to be a repeat: a far one may take seconds to decode."""
+        others = chain(neighbours(self.video, place, 1), neighbours(self.video, place, -1))
+        return next(filter(None, map(self.own, others)), None) if place in self.repeats else None
+
     def own(self, place: int) -> Sample | None:
         """The pair at a place, if it may be learned from."""
         if not self.usable.get(place, True):
@@ -212,11 +232,12 @@ class ForTraining:
         pair = self.video[place]
         if place not in self.usable:
             is_apart = self.frames.isdisjoint(checksums(pair))
-            self.usable[place] = is_apart and (not self.screened or has_flow(pair, self.video, place))
-            if self.usable[place] and is_repeat(pair, self.video, place, self.changes):
-                self.usable[place] = False
+            is_fit = is_apart and (not self.screened or has_flow(pair, self.video, place))
+            if is_fit and is_repeat(pair, self.video, place, self.changes):
+                self.repeats.add(place)
                 if ranks.number() == 0 and not getattr(get_worker_info(), "id", 0):
                     _warn_once(REPEATS)
+            self.usable[place] = is_fit and place not in self.repeats
         return pair if self.usable[place] else None
 
     def before(self, index: int) -> int | None:
