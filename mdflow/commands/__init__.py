@@ -76,6 +76,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     verb = choose_verb(arguments)
     wait_asleep()
     seldom_bars()
+    parsed: Any = None
     try:
         # A verb's module is imported only when it is used: `mdflow --help` answers without loading torch.
         module = importlib.import_module(f"mdflow.commands.{verb}")
@@ -100,10 +101,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
             file=sys.stderr,
         )
         return STATUS
-    except RuntimeError as error:
-        if type(error).__name__ != "OutOfMemoryError" or parsed.debug:  # by name, since torch may not be loaded
+    except (RuntimeError, MemoryError) as error:
+        if not (full := _out_of_memory(error)) or parsed is None or parsed.debug:
             raise
-        print(f"mdflow {verb}: The GPU is out of memory. {_to_save_memory(error, parsed)}", file=sys.stderr)
+        print(f"mdflow {verb}: The {full} is out of memory. {_to_save_memory(error, parsed)}", file=sys.stderr)
         return 2
     except KeyboardInterrupt:
         print(f"\nmdflow {verb}: interrupted.", file=sys.stderr)
@@ -111,9 +112,17 @@ def main(arguments: Sequence[str] | None = None) -> int:
     return 0
 
 
-def _to_save_memory(error: RuntimeError, parsed: argparse.Namespace) -> str:
+def _out_of_memory(error: Exception) -> str | None:
+    """What has no memory left, "GPU" or "machine"; None for another error."""
+    if isinstance(error, MemoryError) or "DefaultCPUAllocator" in str(error) or "bad_alloc" in str(error):
+        return "machine"
+    return "GPU" if type(error).__name__ == "OutOfMemoryError" else None  # by name, since torch may not be loaded
+
+
+def _to_save_memory(error: Exception, parsed: argparse.Namespace) -> str:
     """The advice that a training has noted on the error, or else the flags that this command has for it."""
-    flags = {"batch_size": "a smaller --batch-size", "fit": "--fit half", "device": "--device cpu"}
+    flags = {"batch_size": "a smaller --batch-size", "fit": "--fit half"}
+    flags |= {"device": "--device cpu"} if _out_of_memory(error) == "GPU" else {}
     flags |= {} if "fit" in parsed else {"size": "a smaller --size"}
     ways = ["Close other programs that use it", *(f"give {flag}" for name, flag in flags.items() if name in parsed)]
     advice = ", or ".join(ways) + "." + " With --resume the run goes on where it stopped." * ("resume" in parsed)

@@ -162,3 +162,19 @@ def test_aggregation_shares_motion_between_pixels_that_look_alike():
     for mask in (kind[0, 0] == 0, kind[0, 0] == 1):
         expected = motion[0][:, mask].mean(dim=1, keepdim=True).expand(-1, 12)
         torch.testing.assert_close(added[0][:, mask], expected)
+
+
+@pytest.mark.parametrize("channels", [4, 6])
+def test_aggregation_of_large_frames_keeps_no_weights_and_has_the_same_values_and_gradients(channels, monkeypatch):
+    torch.manual_seed(0)
+    aggregation, found = MotionAggregation(context=4, motion=channels), []
+    context, motion = 5 * torch.randn(2, 4, 5, 6), torch.randn(2, channels, 5, 6)
+    torch.nn.init.ones_(aggregation.gain)
+    monkeypatch.setattr("mdflow.networks.raft_aggregation._ROWS", 7)
+    for kept in (2 * 30**2, 2 * 30**2 - 1):
+        monkeypatch.setattr("mdflow.networks.raft_aggregation._KEPT", kept)
+        attention = aggregation.attention(context)
+        assert isinstance(attention, torch.Tensor) == (not found)
+        shared = aggregation(motion, attention)
+        found.append([shared, *torch.autograd.grad(shared.square().mean(), list(aggregation.parameters()))])
+    torch.testing.assert_close(*found, atol=1e-4, rtol=1e-4)
