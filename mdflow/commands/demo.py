@@ -7,6 +7,7 @@ from pathlib import Path
 
 import torch
 
+from mdflow.commands._binned import BY_WEIGHTS, announce
 from mdflow.commands.predictor import (
     STAGES,
     _open_weights,
@@ -93,6 +94,8 @@ def run(arguments: argparse.Namespace) -> None:
     speeds, others = (arguments.speed, arguments.network or []) if chosen else (SPEEDS, NETWORKS)
     presets = {speed: Predictor(speed=speed, device=device, checkpoint=checkpoint) for speed in speeds}
     networks = presets | open_networks(others, device)
+    for name, predictor in networks.items():
+        announce(predictor, BY_WEIGHTS, name)
     with tempfile.TemporaryDirectory(prefix="mdflow-demo-") as folder:
         serve(Desk(networks, Path(folder), limits, device), arguments.host, arguments.port)
 

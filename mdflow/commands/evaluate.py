@@ -4,12 +4,13 @@ import argparse
 import json
 import sys
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
+from mdflow.commands._binned import announce
 from mdflow.commands._rows import (
     chosen_rows,
     data_name,
@@ -240,11 +241,13 @@ def measure(
         methods, label_free = [], arguments.label_free or bool(is_scene)
         for (label, name, setup), network in networks:
             predictor = _predictor_of(setup, network, arguments.device, usual)
+            announce(predictor, name=f"{name} on {data_name(source, sources)}")
             results = list(evaluate_pairs(predictor, dataset, label_free, progress=True))
             fit = shown_fit(predictor, setup.fit or usual, arguments.size)
             if setup.network != "zero" or len(networks) == 1:  # its picture is blank
                 methods.append(Method(name, predictor, results))
-            yield Measured(set_name, source, label, fit, results, name, setup.describe(), data_name(source, sources))
+            method = replace(setup, binning=getattr(predictor, "_setup", setup).binning).describe()
+            yield Measured(set_name, source, label, fit, results, name, method, data_name(source, sources))
         if panels is not None and methods:
             panels += error_maps(
                 set_name if sources.count(source) > 1 else data_name(source, sources), dataset, methods
@@ -331,6 +334,7 @@ def submit(arguments: argparse.Namespace) -> None:
     network = _open(networks[0])
     for benchmark, root in roots.items():
         predictor = _predictor_of(networks[0], network, arguments.device, FITS_OF_SETS.get(benchmark, "pad"))
+        announce(predictor)
         print(f"Wrote {write_submission(predictor, benchmark, Path(root), arguments.submission)}.")
 
 

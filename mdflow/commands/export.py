@@ -2,8 +2,10 @@
 
 import argparse
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 
+from mdflow.commands._binned import say_binning
 from mdflow.commands.predictor import (
     _open_weights,
     name_and_checkpoint,
@@ -24,7 +26,7 @@ from mdflow.inference._core.contexts import open_context
 from mdflow.inference._core.plan import packed
 from mdflow.inference._resolve import resolve
 from mdflow.kernels.review import has_review
-from mdflow.networks._sizes import size_of
+from mdflow.networks._sizes import binning_of, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.padding import Size
 from mdflow.system.storage import write_whole
@@ -88,6 +90,10 @@ def run(arguments: argparse.Namespace) -> None:
         )
     size = tuple(arguments.size)
     samples = images_of(arguments.data, size, arguments.dynamic)
+    if arguments.dynamic:
+        say_binning(binning_of(network), _sizes_in(arguments.data))
+    else:
+        say_binning(binning_of(network), [size], "give --option binning=1, and otherwise your video's --size")
     print(f"Exporting {name}, which may take minutes.", flush=True)
     to_model = to_integer_onnx if arguments.int8 else to_onnx
     write_model(to_model(network, size, arguments.dynamic, arguments.images), arguments.out)
@@ -148,6 +154,7 @@ def _export_to_core(network: FlowNetwork, arguments: argparse.Namespace) -> None
             f"The C library runs FastFlowNet and the presets of --speed, but not {plan}; export to .onnx instead."
         )
     content, out = packed({"fastflownet": plan}), arguments.out
+    say_binning(binning_of(network), _sizes_in(arguments.data))
     compared = "There is no C++ compiler here, so it was not compared with PyTorch."
     if has_review():
         samples = images_of(arguments.data, (256, 384), any_size=True)
@@ -160,6 +167,12 @@ def _export_to_core(network: FlowNetwork, arguments: argparse.Namespace) -> None
     write_whole(out, content)
     print(f"Wrote {out}, {len(content) / 2**20:.1f} MiB, for frames of any size.\n{compared}")
     _say_how_to_load(out)
+
+
+def _sizes_in(source: str) -> Iterator[Size]:
+    """Those of a few of the user's own frames; synthetic ones say nothing of what the file will meet."""
+    for sample in () if source == "synthetic" else spread(open_dataset(source), PAIRS):
+        yield sample.image1.shape[:2]
 
 
 def _warn_of_worst_pixel(difference: Difference) -> None:

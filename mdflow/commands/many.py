@@ -19,15 +19,21 @@ NO_PLACE = {errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EACCES, errno.EPERM}
 
 
 def each_clip(
-    clips: dict[str, Path], out: Path, settings: dict[str, object], overwrite: bool, work: Callable[[Path, Path], int]
+    clips: dict[str, Path],
+    out: Path,
+    settings: dict[str, object],
+    overwrite: bool,
+    work: Callable[[Path, Path], int],
+    _ahead: Callable[[list[Path]], object] = len,
 ) -> None:
     """Let `work` write the results of each clip into the folder of its name, and print what was written and left out.
 
     `work` takes the clip and the folder, and returns the number of pairs. Clips that are finished by the record are
     not done again; one that cannot be read is named and left out. Raises InputError if that is so for all, if the
-    folder holds something else, or the results of other settings.
+    folder holds something else, or the results of other settings. `_ahead` first gets the clips that are to do.
     """
     finished = begin(out, settings, overwrite)
+    _ahead([clip for name, clip in clips.items() if name not in finished])
     left_out, pairs = [], 0
     with (out / RECORD).open("a", encoding="utf-8") as record, tqdm(total=len(clips), unit="clip", leave=False) as bar:
         for name, clip in clips.items():

@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING
 
 from tqdm import tqdm
 
+from mdflow.commands._binned import announce
+from mdflow.commands._waiting import Waiting
 from mdflow.commands.many import each_clip
 from mdflow.commands.outputs import (
     FORMATS,  # noqa: F401 (imported from here too, as the next)
@@ -109,8 +111,9 @@ def run(arguments: argparse.Namespace) -> None:
         return
     clips = clips_among([path for given in arguments.inputs for path in expanded(Path(given))])
     if clips:
-        predictor = choose_predictor(arguments)
-        each_clip(clips, arguments.out, settings_of(arguments), arguments.overwrite, partial(one, arguments, predictor))
+        waiting = Waiting(partial(_choose, arguments=arguments))
+        work = partial(one, arguments, choose_predictor(arguments), _waiting=waiting)
+        each_clip(clips, arguments.out, settings_of(arguments), arguments.overwrite, work, waiting.measure)
         return
     predict_one(open_footage(arguments.inputs), arguments)
 
@@ -148,16 +151,27 @@ def settings_of(arguments: argparse.Namespace) -> dict[str, object]:
     return {name: value for name, value in vars(arguments).items() if name not in others}
 
 
-def one(arguments: argparse.Namespace, predictor: "Predictor | _Exported", clip: Path, out: Path) -> int:
+def one(
+    arguments: argparse.Namespace,
+    predictor: "Predictor | _Exported",
+    clip: Path,
+    out: Path,
+    _waiting: Waiting | None = None,
+) -> int:
     """Write the results of one clip of many; return the number of pairs."""
     own = argparse.Namespace(**(vars(arguments) | {"out": out}))
-    return write_results(choose_pairs(open_footage([clip]), own), predictor, own)
+    footage = _waiting.take(clip) if _waiting else open_footage([clip])
+    return write_results(choose_pairs(footage, own), predictor, own, _waiting)
 
 
 def choose_pairs(footage: Footage, arguments: argparse.Namespace) -> Footage:
     """The footage with the pairs that the flags ask for; InputError if there are none. What was decided is printed."""
     for note in footage.notes:
         tqdm.write(note)
+    return _choose(footage, arguments)
+
+
+def _choose(footage: Footage, arguments: argparse.Namespace) -> Footage:
     first = 0 if arguments.first is None else footage.frames_before(arguments.first)
     end = None if arguments.last is None else footage.frames_before(arguments.last, at_it_too=True)
     footage.choice = Choice(first, end, arguments.step, arguments.every)
@@ -169,13 +183,15 @@ def choose_pairs(footage: Footage, arguments: argparse.Namespace) -> Footage:
     return footage
 
 
-def write_results(footage: Footage, predictor: "Predictor | _Exported", arguments: argparse.Namespace) -> int:
+def write_results(
+    footage: Footage, predictor: "Predictor | _Exported", arguments: argparse.Namespace, _waiting: Waiting | None = None
+) -> int:
     """Write the results of every pair and say which frames were left out; return the number of pairs."""
     if arguments.format != STACK:  # whose planes all have one size
         footage._on_other_size = lambda fault: tqdm.write(f"Warning: {fault}, so that pair is left out.", sys.stderr)
     with open_results(footage, arguments) as results:
         backward = arguments.both or arguments.format == MOTION
-        pairs = predict(predictor, footage, results, backward, arguments.confidence)
+        pairs = predict(predictor, footage, results, backward, arguments.confidence, _waiting)
     if not pairs and not footage.unreadable:
         raise InputError(f"{footage.source} has no pair of frames of the same size; crop or resize them.")
     for sentence in footage.unreadable:
@@ -188,7 +204,8 @@ def choose_predictor(arguments: argparse.Namespace) -> "Predictor | _Exported":
     if arguments.onnx:
         if arguments.network or arguments.checkpoint or arguments.stage:
             raise InputError("An ONNX file is a network with its weights; leave out --network, --checkpoint, --stage.")
-        return make_predictor(OnnxPredictor(arguments.onnx), arguments)
+        announce(predictor := make_predictor(OnnxPredictor(arguments.onnx), arguments))
+        return predictor
     speed, name, checkpoint = speed_of(arguments), arguments.network or None, arguments.checkpoint
     if name:
         name, checkpoint = name_and_checkpoint(name, checkpoint)
@@ -199,6 +216,7 @@ def choose_predictor(arguments: argparse.Namespace) -> "Predictor | _Exported":
         print(say_speed(speed, predictor), flush=True)
         if is_run(arguments.checkpoint):
             print(f"Its weights are {setup.weights}.", flush=True)
+    announce(predictor)
     return predictor
 
 
@@ -219,6 +237,7 @@ def predict(
     results: Results | GrayFlow,
     both: bool,
     confidence: bool = False,
+    _waiting: Waiting | None = None,
 ) -> int:
     """Write the results of every pair; return how many there were."""
     count, start, following = 0, 0.0, Following(predictor)
@@ -236,9 +255,17 @@ def predict(
             results.write_forward(name, following(image1, image2))
         count += 1
         if count == 1:  # which also made ready what the others find
-            if warning := disk.after_first_pair(getattr(results, "form", None)):
-                tqdm.write(warning, sys.stderr)
+            _warn_of_disk(disk, getattr(results, "form", None), image1[..., 0].size, _waiting)
             start = time.perf_counter()
         elif count == 2 and footage.pair_count != 2:
             tqdm.write(how_long(time.perf_counter() - start, footage.pair_count) + disk.in_words())
     return count
+
+
+def _warn_of_disk(disk: DiskUse, form: str | None, pixels: int, waiting: Waiting | None) -> None:
+    """After a clip's first pair, of so many pixels, warn if the rest will not fit; of many clips only once."""
+    warning = disk.after_first_pair(form, waiting.pixels / pixels if waiting else 0)
+    if warning and not (waiting and waiting.is_warned):
+        tqdm.write(warning, sys.stderr)
+        if waiting:
+            waiting.is_warned = True

@@ -138,9 +138,12 @@ def open_weights(name: str, checkpoint: str | None, options: list[str]) -> "Flow
 
 def _open(setup: Setup) -> "FlowNetwork | _Exported":
     if _is_for_core(setup.weights):
+        from mdflow.deployment._core_binning import binning_in
         from mdflow.deployment._core_file import CoreFile  # it needs PyTorch
 
-        return CoreFile(Path(str(setup.weights)), setup.speed, setup.background)
+        file = CoreFile(path := Path(str(setup.weights)), setup.speed, setup.background)
+        file._binning = binning_in(path.read_bytes())
+        return file
     return OnnxPredictor(str(setup.weights)) if _is_exported(setup.weights) else _open_weights(setup)
 
 

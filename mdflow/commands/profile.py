@@ -12,6 +12,7 @@ from mdflow.deployment.latency import measure_latency
 from mdflow.deployment.profile import _count_operations, block_costs, measure_cost
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
+from mdflow.inference._binned import unwatched
 from mdflow.inference.predictor import Predictor
 from mdflow.ops.padding import Size
 from mdflow.reports.tables import text_table
@@ -58,7 +59,8 @@ def run(arguments: argparse.Namespace) -> None:
     print(f"A pair takes {operations} tensor operations. A GPU launches each on its own, unless it is compiled.\n")
     shares = [[name, f"{count / 1e9:.3f}", f"{100 * count / cost.multiply_adds:.1f}"] for name, count in blocks.items()]
     print(text_table(["block", "G multiply-adds", "%"], shares))
-    taken = measure_latency(ways, arguments.rounds)
+    with unwatched():
+        taken = measure_latency(ways, arguments.rounds)
     if taken:
         rows = [[name, f"{one.median:.1f}", f"{one.p95:.1f}"] for name, one in taken.items()]
         print("\n" + text_table([f"{arguments.threads} core(s)", "median ms", "p95 ms"], rows))

@@ -3,17 +3,21 @@
 import argparse
 from pathlib import Path
 
+from mdflow.commands._binned import say_binning, warn
 from mdflow.commands.predictor import STAGES, name_and_checkpoint, open_weights, parse_size, stage_file
 from mdflow.commands.training import add_learning_arguments, build_config, open_held_out, open_training_data
 from mdflow.config import QuantizeConfig
-from mdflow.data.sample import spread
+from mdflow.data._large_frames import part_of
+from mdflow.data.sample import Sample, spread
 from mdflow.deployment.calibration import calibrate, choose_floats, distance
 from mdflow.deployment.export import compare, write_model
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.deployment.profile import shares_of_modules
 from mdflow.errors import InputError
+from mdflow.inference._binned import unwatched
 from mdflow.inference.outputs.results import make_folder
 from mdflow.inference.predictor import Predictor
+from mdflow.networks._sizes import binning_of
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.quantized import convolutions, fold_normalization, quantize
@@ -67,7 +71,8 @@ def run(arguments: argparse.Namespace) -> None:
     if path.exists() and not (arguments.overwrite or goes_on):
         raise InputError(f"'{path}' exists; use --overwrite to replace it, or another -o.")
     make_folder(arguments.out)
-    {"calibration": run_calibration, "qat": run_qat, "int": run_integers}[arguments.stage](arguments)
+    with unwatched():
+        {"calibration": run_calibration, "qat": run_qat, "int": run_integers}[arguments.stage](arguments)
     remove_later(arguments.out, arguments.stage)
     print(f"Wrote {path}, {path.stat().st_size / 2**20:.2f} MiB.")
 
@@ -88,6 +93,7 @@ def run_calibration(arguments: argparse.Namespace) -> None:
     save_network(arguments.out / STAGES["float"], network)
     fold_normalization(network)
     samples = spread(open_training_data(config_of(arguments)), arguments.pairs)
+    say_binning(binning_of(network), (one.image1.shape[:2] for one in samples))
     print(f"Quantising each convolution of {name} alone, to measure its effect; this may take minutes.", flush=True)
     ranges, moved = calibrate(network, samples)
     shares = shares_of_modules(network, moved)
@@ -133,6 +139,7 @@ def run_qat(arguments: argparse.Namespace) -> None:
     config = config_of(arguments, out=arguments.out / "qat")
     teacher, learner = (stage_network(arguments, stage) for stage in ("float", "calibration"))
     dataset, held_out = open_training_data(config), open_held_out(config)
+    say_binning(binning_of(learner), [dataset[0].image1.shape[:2]])
     folder = open_run(config, arguments.resume, arguments.overwrite)
     qat.run(config, teacher, learner, dataset, held_out, folder)
     save_network(arguments.out / STAGES["qat"], learner)
@@ -144,13 +151,24 @@ def run_integers(arguments: argparse.Namespace) -> None:
     network = stage_network(arguments, stage)
     size = tuple(arguments.size) if arguments.size else SIZE
     path = arguments.out / STAGES["int"]
+    samples = spread(open_training_data(config_of(arguments, data__synthetic__size=size)), COMPARED)
+    if not all(fits(one.image1.shape, size) for one in samples):
+        height, width = (max(one.image1.shape[axis] for one in samples) for axis in (0, 1))
+        warn(
+            f"The file will take images of up to {size[0]}x{size[1]}, but the data has larger ones, so it is checked "
+            f"on parts of them. For whole frames give --size {height}x{width}."
+        )
+    say_binning(binning_of(network), [size], "give --option binning=1, and otherwise your video's --size")
     write_model(to_integer_onnx(network, size), path)
-    config = config_of(arguments, data__synthetic__size=size)
-    samples = [one for one in spread(open_training_data(config), COMPARED) if fits(one.image1.shape, size)]
-    if samples:
-        found = compare(network, path, samples)
-        print(f"The integer model of {stage}, for images up to {size[0]}x{size[1]}, differs from its simulation by ")
-        print(f"{found.largest:.2g} px at most, {found.mean:.2g} px on average.")
+    found = compare(network, path, [_middle(one, size) for one in samples])
+    print(f"The integer model of {stage}, for images up to {size[0]}x{size[1]}, differs from its simulation by ")
+    print(f"{found.largest:.2g} px at most, {found.mean:.2g} px on average.")
+
+
+def _middle(pair: Sample, size: tuple[int, ...]) -> Sample:
+    """As much of the middle of a pair as fits a size (height, width)."""
+    top, left = (max(pair.image1.shape[axis] - size[axis], 0) // 2 for axis in (0, 1))
+    return part_of(pair, top, left, *size)
 
 
 def fits(shape: tuple[int, ...], size: tuple[int, ...]) -> bool:

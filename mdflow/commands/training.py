@@ -5,6 +5,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from mdflow.commands._binned import say_binning
 from mdflow.commands.predictor import parse_size
 from mdflow.config import (
     UNTRAINED,
@@ -13,8 +14,10 @@ from mdflow.config import (
     RunConfig,
     SuperviseConfig,
 )
-from mdflow.data.sample import Dataset
+from mdflow.data.sample import Dataset, evenly
 from mdflow.evaluation._validation import validated_size
+from mdflow.inference._binned import unwatched
+from mdflow.networks._sizes import binning_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training._plan import row_of
@@ -38,6 +41,8 @@ from mdflow.workflows._run import (
 from mdflow.workflows._run import (
     without_seed as without_seed,
 )
+
+_MEASURED = 8  # pairs whose size is held against a binning
 
 
 def add_training_arguments(
@@ -136,8 +141,12 @@ def train_one(
         announce(folder, config, [(config.network, config.steps)])
         say_data(dataset)
         (network,) = folder.keep_start(network=network)
+        if folder.writes:
+            sizes = (dataset[place].image1.shape[:2] for place in evenly(len(dataset), _MEASURED))
+            say_binning(binning_of(network), sizes, "give --set network.options.binning=1")
         try:
-            train(config, network, dataset, held_out, folder)
+            with unwatched():
+                train(config, network, dataset, held_out, folder)
         finally:
             list_left_out(folder, dataset)
         write_result(folder, "network", network)

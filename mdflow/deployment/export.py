@@ -21,6 +21,7 @@ from mdflow.deployment import _steps
 from mdflow.deployment.frame import _LONGEST_SIDE, CORE_INPUTS, CORE_OUTPUT, put_in_frame
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError, missing
+from mdflow.inference._binned import unwatched
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.networks._sizes import size_of
 from mdflow.networks.ladderflow import LadderFlow
@@ -215,6 +216,7 @@ def compare(network: FlowNetwork, path: Path, samples: Iterable[Sample]) -> Diff
     return _difference(network, OnnxPredictor(path), samples)
 
 
+@unwatched()
 def _difference(network: FlowNetwork, exported: Callable[..., np.ndarray], samples: Iterable[Sample]) -> Difference:
     """How far exported(image1, image2) is from the network's flow in PyTorch."""
     predictor = Predictor(network)

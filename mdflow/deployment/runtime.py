@@ -1,8 +1,12 @@
 """Using an exported network: flow by ONNX Runtime, on a machine that need not have PyTorch."""
 
+import json
 import logging
 import os
+import warnings
 from abc import ABC, abstractmethod
+from contextlib import suppress
+from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -11,6 +15,7 @@ import numpy as np
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.deployment.frame import _LONGEST_SIDE, INPUTS, WHITE
 from mdflow.errors import InputError, missing
+from mdflow.inference._binned import BY_EXPORT, Watch
 from mdflow.inference.refiner.refinement import refine
 from mdflow.ops.directions import BothDirections, JudgedDirections, checked
 
@@ -24,6 +29,11 @@ class _Exported(ABC):
     """An exported file, called as mdflow.Predictor is."""
 
     refine = 0
+    _binning = 1
+
+    @cached_property
+    def _watch(self) -> Watch:
+        return Watch(BY_EXPORT, say=partial(warnings.warn, stacklevel=3))
 
     @abstractmethod
     def _flow(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None) -> np.ndarray:
@@ -38,6 +48,7 @@ class _Exported(ABC):
         image1, image2 = rgb_arrays(image1, image2)
         if image1.shape != image2.shape:
             raise InputError(f"Both images must have the same size, got {image1.shape[:2]} and {image2.shape[:2]}.")
+        self._watch(self._binning, image1.shape[:2])
         flow = self._flow(image1, image2, before)
         return refine(image1, image2, flow, self.refine, before) if self.refine else flow
 
@@ -73,6 +84,8 @@ class OnnxPredictor(_Exported):
         metadata = self.session.get_modelmeta().custom_metadata_map
         self._longest = int(metadata.get(_LONGEST_SIDE, 0))
         self._fixed_levels = metadata.get("network") == "ladderflow" and not self.size and not self._longest
+        with suppress(KeyError, TypeError, ValueError):  # another network, or a file that was made by other means
+            self._binning = int(json.loads(metadata["options"])["binning"])
 
     def _flow(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None) -> np.ndarray:
         height, width = image1.shape[:2]

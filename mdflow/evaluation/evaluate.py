@@ -12,6 +12,7 @@ from mdflow.deployment.runtime import _Exported
 from mdflow.errors import InputError
 from mdflow.evaluation.metrics import Tallies, summarise, tally
 from mdflow.evaluation.quality import guess_error, label_free_scores, middle
+from mdflow.inference._binned import unwatched
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.networks.network import FlowNetwork
 
@@ -85,7 +86,8 @@ def _evaluate_pair(predictor: AnyPredictor, sample: Sample, label_free: bool) ->
     both = predictor.both(image1, image2)
     device = both.flow12.device
     scores = label_free_scores(image1.to(device), image2.to(device), both.flow12, both.flow21)
-    hidden = guess_error(both, predictor.both(middle(image1), middle(image2)))
+    with unwatched():
+        hidden = guess_error(both, predictor.both(middle(image1), middle(image2)))
     if hidden is not None:
         scores["hidden"] = hidden
     flow = both.flow12[0].permute(1, 2, 0).cpu().numpy()

@@ -29,6 +29,7 @@ class Setup:
     compile: bool = False
     precision: str = "float32"
     warnings: tuple[str, ...] = ()  # what was asked for and does not run
+    binning: int = 1  # of the network; only a predictor's setup has it, since the weights must be open
 
     def load(self) -> "FlowNetwork":
         """The network with its weights."""
@@ -43,6 +44,10 @@ class Setup:
         network = f"{self.network}={self.weights}" if self.weights else self.network
         options = " and ".join(f"{name}={value}" for name, value in self.options)
         parts = [f"{network} with {options}" if options else network]
+        if self.binning > 1 and self.fit in SHRUNK_TO:
+            parts.append(f"without its binning of {self.binning}")
+        elif self.binning > 1 and "binning" not in dict(self.options):
+            parts.append(f"with a binning of {self.binning}")
         if self.size:
             parts.append(f"on frames resized to {self.size[0]}x{self.size[1]}")
         elif self.fit:
@@ -56,3 +61,14 @@ class Setup:
         elif self.refine:
             parts.append("then a variational refinement")
         return ", ".join(parts)
+
+    def unused_binning(self) -> str | None:
+        """The warning that the fit shrinks the frames in place of the network's binning, if it does."""
+        if self.binning == 1 or self.fit not in SHRUNK_TO:
+            return None
+        who = f"preset '{self.speed}'" if self.speed else f"fit '{self.fit}'"
+        remedy = "take the preset 'balanced' or 'best', without a fit" if self.speed else "leave out the fit"
+        return (
+            f"The {who} shrinks the frames to {SHRUNK_TO[self.fit]} of their size, so the network's binning of "
+            f"{self.binning} is not used. To keep it, {remedy}."
+        )

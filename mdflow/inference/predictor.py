@@ -13,6 +13,7 @@ from torch import Tensor
 
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.errors import InputError
+from mdflow.inference._binned import Watch
 from mdflow.inference._core.choice import core_plan
 from mdflow.inference._core.contexts import Contexts
 from mdflow.inference._core.plan import Plan
@@ -73,8 +74,9 @@ class Predictor:
         background: whether the refiner holds a blank background "still", or leaves it "moving" with the things on it.
 
     A preset takes LadderFlow; with `fit`, `size` or `compile`, or without the refiner, it takes FastFlowNet. Weights of
-    the checkpoint that go unused are a warning. A network that was cast, as by .half(), runs as a copy in float32.
-    Flows have no gradient: for that call the network itself.
+    the checkpoint that go unused are a warning, and so are frames too small for the network's binning. A network that
+    was cast, as by .half(), runs as a copy in float32. Flows have no gradient: for that call the network
+    itself.
 
     Raises InputError for an unknown `speed`, `fit`, `precision` or `background`, with no network, speed or checkpoint,
     for bfloat16 where the device has none, a `size` with another fit than "resize", or a `checkpoint` beside a
@@ -140,7 +142,10 @@ class Predictor:
         self.network: FlowNetwork = for_shrunk_frames(network.to(device).eval(), fit in SHRUNK_TO)
         if precision == "bfloat16":
             require_bfloat16(self._device())
+        setup = replace(setup, binning=_binning_of(network))
         self._setup, self.refine, self.review = setup, setup.refine, setup.refiner
+        # Who gives a module and a fit has chosen the scale, as training does for the networks that label.
+        self._watch = Watch(unused=setup.unused_binning() if setup.weights or setup.options else None)
         self._fit = partial(resize if setup.speed else stretch, size=size) if fit == "resize" else FITS[fit]
         self._mixed = partial(torch.autocast, dtype=PRECISIONS[precision], enabled=precision != "float32")
         self._core = Contexts(background)
@@ -148,10 +153,14 @@ class Predictor:
         self._follow_network()
 
     def describe(self) -> str:
-        """What computes the flow of two arrays, in a line: network, weights, options, fit, refinement and back end."""
+        """What computes the flow of two arrays, in a line: network, weights, binning, fit, refinement and back end."""
         self._follow_network()
         plan = self._plan()
         return f"{self._setup.describe()}; in {f'PyTorch, since {plan}' if isinstance(plan, str) else 'the C library'}"
+
+    @property
+    def _binning(self) -> int:
+        return _binning_of(self.network)
 
     def _plan(self, fit: Fit | None = None) -> Plan | str:
         """`core_plan` for the network and the attributes as they are now."""
@@ -302,7 +311,9 @@ class Predictor:
             sizes = " and ".join("x".join(map(str, size_of(image))) for image in pair)
             raise InputError(f"Both images must have the same size, got {sizes}; crop or resize one of them.")
         is_given = self._setup.size and isinstance(self.network, FlowNetwork)
-        return pair, self._fit(size_of(pair[0]), self.network._least_stride() if is_given else self.network.stride)
+        fit = self._fit(size_of(pair[0]), self.network._least_stride() if is_given else self.network.stride)
+        self._watch(self._binning, fit.inner if self._setup.size else fit.original)
+        return pair, fit
 
     def _fitted(self, image: Image, fit: Fit) -> Tensor:
         """An image of `_prepare` as the network wants it."""
@@ -324,6 +335,11 @@ class Predictor:
 
     def _device(self) -> torch.device:
         return next((parameter.device for parameter in self.network.parameters()), torch.device("cpu"))
+
+
+def _binning_of(network: object) -> int:
+    """The binning that runs. Within a run on binned video that is 1, whatever the network's file will have."""
+    return int(vars(network).get("binning", 1)) if getattr(network, "_strides", None) else 1
 
 
 def _is_training(network: torch.nn.Module) -> bool:

@@ -3,6 +3,7 @@
 from types import SimpleNamespace
 
 import pytest
+import torch
 from noisy import panning, written
 
 from mdflow import read_flow
@@ -27,3 +28,22 @@ def test_the_size_of_the_results_is_given_and_held_against_the_disk(free, is_tol
     assert predict(panning(5, size=(100, 100)), tmp_path, "--pictures", "mp4") == 0
     said = capsys.readouterr()
     assert "The files take about 320" in said.out and ("--format png" in said.err) == is_told
+
+
+@pytest.mark.parametrize(("free", "flags", "count"), [(500_000, "", 1), (800_000, "", 0), (500_000, "--every 2", 0)])
+def test_all_clips_together_are_held_against_the_disk(free, flags, count, tmp_path, capsys, monkeypatch):
+    """The flows take 40, 40 and 640 kB."""
+    monkeypatch.setattr("shutil.disk_usage", lambda _: SimpleNamespace(free=free))
+    for name, side in ("a", 50), ("b", 50), ("c", 200):
+        written(tmp_path / "clips" / name, panning(3, size=(side, side)))
+    line = f"predict {tmp_path / 'clips'} --network dis --pictures mp4 -o {tmp_path / 'out'} {flags}"
+    assert main(line.split()) == 0
+    assert capsys.readouterr().err.count("the results need 70") == count
+
+
+def test_a_lack_of_memory_is_a_sentence(tmp_path, capsys, monkeypatch):
+    monkeypatch.setattr("mdflow.networks.dis.dis_flow", lambda *_, **__: torch.empty(2**60, dtype=torch.uint8))
+    assert predict(panning(2), tmp_path) == 2
+    assert (
+        "The machine is out of memory. Close other programs that use it, or give --fit half." in capsys.readouterr().err
+    )

@@ -271,6 +271,17 @@ def test_the_stages_follow_one_another(tmp_path, capsys, monkeypatch):
     assert {path.name for path in (tmp_path / "stages").glob("*.*")} == {"float.safetensors", "calibration.safetensors"}
 
 
+def test_the_integer_stage_names_its_size_and_is_checked_on_larger_data(tmp_path, capsys, monkeypatch):
+    monkeypatch.setattr("mdflow.deployment.calibration.distance", lambda *_: 0.0)
+    monkeypatch.setattr("mdflow.commands.quantize.SIZE", (64, 64))
+    save_network(tmp_path / "start.safetensors", create("lightflow", width=0.1))
+    command = ["quantize", "--network", f"lightflow={tmp_path / 'start.safetensors'}", "-o", str(tmp_path / "stages")]
+    command += ["--data", "synthetic?length=1&size=[96,128]&texture_count=4", "--stage"]
+    assert main([*command, "calibration", "--floats", "0"]) == 0 and main([*command, "int"]) == 0
+    said = capsys.readouterr()
+    assert "give --size 96x128" in said.err and "for images up to 64x64, differs from its simulation" in said.out
+
+
 def test_the_grids_are_those_of_integers_in_mixed_precision_too():
     torch.manual_seed(0)
     original, x = nn.Conv2d(16, 8, 3, padding=1), torch.randn(1, 16, 12, 12)

@@ -13,12 +13,15 @@ class DiskUse:
     def __init__(self, folder: Path | None, pairs: int | None) -> None:
         self.folder, self.pairs, self.before, self.each = folder, pairs, files_in(folder), 0
 
-    def after_first_pair(self, form: str | None) -> str | None:
-        """Measure what was written; a warning if the other pairs will not fit. `form`: the flow files' format."""
+    def after_first_pair(self, form: str | None, later: float = 0) -> str | None:
+        """Measure what was written; a warning if the other pairs will not fit.
+
+        `form`: the flow files' format. `later`: as how many pairs of this size the clips after this one count.
+        """
         self.each = sum(now[0] for file, now in files_in(self.folder).items() if now != self.before.get(file))
         if not (self.folder and self.pairs and self.each):
             return None
-        needed, free = self.each * (self.pairs - 1), shutil.disk_usage(self.folder).free
+        needed, free = self.each * (self.pairs - 1 + later), shutil.disk_usage(self.folder).free
         if needed <= free:
             return None
         smaller = "--format png (steps of 1/64 px), " * (form != "png")

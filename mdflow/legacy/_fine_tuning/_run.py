@@ -14,7 +14,7 @@ from mdflow.legacy._fine_tuning._result import VIDEO, Adaptation, for_comparison
 from mdflow.legacy._fine_tuning._selection import Candidate, Shrunk, Stage, TrainingSplit
 from mdflow.legacy._fine_tuning._settings import config_for, keys_of
 from mdflow.legacy._fine_tuning._sources import curated_once, divided
-from mdflow.networks._sizes import for_shrunk_frames
+from mdflow.networks._sizes import binning_of, for_shrunk_frames
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.lanes import in_lanes
 from mdflow.training._start import make_network, open_training_data, origin_of
@@ -36,7 +36,9 @@ def fine_tune(request: Request) -> Adaptation:
     flags: dict[str, Any] = request.flags | {"network__name": request.network or usual, "network__init": request.init}
     flags |= {"data__sources": ([str(out / "curated")] if clips else []) + roots}
     config = config_for(out, resume, overrides, steps, size, **flags)
-    learner = for_shrunk_frames(make_network(config.network, config))
+    learner = for_shrunk_frames(given := make_network(config.network, config))
+    if binning_of(given) > 1:
+        print(f"The network is fine-tuned without its binning of {binning_of(given)}, and the result has none.")
     check_run(config, resume, overwrite)
     if overwrite:
         (out / "distill" / "config.yaml").unlink(missing_ok=True)  # or --resume would go on with that run's rounds
