@@ -71,7 +71,8 @@ def checked(asked: _entrance.Asked, config: DistillConfig, wanted: list[Turn], r
 def defaults_of(starts: DistillConfig, role: str, trained: list[str], asked: _entrance.Asked) -> dict[str, Any]:
     """All settings of a role on this device where nothing is typed, with the options and steps of both roles."""
     row = row_of(starts, role, role in trained)
-    config = build(DistillConfig, base=overlay(row["settings"], for_device(starts, starts.offline)))
+    derived = for_device(starts, starts.offline, row.get("gpu_batch_factor", 1))
+    config = build(DistillConfig, base=overlay(row["settings"], derived))
     found = config.model_dump(mode="json")
     found["batch_size"] *= row.get("batch_factor", 1)
     found["renew"] &= "pairs" not in asked.typed

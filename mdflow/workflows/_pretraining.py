@@ -31,6 +31,7 @@ from mdflow.training.runs.folder import open_run
 from mdflow.workflows import _run
 from mdflow.workflows._request import Request, described, for_device
 
+GPU_BATCH_FACTOR = 4  # of FastFlowNet, as in configs/recipes/distill/offline.yaml
 PASSES = 2.2  # both directions, and the photometric loss
 NO_GAIN = "The trained weights are not ahead of those that the run began with, checkpoints/start_network.safetensors."
 STILL, FAST = 0.5, 10  # pixels a frame: video moves too little to learn from, or further than random weights match
@@ -54,7 +55,9 @@ def config_of(request: Request) -> tuple[str, PretrainConfig]:
     base = _recipe("pretrain", recipe, request.name_of("network", asked), pretraining_recipes(request.file_values()))
     if start_of(asked.network) != UNTRAINED:
         base.pop("network", None)  # weights bring their options
-    return recipe, request.config(PretrainConfig, overlay(base, for_device(asked, recipe == "scratch")))
+    is_light = recipe == "scratch" and request.name_of("network", asked) == "fastflownet"
+    derived = for_device(asked, recipe == "scratch", GPU_BATCH_FACTOR if is_light else 1)
+    return recipe, request.config(PretrainConfig, overlay(base, derived))
 
 
 def train(recipe: str, config: PretrainConfig, request: Request, began: float) -> _run.Trained:

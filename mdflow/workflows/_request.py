@@ -118,8 +118,11 @@ def others_off(typed: Mapping[str, Any]) -> dict[str, bool]:
     return {key: False for key in off if key not in typed}
 
 
-def for_device(config: PretrainConfig | DistillConfig, one_pair: bool) -> dict[str, Any]:
-    """The settings that follow from the machine. `one_pair`: whether the recipe takes one a step on each core."""
+def for_device(config: PretrainConfig | DistillConfig, one_pair: bool, gpu_factor: int = 1) -> dict[str, Any]:
+    """The settings that follow from the machine. `one_pair`: whether the recipe takes one a step on each core.
+
+    A GPU gets up to `gpu_factor` times the usual batch, as far as there is a loader worker for each usual one.
+    """
     usual = DistillConfig()
     if pick_device(config.device).type == "cpu":
         if one_pair and ranks.count() == 1:
@@ -129,7 +132,8 @@ def for_device(config: PretrainConfig | DistillConfig, one_pair: bool) -> dict[s
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
     memory = _shareable_bytes()
     workers = min(cores - 1, memory >> 30) // int(os.environ.get("LOCAL_WORLD_SIZE", 1))  # a gigabyte for each
-    derived = {"batch_size": usual.batch_size * ranks.count(), "data": {"workers": min(max(workers, 1), MOST_WORKERS)}}
+    workers = min(max(workers, 1), MOST_WORKERS)
+    derived = {"batch_size": usual.batch_size * min(gpu_factor, workers) * ranks.count(), "data": {"workers": workers}}
     if isinstance(config, DistillConfig):
         each = PAIR_BYTES * math.prod(config.data.frame)
         derived["pairs"] = max(

@@ -76,7 +76,7 @@ def test_a_gpu_gets_workers_by_the_cores_and_pairs_by_the_memory_and_the_disk(mo
     monkeypatch.setattr("mdflow.workflows._request._shareable_bytes", lambda: 32 << 30)
     with pretended_gpus():
         _, config = config_of(Request({}))
-    assert (config.offline, config.batch_size, config.data.workers) == (True, 4, 7) and config.pairs == pairs
+    assert (config.offline, config.batch_size, config.data.workers) == (True, 16, 7) and config.pairs == pairs
 
 
 @pytest.mark.parametrize("start", ["shipped", "untrained"])

@@ -20,6 +20,7 @@ optimiser: {learning_rate: 1.0e-3, orthogonal: true, constant: 0.3, weight_decay
 #   options, student_options   the network's, unless it starts from a file
 #   default_steps              of a run without a length
 #   batch_factor               times the device's batch size
+#   gpu_batch_factor           the same on a GPU, if the loader has as many workers
 turns:
   defaults:
     new: {share: 0.4, warm_up_steps: 4}
@@ -36,6 +37,7 @@ turns:
 
   networks:
     # It errs mostly along motion boundaries, which a low exponent neglects. Two samples take 1.4 times as long as one.
+    # By an estimate, a GPU would wait for the launches of its small operations for three quarters of a step of four.
     fastflownet:
       new:
         one_decoder: true
@@ -43,6 +45,7 @@ turns:
         options: {border: replicate}
         plain: 0.5
         enlarged: 0.33
+        gpu_batch_factor: 4
         cpu: {batch_factor: 2, first_pairs: 12, pair_every: 32}
         settings:
           supervised: {exponent: 0.7, gamma: 0.7}
@@ -53,6 +56,7 @@ turns:
         head_rate: 1.0e-3
         plain: 0.25
         enlarged: 0.5
+        gpu_batch_factor: 4
         cpu: {batch_factor: 2, first_pairs: 12, pair_every: 32}
         settings: {augment: {crop: [256, 320]}, supervised: {exponent: 0.7, gamma: 0.9}}
     ladderflow:

@@ -1,0 +1,50 @@
+"""The batch size on a GPU, which is pretended."""
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from pretended_gpu import pretended_gpus
+from test_stored_runs import begin, planned, requests, unpack
+
+from mdflow.workflows._pretraining import config_of
+from mdflow.workflows._request import Request
+
+
+@pytest.fixture(autouse=True)
+def machine(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    monkeypatch.setattr("os.sched_getaffinity", lambda _: range(8), raising=False)
+    monkeypatch.setattr("mdflow.workflows._request._shareable_bytes", lambda: 16 << 30)
+    with pretended_gpus():
+        yield
+
+
+def batches(request: Request) -> list[int]:
+    config, turns = planned(request)
+    return [turn.config(config).batch_size for turn in turns]
+
+
+@pytest.mark.parametrize(
+    ("settings", "sizes"), [("", [4, 16]), ("batch_size=6", [6, 6]), ("offline=false", [4, 4]), ("device=cpu", [1, 2])]
+)
+def test_only_fastflownet_gets_a_larger_batch(settings: str, sizes: list[int]) -> None:
+    assert batches(Request({}, overrides=["device=cuda", *settings.split()])) == sizes
+
+
+@pytest.mark.parametrize(
+    ("network", "recipe", "size"), [("fastflownet", None, 16), ("fastflownet", "paper", 4), ("raft", None, 4)]
+)
+def test_pretraining_does_the_same(network: str, recipe: str | None, size: int) -> None:
+    assert config_of(Request({"device": "cuda", "network__name": network}, recipe))[1].batch_size == size
+
+
+def test_a_stored_run_keeps_the_batch_that_little_shared_memory_gave_it(tmp_path: Path) -> None:
+    with pytest.MonkeyPatch.context() as docker:
+        docker.setattr("mdflow.workflows._request._shareable_bytes", lambda: 64 << 20)
+        run = begin(Request({"out": tmp_path / "run", "device": "cuda"}))
+    assert [batches(request) for request in requests(run).values()] == [[4, 4]] * 3
+
+
+def test_the_plan_of_a_release_keeps_its_batch_on_a_gpu(tmp_path: Path) -> None:
+    plan = unpack(tmp_path) / "df51e3c" / "default" / "plan.yaml"
+    assert batches(Request({"device": "cuda"}, file=plan)) == batches(Request({}, file=plan))
