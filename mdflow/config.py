@@ -112,7 +112,7 @@ class DataConfig(Settings):
     frame: Size = (256, 320)
     """Height and width of the part that is cut out of a frame before augmentation; at least `augment.crop`."""
     resize: bool = True
-    """Whether larger frames are first shrunk until they just cover `frame`."""
+    """Whether larger frames are first shrunk until they just cover `frame`; `distill` reads it only under `paper`."""
     cache: bool = False
     """Whether decoded frames stay in memory after the first epoch."""
     unreadable: Share = 0.01
@@ -190,7 +190,7 @@ class RunConfig(Settings):
     batch_size: Count = 4
     """Pairs in a step."""
     seed: Seed = 0
-    """The same seed gives the same weights on the same machine."""
+    """The same seed gives the same weights on a CPU, with the same number of threads."""
     device: str = "auto"
     """`cpu`, `cuda`, `cuda:1` ...; auto: the GPU if there is one."""
     precision: Literal["auto", "float32", "bfloat16"] = "auto"
@@ -314,7 +314,7 @@ class ConfidenceConfig(Settings):
     threshold: float | None = None
     """Largest census distance between the frames under a label, at most 46.8; none: any."""
     quantile: Share | None = 0.9
-    """Share of each image's pixels that is kept, those of the smallest census distance; none: all."""
+    """Share of each image's visible pixels that is kept, those of the smallest census distance; none: all."""
     soft: _OnlyPaper[Positive | None] = None
     """Census distance at which a label's weight has fallen to 1/e; none: all weigh alike."""
     deviation: _OnlyPaper[Positive | None] = None
@@ -455,7 +455,7 @@ class DistillConfig(RunConfig):
     teacher_steps: NonNegativeInt | None = None
     """The teacher's steps in each round. With none it takes `steps`, and with 0 it does not learn."""
     student_steps: NonNegativeInt | None = None
-    """The student's steps in each round. With none it takes `steps`, and with 0 it does not learn."""
+    """As `teacher_steps`. Unless you give `steps` or `minutes`, a trained student on a CPU takes 50."""
     loss: UnsupervisedConfig = UnsupervisedConfig(reduced=(), mask_from=0.0, forward_backward_from=0.0)
     unsupervised: Weight = 1.0
     """Weight of the photometric and smoothness losses in the teacher's turn."""

@@ -36,7 +36,9 @@ Give a setting by `--set`. All of these commands but `adapt` also read settings 
 
     mdflow pretrain --config mine.yaml --set augment.crop=192x256 --set data.sources=[clips,more/clips]
 
-Flags override the file, and `--set` overrides both. A run folder's `config.yaml` holds all settings of that run.
+Flags override the file, and `--set` overrides both. A loss in a file, such as `loss.smooth1`, also
+[chooses the recipe `paper`](training.md#recipes), unless you give `--recipe`.
+A run folder's `config.yaml` holds all settings.
 Values may be written as `192x256`, `2e3`, `5%` or `~/clips`. If a file has a key twice, the last value counts.
 A group such as `--set 'network.options={iterations: 6}'` is merged with the file's, and `network.options={}` clears it.
 
@@ -45,13 +47,11 @@ This page is made from `mdflow/config.py` and `mdflow/training/_turn.py` by `mak
 """
 _RECIPES = """## Recipes
 
-Every `pretrain` and `distill` follows a [recipe](training.md#recipes), whose values replace the general
-defaults. By default `pretrain` follows `scratch` with `fastflownet`, and `distill` follows `offline`.
-`optimiser.soap` stands for the optimiser SOAP, and `optimiser.orthogonal` for Muon.
+Every `pretrain` and `distill` follows a [recipe](training.md#recipes), whose [values](../configs/recipes) replace the
+general defaults. This page shows `pretrain` with `scratch` and `fastflownet`, and `distill` with `offline`.
 
 [The device](training.md#what-follows-from-the-device) decides `batch_size`, `data.workers` and `pairs`.
-The [recipes of `distill`](../configs/recipes/distill) also have values for single roles and networks, and
-`distill --dry-run` prints [those that apply](training.md#the-plan).
+`distill --dry-run` prints [the values of each turn](training.md#the-plan).
 """
 _TURN = """## A turn
 
@@ -75,7 +75,7 @@ _COMMON = {
     "seed": ("--seed", "to see how far runs differ"),
     "batch_size": ("--batch-size", "up to fill a GPU, down if its memory runs out"),
     "augment.crop": ("--size", "up for large motion, with `data.frame`"),
-    "data.frame": ("", "up if shrinking loses small objects"),
+    "data.frame": ("", "up if shrinking loses small objects; the default `distill` has `teacher.options.shrink`"),
     "data.workers": ("", "up if a GPU waits for batches"),
     "data.held_out": ("", "to validate on other video"),
     "data.unreadable": ("", "up for a collection with many broken files"),
@@ -89,7 +89,7 @@ _COMMON = {
 def settings_page() -> str:
     """The page as Markdown: what every training has, then each verb's own, then the groups in their order."""
     places = groups()
-    sections = [_common(), _recipes(), section("Every training", RunConfig)]
+    sections = [_common(), _RECIPES, section("Every training", RunConfig)]
     sections += [section(f"`{verb}`", kind, own_defaults(kind)) for verb, kind in VERBS.items()]
     sections += [section(heading(found), kind, above=common_key(found)) for kind, found in places.items()]
     return "\n".join([OPENING, *sections, _turn()])
@@ -101,19 +101,6 @@ def _common() -> str:
     return "\n".join(["## The ones to know", "", "| setting | flag | change it |", "|---|---|---|", *rows, ""])
 
 
-def _recipes() -> str:
-    """The section on what `pretrain` and `distill` lay over the defaults."""
-    rows = []
-    for verb in ("pretrain", "distill"):
-        for name, file in config._recipes_of(verb).items():
-            rows.append(f"| `{verb} --recipe {name}` | {listed(flat(config._recipe(verb, name))) or 'nothing'} |")
-            own = {one: listed(flat(values)) for one, values in config._read_recipe(file).get("networks", {}).items()}
-            for values in dict.fromkeys(own.values()):
-                names = ", ".join(f"`{one}`" for one in own if own[one] == values)
-                rows.append(f"| on top for {names} | {values} |")
-    return "\n".join([_RECIPES, "| recipe | changes |", "|---|---|", *rows, ""])
-
-
 def _turn() -> str:
     """The section on the values of a distillation's turn."""
     rows = []
@@ -122,7 +109,7 @@ def _turn() -> str:
         for name, meaning in meanings_of(kind).items():
             field = kind.model_fields[name]
             default = "" if field.is_required() or isinstance(field.default, Size) else shown(field.default)
-            rows.append(f"| `{above}{name}` | {default} | {in_words(schema[name])} | {cell(meaning)} |")
+            rows.append(f"| `{above}{name}` | {default} | {_takes(schema[name])} | {cell(meaning)} |")
     fixed, offline = (key for key in Turn.model_fields if key in FIXED), config._only_in("offline", Turn)
     lead = _TURN.format(fixed=_keys(fixed), offline=_keys(offline))
     return "\n".join([lead, "| key | default | takes | |", "|---|---|---|---|", *rows, ""])
@@ -139,7 +126,7 @@ def section(title: str, kind: type[Settings], after: str = "", above: str = "") 
     meanings = meanings_of(kind)
     schema, defaults = kind.model_json_schema()["properties"], _defaults_of(kind)
     rows = [
-        f"| `{above}{name}` | {shown(defaults[name])} | {in_words(schema[name])} | {cell(meaning)} |"
+        f"| `{above}{name}` | {shown(defaults[name])} | {_takes(schema[name])} | {cell(meaning)} |"
         for name, meaning in meanings.items()
         if not is_group(kind, name) and name not in inherited
     ]
@@ -259,6 +246,11 @@ def cell(text: str) -> str:
     return " ".join(text.split()).replace("|", "\\|")
 
 
+def _takes(schema: dict[str, Any]) -> str:
+    """`in_words`, where a range alone stands for a number."""
+    return in_words(schema).removeprefix("number ")
+
+
 def in_words(schema: dict[str, Any]) -> str:
     """What a setting takes, by its JSON schema."""
     if "anyOf" in schema:
@@ -272,7 +264,7 @@ def in_words(schema: dict[str, Any]) -> str:
     if schema.get("type") == "array":
         parts = schema.get("prefixItems")
         return f"{len(parts)} of: {in_words(parts[0])}" if parts else f"several of: {in_words(schema['items'])}"
-    kinds = {"integer": "integer", "number": "number", "boolean": "true, false", "object": "`key: value`"}
+    kinds = {"integer": "integer", "number": "number", "boolean": "boolean", "object": "`key: value`"}
     return kinds.get(schema.get("type", ""), "path" if schema.get("format") == "path" else "text") + limits(schema)
 
 
