@@ -1,4 +1,4 @@
-"""Upgrades the config.yaml and plan.yaml of earlier releases in memory. No other module tells releases apart.
+"""Upgrades the config.yaml and plan.yaml of earlier releases in memory. No other module knows who wrote them.
 
 A stored file takes a value that it lacks from the recipes that it was written with, and otherwise from the field's
 default, so a new setting needs no entry here. Files of `distill` list those recipes since format 1. Files without a
