@@ -1,12 +1,15 @@
-"""How far a large video's frames are binned, chosen without ground truth.
+"""The binning and the input scale for a large video, chosen together and without ground truth.
 
-A reference flow cannot tell, since it errs as the size does at which it was made. The forward-backward error can: on
-soft or noisy video it falls with the size, and on sharp video it rises. But it overlooks small things that both
-directions lose, so before a fixed camera these must also match as well as before.
+The shipped FastFlowNet runs with its head at each size. A reference flow errs as the size does at which it was made, so
+this one is the median of two flows on whole frames and two on binned ones. It blurs small things, so before a fixed
+camera these must also match about as well as at any other size.
 """
 
-from collections.abc import Sequence
-from functools import cached_property
+import math
+from collections.abc import Callable, Iterable, Sequence
+from functools import partial
+from itertools import product
+from typing import NamedTuple
 
 import cv2
 import numpy as np
@@ -14,80 +17,177 @@ import numpy as np
 from mdflow.data._division import AS_IT_IS, LARGEST, bounded
 from mdflow.data._large_frames import binned
 from mdflow.data.sample import Sample, spread
-from mdflow.evaluation._by_reference import photometric_error
+from mdflow.evaluation._by_reference import mean_over
+from mdflow.evaluation._five_frames import FlowOf
+from mdflow.evaluation._reference import geometric_mean
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
-from mdflow.networks._sizes import NEAR
-from mdflow.networks.fastflownet import _BINNINGS, LARGE
-from mdflow.ops._arrays import chained, length, stays_inside
+from mdflow.networks._sizes import WITH_HEAD, at_size, best_trade, most_shrink, work_at
+from mdflow.networks.fastflownet import _BINNINGS
+from mdflow.ops._arrays import length, sampled, stays_inside
 from mdflow.ops._motion_weights import is_mostly_still, motion_weights
 from teachers import load
 
-PAIRS = 4  # and half as many of frames beyond 1080p
+PAIRS = 3
 SHORTEST = 256  # pixels that the shorter side keeps
-FLOOR = 0.02  # pixels added to each forward-backward error, so that a still background decides nothing
-SHARPER = 1.1  # times the photometric error of small moving things, from which halved frames are taken to lose them
+# Times the least photometric error on small moving things, and on the clear ones, from which a size loses them.
+SHARPER = 1.1, 1.05
+THINNED = np.s_[1::3, 1::3]  # the pixels at which flows are compared
+
+Way = Callable[[Sample], np.ndarray]  # gives a pair's flow (H,W,2)
+
+
+class Scale(NamedTuple):
+    """Two options of FastFlowNet."""
+
+    binning: int
+    shrink: int
+
+    def work(self) -> float:
+        """Roughly its time with the head, in the units of `work_at`."""
+        return work_at({**WITH_HEAD[0], "shrink": self.shrink}, self.binning)
+
+
+HALF = Scale(1, 2)
+
+
+class Choice(NamedTuple):
+    """The size to take, and the most accurate one of those that were tried."""
+
+    taken: Scale
+    accurate: Scale
+
+
+class Judge:
+    """What computes the flows of a trial. If it is `classical`, that is DIS, which has no input scale to try."""
+
+    def __init__(self, classical: bool) -> None:
+        self.classical = classical
+        self.network = create("dis") if classical else load("fastflownet", shrink=2, fine_iterations=0, head=True)
+
+    def scales(self, shorter_side: int) -> list[Scale]:
+        """The sizes that suit such frames."""
+        every = map(Scale._make, product(_BINNINGS, [HALF.shrink] if self.classical else [1, 2, 4]))
+        wide = (one for one in every if one.binning == 1 or shorter_side // one.binning >= SHORTEST)
+        return [one for one in wide if one.shrink <= max(most_shrink(shorter_side // one.binning, one.binning), 2)]
+
+    def at(self, scale: Scale) -> Way:
+        """What gives a pair's flow at a size."""
+        if self.classical:
+            return partial(on_binned, Predictor(self.network, refine=2), scale.binning)
+        return partial(on_binned, Predictor(at_size(self.network, scale._asdict())), 1)
+
+    def voters(self) -> list[Way]:
+        """The four estimates of the reference: two on whole frames, then on frames that are binned by 2 and by 4.
+
+        The judge's own are of mirrored frames, so that no size is compared with itself.
+        """
+        own = self.at(HALF)
+        if self.classical:
+            others = [partial(mirrored, self.at(Scale(binning, 2)), False) for binning in (1, 2, 4)]
+        else:
+            fast, balanced = Predictor(speed="fast"), Predictor(speed="balanced")
+            others = [partial(on_binned, *one) for one in ((fast, 1), (balanced, 2), (balanced, 4))]
+        return [partial(mirrored, own, True), *others]
+
+
+def on_binned(flow_of: FlowOf, binning: int, pair: Sample) -> np.ndarray:
+    """A pair's flow (H,W,2), as it is found on binned frames."""
+    small = binned(pair, binning)
+    flow = np.asarray(flow_of(small.image1, small.image2))
+    return cv2.resize(binning * flow, pair.image1.shape[1::-1]) if binning > 1 else flow
+
+
+def mirrored(way: Way, upside_down: bool, pair: Sample) -> np.ndarray:
+    """A pair's flow (H,W,2), as it is found on frames that are mirrored left to right, and perhaps `upside_down`."""
+    code = -1 if upside_down else 1
+    flow = way(Sample(pair.name, cv2.flip(pair.image1, code), cv2.flip(pair.image2, code)))
+    flow = cv2.flip(flow, code)
+    flow[..., : 1 + upside_down] *= -1
+    return flow
 
 
 class Trial:
-    """A pair at one binning. Its flow is computed when it is first needed."""
+    """A pair with its reference flow, made of the voters' flows."""
 
-    def __init__(self, judge: Predictor, pair: Sample, binning: int = 1) -> None:
-        self.judge, self.pair, self.binning = judge, pair, binning
-
-    @cached_property
-    def halved(self) -> "Trial":
-        """The pair at twice the binning."""
-        return Trial(self.judge, binned(self.pair, 2), 2 * self.binning)
-
-    @cached_property
-    def checked(self) -> tuple[np.ndarray, float]:
-        """The flow, and its forward-backward error in whole frames' pixels: by roots, or occlusions would decide."""
-        forth, back = map(np.asarray, self.judge.both(self.pair.image1, self.pair.image2)[:2])
-        roots = np.sqrt(self.binning * length(chained(forth, back)) + FLOOR)[stays_inside(forth)]
-        return forth, float(roots.mean() if roots.size else len(forth)) ** 2
-
-    def mismatch_of_things(self) -> list[float]:
-        """The summed photometric error of small moving things, by this flow and by the halved one."""
-        flow = self.checked[0]
-        moving = (motion_weights(flow) > 1) & stays_inside(flow)
-        flows = flow, cv2.resize(2 * self.halved.checked[0], flow.shape[1::-1])
-        return [photometric_error(self.pair, one, moving) * moving.sum() for one in flows]
-
-
-def best_binning(pairs: Sequence[Sample], classical: bool) -> int:
-    """The binning for frames of 720p or more; `classical`: judged by DIS, without shipped weights."""
-    if min(pair.image1[..., 0].size for pair in pairs) < LARGE:
-        return 1
-    if classical:
-        judge = Predictor(create("dis"), refine=2)
-    else:
-        judge = Predictor(load("fastflownet", shrink=2, fine_iterations=0, head=True))
-    frames = (Sample(pair.name, pair.image1, pair.image2) for pair in spread(pairs, PAIRS))
-    levels = [[Trial(judge, bounded(pair, AS_IT_IS, 4 * LARGEST)) for pair in frames]]
-    while len(levels) < len(_BINNINGS) and min(min(one.pair.image1.shape[:2]) for one in levels[-1]) >= 2 * SHORTEST:
-        levels.append([one.halved for one in levels[-1]])
-    if len(levels) == 1 or levels[0][0].pair.image1[..., 0].size <= LARGEST:
-        return best_of(levels)
-    # Whole frames of 4K take seconds each, and matter only if halved ones are best or the camera is fixed.
-    binning = best_of(levels[1:])
-    is_open = binning == 2 or is_fixed_camera(levels[1])
-    return 1 if is_open and best_of([trials[::2] for trials in levels]) == 1 else binning
-
-
-def is_fixed_camera(trials: Sequence[Trial]) -> bool:
-    """Whether most of the frame stands still in most pairs."""
-    return 2 * sum(is_mostly_still(one.checked[0], stays_inside(one.checked[0])) for one in trials) > len(trials)
-
-
-def best_of(levels: Sequence[Sequence[Trial]]) -> int:
-    """The largest binning with about the least error, of those that keep small things. Each level halves the last."""
-    errors = {}
-    for trials in levels:
-        errors[trials[0].binning] = np.exp(np.log([one.checked[1] for one in trials]).mean())
+    def __init__(self, pair: Sample, flows: Sequence[np.ndarray], is_fixed: bool) -> None:
+        self.pair, inside = pair, stays_inside(flows[0])
+        thinned = np.array([flow[THINNED] for flow in flows])
+        self.reference = (thinned.sum(0) - thinned.min(0) - thinned.max(0)) / 2  # the median of four
+        self.inside, self.weights = inside[THINNED], motion_weights(self.reference)
         # Before a camera that moves, most such "things" would be errors that fit the noise.
-        if trials is not levels[-1] and is_fixed_camera(trials):
-            whole, halved = np.sum([one.mismatch_of_things() for one in trials], 0)
-            if halved > SHARPER * whole:
-                break
-    return max(binning for binning, error in errors.items() if error <= NEAR * min(errors.values()))
+        self.things = inside & (motion_weights(flows[0]) > 1) if is_fixed else np.zeros_like(inside)
+        # Noise hides a loss less on those things that both flows of whole frames have.
+        self.clear_things = self.things & (motion_weights(flows[1]) > 1) if is_fixed else self.things
+        self.first_error = self.error(flows[0])
+
+    def error(self, flow: np.ndarray) -> float:
+        """A flow's distance from the reference in pixels. That on small things is added, or they would hardly count."""
+        apart = length(flow[THINNED] - self.reference)
+        return sum(mean_over(apart, mask, self.weights) for mask in (self.inside, self.things[THINNED]))
+
+    def figures(self, flow: np.ndarray) -> list[float]:
+        """A flow's `error`, and its summed photometric errors on the small things and on the clear ones."""
+        if not self.things.any():
+            return [self.error(flow), 0, 0]
+        apart = cv2.absdiff(self.pair.image1, sampled(self.pair.image2, flow))
+        sums = (max(apart[one].sum() / 3, one.sum()) for one in (self.things, self.clear_things))  # less is rounding
+        return [self.error(flow), *sums]
+
+
+class Trials:
+    """The sizes of some pairs, which are binned by `base` before all else to save time."""
+
+    def __init__(self, judge: Judge, pairs: Sequence[Sample], base: int = 1) -> None:
+        self.judge, self.base, pairs = judge, base, [binned(pair, base) for pair in pairs]
+        first, *others = judge.voters()
+        flows = list(map(first, pairs))
+        self.is_fixed = 2 * sum(is_mostly_still(flow, stays_inside(flow)) for flow in flows) > len(pairs)
+        both = zip(pairs, flows, strict=True)
+        self.each = [Trial(pair, [flow, *(way(pair) for way in others)], self.is_fixed) for pair, flow in both]
+        suitable = judge.scales(min(min(pair.image1.shape[:2]) for pair in pairs))
+        self.scales = [one for one in suitable if base * one.binning in _BINNINGS]
+        self.found: dict[Scale, np.ndarray] = {}
+
+    def choice(self, tries_full_scale: bool = True) -> Choice:
+        """The best trade of error against time. Slow sizes are tried only where they have a chance."""
+        least = self.measure(one for one in self.scales if one.binning > 1 and one.shrink > 1)
+        # The first voter is a part of the reference, so its error flatters whole frames.
+        if self.is_fixed or geometric_mean([one.first_error for one in self.each]) < least:
+            self.measure(one for one in self.scales if one.shrink > 1)
+        if (taken := self.best().taken).shrink == 2 and tries_full_scale:
+            self.measure({Scale(taken.binning, 1)} & {*self.scales})
+        return Choice(*(Scale(self.base * one.binning, one.shrink) for one in self.best()))
+
+    def measure(self, scales: Iterable[Scale]) -> float:
+        """Try more sizes; the least error of all so far."""
+        for scale in (one for one in scales if one not in self.found):
+            way = self.judge.at(scale)
+            self.found[scale] = np.array([one.figures(way(one.pair)) for one in self.each])
+        return min((geometric_mean(one[:, 0]) for one in self.found.values()), default=math.inf)
+
+    def best(self) -> Choice:
+        """Of the sizes so far. One's error is raised as much as it matches small things worse than another."""
+        scales = list(self.found)
+        errors = np.array([self.base * geometric_mean(one[:, 0]) for one in self.found.values()])
+        mismatches = np.array([one[:, 1:].sum(0) for one in self.found.values()]).clip(1)
+        worse = mismatches / mismatches.min(0)
+        beyond = (worse / SHARPER).max(1)
+        errors = np.where(beyond <= max(beyond.min(), 1), errors * worse.max(1), math.inf)
+        works = [Scale(self.base * one.binning, one.shrink).work() for one in scales]
+        return Choice(scales[best_trade(errors, works)], scales[errors.argmin()])
+
+
+def best_scale(pairs: Sequence[Sample], classical: bool) -> Choice:
+    """The size for frames of 720p or more; `classical`: judged by DIS without shipped weights, so only the binning."""
+    frames = (Sample(pair.name, pair.image1, pair.image2) for pair in spread(pairs, PAIRS))
+    pairs, judge = [bounded(pair, AS_IT_IS, 4 * LARGEST) for pair in frames], Judge(classical)
+    if min(min(pair.image1.shape[:2]) for pair in pairs) < 2 * SHORTEST or pairs[0].image1[..., 0].size <= LARGEST:
+        return Trials(judge, pairs).choice()
+    # Whole frames of 4K take seconds each, and matter only if halved ones are best or the camera is fixed.
+    halved = Trials(judge, pairs, base=2)
+    if (found := halved.choice()).taken.binning > 2 and not halved.is_fixed:
+        return found
+    busiest = pairs[np.argmax([(one.weights > 1).sum() for one in halved.each])]
+    whole = Trials(judge, [busiest]).choice(tries_full_scale=False)
+    return whole if whole.taken.binning == 1 else found

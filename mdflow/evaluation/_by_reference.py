@@ -27,7 +27,7 @@ from mdflow.networks._sizes import Size, at_size, candidate_sizes, first_near_be
 from mdflow.networks.dis import DISFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops._arrays import length, sampled
-from mdflow.ops._motion_weights import motion_weights
+from mdflow.ops._motion_weights import is_mostly_still, motion_weights
 from mdflow.system import ranks
 from mdflow.system.memory import _release_pages
 from teachers import load
@@ -214,18 +214,28 @@ class ByReference:
         side = min(min(pair.image1.shape[:2]) for pair in self.pairs)
         return sizes_for(network, side, head or bool(size_of(network).get("head")))
 
-    def best_size(self, network: FlowNetwork, typed: Mapping[str, object], head: bool = False) -> Size:
-        """The fastest size whose error is near the least; `head`: it may add one. `typed` options stay as they are.
+    def by_size(self, network: FlowNetwork, sizes: Sequence[Size]) -> list[np.ndarray]:
+        """Each size's error on each pair.
 
         The reference blurs small moving things as a network on shrunk frames does. So a size's error is raised where
         it matches these things much worse than another size.
         """
-        sizes = candidate_sizes(network, self.sizes(network, head and "head" not in typed), typed)
-        if len(sizes) == 1:
-            return sizes[0]
         found = [self.measured(at_size(network, size)) for size in sizes]
         allowed = SHARPER * np.min([one.photometric for one in found], 0).clip(1)  # less is rounding
-        return sizes[first_near_best([one.on_valid * np.maximum(one.photometric / allowed, 1) for one in found])]
+        return [one.on_valid * np.maximum(one.photometric / allowed, 1) for one in found]
+
+    def candidates(self, network: FlowNetwork, typed: Mapping[str, object], head: bool = False) -> list[Size]:
+        """The sizes to choose from; `head`: they may add one. `typed` options stay as they are."""
+        return candidate_sizes(network, self.sizes(network, head and "head" not in typed), typed)
+
+    def best_size(self, network: FlowNetwork, typed: Mapping[str, object], head: bool = False) -> Size:
+        """The fastest of the `candidates` whose error is near the least."""
+        sizes = self.candidates(network, typed, head)
+        return sizes[first_near_best(self.by_size(network, sizes)) if len(sizes) > 1 else 0]
+
+    def is_fixed_camera(self) -> bool:
+        """Whether most of the frame stands still in most pairs."""
+        return 2 * sum(is_mostly_still(np.asarray(one.flow12), one.known1) for one in self.references) > len(self.pairs)
 
 
 def is_on_cuda(network: FlowNetwork) -> bool:

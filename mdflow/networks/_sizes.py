@@ -17,8 +17,11 @@ OPTIONS = "shrink", "fine_iterations", "head"
 SIZES = [dict(zip(OPTIONS, (*one, False), strict=True)) for one in ((4, 1), (2, 0), (2, 1), (1, 0), (1, 1))]
 WITH_HEAD = [dict(zip(OPTIONS, (shrink, 0, True), strict=True)) for shrink in (4, 2, 1)]
 SMALLEST = 160  # pixels of the shorter side, below which no frame is shrunk: the coarsest level would be all border
-SMALLEST_BINNED = 128  # the same for half scale of binned frames, at which 1080p binned by 4 often does much better
+SMALLEST_BINNED = 128  # the same for binned frames, since 1080p often does as well or better at an eighth of its size
 NEAR = 1.05  # times the least error, within which the faster size is taken
+# From 720p on, a size that takes a third of the time may have this many times the error, or these pixels more.
+WORTH, WORTH_PIXELS = 1.12, 0.1
+RESIZING = 0.016  # the work of reading whole frames and of enlarging a flow to them, which no binning saves
 
 
 def size_of(network: FlowNetwork) -> dict[str, int]:
@@ -29,8 +32,12 @@ def size_of(network: FlowNetwork) -> dict[str, int]:
 def sizes_for(network: FlowNetwork, shorter_side: int, head: bool = False) -> list[Size]:
     """A network's sizes with or without the `head` that suit frames with such a shorter side, the fastest first."""
     sizes = (WITH_HEAD if head else SIZES) if size_of(network) else []
-    most = max(shorter_side // SMALLEST, 2 if binning_of(network) > 1 and shorter_side >= 2 * SMALLEST_BINNED else 1)
-    return [one for one in sizes if one["shrink"] <= most]
+    return [one for one in sizes if one["shrink"] <= most_shrink(shorter_side, binning_of(network))]
+
+
+def most_shrink(shorter_side: int, binning: int) -> int:
+    """How far frames may be shrunk that have such a shorter side after their binning."""
+    return max(shorter_side // (SMALLEST_BINNED if binning > 1 else SMALLEST), 1)
 
 
 def candidate_sizes(network: FlowNetwork, suitable: Sequence[Size], typed: Container[str]) -> list[Size]:
@@ -60,6 +67,17 @@ def first_near_best(errors: Sequence[np.ndarray]) -> int:
     """
     logs = np.log(np.nan_to_num(errors, nan=1e9).clip(1e-9, 1e9)).mean(1)
     return int(np.argmax(logs <= logs.min() + np.log(NEAR)))
+
+
+def best_trade(errors: Sequence[float] | np.ndarray, works: Sequence[float]) -> int:
+    """The place of the size to take from 720p on, by each size's error in the video's pixels and its `work_at`.
+
+    Errors are counted in steps of WORTH_PIXELS, and of the factor WORTH where that is the larger step. Three times the
+    work counts as one step. Of equals the first is taken.
+    """
+    knee, errors = WORTH_PIXELS / (WORTH - 1), np.nan_to_num(errors, nan=1e9, posinf=1e9)
+    steps = errors.clip(max=knee) / WORTH_PIXELS + np.log(errors.clip(knee) / knee) / np.log(WORTH)
+    return int(np.argmin(steps + np.log(works) / np.log(3)))
 
 
 def set_size(network: FlowNetwork, size: Size) -> None:
@@ -102,8 +120,10 @@ def on_binned_video(networks: Iterable[FlowNetwork], binning: int) -> Iterator[N
         yield
 
 
-def work_at(size: Size) -> float:
-    """Roughly the time at a size, where the published network's is 1."""
+def work_at(size: Size, binning: int = 1) -> float:
+    """Roughly the time at a size on a CPU, where the published network's on whole frames is 1."""
+    if binning > 1:
+        return work_at(size) / binning**2 + RESIZING
     if size == WITH_HEAD[-1]:  # without the finest decoder
         return 0.75
     return (1 + 3.3 * size["fine_iterations"]) / size["shrink"] ** 2 + 0.1 * size["head"]

@@ -110,6 +110,7 @@ def figures_of(
 def seconds_to_conclude(networks: Mapping[str, Learned], validation: ByReference) -> float:
     """How long the last validation, this table and the report's pictures will take; without sets that judge."""
     *others, last = networks.values()
+    validation.measured(last.start, last.fit)  # now, since at its own size it may take longer than all the rest
     own, pairs = validation.seconds(last.resized, last.fit), len(validation.pairs)
     works = [work_at(size) / work_at(size_of(last.result)) for size in validation.sizes(last.result)]
     table = ((sum(works) or 1) + 2 + 4 * size_of(last.result).get("head", 0)) * 1.1 * math.ceil(pairs / ranks.count())

@@ -1,10 +1,17 @@
 """The plan of a training in a few lines."""
 
+import copy
+import timeit
 from collections.abc import Sequence
 
+import torch
+
 from mdflow.config import DistillConfig
-from mdflow.evaluation._by_reference import ByReference
-from mdflow.networks._sizes import Size, as_flags, size_of
+from mdflow.data.sample import Sample
+from mdflow.evaluation._by_reference import ByReference, is_on_cuda
+from mdflow.inference.predictor import Predictor
+from mdflow.networks._sizes import Size, as_flags, at_size, binning_of, size_of
+from mdflow.networks.network import FlowNetwork
 from mdflow.reports._last_table import Learned
 from mdflow.training._turn import Turn
 from mdflow.training.unsupervised import _PHOTOMETRIC
@@ -43,6 +50,24 @@ def binning_line(binning: int, role: str) -> str:
     return (
         f"The frames are binned: {binning}x{binning} pixels become one before all else. The result does that "
         f"itself, and its flow has the video's size.\n--set {role}.options.binning=1 keeps whole frames."
+    )
+
+
+def choice_line(role: str, network: FlowNetwork, accurate: Size, pair: Sample) -> str:
+    """A FastFlowNet's size, its speed on a `pair` of whole frames, and the settings for the `accurate` size."""
+    size = {"binning": binning_of(network), **size_of(network)}
+    flow_of = Predictor(at_size(copy.deepcopy(network), size))
+    seconds = min(timeit.repeat(lambda: flow_of(pair.image1, pair.image2), number=1, repeat=2))
+    threads, (height, width) = torch.get_num_threads(), pair.image1.shape[:2]
+    where = "this GPU" if is_on_cuda(network) else f"{threads} thread{'s' * (threads != 1)} of this machine"
+    needed = {name: value for name, value in accurate.items() if name in ("binning", "shrink") or size[name] != value}
+    settings = " ".join(f"--set {role}.options.{name}={str(value).lower()}" for name, value in needed.items())
+    verdict = (
+        "it is also the most accurate size:" if needed.items() <= size.items() else "for the most accurate size give"
+    )
+    return (
+        f"Chose binning={size['binning']} and shrink={size['shrink']}: {1 / seconds:.1f} pairs a second of "
+        f"{width}x{height} on {where}; {verdict} {settings}"
     )
 
 

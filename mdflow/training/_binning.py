@@ -1,14 +1,64 @@
 """The binning of a run's video: typed, stored in a plan, inherited from the starting weights, or chosen."""
 
 from collections.abc import Mapping, Sequence
-from functools import partial
+from dataclasses import dataclass, field, replace
 
 from mdflow.config import _CLASSICAL, DistillConfig, PretrainConfig
-from mdflow.data._division import Binning
-from mdflow.evaluation._binning import best_binning
+from mdflow.data._division import Binning, Division, checksums
+from mdflow.data._frame_sizes import FrameSizes, Shape
+from mdflow.data._large_frames import WIDE_WINDOW, binned, windowed
+from mdflow.data.sample import Sample, _Pairs
+from mdflow.evaluation._binning import PAIRS, Choice, best_scale
 from mdflow.networks._sizes import binning_of, size_of
+from mdflow.networks.fastflownet import LARGE
 from mdflow.networks.network import FlowNetwork
+from mdflow.system.settings import _warn_once
 from mdflow.training._turn import Size, Turn
+
+
+@dataclass
+class Chooser:
+    """Chooses a binning by held-out pairs, and keeps the whole `choice`. Most of the video's `frames` decide."""
+
+    classical: bool
+    frames: FrameSizes | None = None
+    choice: Choice | None = None
+    usual: list[Sample] = field(default_factory=list)  # in place of the held-out pairs, if some have another size
+
+    def __call__(self, pairs: Sequence[Sample]) -> int:
+        """The binning; 1 below 720p."""
+        frames = self.frames
+        assert frames is not None
+        shapes = [*(clip.shape for clip in frames.clips), *(pair.image1.shape[:2] for pair in pairs)]
+        others = [shape for shape in shapes if not frames.is_usual(shape)]
+        if others and max(height * width for height, width in shapes) >= LARGE:
+            _warn_once(mixed_sizes(frames.usual.shape, others))
+            if not all(frames.is_usual(pair.image1.shape) for pair in pairs):
+                pairs = self.usual = frames.usual_pairs(pairs, PAIRS)
+        if frames.pixels < LARGE:
+            return 1
+        self.choice = best_scale(pairs, self.classical)
+        return self.choice.taken.binning
+
+    def on_usual_pairs(self, division: Division) -> Division:
+        """The division, validating on frames of the size that most of the video has."""
+        if not self.usual:
+            return division
+        pairs = _Pairs(windowed(binned(pair, division.binning), WIDE_WINDOW) for pair in self.usual)
+        # A video that is too short to hold pairs out has no checksums, and keeps all pairs for training.
+        return replace(
+            division, pairs=pairs, frames=division.frames and division.frames.union(*map(checksums, self.usual))
+        )
+
+
+def mixed_sizes(usual: Shape, others: Sequence[Shape]) -> str:
+    """The warning that a video has frames of several sizes."""
+    most, *rest = (f"{width}x{height}" for height, width in dict.fromkeys([usual, *others]))
+    return (
+        f"the frame sizes differ: most pairs are about {most} pixels (width x height), others {', '.join(rest)}. The "
+        f"binning and the input scale are chosen for {most}, and may not suit the rest; train on each size by itself "
+        "if you need both."
+    )
 
 
 def binning_for(config: PretrainConfig | DistillConfig, role: str, network: FlowNetwork, is_open: bool) -> Binning:
@@ -18,7 +68,7 @@ def binning_for(config: PretrainConfig | DistillConfig, role: str, network: Flow
     """
     is_typed = getattr(config, role).options.keys() & {"binning", "shrink"}
     if is_open and config.reference_flow and size_of(network) and not is_typed:
-        return partial(best_binning, classical=config.reference_flow == _CLASSICAL)
+        return Chooser(config.reference_flow == _CLASSICAL)
     return binning_of(network)
 
 

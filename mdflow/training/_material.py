@@ -9,7 +9,8 @@ from functools import cached_property
 from pathlib import Path
 
 from mdflow.config import _CLASSICAL, DataConfig, DistillConfig, RunConfig
-from mdflow.data._division import AS_IT_IS, Binning, Division, ForTraining, divide, read_division
+from mdflow.data._division import AS_IT_IS, Binning, Division, ForTraining, divide, read_division, sources_of
+from mdflow.data._frame_sizes import FrameSizes
 from mdflow.data._label_cache import HEAD_BYTES, PIXEL_BYTES, room_at
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
@@ -20,7 +21,9 @@ from mdflow.networks._sizes import binning_of, on_binned_video, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.memory import _release_pages
+from mdflow.training._binning import Chooser
 from mdflow.training._new_head import VIEW, VIEWS
+from mdflow.training._size import Sizing
 from mdflow.training._turn import Turn
 from mdflow.training.devices import pick_device
 from mdflow.training.pseudo_labels._offline import Labeller
@@ -40,6 +43,7 @@ class Material:
     video: Dataset  # to learn from
     division: Division
     size: tuple[int, int]
+    sizing: Sizing
     is_rebinned: bool = False  # whether the binning is another than that of a network's starting weights
 
     @cached_property
@@ -100,17 +104,25 @@ def set_up(
     binning: Binning = 1,
 ) -> Material:
     """With the split that the `resumed` run has stored, or else a new one. `other` video validates, if there is any."""
-    found = None
+    found, frames, choice = None, FrameSizes(other if other is not None and is_synthetic(video) else video), None
     if ranks.number() == 0 and resumed and (resumed / DIVISION).exists():
         found = read_division(resumed / DIVISION, video)
     elif ranks.number() == 0:
         has_begun = resumed is not None and begun(resumed)  # in a release that stored no split
-        is_fixed = callable(binning) and (has_begun or size != AS_IT_IS)
-        found = divide(video, config.score_pairs, size, other, 1 if is_fixed else binning)
+        if isinstance(binning, Chooser):
+            binning = 1 if has_begun or size != AS_IT_IS else Chooser(binning.classical, frames)
+        found = divide(video, config.score_pairs, size, other, binning)
+        if isinstance(binning, Chooser):
+            found, choice = binning.on_usual_pairs(found) if other is None else found, binning.choice
     _release_pages()  # of the whole frames
-    division = ranks.from_first(found)
+    division, choice = ranks.from_first((found, choice))
     assert division is not None
-    return Material(config, ForTraining(video, division), division, size)
+    return Material(config, ForTraining(video, division), division, size, Sizing(frames, division.binning, choice))
+
+
+def is_synthetic(video: Dataset) -> bool:
+    """Whether it has only synthetic scenes."""
+    return all(source.name == "synthetic" for source, _ in sources_of(video))
 
 
 def size_for(config: RunConfig, networks: Iterable[FlowNetwork], turns: Iterable[Turn] = ()) -> tuple[int, int]:

@@ -231,7 +231,9 @@ class _Run:
         if self.is_classical and "head" not in typed and self.start_head(network):
             # The size that it came with was chosen without a head, and is not preferred.
             network = at_size(network, {name: value for name, value in WITH_HEAD[-1].items() if name not in typed})
-        return Size.model_validate(self.validation.best_size(network, typed, head=self.config._may_add_head))
+        return Size.model_validate(
+            self.material.sizing.best(self.validation, network, typed, self.config._may_add_head)
+        )
 
     def start_head(self, network: FlowNetwork) -> bool:
         """Add a head from random weights, where `set_size` must not add the shipped one; whether it was added."""

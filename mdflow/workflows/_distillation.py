@@ -112,6 +112,8 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
             if own and own[0].options() and size_of(network):
                 set_size(network, own[0].options())
                 _run.say(size_line(role, own[0].options()))
+        if turns:
+            _run.say_choice(turns[-1].role, networks[turns[-1].role], material)
         done.clock = _run.clock_of(config, folder, began, validation, learned)
         try:
             done.follow(turns)

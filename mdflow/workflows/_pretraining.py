@@ -100,7 +100,8 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         finally:
             _run.list_left_out(folder, dataset)
         if validation and chooses_size and material.size == AS_IT_IS:
-            set_size(network, validation.best_size(network, config.network.options))
+            set_size(network, material.sizing.best(validation, network, config.network.options, head=False))
+            _run.say_choice("network", network, material)
         _run.write_results(folder, {"network": network}, request)
         remarks = lost_head("network", learned, validation)
         if validation and not validation.ratio(network, learned.resized) < 1:

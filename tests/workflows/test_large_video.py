@@ -1,5 +1,6 @@
 """Video of 720p and more: the choice of a binning, what a run stores of it, and the windows of whole frames."""
 
+import re
 from pathlib import Path
 
 import cv2
@@ -10,9 +11,15 @@ from noisy import panning, written
 
 import mdflow
 from mdflow.commands import main
+from mdflow.config import DistillConfig
+from mdflow.data._division import AS_IT_IS
+from mdflow.data._frame_sizes import FrameSizes
 from mdflow.data._large_frames import windowed
-from mdflow.data.sample import Sample
-from mdflow.evaluation._binning import best_binning
+from mdflow.data.sample import Sample, _Pairs
+from mdflow.evaluation._binning import Judge, Scale, best_scale
+from mdflow.system.settings import _warn_once
+from mdflow.training._binning import Chooser
+from mdflow.training._material import set_up
 from teachers import load
 
 pytestmark = pytest.mark.slow
@@ -48,7 +55,39 @@ def test_soft_video_is_binned_but_neither_small_things_nor_small_frames(classica
     if classical:
         monkeypatch.setattr("mdflow.evaluation._binning.load", None)
     pairs = Sample("", *soft(2)), small_things((720, 1280)), Sample("", *soft(2)[:, :640, :640])
-    assert [best_binning([pair], classical) for pair in pairs] == [2, 1, 1]
+    assert [Chooser(classical, FrameSizes(_Pairs([pair])))([pair]) for pair in pairs] == [2, 1, 1]
+
+
+def test_a_sharp_pan_takes_a_fast_size_that_is_nearly_as_accurate():
+    frames = panning(2, step=3, size=(1080, 1920))
+    taken, _ = best_scale([Sample("", *frames)], classical=False)
+    flow = mdflow.Predictor(load("fastflownet", head=True, fine_iterations=0, **taken._asdict()))(*frames)
+    assert taken.work() < Scale(1, 2).work() / 3 and np.linalg.norm(flow - (-3, 0), axis=-1).mean() < 0.25
+
+
+def test_halved_frames_decide_for_4k_and_their_errors_count_twice(monkeypatch):
+    def at(_, scale):
+        return lambda pair: np.full((*pair.image1.shape[:2], 2), (5 + errors[scale.binning], 0), np.float32)
+
+    errors = {1: 0.1, 2: 0.1, 4: 0.115}  # the last would be worth its time if 0.015 px were not 0.03 of the video
+    monkeypatch.setattr(Judge, "at", at)
+    monkeypatch.setattr(Judge, "voters", lambda _: [lambda _: np.full((1080, 1920, 2), (5, 0), np.float32)] * 4)
+    assert best_scale([Sample("", *np.zeros((2, 2160, 3840, 3), np.uint8))], classical=False).taken == (4, 4)
+
+
+@pytest.mark.parametrize(("large", "small", "binning"), [(3, 4, 2), (1, 9, 1)])
+def test_most_of_the_video_decides_the_binning_and_validates(large, small, binning, capsys):
+    for name in "ac":
+        written(Path("clips", name), soft(large + 1))
+    written(Path("clips", "b"), panning(small + 1, size=(96, 128)))
+    _warn_once.cache_clear()
+    material = set_up(DistillConfig(score_pairs=3), mdflow.open_dataset("clips"), None, None, AS_IT_IS, Chooser(True))
+    assert material.division.binning == binning
+    assert {pair.image1.shape[:2] for pair in material.division.pairs} == {(360, 640) if binning > 1 else (96, 128)}
+    held_out = {pair.name for pair in material.division.pairs}
+    assert held_out.isdisjoint(material.video[place].name for place in range(len(material.video)))
+    said = capsys.readouterr().err
+    assert "sizes differ" in said and "1280x720" in said and "128x96" in said
 
 
 @pytest.mark.parametrize("size", [(1080, 1920), (1920, 1080), (300, 4000)])
@@ -57,14 +96,17 @@ def test_a_window_has_as_many_pixels_in_any_frame_and_shows_what_moves(size):
     assert window.image1[..., 0].size == 480 * 640 and (window.image1 != window.image2).any()
 
 
-def test_distill_stores_its_choice_and_an_older_plan_keeps_whole_frames(monkeypatch):
+def test_distill_stores_its_choice_and_an_older_plan_keeps_whole_frames(monkeypatch, capsys):
     written(Path("clip"), frames := soft(3))
     assert main(f"distill {SMALL} --set student_steps=0 -o run --steps 1".split()) == 0
+    shrink, said = load("fastflownet", "run/teacher.safetensors").shrink, capsys.readouterr().out
+    settings = r"--set teacher.options.binning=\d --set teacher.options.shrink=\d"
+    assert re.search(rf"Chose binning=2 and shrink={shrink}: [\d.]+ pairs a second of 1280x720 .*{settings}", said)
     flow = mdflow.Predictor(checkpoint="run/teacher.safetensors")(*frames[:2])
     assert flow.shape == (720, 1280, 2) and np.abs(flow - (-8, 0)).mean() < 0.5
     assert np.load("run/checkpoints/start_held_out.npz")["0_image1"].shape == (360, 640, 3)
 
-    monkeypatch.setattr("mdflow.training._binning.best_binning", lambda *_, **__: pytest.fail("it chose again"))
+    monkeypatch.setattr("mdflow.training._binning.best_scale", lambda *_, **__: pytest.fail("it chose again"))
     monkeypatch.setattr("mdflow.workflows._run.conclude", lambda *_: None)
     assert main(["distill", "-o", "run", "--resume", "--steps", "2"]) == 0
     assert [binning_in(f"run/{name}.safetensors") for name in ("teacher", "checkpoints/best_round1_teacher")] == [2, 2]
