@@ -18,7 +18,7 @@ namespace mdflow {
 namespace {
 
 constexpr char MAGIC[] = "MDFLOW\r\n";
-constexpr int VERSION = 4, NAME = 16;
+constexpr int VERSION = 5, NAME = 16;
 constexpr size_t HEADER = 20, LARGEST_FILE = 64 << 20;
 
 template <class... Values> Failure bad(const char *format, Values... values)
@@ -153,6 +153,7 @@ size_t read_settings(Reader &file, Step &step)
         case MEET: step.last = file.within(0, 1, "the mark of the last meeting"); return 0;
         case FASTFLOWNET: step.options = read_options(file); return FastFlowNet::parameters();
         case STILL: return 8;
+        case CAMERA_STEP: return 0;
     }
     return 0;
 }
@@ -163,7 +164,7 @@ void check_order(const std::vector<Step> &steps, bool large)
     bool matches = false, back = false, back_matches = false;
     for (const Step &step : steps) {
         require((step.kind == INITIAL) == (&step == &steps[0]), "a plan has not one initial flow, at its start");
-        require(step.kind <= MEET, "a preset has a step of FastFlowNet");
+        require(step.kind <= MEET || step.kind == CAMERA_STEP, "a preset has a step of FastFlowNet");
         if (large && step.cell == 1) continue;
         if (step.kind == REVERSE) back = true, back_matches = false;
         if (step.kind == VOTE) require(matches && (back_matches || !back), "a vote comes before any search");
@@ -181,6 +182,7 @@ void check_fastflownet(const std::vector<Step> &steps)
     for (size_t i = 1; i < steps.size(); i++) {
         const Step &step = steps[i];
         const int cell_before = i == 1 ? 8 : steps[i - 1].cell;
+        if (step.kind == CAMERA_STEP && i + 1 == steps.size() && cell_before == 2 && step.cell == 4) break;
         require(step.planar || (step.kind == STILL && cell_before == 2), "a head has a step that it cannot take");
         require(step.cell >= 2 && step.cell <= cell_before, "a head's cells do not go from 8 pixels down to 2");
     }
@@ -192,7 +194,8 @@ std::vector<Step> read_plan(Reader &file, const std::vector<Array> &arrays, bool
     std::vector<Step> steps(file.within(1, 128, "a count of steps"));
     std::map<int, std::shared_ptr<const Network>> networks;
     for (Step &step : steps) {
-        step.kind = Kind(file.within<int>(INITIAL, file.version > 2 ? STILL : MEET, "a kind of step"));
+        const Kind last = file.version > 4 ? CAMERA_STEP : file.version > 2 ? STILL : MEET;
+        step.kind = Kind(file.within<int>(INITIAL, last, "a kind of step"));
         step.cell = file.within(1, COARSEST, "a cell");
         require((step.cell & (step.cell - 1)) == 0, "a cell is no power of two");
         const int array = file.within(-1, int(arrays.size()) - 1, "an array");

@@ -11,6 +11,8 @@
 // From version 3 on, a plan may instead be a FastFlowNet and its head (mdflow/inference/_core/fastflownet.py):
 //     FASTFLOWNET, whose cell is its shrink: the fields of FastFlowNet::Options, binning from version 4 on
 //     then any planar SETTLE steps on cells of 8 to 2, the coarsest first; then perhaps STILL, whose array has its limits
+// From version 5 on, a preset may have a CAMERA_STEP, whose cell is that on which it compares the frames. A head may end
+// with one, on cells of 4, in place of STILL.
 
 #pragma once
 
@@ -23,7 +25,7 @@
 namespace mdflow {
 
 // INITIAL: LadderFlow's flow of frames that are shrunk until a pixel is a cell.
-enum Kind { INITIAL, SEARCH, VOTE, SETTLE, SOLVE, REVERSE, MEET, FASTFLOWNET, STILL };
+enum Kind { INITIAL, SEARCH, VOTE, SETTLE, SOLVE, REVERSE, MEET, FASTFLOWNET, STILL, CAMERA_STEP };
 enum { FLOW, MATCHES, CAMERA, EARLIER, NETWORK, PLANAR, FIELDS };  // the flows that candidates are taken from
 
 constexpr int COARSEST = 256;             // cell

@@ -1,7 +1,8 @@
 """FastFlowNet's refinement head: learned variational steps that take its coarse flow to cells of 2 pixels.
 
-These are the refiner's steps, without its search, candidate fusion and camera model. So all is local, and runs wherever
-tensor operations do. On a CPU the core's kernel computes the same in a fraction of the time.
+These are the refiner's steps, without its search, candidate fusion and camera model. So they are local, and learn on
+crops. Whole frames then take the camera step. All runs wherever tensor operations do; on a CPU the core's kernel
+computes the same in a fraction of the time.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -17,6 +18,7 @@ from torch import Tensor, nn
 from mdflow.kernels.settling import CLUES
 from mdflow.networks._head_frames import KernelFrames, TensorFrames, frames_for
 from mdflow.networks._variational import VariationalStep
+from mdflow.ops._camera_step import CELL, with_camera_motion
 from mdflow.ops._tracing import is_readable, without_autocast
 from mdflow.ops.geometry import enlarge, resize_flow
 
@@ -24,10 +26,8 @@ HEAD = "refinement"  # the name of a FastFlowNet's submodule, with which the key
 SHIPPED = Path(__file__).with_name("weights") / "head.safetensors"
 TREND_CELL, TREND_CELLS = 32, 5  # the trend of a flow is its mean over 5×5 cells of 32 pixels
 LEAST_DEVIATION = 0.1  # by which an input of a step is divided
-# What `held_still` takes for texture and for change, in gray levels on cells of 4 pixels; for motion, in pixels; and
-# for moving surroundings, as a share of their texture. Each counts from the first value on, and fully from the second.
-# Higher limits take away dim things and slow drifts; with lower ones, noise makes still surroundings seem to move.
-STILL_LIMITS = (0.3, 0.8), (0.05, 0.25), (0.06, 0.12), (0.125, 0.375)
+# Limits below zero hold nothing still. They mark a head that takes the camera step in place of `held_still`.
+NO_LIMITS = ((-2.0, -1.0),) * 4
 NEAR, WIDER = 512, 64  # the weights of the texture within 80 and 160 pixels, where that of the whole frame has 1
 
 
@@ -68,16 +68,17 @@ class HeadStep(VariationalStep):
 class Head(nn.Module):
     """The steps, from coarse cells to fine ones, with 22,736 weights in all.
 
-    Stored heads keep their flow. Those of release 0.2.0 get `still_limits` of zero: they do not hold blank areas still,
-    and at full scale they follow the finest decoder, where later heads replace it.
+    Stored heads keep their flow. Those of release 0.3.0 end with `held_still`, and not with the camera step. Those of
+    release 0.2.0 get `still_limits` of zero: they have neither, and at full scale they follow the finest decoder, where
+    later heads replace it.
     """
 
-    _seen_limits: tuple[object, bool] = -1, True  # which state of the limits was last read, and whether any was set
+    _seen_limits: tuple[object, int] = -1, -1  # which state of the limits was last read, and their sign
 
     def __init__(self, shapes: Sequence[Shape] = STEPS) -> None:
         super().__init__()
         self.steps = nn.ModuleList(map(HeadStep, shapes))
-        self.register_buffer("still_limits", torch.tensor(STILL_LIMITS))
+        self.register_buffer("still_limits", torch.tensor(NO_LIMITS))
 
     def limits(self) -> Tensor | None:
         """The limits of `held_still`; None in a head of release 0.2.0."""
@@ -85,8 +86,12 @@ class Head(nn.Module):
         if limits is not None and is_readable(limits):
             state = None if limits.is_inference() else limits._version
             if limits.is_cpu or state != self._seen_limits[0]:  # reading makes a GPU wait
-                self._seen_limits = state, bool(limits.any())
+                self._seen_limits = state, int(limits.sum().sign())
         return limits if self._seen_limits[1] else None
+
+    def follows_camera(self) -> bool:
+        """Whether it ends with the camera step."""
+        return self.limits() is not None and self._seen_limits[1] < 0
 
     def is_new(self) -> bool:
         """Whether it has not learned yet."""
@@ -103,9 +108,9 @@ class Head(nn.Module):
 
     def _load_from_state_dict(self, state_dict: dict[str, Tensor], prefix: str, *more: Any, **named: Any) -> None:
         if "still_limits" not in self._buffers:  # it was pickled without them
-            self.register_buffer("still_limits", next(self.parameters()).new_tensor(STILL_LIMITS))
+            self.register_buffer("still_limits", next(self.parameters()).new_tensor(NO_LIMITS))
         super()._load_from_state_dict(with_limits(state_dict, prefix), prefix, *more, **named)
-        self._seen_limits = -1, True
+        self._seen_limits = -1, -1
         self.limits()  # a tracer could not read them
 
     def forward(
@@ -115,7 +120,7 @@ class Head(nn.Module):
 
         The images are (B,3,H,W) in [0,1]. The given flow and its `trend_of` lie on cells of `cell` pixels a side; steps
         on coarser cells than these are left out. A gradient reaches the flow, but not the images. If the images are
-        `whole` frames and no crops, the last flow is `held_still`.
+        `whole` frames and no crops, the last flow takes the camera step.
         """
         flows = []
         with without_autocast(flow.device.type):
@@ -126,14 +131,16 @@ class Head(nn.Module):
                     flow, trend = enlarge(times * flow, times), enlarge(times * trend, times)
                 if step.shape.cell == cell:
                     flows.append(flow := step.take(frames, flow, trend))
-            if whole and flows and (limits := self.limits()) is not None:
+            if whole and flows and self.follows_camera():
+                flows[-1] = with_camera_motion(flow, CELL // cell, *frames.grays(CELL).chunk(2))
+            elif whole and flows and (limits := self.limits()) is not None:
                 flows[-1] = held_still(flow, grays_of(frames), limits)
         return flows
 
 
 def with_limits(state: Mapping[str, Tensor], prefix: str) -> dict[str, Tensor]:
     """A state dict that has a head's keys under a prefix, with limits of zero if release 0.2.0 has stored it."""
-    return {f"{prefix}still_limits": torch.zeros(len(STILL_LIMITS), 2), **state}
+    return {f"{prefix}still_limits": torch.zeros(len(NO_LIMITS), 2), **state}
 
 
 def empty_head() -> Head:
@@ -172,6 +179,10 @@ def held_still(flow: Tensor, grays: Tensor, limits: Tensor) -> Tensor:
 
     Nothing in a blank area shows how it moves, and the network guesses about a pixel. So a blank wall keeps its flow
     if the camera moves, and a fixed camera's sky loses it. Texture that changes between the frames keeps its flow.
+
+    The rows of `limits` say what counts as texture and as change, in gray levels on cells of 4 pixels; as motion, in
+    pixels; and as moving surroundings, by their share of the texture. Each counts from its first value on, and fully
+    from the second.
     """
 
     def ramp(values: Tensor, row: int) -> Tensor:

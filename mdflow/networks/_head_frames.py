@@ -44,6 +44,10 @@ class TensorFrames:
             self.pairs[cell] = mean_of_four(blurred.flatten(2)).floor().unflatten(2, blurred.shape[2:])
         return self.pairs[cell]
 
+    def grays(self, cell: int) -> Tensor:
+        """The gray levels (2B,1,h,w) of both batches on such cells."""
+        return gray(self.at(cell).flatten(2)).floor().unflatten(2, self.at(cell).shape[2:])
+
     def evidence(self, cell: int, flow: Tensor, trend: Tensor) -> Tensor:
         """What a step on such cells sees, (42,B,h,w)."""
         finer = self.at(cell // 2)
@@ -62,6 +66,11 @@ class KernelFrames:
         if cell not in self.pairs:
             self.pairs[cell] = [list(map(halved, pair)) for pair in self.at(cell // 2)]
         return self.pairs[cell]
+
+    def grays(self, cell: int) -> Tensor:
+        """The gray levels (2B,1,h,w) of both batches on such cells."""
+        images = (image for batch in zip(*self.at(cell), strict=True) for image in batch)
+        return torch.from_numpy(np.stack([cv2.cvtColor(one, cv2.COLOR_RGBA2GRAY) for one in images]))[:, None].float()
 
     def overlays(self, cell: int, flow: Tensor, trend: Tensor) -> list[Overlay]:
         """Each pair as the kernel takes it for a step on such cells."""

@@ -86,7 +86,11 @@ def test_binning_has_the_flow_of_pytorch_and_of_a_small_video(binning):
     small = [one[:96, :128] for one in PAIR]
     flow = Predictor(network)(*(one.repeat(binning, 0).repeat(binning, 1) for one in small))
     assert np.abs(cv2.resize(flow, (128, 96)) / binning - Predictor(result())(*small)).mean() < 1e-3
-    assert [packed({"own": exported_plan(one)})[8] for one in (result(), network)] == [3, 4]
+    assert [packed({"own": exported_plan(one)})[8] for one in (result(), network)] == [5, 5]
+    stored = [result(), network]
+    for one in stored:  # a head of release 0.3.0 needs no later library
+        one.refinement.still_limits[:] = torch.tensor([0.125, 0.375])
+    assert [packed({"own": exported_plan(one)})[8] for one in stored] == [3, 4]
 
 
 @pytest.mark.slow
@@ -174,6 +178,8 @@ def test_blank_areas_are_as_in_pytorch_with_a_new_head_and_with_a_stored_one():
     network, sky = result(shrink=1), np.stack([PAIR[0], PAIR[0] ^ 1])
     sky[:, :70] = 255
     sky[1, 110:, :80] = PAIR[1][110:, :80]
+    assert_alike(network, list(sky))
+    network.refinement.still_limits[:] = torch.tensor([(0.3, 0.8), (0.05, 0.25), (0.06, 0.12), (0.125, 0.375)])
     assert_alike(network, list(sky))
     network.load_state_dict({key: one for key, one in network.state_dict().items() if "still_limits" not in key})
     assert_alike(network, list(sky), PAIR)

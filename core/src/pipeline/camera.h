@@ -7,6 +7,16 @@
 namespace mdflow {
 namespace {
 
+// Gauss-Jordan on normal equations, whose right sides follow their matrix; only its diagonal stays.
+template <int count, int length> void eliminate(double (&rows)[count][length])
+{
+    for (int i = 0; i < count; i++)
+        for (int other = 0; other < count; other++) {
+            const double times = other == i ? 0 : rows[other][i] / rows[i][i];
+            for (int j = 0; j < length; j++) rows[other][j] -= times * rows[i][j];
+        }
+}
+
 class Camera {
     static constexpr int SAMPLES = 400;  // cells that say how it moves
     struct Samples {
@@ -59,11 +69,7 @@ class Camera {
         }
         rows[1][0] = rows[0][1], rows[2][0] = rows[0][2], rows[2][1] = rows[1][2];
         for (int i = 2; i >= 0; i--) rows[i][i] += 1e-6 * rows[0][0];
-        for (int i = 0; i < 3; i++)
-            for (int other = 0; other < 3; other++) {
-                const double times = other == i ? 0 : rows[other][i] / rows[i][i];
-                for (int j = 0; j < 5; j++) rows[other][j] -= times * rows[i][j];
-            }
+        eliminate(rows);
         for (int i = 0; i < 6; i++) fit[i / 2][i % 2] = rows[i / 2][3 + i % 2] / rows[i / 2][i / 2];
     }
 

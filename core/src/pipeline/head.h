@@ -3,6 +3,7 @@
 #pragma once
 
 #include "../kernels/learned_variational.h"
+#include "camera_step.h"
 #include "frame.h"
 #include "grid.h"
 
@@ -102,6 +103,7 @@ inline Grid through_head(const std::vector<Step> &plan, Frame &one, Frame &two, 
     if (plan.size() == 1) return flow;
     Grid trend = trend_of(flow);
     for (auto step = plan.begin() + 1; step != plan.end(); step++) {
+        if (step->kind == CAMERA_STEP) return flow.cell < 2 ? flow : CameraStep::of(flow, one, two, step->cell);
         if (step->cell > flow.cell) continue;
         flow = on_finer(flow, step->cell), trend = on_finer(trend, step->cell);
         flow = step->kind == STILL ? held_still(flow, one, two, step->weights.data())

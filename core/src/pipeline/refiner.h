@@ -7,6 +7,7 @@
 #include "../kernels/planar_flow.h"
 #include "../kernels/variational.h"
 #include "camera.h"
+#include "camera_step.h"
 #include "carrying.h"
 #include "frame.h"
 #include "head.h"
@@ -120,6 +121,10 @@ class Refiner {
 
     void advance(const Step &step)
     {
+        if (step.kind == CAMERA_STEP) {
+            earlier = flow, flow = CameraStep::of(on(std::min(flow.cell, step.cell), flow), one, two, step.cell);
+            return;
+        }
         const Grid start = on(step.cell, flow);
         if (step.kind == SEARCH) {
             matches = searched(step, start);

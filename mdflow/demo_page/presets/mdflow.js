@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 5800cb4215e857132fcd9eafd62e5aca5ce37e19250741b5239fd9209c2da6c9
+// Sources: 8a0e4f7a45080f74fb9610041c0afc9ca46304adf57946086ba68a2a6a56cb32

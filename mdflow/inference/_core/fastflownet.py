@@ -5,9 +5,10 @@ from typing import Any
 
 from torch import Tensor, nn
 
-from mdflow.inference._core.plan import PackedStep, Plan, in_a_row, wholes
+from mdflow.inference._core.plan import CAMERA_STEP, WITH_CAMERA_STEP, PackedStep, Plan, in_a_row, wholes
 from mdflow.networks._head import HEAD
 from mdflow.networks.fastflownet import COARSEST, FINEST, FastFlowNet
+from mdflow.ops._camera_step import CELL
 
 SETTLE, FASTFLOWNET, STILL = 3, 7, 8  # kinds of steps
 FIRST, WITH_BINNING = 3, 4  # versions of the format
@@ -16,19 +17,23 @@ FIRST, WITH_BINNING = 3, 4  # versions of the format
 def fastflownet_plan(network: FastFlowNet) -> Plan:
     """The network, then the steps of its head."""
     options = options_of(network)
+    head: Any = network.get_submodule(HEAD) if network.head else None
+    follows_camera = network.head and head.follows_camera()
 
     def steps(version: int) -> Iterator[PackedStep]:
         settings = wholes(*(options if version >= WITH_BINNING else options[:-1]))
         yield PackedStep(FASTFLOWNET, network.shrink, in_a_row(weights_of(network)), settings)
         if network.head:
-            head: Any = network.get_submodule(HEAD)
             for step in head.steps:
                 yield PackedStep(SETTLE, step.shape.cell, step.packed(), wholes(*step.shape[1:], True))
-            if head.limits() is not None:
+            if follows_camera:
+                yield PackedStep(CAMERA_STEP, CELL, None)
+            elif head.limits() is not None:
                 yield PackedStep(STILL, 2, in_a_row([head.limits()]))
 
     tensors, settings = [*network.parameters(), *network.buffers()], (network.shrink, network.head, options)
-    return Plan(WITH_BINNING if network.binning > 1 else FIRST, steps, tensors, settings)
+    version = WITH_CAMERA_STEP if follows_camera else WITH_BINNING if network.binning > 1 else FIRST
+    return Plan(version, steps, tensors, settings)
 
 
 def options_of(network: FastFlowNet) -> tuple[int, ...]:

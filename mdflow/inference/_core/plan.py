@@ -9,6 +9,7 @@ import numpy as np
 from torch import Tensor
 
 MAGIC = b"MDFLOW\r\n"
+CAMERA_STEP, WITH_CAMERA_STEP = 9, 5  # a kind of step in presets and heads, and the first version that has it
 
 
 class PackedStep(NamedTuple):

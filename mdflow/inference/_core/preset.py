@@ -7,9 +7,20 @@ from typing import Any
 import numpy as np
 from torch import Tensor
 
-from mdflow.inference._core.plan import PackedStep, Plan, in_a_row, wholes
+from mdflow.inference._core.plan import CAMERA_STEP, WITH_CAMERA_STEP, PackedStep, Plan, in_a_row, wholes
 from mdflow.inference.refiner.backward import adviser
-from mdflow.inference.refiner.plans import _PLANAR, Meet, Reverse, Search, Settle, Solve, Step, Vote, _PlanarSettle
+from mdflow.inference.refiner.plans import (
+    _PLANAR,
+    Meet,
+    Reverse,
+    Search,
+    Settle,
+    Solve,
+    Step,
+    Vote,
+    _CameraStep,
+    _PlanarSettle,
+)
 from mdflow.kernels.ladder import LAYERS
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.layers import Activated
@@ -24,6 +35,9 @@ def preset_plan(network: LadderFlow, shrink: int, refiner: Sequence[Step], weigh
     def steps(version: int) -> Iterator[PackedStep]:
         yield network_step(KINDS.index(LadderFlow), shrink, network)
         for place, step in enumerate(refiner):
+            if isinstance(step, _CameraStep):
+                yield PackedStep(CAMERA_STEP, step.cell, None)
+                continue
             kind = KINDS.index(Settle if isinstance(step, Settle) else type(step))
             if isinstance(step, Reverse):
                 yield network_step(kind, step.cell, adviser())
@@ -49,6 +63,8 @@ def parameters_of(network: LadderFlow) -> list[Tensor]:
 
 def version_of(step: Step) -> int:
     """The first version of the format that has the step: 2 added local planes."""
+    if isinstance(step, _CameraStep):
+        return WITH_CAMERA_STEP
     votes_on_planes = isinstance(step, Vote) and any(one.field == _PLANAR for one in step.candidates)
     return 2 if votes_on_planes or isinstance(step, _PlanarSettle) else 1
 

@@ -20,6 +20,7 @@ from mdflow.inference.refiner.plans import (
     Settle,
     Step,
     Vote,
+    _CameraStep,
     _PlanarSettle,
     weights_file,
 )
@@ -56,8 +57,8 @@ def with_plan(plan: Sequence[Step], weights: Weights) -> dict[str, np.ndarray]:
 
 
 def on_larger_cells(plan: Sequence[Step]) -> tuple[Step, ...]:
-    """The plan of "fastest" from that of "fast"."""
-    return tuple(step._replace(cell=2 * step.cell) for step in plan)
+    """The plan of "fastest" from that of "fast". On larger cells the camera step would not see like windows apart."""
+    return tuple(step if isinstance(step, _CameraStep) else step._replace(cell=2 * step.cell) for step in plan)
 
 
 @cache

@@ -3,7 +3,8 @@
 A light network blurs motion across edges, and loses what is smaller than the way it moves. So, from coarse cells to
 fine ones, four kinds of step take turns: a *search* for each cell's best match however far off, a *vote* in which a
 learned scorer chooses among a cell's own motion, its neighbours' and that match, a variational step that *settles* the
-flow by learned weights, and a plain *solve* for the last part of a pixel.
+flow by learned weights, and a plain *solve* for the last part of a pixel. Before the solve, what the frames leave open
+takes the camera's motion (mdflow.ops._camera_step).
 The way back may take the same steps and *meet* the way there: each then knows what the other has found.
 Which steps a speed takes is its plan (mdflow.inference.refiner.plans).
 
@@ -33,6 +34,7 @@ from mdflow.inference.refiner.plans import (
     Solve,
     Step,
     Vote,
+    _CameraStep,
     _PlanarSettle,
     weights_of,
 )
@@ -41,6 +43,7 @@ from mdflow.inference.refiner.special_cases import _with_moving_ground, kept_whe
 from mdflow.kernels.refinement import refine_flow
 from mdflow.kernels.review import CAMERA, Pair, _planar_flow
 from mdflow.kernels.settling import Overlay, rimmed
+from mdflow.ops import _camera_step
 from mdflow.ops.padding import Fit
 
 BLUR = 0.7  # pixels, of the frames for a solve: sharper ones draw the flow to whole pixels
@@ -106,8 +109,11 @@ class Review:
             if self.back is not None:
                 self.back.advance(step, weights)
 
-    def advance(self, step: Search | Vote | Settle | Solve, weights: np.ndarray | None) -> None:
+    def advance(self, step: Search | Vote | Settle | Solve | _CameraStep, weights: np.ndarray | None) -> None:
         """A step of this way alone."""
+        if isinstance(step, _CameraStep):
+            self.earlier, self.flow = self.flow, self._with_camera_motion(step.cell)
+            return
         if isinstance(step, Search):
             flow = self.on(step.cell, self.flow)
             guesses = np.stack([flow, -flow]) if self.matches is None else self.on(step.cell, self.matches, sharp=True)
@@ -153,6 +159,14 @@ class Review:
         return refine_flow(
             gray1, gray2, torch.from_numpy(flow), step.points, step.sweeps, step.softness, FLAT, BEYOND
         ).numpy()
+
+    def _with_camera_motion(self, cell: int) -> Grid:
+        """The flow after a camera step that compares the frames on such cells; a finer flow keeps its own cells."""
+        own = min(self.flow.cell, cell)
+        flow, (gray1, gray2) = self.on(own, self.flow), (torch.from_numpy(one)[None, None] for one in self.grays(cell))
+        if min(gray1.shape[2:]) >= _camera_step.FEWEST:
+            flow = _camera_step.with_camera_motion(torch.from_numpy(flow)[None], cell // own, gray1, gray2)[0].numpy()
+        return Grid(flow, own)
 
     def overlay(self, cell: int, flow: np.ndarray, planar: np.ndarray | None = None) -> Overlay:
         """What a settling of a flow on such cells sees."""

@@ -74,7 +74,13 @@ class Meet(NamedTuple):
     last: bool = False
 
 
-Step = Search | Vote | Solve | Settle | Reverse | Meet
+class _CameraStep(NamedTuple):
+    """The flow takes the camera's motion where the frames, compared on such cells, do not speak against it."""
+
+    cell: int = 4
+
+
+Step = Search | Vote | Solve | Settle | Reverse | Meet | _CameraStep
 
 
 def own(last: int, *more: int) -> tuple[Candidate, ...]:
@@ -116,9 +122,10 @@ PLANS: dict[str, tuple[Step, ...]] = {
         Vote(8, own(CAMERA, _PLANAR) + corners(1) + sides(3) + corners(8), 24, calm=1),
         _PlanarSettle(4, 16, 4, 16),
         Settle(2, 8, 1, 12),
+        _CameraStep(),
         Solve(1, 1, 6, softness=0.04),
     ),
-    "balanced": (*COARSE, Settle(2, 16, 1, 16), Solve(1, 1)),
+    "balanced": (*COARSE, Settle(2, 16, 1, 16), _CameraStep(), Solve(1, 1)),
     "best": (
         Reverse(4),
         *COARSE,
@@ -133,6 +140,7 @@ PLANS: dict[str, tuple[Step, ...]] = {
         _PlanarSettle(2, 16, 4, 16),
         Vote(2, own(FLOW) + sides(1) + corners(2) + sides(5), calm=1.25),
         Settle(1, 8, 1, 12),
+        _CameraStep(),
         Solve(1, 1),
     ),
 }

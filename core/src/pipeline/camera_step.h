@@ -1,0 +1,319 @@
+// A flow takes the camera's motion wherever the frames do not speak against it. mdflow/ops/_camera_step.py is the
+// reference, and has the reasons for the numbers. Lengths are |dx| + |dy| in quarters of the cells that are compared.
+
+#pragma once
+
+#include "camera.h"
+#include "frame.h"
+
+namespace mdflow {
+namespace {
+
+class CameraStep {
+    static constexpr float TINY = 0x1p-14f;
+    static constexpr int TERMS = 8, POWERS = 6;
+    // For u and v, each term as a signed place, from 1 on, in (1, x, y, xx, xy, yy).
+    static constexpr int MODEL[TERMS][2] = {{1, 0}, {0, 1}, {2, 3}, {-3, 2}, {4, 5}, {5, 6}, {2, -3}, {3, 2}};
+
+    const float *const gray1, *const gray2;
+    const Grid fine, coarse = coarser(fine);  // the flow on the cells that are compared, and on those that are decided
+    const int rows = coarse.rows, columns = coarse.columns;
+    const Grid pattern = texture_curvature_and_gray();
+    double factors[TERMS] = {};
+    Grid camera, way;  // way: from the camera's flow to the own one, and its length
+    float trust, scatter;
+
+    static INLINED float ramp(float value, float none, float full) { return within((value - none) / (full - none), 0, 1); }
+    static INLINED float larger_of(float a, float b) { return a > b ? a : b; }  // by value, which compilers vectorise
+    float place(int at, int length) const { return float(2 * at - (length - 1)) / std::max(rows, columns); }
+    static double signed_at(const double *values, int place)
+    {
+        return place > 0 ? values[place - 1] : place ? -values[-place - 1] : 0;
+    }
+
+    // The factors of (1, x, y, xx, xy, yy) in u or v.
+    static std::array<float, POWERS> polynomial(const double *factors, int part)
+    {
+        std::array<float, POWERS> sums{};
+        for (int k = 0; k < TERMS; k++)
+            if (const int at = MODEL[k][part]) sums[std::abs(at) - 1] += at > 0 ? factors[k] : -factors[k];
+        return sums;
+    }
+    template <class Number> static INLINED Number value_of(const std::array<float, POWERS> &p, Number x, Number y)
+    {
+        return p[0] + y * (p[2] + y * p[5]) + x * (p[1] + y * p[4] + x * p[3]);
+    }
+
+    Grid texture_curvature_and_gray() const
+    {
+        const int height = fine.rows, width = fine.columns;
+        const Grid all = coarser(Grid(3, height, width, fine.cell).filled(3, [&](int plane, int y, float *__restrict to) {
+            const auto row = [&](int at) { return gray1 + Index(std::clamp(at, 0, height - 1)) * width; };
+            const float *above = row(y - 1), *own = row(y), *under = row(y + 1);
+            if (plane == 2) return void(std::transform(own, own + width, to, [](float gray) { return 2 * gray; }));
+            const auto at = [=](int left, int x, int right) {  // twice, since `coarser` halves values as it does a flow's
+                const float across = own[right] - own[x], down = under[x] - own[x];
+                return 2 * (std::abs(across + plane * (own[left] - own[x])) + std::abs(down + plane * (above[x] - own[x])));
+            };
+            for (int x = 1; x < width - 1; x++) to[x] = at(x - 1, x, x + 1);
+            to[0] = at(0, 0, 1), to[width - 1] = at(width - 2, width - 1, width - 1);
+        }));
+        for (float *slope = all[0], *end = all[1]; slope < end; slope++)
+            *slope = ramp(*slope, 0.4f, 8) * ramp(*slope, 0.4f, 8);
+        return all;
+    }
+
+    // One round of reweighted least squares on planes of x, y, texture and the flow that is left; scale 0: the first.
+    void improve(const Grid &samples, float scale)
+    {
+        Lanes sums[POWERS][POWERS + 2] = {};
+        for (int i = 0; i < samples.columns; i += LANES) {
+            const Lanes x = load(samples[0] + i), y = load(samples[1] + i), u = load(samples[3] + i),
+                        v = load(samples[4] + i);
+            const Lanes weight = load(samples[2] + i) / squared(1 + (u * u + v * v) * (scale ? 1 / (scale * scale) : 0));
+            const Lanes values[] = {1 + Lanes{}, x, y, x * x, x * y, y * y, u, v};
+            for (int a = 0; a < POWERS; a++)
+                for (int b = a; b < POWERS + 2; b++) sums[a][b] += weight * values[a] * values[b];
+        }
+        double moments[POWERS + 2][POWERS + 2] = {}, equations[TERMS][TERMS + 1] = {}, change[TERMS];
+        for (int a = 0; a < POWERS; a++)
+            for (int b = a; b < POWERS + 2; b++)
+                for (int lane = 0; lane < LANES; lane++) moments[b][a] = moments[a][b] += sums[a][b][lane];
+        for (int k = 0; k < TERMS; k++) {
+            for (int part = 0; part < 2; part++)
+                for (int j = 0, at = MODEL[k][part]; at && j <= TERMS; j++)
+                    equations[k][j] += (at > 0 ? 1 : -1) *
+                                       signed_at(moments[std::abs(at) - 1], j < TERMS ? MODEL[j][part] : POWERS + 1 + part);
+            equations[k][k] += 1e-4 * (moments[0][0] + TINY);
+        }
+        eliminate(equations);
+        for (int k = 0; k < TERMS; k++) factors[k] += change[k] = equations[k][TERMS] / equations[k][k];
+        for (int part = 0; part < 2; part++) {
+            const auto p = polynomial(change, part);
+            for (int i = 0; i < samples.columns; i++) samples[3 + part][i] -= value_of(p, samples[0][i], samples[1][i]);
+        }
+    }
+
+    void fit()
+    {
+        const Grid samples(5, 1, LANES * parts_of(parts_of(rows, 2) * parts_of(columns, 2), LANES), 0);
+        std::fill_n(samples[0], 5 * samples.cells(), 0);
+        const auto moving = [u = coarse[0], v = coarse[1]](Index i) {
+            return ramp(8 * (std::abs(u[i]) + std::abs(v[i])), 0.3f, 0.6f);
+        };
+        const float *texture = pattern[0];
+        double moved = 0, all = TINY * coarse.cells();
+        for (Index i = 0; i < coarse.cells(); i++) moved += texture[i] * moving(i), all += texture[i];
+        const float is_fixed = ramp(float(1 - moved / all), 0.35f, 0.45f);
+        for (int y = 0, i = 0; y < rows; y += 2)
+            for (int x = 0; x < columns; x += 2, i++) {
+                samples[0][i] = place(x, columns), samples[1][i] = place(y, rows);
+                samples[2][i] = pattern.row(0, y)[x] * (1 - is_fixed * moving(Index(y) * columns + x));
+                for (int part = 0; part < 2; part++) samples[3 + part][i] = 8 * coarse.row(part, y)[x];
+            }
+        for (const float scale : {0.f, 8.f, 3.f, 1.f, 0.5f}) improve(samples, scale);
+        camera = coarse.alike().filled(2, [&](int part, int y, float *__restrict to) {
+            const auto p = polynomial(factors, part);
+            for (int x = 0; x < columns; x++) to[x] = value_of(p, place(x, columns), place(y, rows)) / 8;
+        });
+        way = Grid(3, rows, columns, coarse.cell);
+        const float *own = coarse[0];
+        float *its = camera[0], *__restrict to = way[0];
+        const Index count = way.cells();
+        double drift = 0;
+        for (Index i = 0; i < count; i++) drift += texture[i] * (std::abs(its[i]) + std::abs(its[count + i]));
+        const float drifts = ramp(float(8 * drift / all), 0.03f, 0.06f);
+        for (Index i = 0; i < 2 * count; i++) its[i] *= drifts;
+        for (Index i = 0; i < 2 * count; i++) to[i] = 8 * (own[i] - its[i]);
+        for (Index i = 0; i < count; i++) to[2 * count + i] = std::abs(to[i]) + std::abs(to[count + i]);
+    }
+
+    // Sets `trust` and `scatter`.
+    void judge()
+    {
+        const Index count = way.cells();
+        double sum = 0, texture = 0, amount = 0, apart = 0, across = 0, down = 0, squares = 0;
+        for (const float *its = camera[0], *end = its + 2 * count; its < end; its++) sum += std::abs(*its);
+        const float speed = float(8 * sum / count), near = 1 / (0.6f + 0.03f * speed);
+        for (int y = 0; y < rows; y++) {
+            const float *own = pattern.row(0, y), *off = way.row(2, y), row = place(y, rows);
+            for (int x = 0; x < columns; x++) {
+                const float follows = own[x] * within(2 - off[x] * near, 0, 1), column = place(x, columns);
+                texture += own[x], amount += follows, apart += follows * off[x];
+                across += follows * column, down += follows * row, squares += follows * (column * column + row * row);
+            }
+        }
+        const double all = amount + TINY * count, middle = (across * across + down * down) / (all * all);
+        const float agreed = float(all / (texture + TINY * count)),
+                    extent = float((squares - middle * (2 * all - amount)) / all);
+        const auto size = [&](int k) { return float(std::abs(factors[k]) + std::abs(factors[k + 1])); };
+        const float turns = ramp((0.3f * size(4) + size(6)) / (speed + 1), 0.6f, 0.3f), moves = ramp(speed, 0.1f, 0.3f);
+        trust =
+            moves * ramp(agreed, 0.65f, 0.8f) * ramp(extent, 0.1f, 0.2f) * turns + (1 - moves) * ramp(agreed, 0.45f, 0.6f);
+        scatter = float(apart / all);
+    }
+
+    // Along the camera's flow and along the own one.
+    Grid mismatches() const
+    {
+        const int height = fine.rows, width = fine.columns;
+        const Grid flows[] = {enlarged(camera, height, width, fine.cell), fine};
+        const Grid changes = Grid(2, height, width + 4, fine.cell).filled(12, [&](int plane, int y, float *__restrict to) {
+            const float *u = flows[plane].row(0, y), *v = flows[plane].row(1, y), *one = gray1 + Index(y) * width,
+                        *two = gray2;
+            for (int x = 0; x < width; x++) {
+                const float column = within(x + u[x], 0, width - 1), row = within(y + v[x], 0, height - 1);
+                const int left = std::min(int(column), width - 2), top = std::min(int(row), height - 2),
+                          at = top * width + left;
+                const float above = two[at] + (column - left) * (two[at + 1] - two[at]);
+                const float under = two[at + width] + (column - left) * (two[at + width + 1] - two[at + width]);
+                to[x + 2] = one[x] - (above + (row - top) * (under - above));
+            }
+            to[0] = to[1] = to[2], to[width + 3] = to[width + 2] = to[width + 1];
+        });
+        const Grid result = fine.alike();
+        in_bands(height, 8 * width, [&](int first, int last) {
+            const Buffer<float> lines(2 * width + 4);
+            float *__restrict seen = lines.get(), *__restrict sums = lines.get() + width;
+            for (int y = first; y < last; y++) {
+                std::fill_n(seen, width, 1);
+                for (const Grid &flow : flows) {
+                    const float *u = flow.row(0, y), *v = flow.row(1, y);
+                    for (int x = 0; x < width; x++) {
+                        const float across = std::min(x + u[x] + 1, width - (x + u[x]));
+                        seen[x] = within(std::min(across, std::min(y + v[x] + 1, height - (y + v[x]))), 0, seen[x]);
+                    }
+                }
+                for (int plane = 0; plane < 2; plane++) {
+                    const auto row = [&](int down) { return changes.row(plane, std::clamp(y + down, 0, height - 1)); };
+                    const float *a = row(-2), *b = row(-1), *own = row(0), *c = row(1), *d = row(2);
+                    for (int x = 0; x < width + 4; x++) sums[x] = a[x] + b[x] + own[x] + c[x] + d[x];
+                    float *__restrict to = result.row(plane, y);
+                    for (int x = 0; x < width; x++)
+                        to[x] =
+                            2 * seen[x] *
+                            std::abs(own[x + 2] - 0.04f * (sums[x] + sums[x + 1] + sums[x + 2] + sums[x + 3] + sums[x + 4]));
+                }
+            }
+        });
+        return coarser(result);
+    }
+
+    // In place.
+    void average_like_cells(const Grid &values) const
+    {
+        constexpr int FARTHEST = 32;
+        const Grid padded(5, rows, columns + 2 * FARTHEST + LANES, way.cell);  // way, values by turns, gray
+        padded.filled(1, [&](int plane, int y, float *to) {
+            std::fill_n(to, padded.columns, 0);
+            if (plane < 3) std::copy_n(plane < 2 ? way.row(plane, y) : values.row(0, y), columns, to + FARTHEST);
+            if (plane == 4) std::copy_n(pattern.row(2, y), columns, to + FARTHEST);
+        });
+        const auto at = [&](int plane, int y) { return padded.row(plane, y) + FARTHEST; };
+        int from = 2;
+        for (int reach = FARTHEST; reach; reach /= 2, from ^= 1)
+            in_bands(rows, 10 * columns, [&, columns = columns, cells = padded.cells()](int first, int last) {
+                for (int y = first; y < last; y++) {
+                    const float *own = at(0, y);
+                    float *to = at(from ^ 1, y);
+                    const int top = y < reach ? 0 : -1, bottom = y + reach < rows;
+                    for (int x = 0; x < columns; x += LANES) {
+                        const Lanes u = load(own + x), v = load(own + cells + x), unit = 4 / (apart(u, v) + TINY);
+                        const Lanes gray = load(own + 4 * cells + x);
+                        Lanes weights = {}, sums = {};
+                        for (int down = top; down <= bottom; down++)
+                            for (int right = -1; right <= 1; right++) {
+                                const float *its = own + x + reach * (Index(down) * padded.columns + right);
+                                const Lanes alike = within(2 - unit * apart(load(its) - u, load(its + cells) - v), 0, 1) *
+                                                    within(2 - absolute(load(its + 4 * cells) - gray) * 0.0625f, 0, 1);
+                                weights += alike, sums += alike * load(its + from * cells);
+                            }
+                        store(to + x, sums / weights);
+                    }
+                    std::fill_n(to + columns, LANES, 0);
+                }
+            });
+        for (int y = 0; y < rows; y++) std::copy_n(at(from, y), columns, values.row(0, y));
+    }
+
+    // For each cell, how clearly the frames speak against the camera.
+    Grid kept() const
+    {
+        const Grid costs = mismatches(), votes(1, rows, columns, way.cell), judged = coarse.alike();
+        const Index count = way.cells();
+        const float *its = costs[0], *ours = costs[1], *apart = way[2], *curvature = pattern[1], *own = coarse[0],
+                    *other = camera[0];
+        float *vote = votes[0], *__restrict worse = judged[0], *__restrict margin = judged[1];
+        const float unit = 1 / (scatter + TINY);
+        for (Index i = 0; i < count; i++) {
+            const float longer =
+                std::abs(own[i]) + std::abs(own[count + i]) - std::abs(other[i]) - std::abs(other[count + i]);
+            margin[i] = 1 - 0.85f * ramp((8 * longer + apart[i]) / (apart[i] + TINY), 0.4f, 0.8f);
+        }
+        for (Index i = 0; i < count; i++) {
+            worse[i] = its[i] - std::max(ours[i], within(0.5f * curvature[i], 0, 6) * ramp(apart[i], 0, 8));
+            vote[i] =
+                ramp(worse[i] / margin[i], 1.5f, 3) * ramp(apart[i] * unit, 1, 2) - ramp(ours[i] - 2 * its[i], 0.5f, 1);
+        }
+        average_like_cells(votes);
+        for (Index i = 0; i < count; i++)
+            vote[i] =
+                std::max(ramp(vote[i], 0.0075f, 0.015f), ramp(worse[i] / (margin[i] + 60 * within(-vote[i], 0, 1)), 1, 2));
+        return votes;
+    }
+
+    // The camera's flow times the share that it takes, and that share.
+    Grid taken() const
+    {
+        const Grid keep = kept(), result(3, rows, columns, way.cell);
+        const Buffer<float> line(columns + 2);
+        float *__restrict most = &line[1];
+        for (int y = 0; y < rows; y++) {
+            const float *above = keep.row(0, std::max(y - 1, 0)), *own = keep.row(0, y),
+                        *under = keep.row(0, std::min(y + 1, rows - 1));
+            for (int x = 0; x < columns; x++) most[x] = larger_of(larger_of(above[x], own[x]), under[x]);
+            most[-1] = most[columns] = 0;
+            const float *apart = way.row(2, y), *texture = pattern.row(0, y), scatter = this->scatter, trust = this->trust;
+            float *__restrict share = result.row(2, y);
+            for (int x = 0; x < columns; x++) share[x] = ramp(apart[x] / (scatter + texture[x] + TINY), 1, 2);
+            for (int x = 0; x < columns; x++)
+                share[x] *= trust * (1 - larger_of(larger_of(most[x - 1], most[x]), most[x + 1]));
+            for (int part = 0; part < 2; part++)
+                std::transform(share, share + columns, camera.row(part, y), result.row(part, y), std::multiplies<float>());
+        }
+        return result;
+    }
+
+    CameraStep(const float *gray1, const float *gray2, const Grid &fine) : gray1(gray1), gray2(gray2), fine(fine)
+    {
+        fit(), judge();
+    }
+
+  public:
+    // A flow on cells of at most `cell` pixels, on which the frames are compared, after the step.
+    static Grid of(const Grid &flow, Frame &one, Frame &two, int cell)
+    {
+        Grid fine = flow;
+        while (fine.cell < cell) fine = coarser(fine);
+        if (std::min(fine.rows, fine.columns) < 8) return flow;
+        const CameraStep step(one.gray(cell), two.gray(cell), fine);
+        if (!(step.trust > 0)) return flow;
+        const Grid taken = step.taken(), result = flow.alike();
+        in_bands(flow.rows, 3 * flow.columns, [&, columns = flow.columns](int first, int last) {
+            Enlarger enlarger(taken, flow.cell);
+            const float unit = float(flow.cell) / taken.cell;  // the enlarger takes the share for a length
+            for (int y = first; y < last; y++) {
+                const auto value = enlarger[y];
+                for (int part = 0; part < 2; part++) {
+                    const float *from = flow.row(part, y);
+                    float *__restrict to = result.row(part, y);
+                    for (int x = 0; x < columns; x++) to[x] = from[x] * (1 - unit * value(2, x)) + value(part, x);
+                }
+            }
+        });
+        return result;
+    }
+};
+
+}  // namespace
+}  // namespace mdflow
