@@ -17,7 +17,6 @@ import numpy as np
 from mdflow.data._division import AS_IT_IS, LARGEST, bounded
 from mdflow.data._large_frames import binned
 from mdflow.data.sample import Sample, spread
-from mdflow.evaluation._by_reference import mean_over
 from mdflow.evaluation._five_frames import FlowOf
 from mdflow.evaluation._reference import geometric_mean
 from mdflow.inference.predictor import Predictor
@@ -32,6 +31,7 @@ PAIRS = 3
 SHORTEST = 256  # pixels that the shorter side keeps
 # Times the least photometric error on small moving things, and on the clear ones, from which a size loses them.
 SHARPER = 1.1, 1.05
+AGREED = 0.25  # pixels by which the reference may differ from two equal flows of whole frames
 THINNED = np.s_[1::3, 1::3]  # the pixels at which flows are compared
 
 Way = Callable[[Sample], np.ndarray]  # gives a pair's flow (H,W,2)
@@ -107,14 +107,24 @@ def mirrored(way: Way, upside_down: bool, pair: Sample) -> np.ndarray:
     return flow
 
 
+def reference_of(flows: np.ndarray) -> np.ndarray:
+    """The median of the voters' flows (4,H,W,2), kept near the two of whole frames as far as those agree.
+
+    On binned frames both may match like windows a period off, and the median would then lie halfway.
+    """
+    median = (flows.sum(0) - flows.min(0) - flows.max(0)) / 2
+    low, high = flows[:2].min(0), flows[:2].max(0)
+    room = high - low + AGREED
+    return median.clip(low - room, high + room)
+
+
 class Trial:
     """A pair with its reference flow, made of the voters' flows."""
 
     def __init__(self, pair: Sample, flows: Sequence[np.ndarray], is_fixed: bool) -> None:
         self.pair, inside = pair, stays_inside(flows[0])
-        thinned = np.array([flow[THINNED] for flow in flows])
-        self.reference = (thinned.sum(0) - thinned.min(0) - thinned.max(0)) / 2  # the median of four
-        self.inside, self.weights = inside[THINNED], motion_weights(self.reference)
+        self.reference = reference_of(np.array([flow[THINNED] for flow in flows]))
+        self.inside = inside[THINNED]
         # Before a camera that moves, most such "things" would be errors that fit the noise.
         self.things = inside & (motion_weights(flows[0]) > 1) if is_fixed else np.zeros_like(inside)
         # Noise hides a loss less on those things that both flows of whole frames have.
@@ -124,7 +134,7 @@ class Trial:
     def error(self, flow: np.ndarray) -> float:
         """A flow's distance from the reference in pixels. That on small things is added, or they would hardly count."""
         apart = length(flow[THINNED] - self.reference)
-        return sum(mean_over(apart, mask, self.weights) for mask in (self.inside, self.things[THINNED]))
+        return sum(float(apart[mask].mean()) for mask in (self.inside, self.things[THINNED]) if mask.any())
 
     def figures(self, flow: np.ndarray) -> list[float]:
         """A flow's `error`, and its summed photometric errors on the small things and on the clear ones."""
@@ -188,6 +198,6 @@ def best_scale(pairs: Sequence[Sample], classical: bool) -> Choice:
     halved = Trials(judge, pairs, base=2)
     if (found := halved.choice()).taken.binning > 2 and not halved.is_fixed:
         return found
-    busiest = pairs[np.argmax([(one.weights > 1).sum() for one in halved.each])]
+    busiest = pairs[np.argmax([one.things.sum() for one in halved.each])]
     whole = Trials(judge, [busiest]).choice(tries_full_scale=False)
     return whole if whole.taken.binning == 1 else found

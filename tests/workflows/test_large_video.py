@@ -16,7 +16,7 @@ from mdflow.data._division import AS_IT_IS
 from mdflow.data._frame_sizes import FrameSizes
 from mdflow.data._large_frames import windowed
 from mdflow.data.sample import Sample, _Pairs
-from mdflow.evaluation._binning import Judge, Scale, best_scale
+from mdflow.evaluation._binning import Judge, Scale, best_scale, reference_of
 from mdflow.system.settings import _warn_once
 from mdflow.training._binning import Chooser
 from mdflow.training._material import set_up
@@ -63,6 +63,11 @@ def test_a_sharp_pan_takes_a_fast_size_that_is_nearly_as_accurate():
     taken, _ = best_scale([Sample("", *frames)], classical=False)
     flow = mdflow.Predictor(load("fastflownet", head=True, fine_iterations=0, **taken._asdict()))(*frames)
     assert taken.work() < Scale(1, 2).work() / 3 and np.linalg.norm(flow - (-3, 0), axis=-1).mean() < 0.25
+
+
+def test_the_reference_follows_whole_frames_that_agree_and_else_the_median():
+    voters = np.array([[10, 10, 40, 40], [4, 16, 9, 9.5]], np.float32).T
+    assert reference_of(voters) == pytest.approx([10.25, 9.25])
 
 
 def test_halved_frames_decide_for_4k_and_their_errors_count_twice(monkeypatch):
