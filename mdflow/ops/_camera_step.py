@@ -40,7 +40,7 @@ IDENTITY = Fixed(np.eye(8, 9))
 FOLLOWS, FOLLOWS_SHARE = 0.6, 0.03  # a cell follows the camera within so many pixels, plus this share of its speed
 DRIFTS = 0.03, 0.06  # pixels, on the texture: a slower fit is noise, which would grow towards a blank sky
 MOVES = 0.1, 0.3  # pixels, of the camera
-AGREED, AGREED_IF_FIXED = (0.65, 0.8), (0.45, 0.6)  # the share of the texture that follows it
+AGREED, AGREED_IF_FIXED = (0.6, 0.75), (0.45, 0.6)  # the share of the texture that follows it
 EXTENT = 0.1, 0.2  # the variance of that texture's places, of -1 to 1: one thing before a blank wall is no camera
 # A road or a floor follows the model too, but the sky above it does not. A turn has little of these terms.
 deformation, TURN = Mix([[0, 0, 0, 0, 0.3, 0.3, 1, 1]]), (0.6, 0.3)
@@ -56,7 +56,7 @@ ALIKE = 0.5, 0.25  # how far two cells' flows are apart, as a share of the first
 ALIKE_GRAY = 32, 16  # and their gray levels
 REACHES = 32, 16, 8, 4, 2, 1  # cells between those that are averaged, in each pass
 SUPPORT = 0.0075, 0.015  # the mean vote of a thing: its outline against its area
-OUTVOTED = 60  # gray levels more of margin, for each vote by which like cells prefer the camera
+OUTVOTED = 120  # gray levels more of margin, for each vote by which like cells prefer the camera
 
 
 class Camera(NamedTuple):
@@ -172,7 +172,7 @@ def replaced(own: Tensor, camera: Camera, pattern: Pattern, its: Tensor, ours: T
     margin = CODEC_MARGIN + (MARGIN - CODEC_MARGIN) * ramp(detour, *DETOUR)
     worse = its - ours.maximum((CURVED * curvature).clamp(max=MOST_CURVED) * ramp(apart, 0, 2 * CELL))
     against = ramp(worse / margin, 1.5, 3) * ramp(apart / (camera.scatter + TINY), 1, 2)
-    votes = mean_of_like_cells(against - ramp(ours - 2 * its, 0.5, 1), way, gray)
+    votes = mean_of_like_cells(against - ramp(ours - 1.5 * its, 0.5, 1), way, gray)
     kept = ramp(votes, *SUPPORT).maximum(ramp(worse / (margin + OUTVOTED * (-votes).relu()), 1, 2))
     return ramp(apart / (camera.scatter + texture + TINY), 1, 2) * (1 - dilated(kept))
 

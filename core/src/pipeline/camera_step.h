@@ -149,7 +149,7 @@ class CameraStep {
         const auto size = [&](int k) { return float(std::abs(factors[k]) + std::abs(factors[k + 1])); };
         const float turns = ramp((0.3f * size(4) + size(6)) / (speed + 1), 0.6f, 0.3f), moves = ramp(speed, 0.1f, 0.3f);
         trust =
-            moves * ramp(agreed, 0.65f, 0.8f) * ramp(extent, 0.1f, 0.2f) * turns + (1 - moves) * ramp(agreed, 0.45f, 0.6f);
+            moves * ramp(agreed, 0.6f, 0.75f) * ramp(extent, 0.1f, 0.2f) * turns + (1 - moves) * ramp(agreed, 0.45f, 0.6f);
         scatter = float(apart / all);
     }
 
@@ -253,12 +253,12 @@ class CameraStep {
         for (Index i = 0; i < count; i++) {
             worse[i] = its[i] - std::max(ours[i], within(0.5f * curvature[i], 0, 6) * ramp(apart[i], 0, 8));
             vote[i] =
-                ramp(worse[i] / margin[i], 1.5f, 3) * ramp(apart[i] * unit, 1, 2) - ramp(ours[i] - 2 * its[i], 0.5f, 1);
+                ramp(worse[i] / margin[i], 1.5f, 3) * ramp(apart[i] * unit, 1, 2) - ramp(ours[i] - 1.5f * its[i], 0.5f, 1);
         }
         average_like_cells(votes);
         for (Index i = 0; i < count; i++)
             vote[i] =
-                std::max(ramp(vote[i], 0.0075f, 0.015f), ramp(worse[i] / (margin[i] + 60 * within(-vote[i], 0, 1)), 1, 2));
+                std::max(ramp(vote[i], 0.0075f, 0.015f), ramp(worse[i] / (margin[i] + 120 * within(-vote[i], 0, 1)), 1, 2));
         return votes;
     }
 

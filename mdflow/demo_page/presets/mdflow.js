@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 8a0e4f7a45080f74fb9610041c0afc9ca46304adf57946086ba68a2a6a56cb32
+// Sources: ce4e8bf26ae797f221cf6a47657753e0624bf5b991a611f0e5722be2baa12011
