@@ -106,6 +106,8 @@ class FastFlowNet(FlowNetwork):
         "features": ("pconv", "decoder3", "rconv3", "up3"),
         "finest": ("decoder2", "rconv2"),  # which also makes the fine iterations
         "slow": ("pconv", "decoder5", "rconv5", "decoder6", "rconv6"),
+        "encoder": ("pconv",),
+        "head": (HEAD,),
     }
 
     def __init__(

@@ -60,7 +60,10 @@ class LadderFlow(FlowNetwork):
     stride = 8
     _needs_float32 = True
     stepwise = True
-    parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {"slow": ("half", "quarter", "eighth")}  # the encoder
+    parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {
+        "slow": ("half", "quarter", "eighth"),
+        "encoder": ("half", "quarter", "eighth"),
+    }
 
     def __init__(
         self, coarse_steps: int = 1, finest_steps: int = 1, fine_steps: int = 0, shrink: int = 1, hidden: int = 48

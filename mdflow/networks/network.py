@@ -30,10 +30,10 @@ class FlowNetwork(nn.Module, ABC):
     mdflow.networks.create made it; a state dict carries them in its metadata, which torch.save keeps and
     load_state_dict passes over. A network whose weights are all frozen computes as in evaluation mode, in either mode.
 
-    For fine-tuning (`adapt --network`), `parameter_groups` says how the names of a group's parameters begin: "coarse"
-    finds large motion, "features" feeds the "finest" level, and "slow" forgets more than it gains. A network names
-    those that it has. `windowed`: its finest level can run on windows of a frame, from what its coarse levels found in
-    all of it.
+    `parameter_groups` says how the names of a group's parameters begin; a network names those that it has. In `distill`
+    the "encoder" and the "head" have rates of their own. For `adapt --network`, "coarse" finds large motion, "features"
+    feeds the "finest" level, and "slow" forgets more than it gains. `windowed`: its finest level can run on windows of
+    a frame, from what its coarse levels found in all of it.
     """
 
     stride: int

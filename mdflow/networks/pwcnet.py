@@ -1,6 +1,7 @@
 """PWC-Net (Sun et al., CVPR 2018) with dense connections and the dilated context network."""
 
 from itertools import pairwise
+from typing import ClassVar
 
 import torch
 from torch import Tensor, nn
@@ -67,6 +68,7 @@ class PWCNet(FlowNetwork):
     """
 
     stride = 64
+    parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {"encoder": ("encoder",)}
     _needs_float32 = True
     div_flow = 20.0  # flow inside the network is in units of 20 pixels of the full image
     centred = False  # of a module that was pickled before it had this option

@@ -7,6 +7,7 @@ head of U2Flow (CVPR 2026).
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import partial
+from typing import ClassVar
 
 import torch
 import torch.nn.functional as F
@@ -92,6 +93,7 @@ class RAFT(FlowNetwork):
     """
 
     stride = FACTOR
+    parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {"encoder": ("features", "context")}
     _needs_float32 = True
     _matches_all_pairs = True
 

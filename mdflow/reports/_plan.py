@@ -31,6 +31,8 @@ def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
         whose = {"files": "the files'", turn.role: "its own"}.get(turn.labels, f"the {turn.labels}'s")
         lines += [f"  The {turn.role}, {turn.network}, learns {whose} pseudo-labels for {length}."]
         lines += [f"    {line}" for line in method_lines(turn, turn.config(run))]
+        if turn.encoder_factor != 1:
+            lines += [f"    The encoder learns at {turn.encoder_factor:g} times that rate."]
         if turn.head_rate and turn.options().get("head", turn.size == "auto" and run._may_add_head):
             lines += [f"    If the network has a refinement head, the head learns at a rate of {turn.head_rate:g}."]
         left *= 1 - turn.share
@@ -92,6 +94,7 @@ def method_lines(turn: Turn, config: DistillConfig) -> list[str]:
     masks = ["are not occluded"] * mask.occlusion
     masks += [] if mask.quantile is None else [f"are among the best {100 * mask.quantile:g} % by census distance"]
     masks += [] if mask.threshold is None else [f"have a census distance up to {mask.threshold:g}"]
+    masks += ["do not stand still on blank blocks while the texture moves"] * (turn.mask_copied and config.offline)
     if turn.photometric and not config.offline:
         masks = ["are not occluded according to the learner's own flow"]
     losses = [f"distance from the pseudo-labels (exponent {config.supervised.exponent:g})"]

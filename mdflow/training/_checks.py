@@ -25,6 +25,7 @@ from mdflow.training._paper import unread_by, without_effect
 from mdflow.training._plan import LONG_MINUTES, LONG_STEPS
 from mdflow.training._turn import FIXED, PER_TURN, SCHEDULE, Turn
 from mdflow.training.devices import pick_device
+from mdflow.training.optimiser import _ENCODER
 from mdflow.training.pseudo_labels.uncertainty import foretelling
 from mdflow.training.runs.folder import flat
 
@@ -174,6 +175,7 @@ def why_without_effect(key: str, turn: Turn, network: FlowNetwork, config: Disti
         "frozen_update": ("update" not in dict(network.named_children()), f"{turn.network} has no update block"),
         "iterations": (not hasattr(network, "iterations"), f"{turn.network} has no iterations"),
         "matching": (not network._matches_all_pairs, f"only RAFT has it, and this is {turn.network}"),
+        "encoder_factor": (_ENCODER not in network.parameter_groups, f"{turn.network} names no encoder"),
         "head_rate": (not has_head, "the network has no head"),
         "one_decoder": (turn.start != UNTRAINED and not has_one_decoder(network), "the weights have five decoders"),
         "enlarged": (not (turn.plain and size_of(network)), "it needs plain crops and FastFlowNet's fine iterations"),

@@ -12,7 +12,6 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from mdflow.config import OptimiserConfig
 from mdflow.data.augment._head_crops import Example
 from mdflow.data.augment._small_objects import with_small_objects
 from mdflow.data.batches import Batch
@@ -26,7 +25,6 @@ from mdflow.ops._arrays import length, sampled
 from mdflow.ops._motion_weights import is_mostly_still, motion_weights
 from mdflow.ops.geometry import enlarge
 from mdflow.ops.losses import _power
-from mdflow.training.optimiser import make_optimiser
 
 EXPONENT = 0.8  # of the end-point error
 FLOOR = 0.05  # added to a crop's error, so that a crop that is nearly exact does not decide a step
@@ -95,13 +93,10 @@ def head_loss(head: torch.nn.Module, batch: Batch) -> Tensor:
 
 
 @contextmanager
-def learning_head(network: FlowNetwork, config: OptimiserConfig, rate: float) -> Iterator[torch.optim.Optimizer]:
-    """Within, the network's head is not frozen. The optimiser is the network's, with the head at its own rate."""
-    head = network.get_submodule(HEAD).requires_grad_(False)
-    optimiser = make_optimiser(network, config)
-    own = {"share": rate / config.learning_rate, "clipped_apart": True}
-    optimiser.add_param_group({"params": list(head.requires_grad_().parameters()), **own})
+def learning_head(network: FlowNetwork) -> Iterator[None]:
+    """Within, the network's head is not frozen."""
+    head = network.get_submodule(HEAD).requires_grad_()
     try:
-        yield optimiser
+        yield
     finally:
         head.requires_grad_(False)

@@ -13,6 +13,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.settings import Settings, _validated, build, overlay, put
 from mdflow.system.settings import _flat as flat
+from mdflow.training.optimiser import _ENCODER, _HEAD
 from mdflow.training.runs._resuming import STEPS
 
 RATE, CROP = "optimiser.learning_rate", "augment.crop"
@@ -60,6 +61,8 @@ class Turn(Settings):
     """A number that is added to the seed, so that no turn sees the batches of another."""
     rate_share: Positive = 1
     """Factor on the plain setting `optimiser.learning_rate`. A rate that is given for the turn is not scaled."""
+    encoder_factor: Positive = 1
+    """Factor on the turn's learning rate for the network's encoder. Giving the turn a rate resets it to 1."""
     warm_up_steps: Count = 1
     """Fewest steps in which the learning rate rises, unless `optimiser.warm_up` is 0."""
     size: Literal["auto"] | Size = Size()
@@ -72,6 +75,10 @@ class Turn(Settings):
     """Share of the training samples that are plain crops, without augmentation."""
     enlarged: _OnlyOffline[Share] = 0
     """Share of the plain crops that have twice the scale, as FastFlowNet's fine iterations see them, if it has any."""
+    copied_blocks: _OnlyOffline[Share] = 0
+    """Share of the augmented samples in which blank blocks stay in place, as a codec leaves them."""
+    mask_copied: _OnlyOffline[bool] = False
+    """Whether pseudo-labels are dropped that stand still on such blocks while the texture moves."""
     halved: _OnlyOffline[bool] = False
     """Whether plain crops come from frames at the reduced scale at which the network makes pseudo-labels."""
     photometric: bool = False
@@ -127,6 +134,11 @@ class Turn(Settings):
         """Whether the network has a refinement head that learns in this turn."""
         return bool(self.head_rate and size_of(learner).get("head"))
 
+    def rate_factors(self, learner: FlowNetwork) -> dict[str, float]:
+        """The factors on the turn's rate of those `parameter_groups` that have a rate of their own."""
+        factors = {_ENCODER: self.encoder_factor} if self.encoder_factor != 1 else {}
+        return factors | ({_HEAD: self.head_rate / self.values()[RATE]} if self.trains_head(learner) else {})
+
     def values(self) -> dict[str, Any]:
         """The turn's settings and own values, by the keys that `ROLE_turn` takes."""
         return flat(self.settings) | self.model_dump(mode="json", exclude=FIXED)
@@ -170,7 +182,7 @@ class Turn(Settings):
         turn = self.changed({key: value for key, value in typed.items() if key in read})
         turn = turn.at_rate(turn.values()[RATE]) if RATE in typed else turn
         own = {key.removeprefix(prefix): value for key, value in typed.items() if key.startswith(prefix)}
-        turn = turn.changed(own)
+        turn = turn.changed(({"encoder_factor": 1} if RATE in own else {}) | own)
         if unread := sorted((own.keys() & read.keys()) - turn.trimmed().values().keys()):
             raise InputError(
                 f"Unknown setting '{prefix}{unread[0]}': only a turn with {prefix}photometric=true has it."

@@ -20,6 +20,7 @@ from mdflow import _AlsoAWorkflow
 from mdflow.config import _CLASSICAL, _FROM_TEACHER, DistillConfig
 from mdflow.data._division import AS_IT_IS, Binning, is_same
 from mdflow.data._label_cache import LabelCache
+from mdflow.data.augment._copied_blocks import without_copied_labels
 from mdflow.data.augment._label_samples import packed
 from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset, Sample
@@ -49,6 +50,7 @@ from mdflow.training._turn import Size, Turn
 from mdflow.training._verdict import GAIN, settle
 from mdflow.training.devices import _training_modes
 from mdflow.training.loop import Step, train
+from mdflow.training.optimiser import _with_rates
 from mdflow.training.pseudo_labels._offline import label_terms, masked
 from mdflow.training.pseudo_labels._renewal import Window
 from mdflow.training.runs._kept import kept
@@ -84,6 +86,7 @@ def _label_and_mask(run: "_Run", turn: Turn, flow_of: RefinedFlow, before: FlowN
     """The pair at a place of the video, with pseudo-labels where they are reliable."""
     config, labeller = turn.config(run.config), run.material.labeller
     pair = labeller.unmasked(flow_of, place, size_of(before).get("shrink", 1), config.augment.crop)
+    pair = without_copied_labels(pair) if turn.mask_copied and not labeller.files else pair
     run.examples[turn.role] = reliable = masked(pair, config.confidence, labeller.device)
     if turn.trains_head(before):
         network = for_shrunk_frames(before, not labeller.is_whole(flow_of)).eval()
@@ -353,8 +356,9 @@ class _Run:
             steps, replan = self.clock.plan(turn.stage)
         learner, twin = self.networks[turn.role], partial(label_terms, turn, config) if config.offline else None
         loop = partial(train, _warns=not is_brief, _warm_up_steps=turn.warm_up_steps)
-        head = learning_head(learner, config.optimiser, turn.head_rate) if turn.trains_head(learner) else nullcontext()
-        with one_decoder(learner, turn.one_decoder), frozen_update(learner, turn.frozen_update), head as optimiser:
+        head = learning_head(learner) if turn.trains_head(learner) else nullcontext()
+        with one_decoder(learner, turn.one_decoder), frozen_update(learner, turn.frozen_update), head:
+            optimiser = _with_rates(learner, config.optimiser, turn.rate_factors(learner))
             loop(learner, step, stream, examine, config, steps, self.folder, turn.stage, replan, twin, optimiser)
 
     def note(self, turn: Turn, by: str, refiner: bool) -> None:

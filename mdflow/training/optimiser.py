@@ -1,5 +1,6 @@
 """The optimiser's step: its rate, and that nothing moves where a loss or a gradient is not finite."""
 
+from collections.abc import Mapping
 from functools import reduce
 from typing import Any
 
@@ -12,14 +13,31 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training.muon import Orthogonal
 
+_ENCODER, _HEAD = "encoder", "head"  # among the `parameter_groups` of networks
+
 
 def make_optimiser(learner: torch.nn.Module, config: OptimiserConfig) -> torch.optim.Optimizer:
     """AdamW, Adam, Muon or SOAP, as the config says, for what of the network learns."""
-    learning = {name: parameter for name, parameter in learner.named_parameters() if parameter.requires_grad}
-    free = [name for name in learning if name.endswith("bias") and not config.decay_biases]
-    groups: list[dict[str, Any]] = [{"params": [parameter for name, parameter in learning.items() if name not in free]}]
-    if free:
-        groups.append({"params": [learning[name] for name in free], "weight_decay": 0.0})
+    return _with_rates(learner, config, {})
+
+
+def _with_rates(
+    learner: torch.nn.Module, config: OptimiserConfig, factors: Mapping[str, float]
+) -> torch.optim.Optimizer:
+    """As `make_optimiser`; each of the network's `parameter_groups` that `factors` names has that multiple of the rate.
+
+    Stored states have their groups in this order: the other weights, their biases, then those of the `factors`.
+    """
+    rest = {name: weight for name, weight in learner.named_parameters() if weight.requires_grad}
+    named: list[dict[str, Any]] = []
+    for part, factor in factors.items():
+        prefixes = getattr(learner, "parameter_groups", {}).get(part, ())
+        own = {name: rest.pop(name) for name in list(rest) if name.startswith(prefixes)}
+        if own and part == _HEAD:  # it has a loss of its own
+            named.append({"params": list(own.values()), "share": factor, "clipped_apart": True})
+        elif own:
+            named += [group | {"share": factor} for group in _by_decay(own, config)]
+    groups = [*_by_decay(rest, config), *named]
     if config.soap and not config.orthogonal:
         from mdflow.training._soap import Soap  # half a second, which no other command should pay
 
@@ -27,6 +45,13 @@ def make_optimiser(learner: torch.nn.Module, config: OptimiserConfig) -> torch.o
     kind = Orthogonal if config.orthogonal else torch.optim.AdamW if config.decoupled else torch.optim.Adam
     # Fused: one pass over each weight in place of eight.
     return kind(groups, lr=config.learning_rate, weight_decay=config.weight_decay, fused=True)
+
+
+def _by_decay(weights: Mapping[str, Tensor], config: OptimiserConfig) -> list[dict[str, Any]]:
+    """A group of the weights that decay, and one of the biases if those do not."""
+    free = {name: weight for name, weight in weights.items() if name.endswith("bias") and not config.decay_biases}
+    decaying = {"params": [weight for name, weight in weights.items() if name not in free]}
+    return [decaying, {"params": list(free.values()), "weight_decay": 0.0}] if free else [decaying]
 
 
 def set_rate(optimiser: torch.optim.Optimizer, config: OptimiserConfig, number: int, steps: int) -> None:

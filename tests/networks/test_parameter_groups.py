@@ -1,8 +1,11 @@
 """The groups of parameters that networks name for fine-tuning."""
 
 import pytest
+import torch
 
+from mdflow.config import OptimiserConfig
 from mdflow.networks import create
+from mdflow.training.optimiser import _with_rates, set_rate
 
 
 @pytest.mark.parametrize("name", ["fastflownet", "ladderflow"])
@@ -18,3 +21,17 @@ def test_each_parameter_of_fastflownet_is_frozen_with_one_group():
     network = create("fastflownet")
     groups = [network.parameter_groups[group] for group in ("coarse", "features", "finest")]
     assert {sum(name.startswith(parts) for parts in groups) for name, _ in network.named_parameters()} == {1}
+
+
+@pytest.mark.parametrize("name", ["fastflownet", "ladderflow", "raft_small", "pwcnet"])
+def test_the_encoder_takes_steps_of_its_own_rate(name):
+    network, config = create(name), OptimiserConfig(learning_rate=1e-3, weight_decay=0, warm_up=0, decay_biases=False)
+    before = {key: weight.detach().clone() for key, weight in network.named_parameters()}
+    optimiser = _with_rates(network, config, {"encoder": 7})
+    set_rate(optimiser, config, 0, 100)
+    for weight in network.parameters():
+        weight.grad = torch.ones_like(weight)
+    optimiser.step()
+    steps = {key: round(1000 * (before[key] - one).mean().item()) for key, one in network.named_parameters()}
+    assert steps == {key: 7 if key.startswith(network.parameter_groups["encoder"]) else 1 for key in steps}
+    assert set(steps.values()) == {1, 7}

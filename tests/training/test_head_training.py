@@ -18,7 +18,7 @@ from mdflow.ops.geometry import enlarge, inside_frame, warp
 from mdflow.training._head import camera_example, head_loss, learning_head
 from mdflow.training._plan import plan_of
 from mdflow.training.devices import to_device
-from mdflow.training.optimiser import update
+from mdflow.training.optimiser import _with_rates, update
 from mdflow.training.pseudo_labels._offline import label_terms
 from teachers import load
 
@@ -95,7 +95,8 @@ def test_a_spoiled_head_learns_and_is_frozen_afterwards(network):
         step.last.bias[5:7] -= 3  # it hardly smooths now
     held_out = crops(example, 4, rng)
     before = head_loss(network.refinement, held_out).item()
-    with learning_head(network, OptimiserConfig(learning_rate=1e-4, orthogonal=True), 1e-2) as optimiser:
+    with learning_head(network):
+        optimiser = _with_rates(network, OptimiserConfig(learning_rate=1e-4, orthogonal=True), {"head": 100})
         for group in optimiser.param_groups:
             group["lr"] *= group.get("share", 1)
         for _ in range(15):

@@ -7,9 +7,12 @@ adapt:
     .optimiser.soap: true
     .supervised.exponent: 0.4
     .supervised.gamma: 0.55
+    copied_blocks: 0.0
+    encoder_factor: 1.0
     enlarged: 0.0
     first_pairs: 24
     head_rate: 0.0
+    mask_copied: false
     network: ladderflow
     pair_every: 16
     photometric: false
@@ -19,8 +22,8 @@ adapt:
     size.fine_iterations: null
     size.head: null
     size.shrink: null
-  round2_teacher: {.batch_size: 1, pair_every: 16, rate_share: 0.03, shift: 5000, size.fine_iterations: null, size.head: null,
-    size.shrink: null}
+  round2_teacher: {.batch_size: 1, copied_blocks: 0.0, encoder_factor: 1.0, mask_copied: false, pair_every: 16, rate_share: 0.03,
+    shift: 5000, size.fine_iterations: null, size.head: null, size.shrink: null}
 batch_size=2 optimiser.learning_rate=5e-3:
   round1_student: {.batch_size: 2, .optimiser.learning_rate: 0.0005}
   round1_teacher: {.optimiser.learning_rate: 0.00075}
@@ -58,6 +61,8 @@ rounds=1:
     .supervised.reduction: mean
     .supervised.uncertainty: 0.0
     .supervised.unit: 1.0
+    copied_blocks: 0.0
+    encoder_factor: 1.0
     enlarged: 0.0
     first_pairs: 4
     frozen_norm: true
@@ -66,6 +71,7 @@ rounds=1:
     head_rate: 0.0
     iterations: null
     labels: teacher
+    mask_copied: false
     matching: 0.0
     network: raft_small
     one_decoder: false
@@ -126,6 +132,8 @@ rounds=1:
     .supervised.uncertainty: 0.0
     .supervised.unit: 1.0
     .unsupervised: 0.5
+    copied_blocks: 0.5
+    encoder_factor: 7.0
     enlarged: 0.5
     first_pairs: 12
     frozen_norm: true
@@ -134,6 +142,7 @@ rounds=1:
     head_rate: 0.001
     iterations: null
     labels: student
+    mask_copied: true
     matching: 0.0
     network: fastflownet
     one_decoder: false
@@ -227,9 +236,12 @@ student.name=raft offline=false:
     .supervised.exponent: 1.0
     .supervised.gamma: 0.8
     .unsupervised: 1.0
+    copied_blocks: 0.0
+    encoder_factor: 1.0
     enlarged: 0.0
     first_pairs: 24
     head_rate: 0.0
+    mask_copied: false
     pair_every: 16
     plain: 0.0
     rate_share: 1.0
@@ -252,9 +264,12 @@ teacher.init=untrained:
     .optimiser.orthogonal: false
     .optimiser.soap: true
     .supervised.gamma: 0.7
+    copied_blocks: 0.0
+    encoder_factor: 1.0
     enlarged: 0.33
     frozen_norm: false
     head_rate: 0.0
+    mask_copied: false
     one_decoder: true
     plain: 0.5
     rate_share: 1.0
@@ -269,9 +284,12 @@ teacher.name=ladderflow:
     .optimiser.soap: true
     .supervised.exponent: 0.4
     .supervised.gamma: 0.55
+    copied_blocks: 0.0
+    encoder_factor: 1.0
     enlarged: 0.0
     first_pairs: 24
     head_rate: 0.0
+    mask_copied: false
     network: ladderflow
     pair_every: 16
     plain: 0.125
@@ -288,10 +306,13 @@ teacher.name=ladderflow teacher.init=untrained student.init=teacher:
     .optimiser.soap: true
     .supervised.exponent: 0.4
     .supervised.gamma: 0.55
+    copied_blocks: 0.0
+    encoder_factor: 1.0
     enlarged: 0.0
     first_pairs: 24
     frozen_norm: false
     head_rate: 0.0
+    mask_copied: false
     network: ladderflow
     pair_every: 16
     plain: 0.125

@@ -53,6 +53,9 @@ turns:
       # It unlearns blank surfaces on small crops. Those, and large motion, are up to its coarse levels.
       trained:
         rate_share: 0.15
+        encoder_factor: 7  # the encoder is what adapts to noise; the decoders would forget at its rate
+        copied_blocks: 0.5
+        mask_copied: true
         head_rate: 1.0e-3
         plain: 0.25
         enlarged: 0.5

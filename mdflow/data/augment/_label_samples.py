@@ -9,6 +9,7 @@ import torch
 
 from mdflow.config import AugmentConfig
 from mdflow.data._label_cache import LabelCache
+from mdflow.data.augment._copied_blocks import with_copied_blocks
 from mdflow.data.augment._hard_views import HardViews
 from mdflow.data.augment._head_crops import Example, crop_of
 from mdflow.data.augment._plain_crops import SHIFT, enlarged_crop, plain_crop
@@ -36,6 +37,7 @@ class LabelSamples:
     shrink: int | None = 1
     for_head: bool = False  # whether a sample also has a "weight", and the head's crop by keys with FOR_HEAD
     head_cell: int | None = None  # the pixels a side of the cells from which the head starts; none: as stored
+    copied_blocks: float = 0  # the share of the augmented views whose blank blocks stay in place
 
     @property
     def flips(self) -> tuple[float, float]:
@@ -69,7 +71,10 @@ class LabelSamples:
         if not is_plain:
             largest = max(2 * height, VIEWED[0]), max(2 * width, VIEWED[1])
             self.views.dataset = _Pairs([shrunk_part(pair, largest, max(shrink // 2, 1), rng)])
-            return self.views[number] | {"plain": torch.tensor(False)}
+            view = self.views[number]
+            if rng.random() < self.copied_blocks:
+                view["image2"] = with_copied_blocks(view["image1"], view["image2"], rng)
+            return view | {"plain": torch.tensor(False)}
         crop = plain_crop
         if rng.random() < self.enlarged:
             crop, shrink = (enlarged_crop, 1) if shrink == 1 else (plain_crop, shrink // 2)
