@@ -47,10 +47,8 @@ deformation, TURN = Mix([[0, 0, 0, 0, 0.3, 0.3, 1, 1]]), (0.6, 0.3)
 
 # Gray levels by which the camera must match worse to be wrong; more where a codec may have held the flow back.
 MARGIN, CODEC_MARGIN = 0.15, 1.0
-DETOUR = (
-    0.4,
-    0.8,
-)  # how far a flow lies off the line from zero to the camera's, over its distance from the camera's
+MARGIN_A_PIXEL = 0.2  # at most, of the distance from the camera: a slow faint thing cannot show more
+DETOUR = 0.4, 0.8  # how far a flow lies off the line from zero to the camera's, over its distance from the camera's
 CURVED, MOST_CURVED = 0.5, 6  # interpolation misses by this share of a pattern's curvature, up to so many gray levels
 ALIKE = 0.5, 0.25  # how far two cells' flows are apart, as a share of the first one's distance from the camera's
 ALIKE_GRAY = 32, 16  # and their gray levels
@@ -170,6 +168,7 @@ def replaced(own: Tensor, camera: Camera, pattern: Pattern, its: Tensor, ours: T
     apart = length(way)
     detour = (length(own) + apart - length(camera.flow)) / (apart + TINY)
     margin = CODEC_MARGIN + (MARGIN - CODEC_MARGIN) * ramp(detour, *DETOUR)
+    margin = margin.minimum(MARGIN + MARGIN_A_PIXEL * apart)
     worse = its - ours.maximum((CURVED * curvature).clamp(max=MOST_CURVED) * ramp(apart, 0, 2 * CELL))
     against = ramp(worse / margin, 1.5, 3) * ramp(apart / (camera.scatter + TINY), 1, 2)
     votes = mean_of_like_cells(against - ramp(ours - 1.5 * its, 0.5, 1), way, gray)

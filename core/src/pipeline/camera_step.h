@@ -249,6 +249,7 @@ class CameraStep {
             const float longer =
                 std::abs(own[i]) + std::abs(own[count + i]) - std::abs(other[i]) - std::abs(other[count + i]);
             margin[i] = 1 - 0.85f * ramp((8 * longer + apart[i]) / (apart[i] + TINY), 0.4f, 0.8f);
+            margin[i] = std::min(margin[i], 0.15f + 0.2f * apart[i]);
         }
         for (Index i = 0; i < count; i++) {
             worse[i] = its[i] - std::max(ours[i], within(0.5f * curvature[i], 0, 6) * ramp(apart[i], 0, 8));

@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: ce4e8bf26ae797f221cf6a47657753e0624bf5b991a611f0e5722be2baa12011
+// Sources: 1dd8e745eb31386f8ab09451d11da37eaa7ed559d3fd017b3ace087c08f542de
