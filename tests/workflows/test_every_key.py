@@ -4,6 +4,7 @@ import copy
 import random
 from functools import cache
 from pathlib import Path
+from types import SimpleNamespace
 
 import numpy as np
 import pytest
@@ -328,11 +329,13 @@ def test_a_long_pretraining_with_one_decoder_says_how_to_train_five(steps, is_to
 
 @pytest.mark.parametrize(("settings", "count"), [([], 2), (["score_pairs=8"], 8)])
 def test_a_short_run_validates_on_fewer_pairs_unless_their_number_is_typed(settings, count, monkeypatch):
-    monkeypatch.setattr("mdflow.training._material.divide", lambda _, count, *__: count)
+    monkeypatch.setattr(
+        "mdflow.training._material.divide", lambda _, count, *__: SimpleNamespace(count=count, binning=1)
+    )
     monkeypatch.setattr("mdflow.training._material.ForTraining", lambda *_: None)
     request, frame = Request({"minutes": 1, "device": "cpu"}, overrides=settings), np.zeros((480, 640, 3), np.uint8)
     video = _Pairs([Sample("pair", frame, frame)])
-    assert _run.material_of(request.config(DistillConfig), video, request, AS_IT_IS).division == count
+    assert _run.material_of(request.config(DistillConfig), video, request, AS_IT_IS).division.count == count
 
 
 def test_a_typed_batch_size_of_one_role_is_not_raised_to_fill_the_cores(monkeypatch):
