@@ -114,6 +114,20 @@ STEP step_settle_evidence(const uint32_t *image1, const uint32_t *image2, const 
     });
 }
 
+// The images have a pixel for each cell of the flow (2, height, width), and are compared at half of that size.
+STEP step_camera(const uint8_t *image1, const uint8_t *image2, const float *flow, float *result, int height, int width,
+                 int threads)
+{
+    return on(threads, [&] {
+        const size_t stride = 4 * size_t(width);
+        Frame one(mdflow_image{image1, width, height, stride, MDFLOW_RGBA});
+        Frame two(mdflow_image{image2, width, height, stride, MDFLOW_RGBA});
+        const Grid start(2, height, width, 1);
+        std::copy_n(flow, 2 * start.cells(), start[0]);
+        std::copy_n(CameraStep::of(start, one, two, 2)[0], 2 * start.cells(), result);
+    });
+}
+
 STEP step_solve(const float *gray1, const float *gray2, const float *flow, float *result, int height, int width, int points,
                 int sweeps, float smoothness, float softness, float edge, float flat, float beyond, int threads)
 {

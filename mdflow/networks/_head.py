@@ -132,7 +132,10 @@ class Head(nn.Module):
                 if step.shape.cell == cell:
                     flows.append(flow := step.take(frames, flow, trend))
             if whole and flows and self.follows_camera():
-                flows[-1] = with_camera_motion(flow, CELL // cell, *frames.grays(CELL).chunk(2))
+                if isinstance(frames, KernelFrames) and cell == 2 and not flow.requires_grad:
+                    flows[-1] = frames.with_camera_motion(flow)
+                else:
+                    flows[-1] = with_camera_motion(flow, CELL // cell, *frames.grays(CELL).chunk(2))
             elif whole and flows and (limits := self.limits()) is not None:
                 flows[-1] = held_still(flow, grays_of(frames), limits)
         return flows

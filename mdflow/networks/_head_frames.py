@@ -72,6 +72,15 @@ class KernelFrames:
         images = (image for batch in zip(*self.at(cell), strict=True) for image in batch)
         return torch.from_numpy(np.stack([cv2.cvtColor(one, cv2.COLOR_RGBA2GRAY) for one in images]))[:, None].float()
 
+    def with_camera_motion(self, flow: Tensor) -> Tensor:
+        """A flow (B,2,h,w) on cells of 2 pixels after the camera step, without a gradient."""
+        result = torch.empty(flow.shape, dtype=flow.dtype)
+        for pair, own, found in zip(self.at(2), flow.detach().contiguous(), result, strict=True):
+            if own.shape != (2, *pair[0].shape[:2]) or own.dtype != torch.float32:
+                raise ValueError(f"Expected a float32 flow on the frames' cells of 2 pixels, got {own.shape}.")
+            _core.call("camera", [*map(torch.from_numpy, pair), own, found], own.shape[1:])
+        return result
+
     def overlays(self, cell: int, flow: Tensor, trend: Tensor) -> list[Overlay]:
         """Each pair as the kernel takes it for a step on such cells."""
         parts = zip(self.at(cell), self.at(cell // 2), flow.detach().numpy(), trend.detach().numpy(), strict=True)

@@ -1,5 +1,7 @@
 """The camera step: what it mends, what it must leave alone, and the core against the tensor operations."""
 
+from contextlib import nullcontext
+
 import av
 import cv2
 import numpy as np
@@ -12,6 +14,7 @@ from mdflow.inference.predictor import image_tensor
 from mdflow.inference.refiner._stored import plan_in, released
 from mdflow.inference.refiner.pipeline import Grid, Review, reviewed
 from mdflow.inference.refiner.plans import PLANS, _CameraStep
+from mdflow.kernels.native import without_kernels
 from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import load_network, save_network
 from teachers import load
@@ -142,7 +145,9 @@ def test_a_new_head_has_no_hole_and_a_stored_one_keeps_its_flow(compressed, tmp_
         save_network(tmp_path / "own.safetensors", network)
         predictor = Predictor(opened := load_network(tmp_path / "own.safetensors"))
         flow = predictor(*compressed)
-        assert error(flow, predictor(*map(image_tensor, compressed))[0].permute(1, 2, 0).numpy()) < 0.002
+        for way in (nullcontext, without_kernels):
+            with way():
+                assert error(flow, predictor(*map(image_tensor, compressed))[0].permute(1, 2, 0).numpy()) < 0.002
         assert exported_plan(opened).version == version
         errors.append(error(flow, constant(PAN), SKY))
     assert errors[0] < 0.3 and errors[1] > 2
