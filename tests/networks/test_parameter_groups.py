@@ -8,9 +8,9 @@ from mdflow.networks import create
 from mdflow.training.optimiser import _with_rates, set_rate
 
 
-@pytest.mark.parametrize("name", ["fastflownet", "ladderflow"])
-def test_each_part_of_a_group_has_parameters(name):
-    network = create(name)
+@pytest.mark.parametrize(("name", "options"), [("fastflownet", {"head": True}), ("ladderflow", {})])
+def test_each_part_of_a_group_has_parameters(name, options):
+    network = create(name, **options)
     names = [name for name, _ in network.named_parameters()]
     assert "slow" in network.parameter_groups
     for parts in network.parameter_groups.values():
