@@ -24,9 +24,13 @@ demo: $(READY)  ## Train from random weights on the sample camera for six minute
 	  --network fastflownet=runs/demo/second/teacher.safetensors --network dis \
 	  --brief "zero flow" "after pretrain" "after distill" DIS --picture runs/demo/errors.png --overwrite
 
-headline: $(READY)  ## Train on the sample camera for five minutes, and measure the README's table
-	$(BIN)/mdflow distill --teacher fastflownet --student raft --data data/room.mp4 --minutes 5 -o runs/headline --overwrite
-	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.head runs/headline=data/room_test $(FLAGS)
+HEADLINE = OMP_NUM_THREADS=1 $(BIN)/mdflow distill --teacher fastflownet --student raft --minutes 5 --overwrite
+headline: $(READY)  ## Train on the sample camera for five minutes, clear and in rain, and measure the README's table
+	$(BIN)/python scripts/sample_camera/rain.py runs/headline/video
+	$(HEADLINE) --data data/room.mp4 -o runs/headline/clear
+	$(HEADLINE) --data runs/headline/video/clips -o runs/headline/rain
+	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.head runs/headline/clear=data/room_test \
+	  runs/headline/rain=runs/headline/video/test $(FLAGS)
 
 test: $(READY)  ## Run the tests that QUICK names in tests/conftest.py: some of every package, and the three scripts
 	$(RUN_TESTS) -n 2 -m quick --durations=10

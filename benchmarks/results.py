@@ -25,6 +25,13 @@ ROOT = Path(__file__).parents[1]
 RECORDS, CURVES = Path(__file__).with_suffix(".yaml"), ROOT / "docs" / "three_stages.png"
 PAGES = ROOT / "README.md", ROOT / "docs" / "ablation.md"
 MARKED = re.compile(r"(<!-- benchmarks.results: (\w+) -->\n\n)(?:\|.*\n)+(?:\nMeasured at .*\n)?")
+HEADLINE = {  # by the names of benchmarks.head
+    "DIS": "OpenCV's DIS (medium)",
+    "fastest": "the preset `fastest`",
+    "balanced": "the preset `balanced`",
+    "with the head": "FastFlowNet before training",
+    "trained": "**FastFlowNet after five minutes**",
+}
 CAMERAS = {  # by the name of the camera's folder
     "kitti": "car (KITTI 2012)",
     "icl": "room (ICL-NUIM, rendered)",
@@ -63,12 +70,11 @@ def with_range(values: Sequence[float]) -> str:
 
 
 def headline(figures: Figures) -> Rows:
-    """The error and the time on the sample camera."""
-    (run,) = figures.values()
-    yield ["flow by", "error in pixels", "time, DIS = 1"]
-    titles = {"DIS": "OpenCV's DIS (medium)", **{speed: f"the preset `{speed}`" for speed in ("fast", "balanced")}}
-    for name, title in (titles | {"trained": "**FastFlowNet after five minutes on this video**"}).items():
-        yield [title, f"{run['epe'][name]:.2f}", with_range(run["time"][name])]
+    """The errors and the times on the sample camera, as it is and in rain. Each run has chosen its own size."""
+    yield ["flow by", "error, clear video", "error, in rain", "time, DIS = 1 (clear / rain)"]
+    for name, title in HEADLINE.items():
+        errors = (f"{run['epe'][name]:.2f}" for run in figures.values())
+        yield [title, *errors, " / ".join(f"{run['time'][name][0]:.1f}" for run in figures.values())]
 
 
 def cameras(figures: Figures) -> Rows:

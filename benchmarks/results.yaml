@@ -1,22 +1,36 @@
 # The manual's results. After a change, run: python -m benchmarks.results
 headline:
-  commit: 8ee5e94
-  machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
+  commit: e93de95
+  machine: Intel(R) Xeon(R) Processor @ 2.00GHz, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
-    headline:
+    clear:
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
-      epe: {DIS: 0.7719, fastest: 0.4728, fast: 0.4674, balanced: 0.3842, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.3931,
-        trained: 0.3901}
+      epe: {DIS: 0.7719, fastest: 0.4534, fast: 0.4452, balanced: 0.3602, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.3811,
+        trained: 0.3904}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.273, 0.237, 0.315]
-        fast: [0.732, 0.625, 0.951]
-        balanced: [1.907, 1.528, 2.126]
-        shipped: [12.763, 9.938, 14.271]
-        at the chosen size: [3.567, 2.808, 4.145]
-        with the head: [1.693, 1.306, 1.909]
-        trained: [1.703, 1.342, 1.833]
-      dis_ms: 24
+        fastest: [0.26, 0.157, 0.303]
+        fast: [0.643, 0.387, 0.788]
+        balanced: [1.658, 0.963, 1.81]
+        shipped: [8.913, 7.909, 10.557]
+        at the chosen size: [2.89, 1.536, 3.349]
+        with the head: [1.484, 0.797, 1.807]
+        trained: [1.491, 0.8, 1.81]
+      dis_ms: 65
+    rain:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      epe: {DIS: 1.785, fastest: 0.5945, fast: 0.6657, balanced: 0.5757, shipped: 0.9443, at the chosen size: 0.997, with the head: 0.6278,
+        trained: 0.55}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        fastest: [0.255, 0.223, 0.273]
+        fast: [0.641, 0.578, 0.676]
+        balanced: [1.679, 1.567, 1.803]
+        shipped: [8.845, 8.043, 9.855]
+        at the chosen size: [1.211, 1.065, 3.822]
+        with the head: [0.849, 0.753, 0.924]
+        trained: [0.84, 0.751, 0.942]
+      dis_ms: 72
 cameras:
   commit: 8ee5e94
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads

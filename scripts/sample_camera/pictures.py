@@ -1,8 +1,8 @@
 """Make the manual's pictures of the sample clip, docs/flow.gif and docs/applications.jpg.
 
-python scripts/sample_camera/pictures.py run/teacher.safetensors
+python scripts/sample_camera/pictures.py runs/headline/rain/teacher.safetensors runs/headline/video/clips
 
-The argument is the result of the README's `distill` from the shipped weights.
+The arguments are a result of `make headline` and its video, which is by default the clear sample.
 """
 
 import sys
@@ -16,6 +16,7 @@ from PIL import Image
 import mdflow
 from mdflow.data.sample import Dataset, Sample
 from mdflow.inference.outputs.visualize import panel
+from mdflow.networks._sizes import size_of
 from teachers import load
 
 ROOT = Path(__file__).parents[2]
@@ -23,19 +24,25 @@ FULL_COLOUR = 20  # pixels a frame
 ARROWS = 32  # pixels between two arrows
 
 
-def beside_its_flow(pair: Sample, predictor: mdflow.Predictor) -> Image.Image:
-    """A frame of the animation: the video, and its flow as colours and arrows."""
+def beside_its_flow(pair: Sample, *predictors: mdflow.Predictor) -> Image.Image:
+    """A frame of the animation: the video, and each flow of it."""
+    row = np.hstack([pair.image1, *(coloured_flow(pair, predictor) for predictor in predictors)])
+    return Image.fromarray(smaller(row, 1.8 / (1 + len(predictors)))).quantize(127, dither=Image.Dither.NONE)
+
+
+def coloured_flow(pair: Sample, predictor: mdflow.Predictor) -> np.ndarray:
+    """A pair's flow as colours and arrows."""
     flow = np.asarray(predictor(pair.image1, pair.image2))
     colours = np.ascontiguousarray(mdflow.flow_to_colour(flow, FULL_COLOUR))
     for y, x in product(*(range(ARROWS // 2, side, ARROWS) for side in flow.shape[:2])):
         end = np.rint(flow[y, x] + (x, y)).astype(int).tolist()
         cv2.arrowedLine(colours, (x, y), end, (50, 50, 50), 1, cv2.LINE_AA, tipLength=0.3)
-    return Image.fromarray(smaller(np.hstack([pair.image1, colours]))).quantize(255, dither=Image.Dither.NONE)
+    return colours
 
 
-def smaller(picture: np.ndarray) -> np.ndarray:
+def smaller(picture: np.ndarray, scale: float = 0.75) -> np.ndarray:
     """A picture at the manual's scale."""
-    return cv2.resize(picture, None, fx=0.75, fy=0.75, interpolation=cv2.INTER_AREA)
+    return cv2.resize(picture, None, fx=scale, fy=scale, interpolation=cv2.INTER_AREA)
 
 
 def applications(clip: Dataset) -> np.ndarray:
@@ -53,7 +60,8 @@ def applications(clip: Dataset) -> np.ndarray:
 
 if __name__ == "__main__":
     room = mdflow.open_dataset(ROOT / "data" / "room.mp4")
-    distilled = mdflow.Predictor(load("fastflownet", sys.argv[1]))
-    opening, *later = (beside_its_flow(room[index], distilled) for index in range(4, 28, 2))
+    video, trained = mdflow.open_dataset(sys.argv[2]) if sys.argv[2:] else room, load("fastflownet", sys.argv[1])
+    before, after = mdflow.Predictor(load("fastflownet", **size_of(trained))), mdflow.Predictor(trained)
+    opening, *later = (beside_its_flow(video[index], before, after) for index in range(4, 28, 2))
     opening.save(ROOT / "docs" / "flow.gif", save_all=True, append_images=later, duration=150, loop=0)
     Image.fromarray(smaller(applications(room))).save(ROOT / "docs" / "applications.jpg", quality=85)
