@@ -35,5 +35,13 @@ def plain_costs(features1: Tensor, features2: Tensor, displacements: list[tuple[
 
 def sampled(maps: Tensor, x: Tensor, y: Tensor) -> Tensor:
     """Bilinear values (B,C,h,w) of maps (B,C,H,W) at the pixels x and y (B,h,w); zero outside."""
-    grid = torch.stack([(2 * x + 1) / maps.shape[3], (2 * y + 1) / maps.shape[2]], -1) - 1
-    return F.grid_sample(maps, grid, align_corners=False)
+    (height, width), (x, y) = maps.shape[2:], torch.broadcast_tensors(x, y)
+    left, top, padded = x.detach().floor(), y.detach().floor(), F.pad(maps, (1,) * 4).flatten(2)
+
+    def at(right: int, down: int) -> Tensor:
+        column, row = (left + right).nan_to_num().clamp(-1, width), (top + down).nan_to_num().clamp(-1, height)
+        places = ((row.long() + 1) * (width + 2) + column.long() + 1).flatten(1)
+        return padded.gather(2, places[:, None].expand(-1, maps.shape[1], -1)).unflatten(2, x.shape[1:])
+
+    above, under = (at(0, down) + (x - left)[:, None] * (at(1, down) - at(0, down)) for down in (0, 1))
+    return above + (y - top)[:, None] * (under - above)

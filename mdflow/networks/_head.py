@@ -19,8 +19,8 @@ from mdflow.kernels.settling import CLUES
 from mdflow.networks._head_frames import KernelFrames, TensorFrames, frames_for
 from mdflow.networks._variational import VariationalStep
 from mdflow.ops._camera_step import CELL, with_camera_motion
-from mdflow.ops._tracing import is_readable, without_autocast
-from mdflow.ops.geometry import enlarge, resize_flow
+from mdflow.ops._tracing import without_autocast
+from mdflow.ops.geometry import _is_readable, enlarge, resize_flow
 
 HEAD = "refinement"  # the name of a FastFlowNet's submodule, with which the keys of the head's weights begin
 SHIPPED = Path(__file__).with_name("weights") / "head.safetensors"
@@ -83,7 +83,7 @@ class Head(nn.Module):
     def limits(self) -> Tensor | None:
         """The limits of `held_still`; None in a head of release 0.2.0."""
         limits = self._buffers.get("still_limits")
-        if limits is not None and is_readable(limits):
+        if limits is not None and _is_readable(limits):
             state = None if limits.is_inference() else limits._version
             if limits.is_cpu or state != self._seen_limits[0]:  # reading makes a GPU wait
                 self._seen_limits = state, int(limits.sum().sign())

@@ -3,14 +3,12 @@
 import torch
 from torch import Tensor
 
-# With channels last, Apple's GPUs raise, abort or compute wrongly in BatchNorm, pooling and grid_sample
-# (pytorch#175189, #188371, #175190 and #174339).
-CHANNELS_FIRST = ("mps",)
+from mdflow.ops import geometry
 
 
 def needs_channels_first(maps: Tensor) -> bool:
     """Whether they are on a device that fails on maps with their channels last."""
-    return maps.device.type in CHANNELS_FIRST
+    return maps.device.type in geometry._CHANNELS_FIRST
 
 
 def in_fast_layout(maps: Tensor) -> Tensor:

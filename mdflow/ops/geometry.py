@@ -7,11 +7,11 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from mdflow.ops._layout import in_safe_layout
-from mdflow.ops._tracing import is_readable
-
 FEW_CHANNELS = 16  # up to so many an exported sampling is no faster as a table of rows
 _COLOURS = 3
+# With channels last, Apple's GPUs raise, abort or compute wrongly in BatchNorm, pooling and grid_sample
+# (pytorch#175189, #188371, #175190 and #174339).
+_CHANNELS_FIRST = ("mps",)
 _FOR_ONNX = ContextVar("for_onnx", default=False)  # whether this thread's torch.jit.trace becomes an ONNX file
 _MARGIN = 2  # pixels around a gathered map: both neighbours of a point far outside are read there
 _CUDA_FACTOR = 16  # CUDA's antialiasing keeps its filter in shared memory, which a factor near 100 exceeds
@@ -49,7 +49,8 @@ def sample(image: Tensor, points: Tensor, padding: str = "zeros", align_corners:
         size = _vector([width, height], points).view(1, 2, 1, 1)
         return gathered_sampling(image, points if align_corners else (points * scale * size - 1) / 2, padding)
     grid = (points * scale - 1).permute(0, 2, 3, 1)
-    return F.grid_sample(in_safe_layout(image), grid, padding_mode=padding, align_corners=align_corners)
+    image = image.contiguous() if image.device.type in _CHANNELS_FIRST else image
+    return F.grid_sample(image, grid, padding_mode=padding, align_corners=align_corners)
 
 
 def gathered_sampling(image: Tensor, points: Tensor, padding: str) -> Tensor:
@@ -179,7 +180,7 @@ def _suits_matrices(maps: Tensor, size: Sequence[int]) -> bool:
 
     A product with a matrix would spread one value that is not finite over the whole map.
     """
-    if not (torch.is_grad_enabled() and is_readable(maps) and maps.requires_grad and maps.is_cpu):
+    if not (torch.is_grad_enabled() and _is_readable(maps) and maps.requires_grad and maps.is_cpu):
         return False
     return 64 < max(*maps.shape[-2:], *size) <= 512 and bool(maps.detach().sum().isfinite())
 
@@ -202,6 +203,14 @@ def _triangle_filter(old: int, new: int, like: Tensor) -> Tensor:
 def _is_exporting() -> bool:
     """Whether the operations go into an ONNX file, by torch.export or by a trace."""
     return torch.compiler.is_exporting() or (torch.jit.is_tracing() and _FOR_ONNX.get())
+
+
+def _is_readable(tensor: Tensor) -> bool:
+    """Whether Python may read its values, which no tracer allows, nor does vmap."""
+    if torch.compiler.is_compiling() or torch.jit.is_tracing() or type(tensor) is not Tensor or tensor.is_meta:
+        return False
+    modes = torch._C._len_torch_dispatch_stack() or torch._ops._len_torch_dispatch_stack_pre_dispatch()
+    return not (modes or torch._C._are_functorch_transforms_active())
 
 
 def _is_recorded() -> bool:

@@ -11,8 +11,7 @@ from torch import Tensor
 
 from mdflow.config import UnsupervisedConfig
 from mdflow.ops import losses
-from mdflow.ops._tracing import is_readable
-from mdflow.ops.geometry import inside_frame, resize_flow, warp
+from mdflow.ops.geometry import _is_readable, inside_frame, resize_flow, warp
 from mdflow.ops.losses import masked_mean, sequence_weights
 from mdflow.ops.occlusion import forward_backward, range_map_visibility
 
@@ -64,7 +63,7 @@ def reduced(maps: Tensor, factor: int) -> Tensor:
     """The means of blocks of factor×factor pixels."""
     if factor == 1:
         return maps
-    is_plain = is_readable(maps) and maps.is_cpu and maps.dtype == torch.float32 and not maps.requires_grad
+    is_plain = _is_readable(maps) and maps.is_cpu and maps.dtype == torch.float32 and not maps.requires_grad
     if not is_plain or min(maps.shape[-2:]) < factor:
         return F.avg_pool2d(maps, factor)
     # Sums of whole rows and columns take a fifth of the time of pooling, which has no vector code for few channels.
