@@ -61,7 +61,7 @@ def applications(clip: Dataset) -> np.ndarray:
 if __name__ == "__main__":
     room = mdflow.open_dataset(ROOT / "data" / "room.mp4")
     video, trained = mdflow.open_dataset(sys.argv[2]) if sys.argv[2:] else room, load("fastflownet", sys.argv[1])
-    before, after = mdflow.Predictor(load("fastflownet", **size_of(trained))), mdflow.Predictor(trained)
+    before, after = mdflow.Predictor(load("fastflownet", None, **size_of(trained))), mdflow.Predictor(trained)
     opening, *later = (beside_its_flow(video[index], before, after) for index in range(4, 28, 2))
     opening.save(ROOT / "docs" / "flow.gif", save_all=True, append_images=later, duration=150, loop=0)
     Image.fromarray(smaller(applications(room))).save(ROOT / "docs" / "applications.jpg", quality=85)
