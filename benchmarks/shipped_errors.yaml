@@ -7,9 +7,9 @@ balanced:
     kitti_stereo: 1.3161
     middlebury: 0.1299
     middlebury2014: 5.8434
-    oxford: 1.2516
+    oxford: 1.2517
     piv: 0.1305
-    room_test: 0.3601
+    room_test: 0.3602
     sintel_alley_1: 0.1303
     sintel_clean: 1.632
     sintel_final: 15.9995
@@ -24,9 +24,9 @@ best:
     kitti_stereo: 1.3052
     middlebury: 0.1163
     middlebury2014: 6.04
-    oxford: 1.5314
+    oxford: 1.5316
     piv: 0.1189
-    room_test: 0.3486
+    room_test: 0.3497
     sintel_alley_1: 0.1162
     sintel_clean: 1.4003
     sintel_final: 16.566
@@ -56,9 +56,9 @@ fast:
     kitti_stereo: 1.3928
     middlebury: 0.1616
     middlebury2014: 5.891
-    oxford: 1.6024
+    oxford: 1.6025
     piv: 0.1405
-    room_test: 0.4378
+    room_test: 0.4452
     sintel_alley_1: 0.1565
     sintel_clean: 3.1085
     sintel_final: 17.8243
@@ -73,9 +73,9 @@ fastest:
     kitti_stereo: 1.5219
     middlebury: 0.2731
     middlebury2014: 9.2874
-    oxford: 1.5131
+    oxford: 1.5132
     piv: 0.3208
-    room_test: 0.4513
+    room_test: 0.4534
     sintel_alley_1: 0.2634
     sintel_clean: 4.2934
     sintel_final: 18.553
