@@ -13,10 +13,10 @@ from collections.abc import Mapping
 from importlib.resources import files
 from pathlib import Path
 
+from mdflow.deployment._core_binning import binning_in
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.errors import InputError
-from mdflow.inference._core.fastflownet import WITH_BINNING
-from mdflow.inference._core.plan import MAGIC, Plan, packed, wholes
+from mdflow.inference._core.plan import Plan, packed
 from mdflow.inference.outputs.results import make_folder
 from mdflow.networks.network import FlowNetwork
 
@@ -54,8 +54,7 @@ def write_page(
         listed.append({"name": name, "file": file, "size": list(size)})
     for number, (name, content) in enumerate((_exported or {}).items(), start=1):
         (folder / (file := f"network{number}.mdflow")).write_bytes(content)
-        bins = content.startswith(MAGIC + wholes(WITH_BINNING))  # no other file needs that version
-        listed.append({"name": name, "weights": file, "size": list(size), "bins": bins})
+        listed.append({"name": name, "weights": file, "size": list(size), "bins": binning_in(content) > 1})
     if presets:
         listed += [{"name": speed, "preset": speed, "size": list(size)} for speed in presets]
         (folder / "presets.mdflow").write_bytes(packed(presets))

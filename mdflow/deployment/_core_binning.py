@@ -1,15 +1,18 @@
 """The binning of a .mdflow file, which the C library does not tell; core/src/model.h has the layout."""
 
 import struct
+import zlib
 
 from mdflow.inference._core.fastflownet import FASTFLOWNET, WITH_BINNING
 from mdflow.inference._core.plan import MAGIC
 
 
 def binning_in(content: bytes) -> int:
-    """That of the first plan of a file which the library has accepted."""
-    version, _, _, arrays = struct.unpack_from("<4I", content, len(MAGIC))
-    if version < WITH_BINNING:
+    """That of a file's first plan; 1 for a damaged file, which the library refuses when it opens it."""
+    if len(content) < len(MAGIC) + 16:
+        return 1
+    version, _, checksum, arrays = struct.unpack_from("<4I", content, len(MAGIC))
+    if version < WITH_BINNING or checksum != zlib.adler32(content[len(MAGIC) + 12 :]):
         return 1
     place = len(MAGIC) + 16
     for _ in range(arrays):

@@ -19,6 +19,7 @@ from mdflow.data._large_frames import binned
 from mdflow.data.sample import Sample, spread
 from mdflow.evaluation._five_frames import FlowOf
 from mdflow.evaluation._reference import geometric_mean
+from mdflow.inference._binned import SHORTEST
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
 from mdflow.networks._sizes import WITH_HEAD, at_size, best_trade, most_shrink, work_at
@@ -28,7 +29,6 @@ from mdflow.ops._motion_weights import is_mostly_still, motion_weights
 from teachers import load
 
 PAIRS = 3
-SHORTEST = 256  # pixels that the shorter side keeps
 # Times the least photometric error on small moving things, and on the clear ones, from which a size loses them.
 SHARPER = 1.1, 1.05
 AGREED = 0.25  # pixels by which the reference may differ from two equal flows of whole frames

@@ -18,7 +18,6 @@ from torch import Tensor, nn
 from mdflow.kernels.settling import CLUES
 from mdflow.networks._head_frames import KernelFrames, TensorFrames, frames_for
 from mdflow.networks._variational import VariationalStep
-from mdflow.ops._camera_step import CELL, with_camera_motion
 from mdflow.ops._tracing import without_autocast
 from mdflow.ops.geometry import _is_readable, enlarge, resize_flow
 
@@ -132,10 +131,7 @@ class Head(nn.Module):
                 if step.shape.cell == cell:
                     flows.append(flow := step.take(frames, flow, trend))
             if whole and flows and self.follows_camera():
-                if isinstance(frames, KernelFrames) and cell == 2 and not flow.requires_grad:
-                    flows[-1] = frames.with_camera_motion(flow)
-                else:
-                    flows[-1] = with_camera_motion(flow, CELL // cell, *frames.grays(CELL).chunk(2))
+                flows[-1] = frames.with_camera_motion(flow, cell)
             elif whole and flows and (limits := self.limits()) is not None:
                 flows[-1] = held_still(flow, grays_of(frames), limits)
         return flows

@@ -11,6 +11,7 @@ from torch import Tensor
 
 from mdflow.kernels import _core
 from mdflow.kernels.settling import Overlay, rimmed
+from mdflow.ops._camera_step import CELL, with_camera_motion
 from mdflow.ops._evidence import evidence_of, with_margin
 from mdflow.ops._fixed import Fixed, Mix
 from mdflow.ops.geometry import _is_recorded
@@ -48,6 +49,10 @@ class TensorFrames:
         """The gray levels (2B,1,h,w) of both batches on such cells."""
         return gray(self.at(cell).flatten(2)).floor().unflatten(2, self.at(cell).shape[2:])
 
+    def with_camera_motion(self, flow: Tensor, cell: int) -> Tensor:
+        """A flow (B,2,h,w) on such cells after the camera step."""
+        return with_camera_motion(flow, CELL // cell, *self.grays(CELL).chunk(2))
+
     def evidence(self, cell: int, flow: Tensor, trend: Tensor) -> Tensor:
         """What a step on such cells sees, (42,B,h,w)."""
         finer = self.at(cell // 2)
@@ -72,8 +77,10 @@ class KernelFrames:
         images = (image for batch in zip(*self.at(cell), strict=True) for image in batch)
         return torch.from_numpy(np.stack([cv2.cvtColor(one, cv2.COLOR_RGBA2GRAY) for one in images]))[:, None].float()
 
-    def with_camera_motion(self, flow: Tensor) -> Tensor:
-        """A flow (B,2,h,w) on cells of 2 pixels after the camera step, without a gradient."""
+    def with_camera_motion(self, flow: Tensor, cell: int) -> Tensor:
+        """A flow (B,2,h,w) on such cells after the camera step; the kernel takes cells of 2, and gives no gradient."""
+        if cell != 2 or flow.requires_grad:
+            return with_camera_motion(flow, CELL // cell, *self.grays(CELL).chunk(2))
         result = torch.empty(flow.shape, dtype=flow.dtype)
         for pair, own, found in zip(self.at(2), flow.detach().contiguous(), result, strict=True):
             if own.shape != (2, *pair[0].shape[:2]) or own.dtype != torch.float32:

@@ -14,6 +14,7 @@ from test_static_page import BROWSER, MISSING, by_python
 from mdflow.commands import main
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import read_flow, write_image
+from mdflow.demo_page.static_page import write_page
 from mdflow.inference._core.choice import exported_plan
 from mdflow.inference._core.plan import packed
 from mdflow.inference.adapted import RESULT, speed_file
@@ -143,6 +144,15 @@ def test_an_exported_network_gives_its_flow_beside_a_preset(page, tmp_path):
         < 0.01
     )
     assert distance(found["fast"], Predictor(speed="fast")(*PAIR)) < 0.01
+
+
+@pytest.mark.parametrize("head", [False, True])
+@pytest.mark.parametrize("binning", [1, 4])
+def test_a_page_knows_which_file_bins_whatever_its_version(tmp_path, binning, head):
+    network = load("fastflownet", binning=binning, shrink=2, fine_iterations=0, head=head)
+    content = packed({"own": exported_plan(network)})
+    write_page(tmp_path, {}, (64, 64), None, _exported={"whole": content, "cut": content[:1000], "empty": b""})
+    assert [one["bins"] for one in json.loads((tmp_path / "networks.json").read_text())] == [binning > 1, False, False]
 
 
 def test_a_network_that_bins_gives_the_flow_of_whole_large_frames(page, tmp_path):
