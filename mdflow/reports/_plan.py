@@ -35,6 +35,10 @@ def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
             lines += [f"    The encoder learns at {turn.encoder_factor:g} times that rate."]
         if turn.head_rate and turn.options().get("head", turn.size == "auto" and run._may_add_head):
             lines += [f"    If the network has a refinement head, the head learns at a rate of {turn.head_rate:g}."]
+        if turn.noisy and turn.noise_factor != 1:
+            where = "In noisy video" if turn.noisy == "auto" else "The video counts as noisy, so"
+            parts = "the encoder and the head learn" if turn.head_rate else "the encoder learns"
+            lines += [f"    {where} {parts} {turn.noise_factor:g} times as fast."]
         left *= 1 - turn.share
     return "\n".join([*lines, DECIDES if run.never_worse and run.reference_flow else REPORTS])
 
@@ -45,6 +49,11 @@ def size_line(role: str, size: Size) -> str:
     head = ", and the refinement head sharpens its flow" * bool(size.get("head"))
     words = f"The {role} sees the frames at {scale}{head}.\n" if scale else ""
     return f"{words}The {role}'s file will store {as_flags(size)}."
+
+
+def noise_line(turn: Turn) -> str:
+    """What it means for a turn that its video was found to be noisy."""
+    return f"The video is noisy, so the {turn.role} learns faster; --set {turn.role}_turn.noisy=false turns that off."
 
 
 def binning_line(binning: int, role: str) -> str:

@@ -176,6 +176,7 @@ def why_without_effect(key: str, turn: Turn, network: FlowNetwork, config: Disti
         "iterations": (not hasattr(network, "iterations"), f"{turn.network} has no iterations"),
         "matching": (not network._matches_all_pairs, f"only RAFT has it, and this is {turn.network}"),
         "encoder_factor": (_ENCODER not in network.parameter_groups, f"{turn.network} names no encoder"),
+        "noise_factor": (not turn.noisy, "it needs noisy=true or auto"),
         "head_rate": (not has_head, "the network has no head"),
         "one_decoder": (turn.start != UNTRAINED and not has_one_decoder(network), "the weights have five decoders"),
         "enlarged": (not (turn.plain and size_of(network)), "it needs plain crops and FastFlowNet's fine iterations"),

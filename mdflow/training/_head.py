@@ -47,15 +47,15 @@ def example_of(network: FlowNetwork, pair: Sample, weight: np.ndarray) -> Exampl
     return Example(start[0].permute(1, 2, 0).contiguous().cpu().numpy(), flow12, weights, *images)
 
 
-def camera_example(network: FlowNetwork, pair: Sample, are_estimated: bool, rng: np.random.Generator) -> Example:
-    """What the head of a network learns from a pair of the user's video; its labels `are_estimated`, or from files.
+def camera_example(network: FlowNetwork, pair: Sample, blends: bool, rng: np.random.Generator) -> Example:
+    """What the head of a network learns from a pair of the user's video; with `blends`, labels that are `improved`.
 
     What moves against its surroundings counts more. A fixed camera's pair also gets small objects with exact flow,
     since pseudo-labels blur the real ones.
     """
     assert pair.flow12 is not None  # it is labelled
     flow = np.where(pair.known1[..., None], pair.flow12, np.float32(0))
-    if are_estimated:
+    if blends:
         flow = improved(pair, flow, np.asarray(Predictor(network)(pair.image1, pair.image2)))
     pair = Sample(pair.name, pair.image1, pair.image2, flow, pair.known1)
     if is_mostly_still(flow, pair.known1):
@@ -67,7 +67,7 @@ def improved(pair: Sample, labels: np.ndarray, own: np.ndarray) -> np.ndarray:
     """Pseudo-labels (H,W,2) that do not undo what the head's `own` flow has right.
 
     On smooth scenes the head is as good as the pseudo-labels, and the mean of both is better. Where they disagree, the
-    flow that matches the frames better is taken.
+    flow that matches the frames better is taken. Neither holds in noisy video, where the head's flow follows the noise.
     """
 
     def mismatch(flow: np.ndarray) -> np.ndarray:

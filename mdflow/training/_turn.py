@@ -63,6 +63,12 @@ class Turn(Settings):
     """Factor on the plain setting `optimiser.learning_rate`. A rate that is given for the turn is not scaled."""
     encoder_factor: Positive = 1
     """Factor on the turn's learning rate for the network's encoder. Giving the turn a rate resets it to 1."""
+    noisy: _OnlyOffline[Literal["auto"] | bool] = False
+    """Whether the video counts as noisy, so that the head learns the pseudo-labels alone; auto: it is measured."""
+    noise_factor: _OnlyOffline[Positive] = 1
+    """Factor on the encoder's and the head's rates in noisy video. Giving the turn any rate resets it to 1."""
+    least_gain: _OnlyOffline[Weight] = 0
+    """Pixels by which validation's figure must fall, or else the old and the new weights are averaged."""
     warm_up_steps: Count = 1
     """Fewest steps in which the learning rate rises, unless `optimiser.warm_up` is 0."""
     size: Literal["auto"] | Size = Size()
@@ -136,8 +142,10 @@ class Turn(Settings):
 
     def rate_factors(self, learner: FlowNetwork) -> dict[str, float]:
         """The factors on the turn's rate of those `parameter_groups` that have a rate of their own."""
-        factors = {_ENCODER: self.encoder_factor} if self.encoder_factor != 1 else {}
-        return factors | ({_HEAD: self.head_rate / self.values()[RATE]} if self.trains_head(learner) else {})
+        faster = self.noise_factor if self.noisy is True else 1
+        # The groups must not depend on `noisy`: a checkpoint has the optimiser's state by group.
+        factors = {_ENCODER: faster * self.encoder_factor} if (self.encoder_factor, self.noise_factor) != (1, 1) else {}
+        return factors | ({_HEAD: faster * self.head_rate / self.values()[RATE]} if self.trains_head(learner) else {})
 
     def values(self) -> dict[str, Any]:
         """The turn's settings and own values, by the keys that `ROLE_turn` takes."""
@@ -182,7 +190,8 @@ class Turn(Settings):
         turn = self.changed({key: value for key, value in typed.items() if key in read})
         turn = turn.at_rate(turn.values()[RATE]) if RATE in typed else turn
         own = {key.removeprefix(prefix): value for key, value in typed.items() if key.startswith(prefix)}
-        turn = turn.changed(({"encoder_factor": 1} if RATE in own else {}) | own)
+        resets = {"encoder_factor": {RATE}, "noise_factor": {RATE, "encoder_factor", "head_rate"}}
+        turn = turn.changed({key: 1 for key, rates in resets.items() if rates & own.keys()} | own)
         if unread := sorted((own.keys() & read.keys()) - turn.trimmed().values().keys()):
             raise InputError(
                 f"Unknown setting '{prefix}{unread[0]}': only a turn with {prefix}photometric=true has it."

@@ -21,11 +21,13 @@ def settle(
     earlier: FlowNetwork | None,
     ratio: Callable[[FlowNetwork, FlowNetwork], float],
     folder: RunFolder,
+    gain: float,
 ) -> list[str]:
     """Leave the learner its trained weights if they clearly gained, or else give it safer ones; a remark on that.
 
     The mean of start and result has most of a gain, and little of what training has forgotten (Wortsman et al., CVPR
-    2022). `ratio`: of validation's figures. `earlier`: what the turn had ended with before it was resumed.
+    2022). `ratio`: of validation's figures, and `gain`: the pixels by which the learner's is below the start's.
+    `earlier`: what the turn had ended with before it was resumed.
     """
     if earlier is not None:  # a turn that took no further step is not validated again
         if ranks.from_first(digest_of(earlier) == digest_of(learner)):
@@ -34,7 +36,7 @@ def settle(
             learner.load_state_dict(earlier.state_dict())
             return [f"{turn.stage}: keeps its result from before --resume, since it took no further step."]
     chosen, what, advice = learner, "", ""
-    if ratio(learner, before) >= GAIN:
+    if ratio(learner, before) >= GAIN or gain < turn.least_gain:
         chosen, what = (
             copy.deepcopy(learner),
             "keeps the mean of the old and the new weights, since validation found no clear gain",

@@ -26,6 +26,7 @@ from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation._by_reference import ByReference
 from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse
+from mdflow.evaluation._noise import is_noisy
 from mdflow.evaluation._reference import REFERENCE
 from mdflow.evaluation._validation import examiner_of
 from mdflow.evaluation.examine import Examination
@@ -94,7 +95,7 @@ def _label_and_mask(run: "_Run", turn: Turn, flow_of: RefinedFlow, before: FlowN
         if run.is_classical:
             examples = examples_of(network, reliable, config.augment, rng)
         else:
-            examples = [camera_example(network, pair, not labeller.files, rng)]
+            examples = [camera_example(network, pair, not (labeller.files or turn.noisy), rng)]
         run.cache(turn).write(f"{place}.head", packed(examples))
     return reliable
 
@@ -117,7 +118,8 @@ def _validate(run: "_Run", turn: Turn, before: FlowNetwork, earlier: FlowNetwork
                 "hide one. Compare the pictures in report.html, or train for longer."
             )
         return True
-    run.remarks += settle(turn, learner, before, earlier, partial(run.ratio, turn), run.folder)
+    new, old = run.compared(turn, learner, before)
+    run.remarks += settle(turn, learner, before, earlier, partial(run.ratio, turn), run.folder, old - new)
     ratio = run.ratio(turn, learner, before)
     run.student_start = before if turn.role == "student" and ratio >= GAIN else None
     return ratio < 1
@@ -208,7 +210,10 @@ class _Run:
             yield self.begin(turns)
 
     def begin(self, turns: Sequence[Turn]) -> list[Turn]:
-        """Choose each `size` that is `auto`, and store the plan."""
+        """Settle each `size` and `noisy` that is `auto`, and store the plan."""
+        if any(turn.noisy == "auto" for turn in turns):
+            found = {"noisy": bool(self.validation and ranks.from_first(is_noisy(self.validation.references)))}
+            turns = [turn.changed(found) if turn.noisy == "auto" else turn for turn in turns]
         sizes = {
             role: self.chosen_size(turn)
             for role, turn in {one.role: one for one in turns if one.size == "auto"}.items()

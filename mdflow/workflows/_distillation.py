@@ -11,7 +11,7 @@ from mdflow.networks._one_decoder import start_with_one_decoder
 from mdflow.networks._sizes import set_size, size_of
 from mdflow.networks.checkpoint import load_weights, read_network
 from mdflow.reports._last_table import Learned, table_of, true_errors
-from mdflow.reports._plan import lost_head, plan_lines, size_line
+from mdflow.reports._plan import lost_head, noise_line, plan_lines, size_line
 from mdflow.system import ranks
 from mdflow.training import distill
 from mdflow.training._plan import is_outmatched, recipe_of
@@ -112,6 +112,8 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
             if own and own[0].options() and size_of(network):
                 set_size(network, own[0].options())
                 _run.say(size_line(role, own[0].options()))
+            if own and own[0].noisy and own[0].noise_factor > 1:
+                _run.say(noise_line(own[0]))
         if turns:
             _run.say_choice(turns[-1].role, networks[turns[-1].role], material)
         done.clock = _run.clock_of(config, folder, began, validation, learned)

@@ -105,7 +105,7 @@ def from_plan(asked: _entrance.Asked, fresh: Sequence[Turn], offline: bool) -> I
             ("shift",): f"{role}_turn.shift" in typed,
             ("labels",): "label_folder" in flags,
             ("size", "head_rate", "one_decoder", "enlarged", "iterations"): turn.network != new.network,
-            ("frozen_update", "matching", "encoder_factor"): (
+            ("frozen_update", "matching", "encoder_factor", "noisy", "noise_factor", "least_gain"): (
                 turn.network != new.network or turn.start != new.start == UNTRAINED
             ),
             _only_in("offline", Turn): "offline" in typed and not offline,

@@ -53,7 +53,10 @@ turns:
       # It unlearns blank surfaces on small crops. Those, and large motion, are up to its coarse levels.
       trained:
         rate_share: 0.15
-        encoder_factor: 7  # the encoder is what adapts to noise; the decoders would forget at its rate
+        encoder_factor: 4  # the encoder is what adapts to a camera; the decoders would forget at its rate
+        noisy: auto
+        noise_factor: 4  # on clear video such rates raise the error
+        least_gain: 0.05  # with less, it has only learned the errors that the pseudo-labels share with the reference
         copied_blocks: 0.5
         mask_copied: true
         head_rate: 1.0e-3
@@ -91,7 +94,7 @@ turns:
       # Fine iterations take twenty times as long, and the refiner does their job.
       trained: {student_options: {fine_iterations: 0, finest_iterations: 0, fine_training: false}}
     pwcnet:
-      trained: {rate_share: 0.03}
+      trained: {rate_share: 0.03, noisy: auto, noise_factor: 10}
 
   # A student from nothing that cannot reach a trained teacher in the run's time. It does not teach.
   outmatched: {share: 0.04, default_steps: 50}

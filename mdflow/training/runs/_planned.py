@@ -80,7 +80,8 @@ def unheeded(run: DistillConfig, stored: Sequence[Turn], wanted: Sequence[Turn])
     """A warning if the plan that is given to a resumed run differs from the stored one in more than its length."""
     by_stage = {one.stage: one for one in stored}
     for turn, old in ((one, by_stage[one.stage]) for one in wanted if one.stage in by_stage):
-        free = ["steps", *["share"] * bool(turn.steps), *["size"] * (turn.size == "auto")]
+        free = ["steps", *["share"] * bool(turn.steps)]
+        free += [key for key in ("size", "noisy") if getattr(turn, key) == "auto"]
         before = flat(old.config(run).model_dump(mode="json") | old.model_dump(exclude={"settings"}))
         new = {key: value for key, value in turn.differences(old, free).items() if before.get(key, ...) != value}
         if changed := [f"{key} {before.get(key, old.size)} -> {value}" for key, value in new.items()]:
