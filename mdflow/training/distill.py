@@ -212,7 +212,7 @@ class _Run:
     def begin(self, turns: Sequence[Turn]) -> list[Turn]:
         """Settle each `size` and `noisy` that is `auto`, and store the plan."""
         if any(turn.noisy == "auto" for turn in turns):
-            found = {"noisy": bool(self.validation and ranks.from_first(is_noisy(self.validation.references)))}
+            found = {"noisy": ranks.from_first(self.counts_as_noisy())}
             turns = [turn.changed(found) if turn.noisy == "auto" else turn for turn in turns]
         sizes = {
             role: self.chosen_size(turn)
@@ -230,6 +230,11 @@ class _Run:
         others = beside_turns(self.config.model_dump(mode="json"), turns)
         store_plan(self.folder, recipe_of(self.config), turns, self.material.division, others)
         return turns
+
+    def counts_as_noisy(self) -> bool:
+        """Whether the held-out video is noisy, and not a fixed camera's, whose small things the pseudo-labels lose."""
+        by = self.validation
+        return bool(by and is_noisy(by.references) and not by.is_fixed_camera())
 
     def chosen_size(self, turn: Turn) -> Size:
         """The best size on the held-out video."""

@@ -147,3 +147,9 @@ def test_without_validation_every_turn_is_taken_and_kept():
 def test_a_classical_validation_that_only_reports_says_when_it_finds_no_gain(end):
     errors, _, remarks = run(4, 9, [end], student_steps=0, never_worse=False, reference_flow="classical")
     assert errors[0] == end and ("no clear gain" in remarks) == (end >= 4)
+
+
+@pytest.mark.parametrize(("least", "kept"), [(0, 0.16), (0.03, 0.16), (0.05, 0.18)])
+def test_a_gain_of_too_few_pixels_is_averaged_however_large_its_share(least, kept):
+    errors, _, remarks = run(0.2, 0.2, [0.16], student_steps=0, teacher_turn={"least_gain": least})
+    assert errors[0] == pytest.approx(kept) and ("keeps the mean" in remarks) == (least == 0.05)

@@ -12,8 +12,11 @@ adapt:
     enlarged: 0.0
     first_pairs: 24
     head_rate: 0.0
+    least_gain: 0.0
     mask_copied: false
     network: ladderflow
+    noise_factor: 1.0
+    noisy: false
     pair_every: 16
     photometric: false
     plain: 0.0
@@ -22,8 +25,8 @@ adapt:
     size.fine_iterations: null
     size.head: null
     size.shrink: null
-  round2_teacher: {.batch_size: 1, copied_blocks: 0.0, encoder_factor: 1.0, mask_copied: false, pair_every: 16, rate_share: 0.03,
-    shift: 5000, size.fine_iterations: null, size.head: null, size.shrink: null}
+  round2_teacher: {.batch_size: 1, copied_blocks: 0.0, encoder_factor: 1.0, least_gain: 0.0, mask_copied: false, noise_factor: 1.0,
+    noisy: false, pair_every: 16, rate_share: 0.03, shift: 5000, size.fine_iterations: null, size.head: null, size.shrink: null}
 batch_size=2 optimiser.learning_rate=5e-3:
   round1_student: {.batch_size: 2, .optimiser.learning_rate: 0.0005}
   round1_teacher: {.optimiser.learning_rate: 0.00075}
@@ -71,9 +74,12 @@ rounds=1:
     head_rate: 0.0
     iterations: null
     labels: teacher
+    least_gain: 0.0
     mask_copied: false
     matching: 0.0
     network: raft_small
+    noise_factor: 1.0
+    noisy: false
     one_decoder: false
     pair_every: 4
     photometric: false
@@ -133,7 +139,7 @@ rounds=1:
     .supervised.unit: 1.0
     .unsupervised: 0.5
     copied_blocks: 0.5
-    encoder_factor: 7.0
+    encoder_factor: 4.0
     enlarged: 0.5
     first_pairs: 12
     frozen_norm: true
@@ -142,9 +148,12 @@ rounds=1:
     head_rate: 0.001
     iterations: null
     labels: student
+    least_gain: 0.05
     mask_copied: true
     matching: 0.0
     network: fastflownet
+    noise_factor: 4.0
+    noisy: auto
     one_decoder: false
     pair_every: 32
     photometric: true
@@ -161,7 +170,7 @@ student.name=lightflow:
   round1_student: {network: lightflow}
   round1_teacher: {}
 student.name=pwcnet:
-  round1_student: {.optimiser.learning_rate: 3.0e-05, network: pwcnet, rate_share: 0.03}
+  round1_student: {.optimiser.learning_rate: 3.0e-05, network: pwcnet, noise_factor: 10.0, noisy: auto, rate_share: 0.03}
   round1_teacher: {}
 student.name=raft minutes=10:
   round1_student: {frozen_update: true, iterations: 4, network: raft, steps: null}
@@ -241,7 +250,10 @@ student.name=raft offline=false:
     enlarged: 0.0
     first_pairs: 24
     head_rate: 0.0
+    least_gain: 0.0
     mask_copied: false
+    noise_factor: 1.0
+    noisy: false
     pair_every: 16
     plain: 0.0
     rate_share: 1.0
@@ -269,7 +281,10 @@ teacher.init=untrained:
     enlarged: 0.33
     frozen_norm: false
     head_rate: 0.0
+    least_gain: 0.0
     mask_copied: false
+    noise_factor: 1.0
+    noisy: false
     one_decoder: true
     plain: 0.5
     rate_share: 1.0
@@ -289,8 +304,11 @@ teacher.name=ladderflow:
     enlarged: 0.0
     first_pairs: 24
     head_rate: 0.0
+    least_gain: 0.0
     mask_copied: false
     network: ladderflow
+    noise_factor: 1.0
+    noisy: false
     pair_every: 16
     plain: 0.125
     rate_share: 0.1
@@ -312,8 +330,11 @@ teacher.name=ladderflow teacher.init=untrained student.init=teacher:
     first_pairs: 24
     frozen_norm: false
     head_rate: 0.0
+    least_gain: 0.0
     mask_copied: false
     network: ladderflow
+    noise_factor: 1.0
+    noisy: false
     pair_every: 16
     plain: 0.125
     rate_share: 1.0

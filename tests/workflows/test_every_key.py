@@ -33,6 +33,7 @@ USUAL = "device=cpu steps=20 student.name=raft_small"
 OTHERS = {
     "labels": ["student", "teacher", "files"],
     "iterations": [2, 3],
+    "noisy": [True, False],
     "size": [{"shrink": 2, "fine_iterations": 0, "head": True}],
     "size.shrink": [2, 4],
     "size.fine_iterations": [0, 1],

@@ -1,0 +1,87 @@
+"""Noisy video is recognised without labels, and the teacher's encoder and head then learn faster."""
+
+from pathlib import Path
+from unittest.mock import patch
+
+import numpy as np
+import pytest
+import yaml
+from noisy import panning, written
+
+import mdflow
+from mdflow.commands import main
+from mdflow.data.sample import Sample
+from mdflow.evaluation._noise import is_noisy, noise_of
+from mdflow.networks.checkpoint import digest, read_network
+from mdflow.training import _head, distill
+from mdflow.workflows import _planning
+from mdflow.workflows._request import Request
+from teachers import load
+
+SMALL = ["augment.crop=64x64", "score_pairs=1", "never_worse=false", "student_steps=0", "batch_size=1"]
+
+
+def pair(noise=0, change=lambda frames: frames, step=2):
+    frames = change(panning(2, noise=noise, size=(96, 160)).astype(np.float32)).clip(0, 255).astype(np.uint8)
+    return Sample("", *frames, np.full((96, 160, 2), (-step, 0), np.float32))
+
+
+def lost_object(frames):
+    frames[1, 20:70, 30:80] = 255 - frames[1, 20:70, 30:80]
+    return frames
+
+
+def test_noise_is_what_the_flow_leaves_as_a_share_of_the_contrast():
+    found, gray = pair(10), pair(10).image1 @ np.array([0.299, 0.587, 0.114])
+    deviation = 10 * np.sqrt(2) * np.linalg.norm([0.299, 0.587, 0.114])  # of the difference of two gray frames
+    assert noise_of(found) == pytest.approx(np.sqrt(2 / np.pi) * deviation / gray.std(), rel=0.05)
+    assert noise_of(pair(10, lambda frames: frames / 4)) == pytest.approx(noise_of(found), rel=0.05)
+
+
+@pytest.mark.parametrize("change", [lambda frames: frames + np.float32([0, 30])[:, None, None, None], lost_object])
+def test_a_change_of_light_and_a_lost_object_are_no_noise(change):
+    assert not is_noisy([pair(1, change)])
+
+
+def test_blank_frames_and_a_flow_that_leaves_the_frame_have_no_noise():
+    assert noise_of(pair(0, np.zeros_like)) == noise_of(pair(10, step=500)) == 0
+
+
+def test_most_pairs_decide():
+    assert is_noisy([pair(10), pair(10), pair(1)]) and not is_noisy([pair(30), pair(1), pair(1)])
+
+
+@pytest.mark.parametrize(
+    ("settings", "encoder", "head"),
+    [
+        ("teacher_turn.noisy=false", 6e-4, 1e-3),
+        ("teacher_turn.noisy=true", 2.4e-3, 4e-3),
+        ("teacher_turn.noisy=true teacher_turn.head_rate=2e-3", 6e-4, 2e-3),
+        ("teacher_turn.noisy=true teacher_turn.encoder_factor=2", 3e-4, 1e-3),
+        ("teacher_turn.noisy=true teacher_turn.optimiser.learning_rate=1e-4", 1e-4, 1e-3),
+        ("teacher_turn.noisy=true teacher_turn.head_rate=2e-3 teacher_turn.noise_factor=2", 1.2e-3, 4e-3),
+    ],
+)
+def test_a_typed_rate_is_the_one_that_applies(settings, encoder, head):
+    turn = _planning.planned(Request({}, overrides=settings.split()))[1][1]
+    factors, rate = turn.rate_factors(load("fastflownet", head=True)), turn.values()["optimiser.learning_rate"]
+    assert (rate * factors.get("encoder", 1), rate * factors["head"]) == pytest.approx((encoder, head))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("noise", "step", "factor"), [(1, 3, 1), (12, 3, 4), (12, 0, 1)], ids=["clear", "noisy", "fixed"]
+)
+def test_a_run_measures_the_noise_and_its_plan_repeats_it(noise, step, factor, tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    written(tmp_path / "clip", panning(3, step=step, noise=noise, size=(100, 150)))
+    with (
+        patch.object(distill, "_with_rates", wraps=distill._with_rates) as rates,
+        patch.object(_head, "improved", wraps=_head.improved) as blended,
+    ):
+        mdflow.distill("clip", "run", steps=2, student="ladderflow", settings=SMALL)
+    assert rates.call_args.args[2] == pytest.approx({"encoder": 4 * factor, "head": factor * 1e-3 / 1.5e-4})
+    stored = yaml.safe_load(Path("run/plan.yaml").read_text())["turns"][0]["noisy"]
+    assert stored is (factor > 1) is ("The video is noisy" in capsys.readouterr().out) is not blended.called
+    assert main(["distill", "--config", "run/plan.yaml", "-o", "again"]) == 0
+    assert len({digest(read_network(Path(run, "teacher.safetensors"))[2]) for run in ("run", "again")}) == 1
