@@ -33,12 +33,17 @@ HEADLINE = {  # by the names of benchmarks.head
     "trained": "**FastFlowNet after five minutes**",
 }
 CAMERAS = {  # by the name of the camera's folder
+    "rain": "heavy rain (simulated)",
+    "night": "night (simulated)",
+    "snow": "snowfall",
     "kitti": "car (KITTI 2012)",
     "icl": "room (ICL-NUIM, rendered)",
     "tartanair": "flight (TartanAir, rendered)",
     "fixed": "fixed (simulated), moving things",
     "sintel": "varied film (Sintel, rendered)",
     "tum": "hand-held (TUM)",
+    "sky": "sky, 1080p (simulated pan)",
+    "facade": "facade, 1080p",
     "tum_1080p": "TUM enlarged to 1080p",
     "tum_4k": "TUM enlarged to 4K",
 }
@@ -78,11 +83,11 @@ def headline(figures: Figures) -> Rows:
 
 
 def cameras(figures: Figures) -> Rows:
-    """The errors on each camera, and the time of its result."""
-    methods = "DIS", "`fast`", "`balanced`", "shipped", "with the head", "trained"
-    yield ["camera", *methods, "scale", "its time, DIS = 1"]
+    """The errors on each camera, FastFlowNet's before and after training, and the time of its result."""
+    methods = {"DIS": "DIS", "fast": "`fast`", "balanced": "`balanced`", "with the head": "before", "trained": "after"}
+    yield ["camera", *methods.values(), "scale", "its time, DIS = 1"]
     for name, run in figures.items():
-        errors = (f"{run['epe'][method.strip('`')]:.2f}" for method in methods)
+        errors = (f"{run['epe'][method]:.2f}" for method in methods)
         scale = f"1/{run['size']['binning'] * run['size']['shrink']}".removesuffix("/1")
         camera = re.sub(r"^raft_|_seed\d+$", "", name)  # as benchmarks.cameras names its runs
         yield [CAMERAS.get(camera, camera), *errors, scale, with_range(run["time"]["trained"])]
