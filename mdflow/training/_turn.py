@@ -66,7 +66,7 @@ class Turn(Settings):
     noisy: _OnlyOffline[Literal["auto"] | bool] = False
     """Whether the video counts as noisy, so that the head learns the pseudo-labels alone; auto: it is measured."""
     noise_factor: _OnlyOffline[Positive] = 1
-    """Factor on the encoder's and the head's rates in noisy video. Giving the turn any rate resets it to 1."""
+    """Factor on the encoder's and the head's rates in noisy video. Giving the turn any rate but 0 resets it to 1."""
     least_gain: _OnlyOffline[Weight] = 0
     """Pixels by which validation's figure must fall, or else the old and the new weights are averaged."""
     warm_up_steps: Count = 1
@@ -191,7 +191,8 @@ class Turn(Settings):
         turn = turn.at_rate(turn.values()[RATE]) if RATE in typed else turn
         own = {key.removeprefix(prefix): value for key, value in typed.items() if key.startswith(prefix)}
         resets = {"encoder_factor": {RATE}, "noise_factor": {RATE, "encoder_factor", "head_rate"}}
-        turn = turn.changed({key: 1 for key, rates in resets.items() if rates & own.keys()} | own)
+        given = {key for key, value in own.items() if value != 0}  # no factor changes a frozen head
+        turn = turn.changed({key: 1 for key, rates in resets.items() if rates & given} | own)
         if unread := sorted((own.keys() & read.keys()) - turn.trimmed().values().keys()):
             raise InputError(
                 f"Unknown setting '{prefix}{unread[0]}': only a turn with {prefix}photometric=true has it."
