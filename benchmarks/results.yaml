@@ -1,152 +1,222 @@
 # The manual's results. After a change, run: python -m benchmarks.results
 headline:
-  commit: e93de95
+  commit: 32191b4
   machine: Intel(R) Xeon(R) Processor @ 2.00GHz, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
     clear:
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 0.7719, fastest: 0.4534, fast: 0.4452, balanced: 0.3602, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.3811,
-        trained: 0.3904}
+        trained: 0.3743}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.26, 0.157, 0.303]
-        fast: [0.643, 0.387, 0.788]
-        balanced: [1.658, 0.963, 1.81]
-        shipped: [8.913, 7.909, 10.557]
-        at the chosen size: [2.89, 1.536, 3.349]
-        with the head: [1.484, 0.797, 1.807]
-        trained: [1.491, 0.8, 1.81]
-      dis_ms: 65
+        fastest: [0.279, 0.191, 0.445]
+        fast: [0.714, 0.5, 1.019]
+        balanced: [1.821, 1.277, 2.636]
+        shipped: [10.152, 6.935, 17.71]
+        at the chosen size: [2.862, 1.939, 4.468]
+        with the head: [1.51, 0.972, 2.193]
+        trained: [1.48, 0.965, 2.172]
+      dis_ms: 45
     rain:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 1.785, fastest: 0.5945, fast: 0.6657, balanced: 0.5757, shipped: 0.9443, at the chosen size: 0.997, with the head: 0.6278,
-        trained: 0.55}
+        trained: 0.5681}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.255, 0.223, 0.273]
-        fast: [0.641, 0.578, 0.676]
-        balanced: [1.679, 1.567, 1.803]
-        shipped: [8.845, 8.043, 9.855]
-        at the chosen size: [1.211, 1.065, 3.822]
-        with the head: [0.849, 0.753, 0.924]
-        trained: [0.84, 0.751, 0.942]
-      dis_ms: 72
+        fastest: [0.287, 0.268, 0.37]
+        fast: [0.716, 0.684, 0.887]
+        balanced: [1.889, 1.609, 2.129]
+        shipped: [10.202, 8.704, 13.007]
+        at the chosen size: [1.377, 1.038, 2.088]
+        with the head: [0.928, 0.715, 1.047]
+        trained: [0.92, 0.618, 1.329]
+      dis_ms: 44
 cameras:
-  commit: 8ee5e94
-  machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
+  commit: 32191b4
+  machine: Intel(R) Xeon(R) Processor @ 2.00GHz, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
+    raft_rain_seed0:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      epe: {DIS: 3.8876, fastest: 1.8515, fast: 2.4692, balanced: 1.7145, shipped: 2.7826, at the chosen size: 3.0575, with the head: 2.7309,
+        trained: 1.0938}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        fastest: [0.271, 0.186, 0.278]
+        fast: [0.711, 0.468, 0.806]
+        balanced: [2.035, 1.378, 2.344]
+        shipped: [10.302, 6.644, 15.203]
+        at the chosen size: [1.314, 0.879, 1.644]
+        with the head: [0.883, 0.588, 1.233]
+        trained: [0.906, 0.599, 1.219]
+      dis_ms: 44
+    raft_night_seed0:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      epe: {DIS: 1.3894, fastest: 0.7466, fast: 0.824, balanced: 0.6937, shipped: 1.2018, at the chosen size: 1.0884, with the head: 0.8301,
+        trained: 0.7124}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        fastest: [0.284, 0.277, 0.331]
+        fast: [0.734, 0.711, 0.771]
+        balanced: [1.828, 1.781, 1.879]
+        shipped: [9.833, 9.659, 10.482]
+        at the chosen size: [1.281, 1.239, 1.333]
+        with the head: [0.899, 0.887, 0.941]
+        trained: [0.903, 0.891, 0.945]
+      dis_ms: 43
+    raft_snow_seed0:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      epe: {DIS: 1.0692, fastest: 0.4223, fast: 0.5359, balanced: 0.4548, shipped: 0.537, at the chosen size: 0.7395, with the head: 0.5334,
+        trained: 0.4205}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        fastest: [0.31, 0.304, 0.313]
+        fast: [0.774, 0.762, 0.788]
+        balanced: [1.947, 1.912, 2.038]
+        shipped: [10.923, 10.732, 13.515]
+        at the chosen size: [1.311, 1.295, 1.33]
+        with the head: [0.924, 0.912, 0.948]
+        trained: [0.929, 0.921, 0.945]
+      dis_ms: 51
     raft_kitti_seed0:
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 4.4847, fastest: 4.4359, fast: 3.8004, balanced: 3.1241, shipped: 3.0906, at the chosen size: 3.2937, with the head: 3.1847,
-        trained: 2.7096}
+        trained: 2.9977}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.252, 0.245, 0.263]
-        fast: [0.746, 0.734, 0.862]
-        balanced: [2.134, 2.032, 2.231]
-        shipped: [12.45, 12.271, 16.128]
-        at the chosen size: [3.327, 3.179, 3.575]
-        with the head: [1.737, 1.708, 1.913]
-        trained: [1.759, 1.699, 1.919]
-      dis_ms: 60
+        fastest: [0.26, 0.255, 0.276]
+        fast: [0.728, 0.699, 0.776]
+        balanced: [2.134, 2.043, 2.248]
+        shipped: [9.864, 9.501, 13.046]
+        at the chosen size: [2.658, 2.49, 2.824]
+        with the head: [1.454, 1.384, 1.551]
+        trained: [1.454, 1.386, 1.65]
+      dis_ms: 105
     raft_icl_seed0:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      epe: {DIS: 1.2117, fastest: 0.4315, fast: 0.5452, balanced: 0.5709, shipped: 0.8601, at the chosen size: 0.4823, with the head: 0.286,
-        trained: 0.2334}
+      epe: {DIS: 1.2117, fastest: 0.3237, fast: 0.3938, balanced: 0.4165, shipped: 0.8601, at the chosen size: 0.4823, with the head: 0.1759,
+        trained: 0.1759}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.262, 0.259, 0.266]
-        fast: [0.732, 0.713, 0.836]
-        balanced: [1.833, 1.795, 1.97]
-        shipped: [13.767, 12.979, 14.057]
-        at the chosen size: [1.303, 1.181, 4.884]
-        with the head: [1.043, 0.998, 1.088]
-        trained: [1.031, 0.943, 1.07]
-      dis_ms: 36
+        fastest: [0.29, 0.288, 0.292]
+        fast: [0.716, 0.692, 0.726]
+        balanced: [1.787, 1.724, 1.824]
+        shipped: [10.769, 10.451, 10.978]
+        at the chosen size: [1.131, 1.114, 1.211]
+        with the head: [0.882, 0.872, 0.939]
+        trained: [0.89, 0.875, 0.922]
+      dis_ms: 64
     raft_tartanair_seed0:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 9.6501, fastest: 5.2669, fast: 5.1365, balanced: 9.0499, shipped: 11.2117, at the chosen size: 5.1781, with the head: 4.5624,
-        trained: 3.1189}
+        trained: 3.0006}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.295, 0.263, 0.349]
-        fast: [0.789, 0.747, 0.855]
-        balanced: [2.131, 1.964, 2.299]
-        shipped: [13.702, 12.838, 14.187]
-        at the chosen size: [1.293, 1.094, 1.412]
-        with the head: [1.033, 0.842, 1.074]
-        trained: [1.044, 0.836, 1.143]
-      dis_ms: 39
+        fastest: [0.312, 0.287, 0.377]
+        fast: [0.758, 0.726, 0.825]
+        balanced: [2.083, 1.948, 2.217]
+        shipped: [10.321, 10.282, 10.73]
+        at the chosen size: [1.125, 1.105, 1.145]
+        with the head: [0.864, 0.845, 0.892]
+        trained: [0.856, 0.837, 0.887]
+      dis_ms: 66
     raft_fixed_seed0:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      epe: {DIS: 1.1649, fastest: 1.3577, fast: 1.0392, balanced: 0.8393, shipped: 1.252, at the chosen size: 2.1022, with the head: 0.4336,
-        trained: 0.3539}
+      epe: {DIS: 0.6731, fastest: 1.3314, fast: 0.831, balanced: 0.6595, shipped: 0.7503, at the chosen size: 1.8989, with the head: 0.2831,
+        trained: 0.2663}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.274, 0.27, 0.286]
-        fast: [0.746, 0.736, 0.832]
-        balanced: [1.909, 1.851, 2.122]
-        shipped: [13.364, 13.016, 15.047]
-        at the chosen size: [1.402, 1.264, 1.959]
-        with the head: [1.106, 1.034, 1.291]
-        trained: [1.069, 1.024, 1.099]
-      dis_ms: 33
+        fastest: [0.282, 0.277, 0.289]
+        fast: [0.708, 0.696, 0.725]
+        balanced: [1.827, 1.788, 1.901]
+        shipped: [9.84, 9.59, 10.1]
+        at the chosen size: [1.2, 1.124, 1.277]
+        with the head: [0.891, 0.865, 1.042]
+        trained: [0.891, 0.867, 0.977]
+      dis_ms: 62
     raft_sintel_seed0:
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 17.779, fastest: 13.7998, fast: 12.919, balanced: 11.2104, shipped: 15.0005, at the chosen size: 15.033,
-        with the head: 14.6633, trained: 16.419}
+        with the head: 14.6637, trained: 14.6637}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.252, 0.248, 0.273]
-        fast: [0.756, 0.726, 0.798]
-        balanced: [2.157, 1.869, 2.268]
-        shipped: [12.886, 12.545, 14.347]
-        at the chosen size: [3.558, 3.351, 4.543]
-        with the head: [1.845, 1.682, 2.117]
-        trained: [1.808, 1.696, 1.908]
-      dis_ms: 56
+        fastest: [0.265, 0.247, 0.292]
+        fast: [0.742, 0.71, 0.752]
+        balanced: [2.108, 1.982, 2.207]
+        shipped: [10.021, 9.435, 11.609]
+        at the chosen size: [2.705, 2.555, 2.933]
+        with the head: [1.498, 1.406, 1.659]
+        trained: [1.48, 1.402, 1.61]
+      dis_ms: 98
     raft_tum_seed0:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      epe: {DIS: 0.764, fastest: 0.4717, fast: 0.5795, balanced: 0.4273, shipped: 0.6193, at the chosen size: 0.5404, with the head: 0.4208,
-        trained: 0.4218}
+      epe: {DIS: 0.764, fastest: 0.3931, fast: 0.4116, balanced: 0.3564, shipped: 0.6193, at the chosen size: 0.5404, with the head: 0.3597,
+        trained: 0.354}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.256, 0.237, 0.264]
-        fast: [0.734, 0.696, 0.767]
-        balanced: [1.796, 1.75, 1.91]
-        shipped: [13.685, 12.545, 14.731]
-        at the chosen size: [1.308, 1.233, 1.324]
-        with the head: [1.012, 0.916, 1.041]
-        trained: [1.011, 0.918, 1.041]
-      dis_ms: 38
+        fastest: [0.282, 0.267, 0.286]
+        fast: [0.719, 0.688, 0.738]
+        balanced: [1.79, 1.732, 1.939]
+        shipped: [10.457, 9.844, 10.778]
+        at the chosen size: [1.198, 1.153, 1.255]
+        with the head: [0.88, 0.836, 0.914]
+        trained: [0.883, 0.841, 0.922]
+      dis_ms: 69
+    raft_sky_seed0:
+      size: {shrink: 4, fine_iterations: 0, head: true, binning: 2}
+      epe: {DIS: 3.8221, fastest: 0.2026, fast: 0.1872, balanced: 0.1762, shipped: 7.2603, at the chosen size: 1.3704, with the head: 0.2511,
+        trained: 0.2457}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        fastest: [0.234, 0.183, 0.241]
+        fast: [0.733, 0.552, 0.78]
+        balanced: [1.983, 1.518, 2.052]
+        shipped: [10.273, 7.85, 12.09]
+        at the chosen size: [0.478, 0.396, 0.607]
+        with the head: [0.157, 0.127, 0.204]
+        trained: [0.156, 0.126, 0.185]
+      dis_ms: 494
+    raft_facade_seed0:
+      size: {shrink: 4, fine_iterations: 0, head: true, binning: 2}
+      epe: {DIS: 1.8937, fastest: 0.225, fast: 0.2107, balanced: 0.1853, shipped: 1.4802, at the chosen size: 4.0424, with the head: 0.3772,
+        trained: 0.3831}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        fastest: [0.226, 0.176, 0.237]
+        fast: [0.626, 0.5, 0.657]
+        balanced: [1.793, 1.591, 1.852]
+        shipped: [8.904, 8.239, 9.669]
+        at the chosen size: [0.461, 0.337, 0.553]
+        with the head: [0.15, 0.122, 0.168]
+        trained: [0.151, 0.143, 0.17]
+      dis_ms: 777
     raft_tum_1080p_seed0:
-      size: {shrink: 2, fine_iterations: 0, head: true, binning: 2}
-      epe: {DIS: 3.3738, fastest: 1.7953, fast: 1.8308, balanced: 1.8398, shipped: 6.2619, at the chosen size: 1.5078, with the head: 1.3036,
-        trained: 1.2264}
+      size: {shrink: 4, fine_iterations: 0, head: true, binning: 2}
+      epe: {DIS: 3.3869, fastest: 1.2406, fast: 1.3742, balanced: 1.509, shipped: 6.2761, at the chosen size: 2.1428, with the head: 1.1835,
+        trained: 1.1943}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.218, 0.212, 0.234]
-        fast: [0.72, 0.684, 0.747]
-        balanced: [1.967, 1.786, 2.184]
-        shipped: [12.371, 11.771, 14.27]
-        at the chosen size: [0.567, 0.527, 0.6]
-        with the head: [0.271, 0.26, 0.291]
-        trained: [0.272, 0.26, 0.282]
-      dis_ms: 268
+        fastest: [0.222, 0.197, 0.28]
+        fast: [0.704, 0.602, 0.881]
+        balanced: [1.818, 1.565, 2.563]
+        shipped: [9.572, 6.963, 12.516]
+        at the chosen size: [0.452, 0.285, 0.697]
+        with the head: [0.15, 0.09, 0.233]
+        trained: [0.144, 0.09, 0.233]
+      dis_ms: 618
     raft_tum_4k_seed0:
-      size: {shrink: 2, fine_iterations: 0, head: true, binning: 4}
-      epe: {DIS: 8.283, fastest: 3.6994, fast: 4.5981, balanced: 8.3829, shipped: 53.1485, at the chosen size: 3.0079, with the head: 2.5906,
-        trained: 2.3601}
+      size: {shrink: 4, fine_iterations: 0, head: true, binning: 4}
+      epe: {DIS: 8.2852, fastest: 2.8295, fast: 3.9669, balanced: 7.8445, shipped: 53.1476, at the chosen size: 4.2978, with the head: 2.4199,
+        trained: 2.3676}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.214, 0.192, 0.231]
-        fast: [0.753, 0.69, 0.789]
-        balanced: [2.287, 1.987, 2.54]
-        shipped: [3.949, 3.233, 4.001]
-        at the chosen size: [0.341, 0.282, 0.358]
-        with the head: [0.102, 0.09, 0.109]
-        trained: [0.099, 0.084, 0.108]
-      dis_ms: 1142
+        fastest: [0.254, 0.229, 0.321]
+        fast: [0.875, 0.813, 1.061]
+        balanced: [2.599, 2.461, 2.848]
+        shipped: [3.213, 2.768, 4.508]
+        at the chosen size: [0.335, 0.298, 0.419]
+        with the head: [0.069, 0.061, 0.074]
+        trained: [0.07, 0.061, 0.089]
+      dis_ms: 2083
 demo:
   commit: 8ee5e94
   machine: AMD EPYC, 2 cores

@@ -36,7 +36,7 @@ def settle(
             learner.load_state_dict(earlier.state_dict())
             return [f"{turn.stage}: keeps its result from before --resume, since it took no further step."]
     chosen, what, advice = learner, "", ""
-    if ratio(learner, before) >= GAIN or gain < turn.least_gain:
+    if ratio(learner, before) >= GAIN or max(gain, 0) < turn.least_gain:
         chosen, what = (
             copy.deepcopy(learner),
             "keeps the mean of the old and the new weights, since validation found no clear gain",
