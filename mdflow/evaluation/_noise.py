@@ -9,7 +9,7 @@ from mdflow.data.sample import Sample
 from mdflow.ops._arrays import sampled, stays_inside
 
 WINDOW = 15, 15  # pixels, within which a change of light is taken off and the rest is averaged
-# Of 34 real clips without weather none had more than 0.11. Simulated night, rain and snow had 0.21 to 0.38.
+# 34 public clips had up to 0.11, and real snowfall 0.07. Simulated night, heavy rain and dense snow had 0.21 to 0.38.
 NOISY = 0.125
 
 
