@@ -96,9 +96,9 @@ def cases(run: Path, test: str, distances: Sequence[float]) -> Iterator[Case]:
         network.load_state_dict(mixed_weights(start.state_dict(), end.state_dict(), distance))
         tried, verdicts = error(from_frames(Predictor(network)), pairs), {digest_of(start): ROLLED_BACK}
         verdicts[digest_of(network)] = KEPT
-        new, old = validation.compared(network, start, fit := validation.fit(turn.halved))
+        compared = partial(validation.compared, fit=validation.fit(turn.halved))
         with tempfile.TemporaryDirectory() as out, RunFolder(Path(out)) as folder:
-            settle(turn, network, start, None, partial(validation.ratio, fit=fit), folder, old - new)
+            settle(turn, network, start, None, compared, folder)
         result = error(from_frames(Predictor(network)), pairs)
         yield Case(verdicts.get(digest_of(network), AVERAGED), tried / before - 1, result / before - 1)
 

@@ -19,7 +19,7 @@ from mdflow.data.sample import Sample
 from mdflow.evaluation import _reference
 from mdflow.evaluation._five_frames import FlowOf
 from mdflow.evaluation._label_quality import FITS, RefinedFlow, is_clearly_worse
-from mdflow.evaluation._reference import VIEWS, finite, flow_in_view, geometric_mean, mean_distance
+from mdflow.evaluation._reference import VIEWS, finite, flow_in_view, geometric_mean, mean_distance, ratio_of
 from mdflow.evaluation._validation import digest_of, predictor_of
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
@@ -150,8 +150,7 @@ class ByReference:
 
     def ratio(self, network: FlowNetwork, other: FlowNetwork, fit: str = "pad") -> float:
         """The first network's deciding figure as a share of the other's."""
-        own, its = self.compared(network, other, fit)
-        return 1 if own == its else own / max(its, 1e-9)
+        return ratio_of(*self.compared(network, other, fit))
 
     def from_mirrored(self, network: FlowNetwork) -> list[float]:
         """For each pair the distance of the network's flow from its flow on frames that are mirrored both ways."""

@@ -80,6 +80,11 @@ def mean_distance(flows: Sequence[np.ndarray], pairs: Sequence[Sample]) -> float
     return geometric_mean([length(flow - pair.flow12)[pair.known1].mean() for flow, pair in both])
 
 
+def ratio_of(own: float, its: float) -> float:
+    """One error as a share of another; 1 if both are 0."""
+    return 1 if own == its else own / max(its, 1e-9)
+
+
 def geometric_mean(errors: Sequence[float] | np.ndarray) -> float:
     """The geometric mean of errors in pixels; infinite if one is not a number."""
     return finite(np.exp(np.log(np.add(errors, FLOOR)).mean()) - FLOOR)

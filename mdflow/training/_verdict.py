@@ -3,6 +3,7 @@
 import copy
 from collections.abc import Callable
 
+from mdflow.evaluation._reference import ratio_of
 from mdflow.evaluation._validation import digest_of
 from mdflow.networks._mixing import mixed_weights
 from mdflow.networks.network import FlowNetwork
@@ -19,15 +20,14 @@ def settle(
     learner: FlowNetwork,
     before: FlowNetwork,
     earlier: FlowNetwork | None,
-    ratio: Callable[[FlowNetwork, FlowNetwork], float],
+    compared: Callable[[FlowNetwork, FlowNetwork], tuple[float, float]],
     folder: RunFolder,
-    gain: float,
 ) -> list[str]:
     """Leave the learner its trained weights if they clearly gained, or else give it safer ones; a remark on that.
 
     The mean of start and result has most of a gain, and little of what training has forgotten (Wortsman et al., CVPR
-    2022). `ratio`: of validation's figures, and `gain`: the pixels by which the learner's is below the start's.
-    `earlier`: what the turn had ended with before it was resumed.
+    2022). `compared` gives validation's figures of two networks, in pixels.
+    `earlier` is what the turn had ended with before it was resumed.
     """
     if earlier is not None:  # a turn that took no further step is not validated again
         if ranks.from_first(digest_of(earlier) == digest_of(learner)):
@@ -36,16 +36,17 @@ def settle(
             learner.load_state_dict(earlier.state_dict())
             return [f"{turn.stage}: keeps its result from before --resume, since it took no further step."]
     chosen, what, advice = learner, "", ""
-    if ratio(learner, before) >= GAIN or max(gain, 0) < turn.least_gain:
+    new, old = compared(learner, before)
+    if ratio_of(new, old) >= GAIN or max(old - new, 0) < turn.least_gain:
         chosen, what = (
             copy.deepcopy(learner),
             "keeps the mean of the old and the new weights, since validation found no clear gain",
         )
         chosen.load_state_dict(mixed_weights(before.state_dict(), learner.state_dict(), 0.5))
-        if ratio(chosen, before) >= LOSS:
+        if ratio_of(*compared(chosen, before)) >= LOSS:
             chosen, what = before, "taken back, since validation found no gain"
             advice = " Train for longer, or on more varied video." if turn.photometric else ""
-    if earlier is not None and ratio(chosen, earlier) > 1:
+    if earlier is not None and ratio_of(*compared(chosen, earlier)) > 1:
         chosen, what, advice = earlier, "keeps its result from before --resume, since validation found no gain", ""
     keep(folder, turn.stage, chosen)
     if chosen is learner:

@@ -27,7 +27,7 @@ from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation._by_reference import ByReference
 from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse
 from mdflow.evaluation._noise import is_noisy
-from mdflow.evaluation._reference import REFERENCE
+from mdflow.evaluation._reference import REFERENCE, ratio_of
 from mdflow.evaluation._validation import examiner_of
 from mdflow.evaluation.examine import Examination
 from mdflow.networks._modes import frozen_update
@@ -118,8 +118,7 @@ def _validate(run: "_Run", turn: Turn, before: FlowNetwork, earlier: FlowNetwork
                 "hide one. Compare the pictures in report.html, or train for longer."
             )
         return True
-    new, old = run.compared(turn, learner, before)
-    run.remarks += settle(turn, learner, before, earlier, partial(run.ratio, turn), run.folder, old - new)
+    run.remarks += settle(turn, learner, before, earlier, partial(run.compared, turn), run.folder)
     ratio = run.ratio(turn, learner, before)
     run.student_start = before if turn.role == "student" and ratio >= GAIN else None
     return ratio < 1
@@ -297,8 +296,7 @@ class _Run:
 
     def ratio(self, turn: Turn, network: FlowNetwork, other: FlowNetwork) -> float:
         """Validation's figure of a network as a share of the other's."""
-        own, its = self.compared(turn, network, other)
-        return 1 if own == its else own / max(its, 1e-9)
+        return ratio_of(*self.compared(turn, network, other))
 
     def seconds_to_validate(self, turn: Turn, network: FlowNetwork) -> float:
         """How long validating a student takes: its result, the mean of start and result, and one pair for its curve."""
