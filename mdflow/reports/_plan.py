@@ -52,8 +52,9 @@ def size_line(role: str, size: Size) -> str:
 
 
 def noise_line(turn: Turn) -> str:
-    """What it means for a turn that its video was found to be noisy."""
-    return f"The video is noisy, so the {turn.role} learns faster; --set {turn.role}_turn.noisy=false turns that off."
+    """What it means for a turn that its video counts as noisy, whether that was measured or typed."""
+    role = turn.role
+    return f"The video counts as noisy, so the {role} learns faster; --set {role}_turn.noisy=false turns that off."
 
 
 def binning_line(binning: int, role: str) -> str:

@@ -64,7 +64,7 @@ class Turn(Settings):
     encoder_factor: Positive = 1
     """Factor on the turn's learning rate for the network's encoder. Giving the turn a rate resets it to 1."""
     noisy: _OnlyOffline[Literal["auto"] | bool] = False
-    """Whether the video counts as noisy, so that the head learns the pseudo-labels alone; auto: it is measured."""
+    """Whether the video counts as noisy, so that the head learns only masked pseudo-labels; auto: it is measured."""
     noise_factor: _OnlyOffline[Positive] = 1
     """Factor on the encoder's and the head's rates in noisy video. Giving the turn any rate but 0 resets it to 1."""
     least_gain: _OnlyOffline[Weight] = 0

@@ -94,8 +94,10 @@ def _label_and_mask(run: "_Run", turn: Turn, flow_of: RefinedFlow, before: FlowN
         rng = np.random.default_rng([run.config.seed, place])
         if run.is_classical:
             examples = examples_of(network, reliable, config.augment, rng)
+        elif turn.noisy:  # the unmasked pseudo-labels have blotches there, which a fast head learns to repeat
+            examples = [camera_example(network, reliable, False, rng)]
         else:
-            examples = [camera_example(network, pair, not (labeller.files or turn.noisy), rng)]
+            examples = [camera_example(network, pair, not labeller.files, rng)]
         run.cache(turn).write(f"{place}.head", packed(examples))
     return reliable
 

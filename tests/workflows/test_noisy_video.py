@@ -78,10 +78,13 @@ def test_a_run_measures_the_noise_and_its_plan_repeats_it(noise, step, factor, t
     with (
         patch.object(distill, "_with_rates", wraps=distill._with_rates) as rates,
         patch.object(_head, "improved", wraps=_head.improved) as blended,
+        patch.object(distill, "camera_example", wraps=distill.camera_example) as examples,
     ):
         mdflow.distill("clip", "run", steps=2, student="ladderflow", settings=SMALL)
     assert rates.call_args.args[2] == pytest.approx({"encoder": 4 * factor, "head": factor * 1e-3 / 1.5e-4})
     stored = yaml.safe_load(Path("run/plan.yaml").read_text())["turns"][0]["noisy"]
-    assert stored is (factor > 1) is ("The video is noisy" in capsys.readouterr().out) is not blended.called
+    assert stored is (factor > 1) is ("counts as noisy" in capsys.readouterr().out) is not blended.called
+    known = examples.call_args.args[1].known1.mean()  # the confidence mask drops at least a tenth
+    assert 0 < known <= 0.9 if stored else known > 0.9
     assert main(["distill", "--config", "run/plan.yaml", "-o", "again"]) == 0
     assert len({digest(read_network(Path(run, "teacher.safetensors"))[2]) for run in ("run", "again")}) == 1
