@@ -38,31 +38,31 @@ cameras:
     raft_rain_seed0:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 3.8876, fastest: 1.8515, fast: 2.4692, balanced: 1.7145, shipped: 2.7826, at the chosen size: 3.0575, with the head: 2.7309,
-        trained: 1.0938}
+        trained: 1.0105}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.271, 0.186, 0.278]
-        fast: [0.711, 0.468, 0.806]
-        balanced: [2.035, 1.378, 2.344]
-        shipped: [10.302, 6.644, 15.203]
-        at the chosen size: [1.314, 0.879, 1.644]
-        with the head: [0.883, 0.588, 1.233]
-        trained: [0.906, 0.599, 1.219]
+        fastest: [0.277, 0.245, 0.293]
+        fast: [0.735, 0.693, 0.756]
+        balanced: [2.019, 1.906, 2.15]
+        shipped: [10.237, 9.448, 13.948]
+        at the chosen size: [1.323, 1.134, 1.519]
+        with the head: [0.931, 0.875, 1.004]
+        trained: [0.949, 0.831, 1.062]
       dis_ms: 44
     raft_night_seed0:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 1.3894, fastest: 0.7466, fast: 0.824, balanced: 0.6937, shipped: 1.2018, at the chosen size: 1.0884, with the head: 0.8301,
-        trained: 0.7124}
+        trained: 0.7178}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.284, 0.277, 0.331]
-        fast: [0.734, 0.711, 0.771]
-        balanced: [1.828, 1.781, 1.879]
-        shipped: [9.833, 9.659, 10.482]
-        at the chosen size: [1.281, 1.239, 1.333]
-        with the head: [0.899, 0.887, 0.941]
-        trained: [0.903, 0.891, 0.945]
-      dis_ms: 43
+        fastest: [0.291, 0.269, 0.328]
+        fast: [0.723, 0.686, 0.875]
+        balanced: [1.869, 1.646, 2.585]
+        shipped: [10.243, 8.075, 11.444]
+        at the chosen size: [1.346, 0.958, 2.192]
+        with the head: [0.908, 0.614, 1.44]
+        trained: [0.897, 0.611, 1.501]
+      dis_ms: 44
     raft_snow_seed0:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 1.0692, fastest: 0.4223, fast: 0.5359, balanced: 0.4548, shipped: 0.537, at the chosen size: 0.7395, with the head: 0.5334,
