@@ -10,7 +10,7 @@ CPP = $(shell find mdflow/kernels core/include core/src core/tests examples/c ex
 RUN_TESTS = $(BIN)/python -m compileall -q mdflow teachers benchmarks && OMP_NUM_THREADS=1 GOMP_SPINCOUNT=1000 \
   $(BIN)/python -m pytest --dist worksteal $(TEST_FLAGS)
 
-.PHONY: help demo headline test test-all test-fast coverage lint types format settings refiner sanitize package machines oldest browser hooks clean
+.PHONY: help demo headline rain test test-all test-fast coverage lint types format settings refiner sanitize package machines oldest browser hooks clean
 
 help:  ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -25,12 +25,16 @@ demo: $(READY)  ## Train from random weights on the sample camera for six minute
 	  --brief "zero flow" "after pretrain" "after distill" DIS --picture runs/demo/errors.png --overwrite
 
 HEADLINE = OMP_NUM_THREADS=1 $(BIN)/mdflow distill --teacher fastflownet --student raft --minutes 5 --overwrite
-headline: $(READY)  ## Train on the sample camera for five minutes, clear and in rain, and measure the README's table
-	$(BIN)/python scripts/sample_camera/rain.py runs/headline/video
-	$(HEADLINE) --data data/room.mp4 -o runs/headline/clear
-	$(HEADLINE) --data runs/headline/video/clips -o runs/headline/rain
-	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.head runs/headline/clear=data/room_test \
-	  runs/headline/rain=runs/headline/video/test $(FLAGS)
+headline: $(READY)  ## Train for five minutes each on the sample camera and the sample dashcam, and measure the README's table
+	$(HEADLINE) --data data/room.mp4 -o runs/headline/room
+	$(HEADLINE) --data data/drive.mp4 -o runs/headline/drive
+	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.head runs/headline/room=data/room_test \
+	  runs/headline/drive=data/drive_test $(FLAGS)
+
+rain: $(READY)  ## Train for five minutes on the sample camera in light rain, and measure the result
+	$(BIN)/python scripts/sample_camera/rain.py runs/rain/video
+	$(HEADLINE) --data runs/rain/video/clips -o runs/rain/run
+	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.head runs/rain/run=runs/rain/video/test $(FLAGS)
 
 test: $(READY)  ## Run the tests that QUICK names in tests/conftest.py: some of every package, and the three scripts
 	$(RUN_TESTS) -n 2 -m quick --durations=10
@@ -95,8 +99,8 @@ hooks: $(READY)  ## Check each commit as `make lint types` does
 	$(BIN)/pip install --quiet pre-commit
 	$(BIN)/pre-commit install
 
-clean:  ## Remove the environments and the results of demo and headline
-	rm -rf $(VENV) .venv-oldest .venv-parity build runs/demo runs/headline
+clean:  ## Remove the environments and the results of demo, headline and rain
+	rm -rf $(VENV) .venv-oldest .venv-parity build runs/demo runs/headline runs/rain
 
 # Which build of torch the pinned version is, with CUDA or for the CPU alone, the package index decides. With CUDA it is
 # gigabytes, so pip shows its progress. An environment whose Python does not suit, or has no pip, is made anew.

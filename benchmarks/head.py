@@ -4,7 +4,8 @@
 
 RUN is the folder of a finished `distill`. TEST has other pairs of its camera with ground truth, or is a video, which is
 then only timed. All methods take turns on each pair, on as many threads as OMP_NUM_THREADS says. A time is the median
-and the range of the turns, as a multiple of DIS's. The presets and a FastFlowNet with its head run in the C library.
+and the range of the turns, as a multiple of DIS's; its milliseconds are that median times DIS's. The presets and a
+FastFlowNet with its head run in the C library, called through `Predictor`.
 """
 
 import argparse
@@ -52,7 +53,7 @@ def measured(flow_of: FlowOf, pair: Sample) -> tuple[float, float]:
 
 
 def figures_of(run: Path, test: str, runs: int, sizes: bool = False) -> results.Figures:
-    """The `size` that a run chose, each method's `epe` and `time`, and the milliseconds of DIS."""
+    """The `size` that a run chose, the `test` with its `frame` (H,W), each method's `epe` and `time`, and `dis_ms`."""
     pairs, trained = spread(open_dataset(test), PAIRS), load("fastflownet", run / "teacher.safetensors")
     size = size_of(trained) | {"binning": binning_of(trained)}
     ways = {
@@ -69,9 +70,11 @@ def figures_of(run: Path, test: str, runs: int, sizes: bool = False) -> results.
     times = np.quantile(seconds / seconds[0], (0.5, 0, 1), axis=1).T
     return {
         "size": size,
+        "test": Path(test).name,
+        "frame": list(pairs[0].image1.shape[:2]),
         "epe": dict(zip(ways, errors.mean(1).round(4).tolist(), strict=True)),
         "time": dict(zip(ways, times.round(3).tolist(), strict=True)),
-        "dis_ms": round(1000 * float(np.median(seconds[0]))),
+        "dis_ms": round(1000 * float(np.median(seconds[0])), 1),
     }
 
 
@@ -89,12 +92,17 @@ def main(words: Sequence[str] | None = None) -> None:
     found = {}
     for run, _, test in (one.partition("=") for one in arguments.runs_and_tests):
         found[Path(run).name] = own = figures_of(Path(run), test, arguments.runs, arguments.sizes)
-        print(f"\n'{run}' chose {as_flags(own['size'])}. DIS takes {own['dis_ms']} ms.")
+        print(f"\n'{run}' chose {as_flags(own['size'])}. The frames have {results.frame_size(own)} pixels.")
         rows = [
-            [name, "-" if np.isnan(epe) else f"{epe:.3f}", results.with_range(own["time"][name])]
+            [
+                name,
+                "-" if np.isnan(epe) else f"{epe:.3f}",
+                results.milliseconds(own, name),
+                results.with_range(own["time"][name]),
+            ]
             for name, epe in own["epe"].items()
         ]
-        print(text_table(["flow by", "EPE", "time, DIS = 1"], rows, 1), flush=True)
+        print(text_table(["flow by", "EPE", "ms", "time, DIS = 1"], rows, 1), flush=True)
     if arguments.record:
         results.record(arguments.record, found)
 

@@ -29,9 +29,10 @@ HEADLINE = {  # by the names of benchmarks.head
     "DIS": "OpenCV's DIS (medium)",
     "fastest": "the preset `fastest`",
     "balanced": "the preset `balanced`",
-    "with the head": "FastFlowNet before training",
+    "with the head": "FastFlowNet with the shipped head, before training",
     "trained": "**FastFlowNet after five minutes**",
 }
+SAMPLES = {"room_test": "room", "drive_test": "dashcam"}  # by the folder of their test pairs
 CAMERAS = {  # by the name of the camera's folder
     "rain": "heavy rain (simulated)",
     "night": "night (simulated)",
@@ -74,12 +75,23 @@ def with_range(values: Sequence[float]) -> str:
     return f"{values[0]:g}" if len(set(values)) == 1 else "{:.2f} ({:.2f} to {:.2f})".format(*values)
 
 
+def frame_size(run: Figures) -> str:
+    """The width and height of the frames that a run was measured on."""
+    return "{1}×{0}".format(*run["frame"])
+
+
+def milliseconds(run: Figures, method: str) -> str:
+    """A method's time for a pair: its median share of DIS's time, times DIS's milliseconds."""
+    return f"{run['dis_ms'] * run['time'][method][0]:.0f}"
+
+
 def headline(figures: Figures) -> Rows:
-    """The errors and the times on the sample camera, as it is and in rain. Each run has chosen its own size."""
-    yield ["flow by", "error, clear video", "error, in rain", "time, DIS = 1 (clear / rain)"]
+    """The errors and the times on each sample. Each run has chosen its own input scale."""
+    runs = figures.values()
+    samples = [f"{SAMPLES.get(run['test'], run['test'])}, {frame_size(run)}" for run in runs]
+    yield ["flow by", *samples]
     for name, title in HEADLINE.items():
-        errors = (f"{run['epe'][name]:.2f}" for run in figures.values())
-        yield [title, *errors, " / ".join(f"{run['time'][name][0]:.1f}" for run in figures.values())]
+        yield [title, *(f"{run['epe'][name]:.2f} px in {milliseconds(run, name)} ms" for run in runs)]
 
 
 def cameras(figures: Figures) -> Rows:

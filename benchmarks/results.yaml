@@ -3,8 +3,10 @@ headline:
   commit: 32191b4
   machine: Intel(R) Xeon(R) Processor @ 2.00GHz, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
-    clear:
+    room:
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
+      test: room_test
+      frame: [384, 512]
       epe: {DIS: 0.7719, fastest: 0.4534, fast: 0.4452, balanced: 0.3602, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.3811,
         trained: 0.3743}
       time:
@@ -17,20 +19,6 @@ headline:
         with the head: [1.51, 0.972, 2.193]
         trained: [1.48, 0.965, 2.172]
       dis_ms: 45
-    rain:
-      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      epe: {DIS: 1.785, fastest: 0.5945, fast: 0.6657, balanced: 0.5757, shipped: 0.9443, at the chosen size: 0.997, with the head: 0.6278,
-        trained: 0.5681}
-      time:
-        DIS: [1.0, 1.0, 1.0]
-        fastest: [0.287, 0.268, 0.37]
-        fast: [0.716, 0.684, 0.887]
-        balanced: [1.889, 1.609, 2.129]
-        shipped: [10.202, 8.704, 13.007]
-        at the chosen size: [1.377, 1.038, 2.088]
-        with the head: [0.928, 0.715, 1.047]
-        trained: [0.92, 0.618, 1.329]
-      dis_ms: 44
 cameras:
   commit: 32191b4
   machine: Intel(R) Xeon(R) Processor @ 2.00GHz, 2 cores; torch 2.13.0+cpu, 1 threads

@@ -1,4 +1,4 @@
-"""The sample camera in simulated rain, compressed by H.264: the hard video of the README's table.
+"""The sample camera in simulated light rain, compressed by H.264, as `make rain` trains on it.
 
 python scripts/sample_camera/rain.py runs/rain
 
