@@ -28,8 +28,8 @@ class DenseFlow:
 
     `speed` is "fastest", "fast", "balanced" or "best" (mdflow.inference.presets). `onnx` is a file of `mdflow export`
     or `mdflow quantize`, run as it was exported, without PyTorch. `device`: "cuda" for a GPU. `checkpoint`: a folder of
-    `mdflow adapt`, for the speed. `background`: as Predictor's. Raises InputError for an unknown speed and for a file
-    that is no such network.
+    `mdflow adapt`, for the speed. `background` and `camera_step`: as Predictor's. Raises InputError for an unknown
+    speed and for a file that is no such network.
     """
 
     def __init__(
@@ -39,9 +39,12 @@ class DenseFlow:
         device: str = "cpu",
         checkpoint: Path | str | None = None,
         background: str = "still",
+        camera_step: bool = True,
     ) -> None:
         if onnx is not None and checkpoint is not None:
             raise InputError(f"'{onnx}' is a network with its weights; leave out the checkpoint.")
+        if onnx is not None and not camera_step:
+            raise InputError(f"'{onnx}' runs as it was exported; export it with --no-camera-step instead.")
         self._settings: dict[str, object] = {}
         self.predict: Callable[..., Any]
         if onnx is not None:
@@ -49,7 +52,9 @@ class DenseFlow:
         else:
             from mdflow.inference.predictor import Predictor  # PyTorch, which an ONNX file does without
 
-            self.predict = Predictor(speed=speed, device=device, checkpoint=checkpoint, background=background)
+            self.predict = Predictor(
+                speed=speed, device=device, checkpoint=checkpoint, background=background, camera_step=camera_step
+            )
             if self.predict.review and getattr(self.predict.network, "head", False) is True:
                 log.warning(
                     "DenseFlow runs the preset '%s', whose refiner replaces the trained head of '%s'. For that file's "

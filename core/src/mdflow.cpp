@@ -102,6 +102,17 @@ Model model_of(const mdflow_options &options)
 #endif
 }
 
+Model with_flags(Model model, size_t flags)
+{
+    require(flags <= MDFLOW_NO_CAMERA_STEP,
+            "The flags are %.0f, but mdflow " MDFLOW_VERSION
+            " has only MDFLOW_NO_CAMERA_STEP; leave out the others, or link a later library.",
+            double(flags));
+    const auto unwanted = [&](const Step &step) { return step.kind == CAMERA_STEP && flags & MDFLOW_NO_CAMERA_STEP; };
+    model.steps.erase(std::remove_if(model.steps.begin(), model.steps.end(), unwanted), model.steps.end());
+    return model;
+}
+
 int threads_of(int asked)
 {
     require(asked >= 0 && asked <= MDFLOW_MAX_THREADS, "Expected 1 to %d threads, or 0 for one a core, got %d.",
@@ -113,17 +124,22 @@ int threads_of(int asked)
 #endif
 }
 
-// Of a caller whose header may be a later one. When a struct gains a field, its sizes so far must pass too.
-template <class Args> const Args &checked_args(const Args *args)
+// Of a caller whose header may be an earlier or a later one. `first_size`: that of the struct when it was introduced.
+template <class Args> Args checked_args(const Args *args, size_t first_size = sizeof(Args))
 {
     constexpr size_t LARGEST = 4096;
     require(args, "The arguments are NULL; give the address of their struct.");
-    require(args->struct_size >= sizeof(Args) && args->struct_size <= LARGEST,
-            "struct_size is %.0f; set it to the sizeof of its struct, %d.", double(args->struct_size), int(sizeof(Args)));
     const char *bytes = reinterpret_cast<const char *>(args);
-    require(std::all_of(bytes + sizeof(Args), bytes + args->struct_size, [](char byte) { return !byte; }),
+    size_t size;
+    std::memcpy(&size, bytes, sizeof size);
+    require(size >= first_size && size <= LARGEST, "struct_size is %.0f; set it to the sizeof of its struct, %d.",
+            double(size), int(sizeof(Args)));
+    const size_t known = std::min(size, sizeof(Args));
+    require(std::all_of(bytes + known, bytes + size, [](char byte) { return !byte; }),
             "The arguments set a field that mdflow " MDFLOW_VERSION " does not have; leave it 0, or link a later library.");
-    return *args;
+    Args all{};
+    std::memcpy(&all, bytes, known);
+    return all;
 }
 
 // With its stride filled in.
@@ -177,7 +193,7 @@ template <class Struct> Struct or_zeros(const Struct *given) { return given ? *g
 
 mdflow_status mdflow_create(const mdflow_options *options, mdflow_context **context, mdflow_error *error)
 {
-    const mdflow_create_args args = {sizeof args, or_zeros(options)};
+    const mdflow_create_args args = {sizeof args, or_zeros(options), 0};
     return mdflow_create_ex(&args, context, error);
 }
 
@@ -186,11 +202,12 @@ mdflow_status mdflow_create_ex(const mdflow_create_args *args, mdflow_context **
     return guarded(error, [&] {
         require(context, "The place for the context is NULL; give the address of a pointer.");
         *context = nullptr;
-        const mdflow_options &given = checked_args(args).options;
+        const mdflow_create_args all = checked_args(args, offsetof(mdflow_create_args, flags));
+        const mdflow_options &given = all.options;
         require(given.background == MDFLOW_STILL || given.background == MDFLOW_MOVING,
                 "The background is %d; expected MDFLOW_STILL or MDFLOW_MOVING.", given.background);
-        *context = new mdflow_context{target_of(given.instructions), model_of(given), given.background == MDFLOW_STILL,
-                                      Team(threads_of(given.threads))};
+        *context = new mdflow_context{target_of(given.instructions), with_flags(model_of(given), all.flags),
+                                      given.background == MDFLOW_STILL, Team(threads_of(given.threads))};
     });
 }
 

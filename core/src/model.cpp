@@ -188,6 +188,15 @@ void check_fastflownet(const std::vector<Step> &steps)
     }
 }
 
+// A head's camera step stands for both steps. The limits are STILL_LIMITS of mdflow/networks/_head.py.
+void hold_still_before_camera(std::vector<Step> &steps)
+{
+    if (steps.back().kind != CAMERA_STEP) return;
+    Step still{};
+    still.kind = STILL, still.cell = 2, still.weights = {0.3f, 0.8f, 0.05f, 0.25f, 0.06f, 0.12f, 0.125f, 0.375f};
+    steps.insert(steps.end() - 1, still);
+}
+
 // Its weights are read only if it is `wanted`.
 std::vector<Step> read_plan(Reader &file, const std::vector<Array> &arrays, bool wanted)
 {
@@ -213,7 +222,7 @@ std::vector<Step> read_plan(Reader &file, const std::vector<Array> &arrays, bool
         }
     }
     if (steps[0].kind == FASTFLOWNET)
-        check_fastflownet(steps);
+        check_fastflownet(steps), hold_still_before_camera(steps);
     else
         check_order(steps, false), check_order(steps, true);
     return steps;

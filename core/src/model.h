@@ -12,7 +12,7 @@
 //     FASTFLOWNET, whose cell is its shrink: the fields of FastFlowNet::Options, binning from version 4 on
 //     then any planar SETTLE steps on cells of 8 to 2, the coarsest first; then perhaps STILL, whose array has its limits
 // From version 5 on, a preset may have a CAMERA_STEP, whose cell is that on which it compares the frames. A head may end
-// with one, on cells of 4, in place of STILL.
+// with one, on cells of 4, in place of STILL: it is read as a STILL with fixed limits, and then the camera step.
 
 #pragma once
 

@@ -100,6 +100,8 @@ def flags_of(arguments: argparse.Namespace) -> Iterator[str]:
         value = given.get(name)
         if value is not None and value != usual.get(name):
             yield f"--{name}" if value is True else f"--no-{name}" if value is False else f"--{name} {value}"
+    if not given.get("camera_step", True):
+        yield "--no-camera-step"
     yield from (f"--option {option}" for option in arguments.option)
 
 

@@ -7,7 +7,9 @@ from pathlib import Path
 
 from mdflow.commands._binned import say_binning
 from mdflow.commands.predictor import (
+    _add_camera_step_argument,
     _open_weights,
+    _takes_camera_step,
     name_and_checkpoint,
     open_weights,
     parse_option,
@@ -26,6 +28,7 @@ from mdflow.inference._core.contexts import open_context
 from mdflow.inference._core.plan import packed
 from mdflow.inference._resolve import resolve
 from mdflow.kernels.review import has_review
+from mdflow.networks._head import without_camera_step
 from mdflow.networks._sizes import binning_of, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.padding import Size
@@ -52,6 +55,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--option", action="append", default=[], metavar="KEY=VALUE", help="constructor option of the network"
     )
+    _add_camera_step_argument(parser)
     parser.add_argument("-o", "--out", type=Path, required=True, metavar="FILE", help="output .onnx or .mdflow file")
     parser.add_argument("--size", type=parse_size, default=SIZE, metavar="HxW", help="image size (default 448x1024)")
     parser.add_argument("--dynamic", action="store_true", help="accept images of any size; the export may take minutes")
@@ -80,6 +84,8 @@ def run(arguments: argparse.Namespace) -> None:
     require_new_file(arguments.out, arguments.overwrite)
     name, checkpoint = name_and_checkpoint(arguments.network, arguments.checkpoint)
     network = open_weights(name, checkpoint, arguments.option)
+    if not _takes_camera_step(arguments):
+        network = without_camera_step(network)
     if arguments.out.suffix == ".mdflow":
         _export_to_core(network, arguments)
         return
@@ -130,7 +136,7 @@ def _export_preset(arguments: argparse.Namespace) -> None:
         raise InputError(f"'{checkpoint}' does not exist; give a folder of mdflow adapt, or a .safetensors file.")
     setup = resolve(speed, name or None, checkpoint, dict(map(parse_option, arguments.option)), for_core=True)
     name, checkpoint = setup.network, setup.weights
-    found = exported_plan(_open_weights(setup), speed, setup.fit)
+    found = exported_plan(_open_weights(setup), speed, setup.fit, _takes_camera_step(arguments))
     if isinstance(found, str):
         raise InputError(
             f"The C library computes ladderflow with its usual hidden, fine_steps and shrink, not this {name}; "

@@ -72,6 +72,7 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
         default=argparse.SUPPRESS,  # or the settings of a folder that was begun without it would differ
         help="whether a blank background stands still (default), or moves with the things on it, as a radar map's does",
     )
+    _add_camera_step_argument(parser)
     parser.add_argument(
         "--compile",
         action="store_true",
@@ -81,6 +82,20 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
         "--precision", choices=PRECISIONS, default="float32", help="bfloat16 is faster and slightly less accurate"
     )
     parser.add_argument("--device", default="auto", help="cpu, cuda, or auto")
+
+
+def _add_camera_step_argument(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument(
+        "--no-camera-step",
+        dest="camera_step",
+        action="store_false",
+        default=argparse.SUPPRESS,  # as that of --background
+        help="leave out the step that gives a pan's motion to a compressed sky and to like windows, see docs/review.md",
+    )
+
+
+def _takes_camera_step(arguments: argparse.Namespace) -> bool:
+    return getattr(arguments, "camera_step", True)
 
 
 def name_and_checkpoint(text: str, checkpoint: str | None) -> tuple[str, str | None]:
@@ -102,11 +117,12 @@ def _setup_of(
     if _is_for_core(checkpoint):
         _refuse_flags("A .mdflow file", arguments)
         refine, background = bool(getattr(arguments, "refine", None)), getattr(arguments, "background", "still")
-        return Setup("exported", weights=checkpoint, speed=speed, refine=int(refine), background=background)
+        setup = Setup("exported", weights=checkpoint, speed=speed, refine=int(refine), background=background)
+        return replace(setup, camera_step=_takes_camera_step(arguments))
     if _is_exported(checkpoint):
         refuse_flags_of_networks(arguments, speed)
     given = vars(arguments)  # a verb, or a program that made the arguments itself, may have only some
-    names = ("fit", "refine", "review", "compile", "precision", "background")
+    names = ("fit", "refine", "review", "compile", "precision", "background", "camera_step")
     flags = {name: given[name] for name in names if name in given}
     if given.get("size"):
         flags["size"] = tuple(given["size"])
@@ -141,7 +157,7 @@ def _open(setup: Setup) -> "FlowNetwork | _Exported":
         from mdflow.deployment._core_binning import binning_in
         from mdflow.deployment._core_file import CoreFile  # it needs PyTorch
 
-        file = CoreFile(path := Path(str(setup.weights)), setup.speed, setup.background)
+        file = CoreFile(path := Path(str(setup.weights)), setup.speed, setup.background, setup.camera_step)
         file._binning = binning_in(path.read_bytes())
         return file
     return OnnxPredictor(str(setup.weights)) if _is_exported(setup.weights) else _open_weights(setup)
@@ -224,6 +240,8 @@ def _predictor_of(
 def refuse_flags_of_networks(arguments: argparse.Namespace, speed: str | None = None) -> None:
     """Raise InputError if a flag was given that an ONNX file, where all is settled, cannot follow."""
     _refuse_flags("An ONNX file", arguments, speed)
+    if not _takes_camera_step(arguments):
+        raise InputError("An ONNX file runs as it was exported; give --no-camera-step to `mdflow export` instead.")
 
 
 def _refuse_flags(file: str, arguments: argparse.Namespace, speed: str | None = None) -> None:

@@ -14,10 +14,11 @@ from mdflow.kernels import _core
 class CoreFile(_Exported):
     """The file's first plan, or the preset that `speed` names. InputError if the library refuses the file."""
 
-    def __init__(self, path: Path, speed: str | None, background: str) -> None:
+    def __init__(self, path: Path, speed: str | None, background: str, camera_step: bool = True) -> None:
         if _core.library() is None:
             raise InputError(f"'{path}' needs the C library; install g++, or give the .safetensors file in its place.")
-        self.context = open_context(path, min(torch.get_num_threads(), _core.binding.MAX_THREADS), background, speed)
+        threads = min(torch.get_num_threads(), _core.binding.MAX_THREADS)
+        self.context = open_context(path, threads, background, speed, camera_step)
 
     def _flow(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None) -> np.ndarray:
         try:

@@ -77,6 +77,7 @@ def resolve(
     precision: str = "float32",
     background: str = "still",
     for_core: bool = False,
+    camera_step: bool = True,
 ) -> Setup:
     """What runs for the arguments of `Predictor`: what is given wins, and the preset settles the rest.
 
@@ -118,6 +119,7 @@ def resolve(
         background=background,
         compile=compile,
         precision=precision,
+        camera_step=bool(camera_step),
     )
     return replace(setup, warnings=(*missing_core(setup, fallback), *unused(setup, checkpoint, fallback, adapted)))
 

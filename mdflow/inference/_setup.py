@@ -30,6 +30,7 @@ class Setup:
     precision: str = "float32"
     warnings: tuple[str, ...] = ()  # what was asked for and does not run
     binning: int = 1  # of the network; only a predictor's setup has it, since the weights must be open
+    camera_step: bool = True  # whether a refiner or a head that has the step takes it
 
     def load(self) -> "FlowNetwork":
         """The network with its weights."""
@@ -60,6 +61,7 @@ class Setup:
             parts += ["with a moving background"] if self.background == "moving" else []
         elif self.refine:
             parts.append("then a variational refinement")
+        parts += [] if self.camera_step else ["without the camera step"]
         return ", ".join(parts)
 
     def unused_binning(self) -> str | None:

@@ -6,6 +6,7 @@ from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 import numpy as np
 import torch
@@ -39,6 +40,7 @@ from mdflow.inference.refiner.refinement import refine_planes
 from mdflow.kernels._core import binding
 from mdflow.kernels.review import has_review
 from mdflow.networks._calling import HIGHEST, LOWEST  # noqa: F401 (imported from here too)
+from mdflow.networks._head import without_camera_step
 from mdflow.networks._modes import evaluating
 from mdflow.networks._own import as_flow_network
 from mdflow.networks._sizes import for_shrunk_frames
@@ -72,6 +74,7 @@ class Predictor:
         review: add the refiner (docs/review.md), or leave it out. A preset has it behind LadderFlow and FastFlowNet.
         checkpoint: a file of weights, such as a result of `distill`. With a preset also a folder of `mdflow adapt`.
         background: whether the refiner holds a blank background "still", or leaves it "moving" with the things on it.
+        camera_step: False leaves out the camera step of presets and heads (docs/review.md); so does `self.network`.
 
     A preset takes LadderFlow; with `fit`, `size` or `compile`, or without the refiner, it takes FastFlowNet. Weights of
     the checkpoint that go unused are a warning, and so are frames too small for the network's binning. A network that
@@ -97,6 +100,7 @@ class Predictor:
         review: bool | None = None,
         checkpoint: Path | str | None = None,
         background: str = "still",
+        camera_step: bool = True,
     ) -> None:
         if network is not None and checkpoint is not None:
             raise InputError(
@@ -115,10 +119,14 @@ class Predictor:
             compile=compile,
             precision=precision,
             background=background,
+            camera_step=camera_step,
         )
         for sentence in setup.warnings:
             warnings.warn(sentence, stacklevel=3)
         self._start(setup, setup.load() if network is None else network, device)
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        vars(self).update({"_watch": Watch(), **state})  # earlier releases have pickled predictors without one
 
     @classmethod
     def _of(cls, setup: Setup, network: torch.nn.Module, device: torch.device | str | None = None) -> "Predictor":
@@ -140,6 +148,8 @@ class Predictor:
         if isinstance(network, torch.nn.Module) and not hasattr(network, "both_directions"):
             network = as_flow_network(network)
         self.network: FlowNetwork = for_shrunk_frames(network.to(device).eval(), fit in SHRUNK_TO)
+        if not setup.camera_step:
+            self.network = without_camera_step(self.network)
         if precision == "bfloat16":
             require_bfloat16(self._device())
         setup = replace(setup, binning=_binning_of(network))
@@ -289,7 +299,8 @@ class Predictor:
             found = [self._core(plan, two, ["flow"], one)[0].transpose(2, 0, 1) for *two, one in each]
         else:
             starts = zip(*images, sketches or self._sketches(pair, fit), earlier, strict=True)
-            found = [reviewed(self.review, *each, self._core.background, self.network) for each in starts]
+            options = self._core.background, self.network, self._setup.camera_step
+            found = [reviewed(self.review, *each, *options) for each in starts]
         return torch.from_numpy(found[0][None] if len(found) == 1 else np.stack(found)).to(self._device())
 
     def _by_core(self, pair: list[Image], fit: Fit, wanted: list[str], before: Image | None = None) -> list[np.ndarray]:

@@ -5,9 +5,10 @@ crops. Whole frames then take the camera step. All runs wherever tensor operatio
 computes the same in a fraction of the time.
 """
 
+import copy
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import Any, NamedTuple, cast
+from typing import Any, NamedTuple, TypeVar, cast
 
 import numpy as np
 import torch
@@ -18,6 +19,8 @@ from torch import Tensor, nn
 from mdflow.kernels.settling import CLUES
 from mdflow.networks._head_frames import KernelFrames, TensorFrames, frames_for
 from mdflow.networks._variational import VariationalStep
+from mdflow.ops._camera_step import corrected
+from mdflow.ops._fixed import Fixed
 from mdflow.ops._tracing import without_autocast
 from mdflow.ops.geometry import _is_readable, enlarge, resize_flow
 
@@ -25,9 +28,12 @@ HEAD = "refinement"  # the name of a FastFlowNet's submodule, with which the key
 SHIPPED = Path(__file__).with_name("weights") / "head.safetensors"
 TREND_CELL, TREND_CELLS = 32, 5  # the trend of a flow is its mean over 5×5 cells of 32 pixels
 LEAST_DEVIATION = 0.1  # by which an input of a step is divided
-# Limits below zero hold nothing still. They mark a head that takes the camera step in place of `held_still`.
+# Stored limits below zero mark a head that takes `held_still` with STILL_LIMITS, and then the camera step.
 NO_LIMITS = ((-2.0, -1.0),) * 4
+STILL_LIMITS = Fixed([(0.3, 0.8), (0.05, 0.25), (0.06, 0.12), (0.125, 0.375)])  # as in core/src/model.cpp
 NEAR, WIDER = 512, 64  # the weights of the texture within 80 and 160 pixels, where that of the whole frame has 1
+
+Module = TypeVar("Module", bound=nn.Module)
 
 
 class Shape(NamedTuple):
@@ -67,12 +73,13 @@ class HeadStep(VariationalStep):
 class Head(nn.Module):
     """The steps, from coarse cells to fine ones, with 22,736 weights in all.
 
-    Stored heads keep their flow. Those of release 0.3.0 end with `held_still`, and not with the camera step. Those of
+    Stored heads keep their flow. Those of release 0.3.0 end with `held_still`, without the camera step. Those of
     release 0.2.0 get `still_limits` of zero: they have neither, and at full scale they follow the finest decoder, where
     later heads replace it.
     """
 
     _seen_limits: tuple[object, int] = -1, -1  # which state of the limits was last read, and their sign
+    _camera_step = True  # False in the copies of `without_camera_step`
 
     def __init__(self, shapes: Sequence[Shape] = STEPS) -> None:
         super().__init__()
@@ -89,7 +96,7 @@ class Head(nn.Module):
         return limits if self._seen_limits[1] else None
 
     def follows_camera(self) -> bool:
-        """Whether it ends with the camera step."""
+        """Whether it is a head with the camera step, be that turned on or off."""
         return self.limits() is not None and self._seen_limits[1] < 0
 
     def is_new(self) -> bool:
@@ -119,7 +126,7 @@ class Head(nn.Module):
 
         The images are (B,3,H,W) in [0,1]. The given flow and its `trend_of` lie on cells of `cell` pixels a side; steps
         on coarser cells than these are left out. A gradient reaches the flow, but not the images. If the images are
-        `whole` frames and no crops, the last flow takes the camera step.
+        `whole` frames and no crops, the last flow is `held_still` and takes the camera step.
         """
         flows = []
         with without_autocast(flow.device.type):
@@ -131,10 +138,25 @@ class Head(nn.Module):
                 if step.shape.cell == cell:
                     flows.append(flow := step.take(frames, flow, trend))
             if whole and flows and self.follows_camera():
-                flows[-1] = frames.with_camera_motion(flow, cell)
+                flow = corrected(flow, held_still(flow, grays_of(frames), STILL_LIMITS.like(flow)) - flow)
+                flows[-1] = frames.with_camera_motion(flow, cell) if self._camera_step else flow
             elif whole and flows and (limits := self.limits()) is not None:
                 flows[-1] = held_still(flow, grays_of(frames), limits)
         return flows
+
+
+def without_camera_step(network: Module) -> Module:
+    """A network whose heads leave out the camera step. It shares all weights with the given one, which stays."""
+    if isinstance(network, Head):
+        vars(head := copy.copy(network))["_camera_step"] = False
+        return head
+    if not any(isinstance(part, Head) for part in network.modules()):
+        return network
+    other = copy.copy(network)
+    other._modules = {
+        name: None if part is None else without_camera_step(part) for name, part in network._modules.items()
+    }
+    return other
 
 
 def with_limits(state: Mapping[str, Tensor], prefix: str) -> dict[str, Tensor]:

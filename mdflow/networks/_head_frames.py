@@ -11,7 +11,7 @@ from torch import Tensor
 
 from mdflow.kernels import _core
 from mdflow.kernels.settling import Overlay, rimmed
-from mdflow.ops._camera_step import CELL, with_camera_motion
+from mdflow.ops._camera_step import CELL, corrected, unchanged_share, with_camera_motion
 from mdflow.ops._evidence import evidence_of, with_margin
 from mdflow.ops._fixed import Fixed, Mix
 from mdflow.ops.geometry import _is_recorded
@@ -51,7 +51,7 @@ class TensorFrames:
 
     def with_camera_motion(self, flow: Tensor, cell: int) -> Tensor:
         """A flow (B,2,h,w) on such cells after the camera step."""
-        return with_camera_motion(flow, CELL // cell, *self.grays(CELL).chunk(2))
+        return with_camera_motion(flow, CELL // cell, *self.grays(CELL).chunk(2), unchanged_share(*self.at(1).chunk(2)))
 
     def evidence(self, cell: int, flow: Tensor, trend: Tensor) -> Tensor:
         """What a step on such cells sees, (42,B,h,w)."""
@@ -72,21 +72,17 @@ class KernelFrames:
             self.pairs[cell] = [list(map(halved, pair)) for pair in self.at(cell // 2)]
         return self.pairs[cell]
 
-    def grays(self, cell: int) -> Tensor:
-        """The gray levels (2B,1,h,w) of both batches on such cells."""
-        images = (image for batch in zip(*self.at(cell), strict=True) for image in batch)
-        return torch.from_numpy(np.stack([cv2.cvtColor(one, cv2.COLOR_RGBA2GRAY) for one in images]))[:, None].float()
-
     def with_camera_motion(self, flow: Tensor, cell: int) -> Tensor:
-        """A flow (B,2,h,w) on such cells after the camera step; the kernel takes cells of 2, and gives no gradient."""
-        if cell != 2 or flow.requires_grad:
-            return with_camera_motion(flow, CELL // cell, *self.grays(CELL).chunk(2))
+        """A flow (B,2,h,w) on such cells after the camera step."""
         result = torch.empty(flow.shape, dtype=flow.dtype)
-        for pair, own, found in zip(self.at(2), flow.detach().contiguous(), result, strict=True):
-            if own.shape != (2, *pair[0].shape[:2]) or own.dtype != torch.float32:
-                raise ValueError(f"Expected a float32 flow on the frames' cells of 2 pixels, got {own.shape}.")
-            _core.call("camera", [*map(torch.from_numpy, pair), own, found], own.shape[1:])
-        return result
+        for pair, own, found in zip(self.at(1), flow.detach().contiguous(), result, strict=True):
+            height, width = pair[0].shape[:2]
+            if cell > CELL or own.shape != (2, height / cell, width / cell) or own.dtype != torch.float32:
+                raise ValueError(
+                    f"Expected a float32 flow on the frames' cells of up to {CELL} pixels, got {own.shape}."
+                )
+            _core.call("camera", [*map(torch.from_numpy, pair), own, found], (height, width, cell))
+        return corrected(flow, result - flow)
 
     def overlays(self, cell: int, flow: Tensor, trend: Tensor) -> list[Overlay]:
         """Each pair as the kernel takes it for a step on such cells."""

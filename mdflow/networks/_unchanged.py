@@ -68,7 +68,9 @@ def blueprint_of(part: Any, free: set[str]) -> Blueprint:
     """The blueprint of a module, but for its `free` attributes."""
     unread = free | vars(nn.Module()).keys() - {"_forward_hooks", "_forward_pre_hooks"}
     attributes = {name: one for name, one in vars(part).items() if name not in unread}
-    children = {name: blueprint_of(child, {"inplace", "_seen_limits"}) for name, child in part._modules.items()}
+    children = {
+        name: blueprint_of(child, {"inplace", "_seen_limits", "_camera_step"}) for name, child in part._modules.items()
+    }
     inherited = frozenset(dir(type(part))) - unread - attributes.keys()
     return Blueprint(type(part), attributes, inherited, shapes_of(part), children)
 

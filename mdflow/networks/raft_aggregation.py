@@ -25,12 +25,17 @@ class MotionAggregation(nn.Module):
         self.value = Convolution(motion, motion, 1, bias=False)
         self.gain = nn.Parameter(torch.zeros(1))
 
-    def attention(self, context: Tensor) -> _Attention:
-        """Weights (B,N,N) of all pixels for each pixel, or of large frames the queries and keys (B,1,N,C) for them."""
+    def attention(self, context: Tensor) -> Tensor:
+        """Weights (B,N,N) of all pixels for each pixel; the same for all iterations."""
         query, key = self.query_key(context).flatten(2).chunk(2, dim=1)
-        if not _is_recorded() and len(query) * query.shape[2] ** 2 > _KEPT:
-            return _as_rows(query), _as_rows(key)
         return (query.transpose(1, 2) @ key * query.shape[1] ** -0.5).softmax(dim=2)
+
+    def _attention_or_factors(self, context: Tensor) -> _Attention:
+        """The `attention`, or of large frames the queries and keys (B,1,N,C) for it."""
+        if _is_recorded() or len(context) * (context.shape[2] * context.shape[3]) ** 2 <= _KEPT:
+            return self.attention(context)
+        query, key = self.query_key(context).flatten(2).chunk(2, dim=1)
+        return _as_rows(query), _as_rows(key)
 
     def forward(self, motion: Tensor, attention: _Attention) -> Tensor:
         """Motion features (B,C,h,w) plus what the attended pixels move like."""

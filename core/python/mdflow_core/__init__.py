@@ -20,7 +20,7 @@ import numpy as np
 from ._binding import OUTPUTS, Context
 
 __all__ = ["BothWays", "DenseFlow"]
-__version__ = "0.4.0"
+__version__ = "0.5.0"
 
 _LARGEST_FILE = 64 << 20  # bytes, as the library has it
 # What cv2.DISOpticalFlow has getters and setters for, as its preset MEDIUM has it.
@@ -60,6 +60,7 @@ class DenseFlow:
     background: for presets, whether one of an even colour stands "still" or is "moving" with the things on it.
     levels: black and white of gray images in 16 bits or floats, which are stretched to 8 bits; by default the range
     that each pair uses.
+    camera_step: False leaves out the step that gives a pan's motion to a compressed sky and to like windows.
     Raises ValueError for bad arguments and weights, MemoryError where memory runs out.
     """
 
@@ -71,13 +72,14 @@ class DenseFlow:
         background: str = "still",
         rgb: bool = False,
         levels: tuple[float, float] | None = None,
+        camera_step: bool = True,
     ) -> None:
         if levels is not None and np.shape(levels) != (2,):
             raise ValueError(f"Expected the levels as (black, white), got {levels!r}.")
         self._levels = None if levels is None else (float(levels[0]), float(levels[1]))
         if weights is not None and not isinstance(weights, bytes):
             weights = _content_of(weights)  # the file may be replaced before clear() or a copy needs it again
-        self._arguments = speed, weights, threads, background, rgb, levels
+        self._arguments = speed, weights, threads, background, rgb, levels, camera_step
         self._blue_first, self._settings = not rgb, dict(_DIS_SETTINGS)
         self.collectGarbage()
         self.speed: str = self._context.preset
@@ -108,7 +110,7 @@ class DenseFlow:
 
     def collectGarbage(self) -> None:
         """Free the working memory, which otherwise stays for the next frames."""
-        self._context = Context(_library(), *self._arguments[:4])
+        self._context = Context(_library(), *self._arguments[:4], camera_step=self._arguments[-1])
 
     clear = collectGarbage
 

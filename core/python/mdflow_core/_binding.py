@@ -13,6 +13,7 @@ import numpy as np
 BACKGROUNDS = ("still", "moving")
 GRAY, RGB, BGR, RGBA, BGRA, GRAY16, GRAY_FLOAT = range(7)
 NO_MEMORY = 3
+NO_CAMERA_STEP = 1
 KINDS = {"flow": ((2,), np.float32), "occlusion": ((), np.uint8), "confidence": ((), np.float32)}
 OUTPUTS = {way + name: kind for way in ("", "backward_") for name, kind in KINDS.items()}
 MAX_SIDE, MAX_PIXELS, MAX_THREADS = 2**15, 2**26, 64
@@ -28,6 +29,10 @@ class Options(ctypes.Structure):
         ("background", c_int),
         ("instructions", c_char_p),
     )
+
+
+class CreateArgs(ctypes.Structure):
+    _fields_ = (("struct_size", c_size_t), ("options", Options), ("flags", c_size_t))
 
 
 class Image(ctypes.Structure):
@@ -55,6 +60,7 @@ class Context:
         threads: int = 0,
         background: str = "still",
         instructions: str | None = None,
+        camera_step: bool = True,
     ) -> None:
         self.library, self.handle = library, c_void_p()
         if background not in BACKGROUNDS:
@@ -69,7 +75,8 @@ class Context:
         library.mdflow_preset.restype = library.mdflow_instructions.restype = c_char_p
         library.mdflow_destroy.restype = None
         self.lock, self.process = threading.Lock(), os.getpid()
-        self.call("mdflow_create", byref(options), byref(self.handle))
+        arguments = CreateArgs(ctypes.sizeof(CreateArgs), options, 0 if camera_step else NO_CAMERA_STEP)
+        self.call("mdflow_create_ex", byref(arguments), byref(self.handle))
         self.preset = library.mdflow_preset(self.handle).decode()
         self.instructions = library.mdflow_instructions(self.handle).decode()
 

@@ -1,5 +1,6 @@
-// A flow takes the camera's motion wherever the frames do not speak against it. mdflow/ops/_camera_step.py is the
-// reference, and has the reasons for the numbers. Lengths are |dx| + |dy| in quarters of the cells that are compared.
+// A flow takes the motion of a moving camera where a codec has copied blocks, or where it is one period off.
+// mdflow/ops/_camera_step.py is the reference, and has the reasons for the numbers. Lengths are |dx| + |dy| in quarters of
+// the cells that are compared.
 
 #pragma once
 
@@ -15,13 +16,14 @@ class CameraStep {
     // For u and v, each term as a signed place, from 1 on, in (1, x, y, xx, xy, yy).
     static constexpr int MODEL[TERMS][2] = {{1, 0}, {0, 1}, {2, 3}, {-3, 2}, {4, 5}, {5, 6}, {2, -3}, {3, 2}};
 
+    const Picture &one, &two;  // with 4x4 pixels for each cell that is compared
     const float *const gray1, *const gray2;
     const Grid fine, coarse = coarser(fine);  // the flow on the cells that are compared, and on those that are decided
     const int rows = coarse.rows, columns = coarse.columns;
-    const Grid pattern = texture_curvature_and_gray();
+    const Grid pattern = texture_slopes_and_gray();
     double factors[TERMS] = {};
     Grid camera, way;  // way: from the camera's flow to the own one, and its length
-    float trust, scatter;
+    float trust;
 
     static INLINED float ramp(float value, float none, float full) { return within((value - none) / (full - none), 0, 1); }
     static INLINED float larger_of(float a, float b) { return a > b ? a : b; }  // by value, which compilers vectorise
@@ -44,22 +46,19 @@ class CameraStep {
         return p[0] + y * (p[2] + y * p[5]) + x * (p[1] + y * p[4] + x * p[3]);
     }
 
-    Grid texture_curvature_and_gray() const
+    Grid texture_slopes_and_gray() const
     {
         const int height = fine.rows, width = fine.columns;
-        const Grid all = coarser(Grid(3, height, width, fine.cell).filled(3, [&](int plane, int y, float *__restrict to) {
-            const auto row = [&](int at) { return gray1 + Index(std::clamp(at, 0, height - 1)) * width; };
-            const float *above = row(y - 1), *own = row(y), *under = row(y + 1);
-            if (plane == 2) return void(std::transform(own, own + width, to, [](float gray) { return 2 * gray; }));
-            const auto at = [=](int left, int x, int right) {  // twice, since `coarser` halves values as it does a flow's
-                const float across = own[right] - own[x], down = under[x] - own[x];
-                return 2 * (std::abs(across + plane * (own[left] - own[x])) + std::abs(down + plane * (above[x] - own[x])));
-            };
-            for (int x = 1; x < width - 1; x++) to[x] = at(x - 1, x, x + 1);
-            to[0] = at(0, 0, 1), to[width - 1] = at(width - 2, width - 1, width - 1);
+        // Twice, since `coarser` halves values as it does a flow's.
+        const Grid seen = coarser(Grid(2, height, width, fine.cell).filled(2, [&](int plane, int y, float *__restrict to) {
+            const float *own = gray1 + Index(y) * width, *under = y + 1 < height ? own + width : own;
+            if (plane) return void(std::transform(own, own + width, to, [](float gray) { return 2 * gray; }));
+            for (int x = 0; x < width - 1; x++) to[x] = 2 * (std::abs(own[x + 1] - own[x]) + std::abs(under[x] - own[x]));
+            to[width - 1] = 2 * std::abs(under[width - 1] - own[width - 1]);
         }));
-        for (float *slope = all[0], *end = all[1]; slope < end; slope++)
-            *slope = ramp(*slope, 0.4f, 8) * ramp(*slope, 0.4f, 8);
+        const Grid all(3, rows, columns, coarse.cell);
+        std::transform(seen[0], seen[1], all[0], [](float slopes) { return ramp(slopes, 0.4f, 8) * ramp(slopes, 0.4f, 8); });
+        std::copy_n(seen[0], 2 * seen.cells(), all[1]);
         return all;
     }
 
@@ -98,17 +97,10 @@ class CameraStep {
     {
         const Grid samples(5, 1, LANES * parts_of(parts_of(rows, 2) * parts_of(columns, 2), LANES), 0);
         std::fill_n(samples[0], 5 * samples.cells(), 0);
-        const auto moving = [u = coarse[0], v = coarse[1]](Index i) {
-            return ramp(8 * (std::abs(u[i]) + std::abs(v[i])), 0.3f, 0.6f);
-        };
-        const float *texture = pattern[0];
-        double moved = 0, all = TINY * coarse.cells();
-        for (Index i = 0; i < coarse.cells(); i++) moved += texture[i] * moving(i), all += texture[i];
-        const float is_fixed = ramp(float(1 - moved / all), 0.35f, 0.45f);
         for (int y = 0, i = 0; y < rows; y += 2)
             for (int x = 0; x < columns; x += 2, i++) {
                 samples[0][i] = place(x, columns), samples[1][i] = place(y, rows);
-                samples[2][i] = pattern.row(0, y)[x] * (1 - is_fixed * moving(Index(y) * columns + x));
+                samples[2][i] = pattern.row(0, y)[x];
                 for (int part = 0; part < 2; part++) samples[3 + part][i] = 8 * coarse.row(part, y)[x];
             }
         for (const float scale : {0.f, 8.f, 3.f, 1.f, 0.5f}) improve(samples, scale);
@@ -118,28 +110,25 @@ class CameraStep {
         });
         way = Grid(3, rows, columns, coarse.cell);
         const float *own = coarse[0];
-        float *its = camera[0], *__restrict to = way[0];
+        const float *its = camera[0];
+        float *__restrict to = way[0];
         const Index count = way.cells();
-        double drift = 0;
-        for (Index i = 0; i < count; i++) drift += texture[i] * (std::abs(its[i]) + std::abs(its[count + i]));
-        const float drifts = ramp(float(8 * drift / all), 0.03f, 0.06f);
-        for (Index i = 0; i < 2 * count; i++) its[i] *= drifts;
         for (Index i = 0; i < 2 * count; i++) to[i] = 8 * (own[i] - its[i]);
         for (Index i = 0; i < count; i++) to[2 * count + i] = std::abs(to[i]) + std::abs(to[count + i]);
     }
 
-    // Sets `trust` and `scatter`.
+    // Sets `trust`.
     void judge()
     {
         const Index count = way.cells();
-        double sum = 0, texture = 0, amount = 0, apart = 0, across = 0, down = 0, squares = 0;
+        double sum = 0, texture = 0, amount = 0, across = 0, down = 0, squares = 0;
         for (const float *its = camera[0], *end = its + 2 * count; its < end; its++) sum += std::abs(*its);
         const float speed = float(8 * sum / count), near = 1 / (0.6f + 0.03f * speed);
         for (int y = 0; y < rows; y++) {
             const float *own = pattern.row(0, y), *off = way.row(2, y), row = place(y, rows);
             for (int x = 0; x < columns; x++) {
                 const float follows = own[x] * within(2 - off[x] * near, 0, 1), column = place(x, columns);
-                texture += own[x], amount += follows, apart += follows * off[x];
+                texture += own[x], amount += follows;
                 across += follows * column, down += follows * row, squares += follows * (column * column + row * row);
             }
         }
@@ -147,17 +136,35 @@ class CameraStep {
         const float agreed = float(all / (texture + TINY * count)),
                     extent = float((squares - middle * (2 * all - amount)) / all);
         const auto size = [&](int k) { return float(std::abs(factors[k]) + std::abs(factors[k + 1])); };
-        const float turns = ramp((0.3f * size(4) + size(6)) / (speed + 1), 0.6f, 0.3f), moves = ramp(speed, 0.1f, 0.3f);
-        trust =
-            moves * ramp(agreed, 0.6f, 0.75f) * ramp(extent, 0.1f, 0.2f) * turns + (1 - moves) * ramp(agreed, 0.45f, 0.6f);
-        scatter = float(apart / all);
+        const float turns = ramp((0.3f * size(4) + size(6)) / (speed + 1), 0.6f, 0.3f);
+        trust = ramp(speed, 0.5f, 1) * ramp(agreed, 0.6f, 0.75f) * ramp(extent, 0.1f, 0.2f) * turns;
     }
 
-    // Along the camera's flow and along the own one.
+    // How surely a codec has copied each cell in place, by every fourth row.
+    Grid copied() const
+    {
+        return Grid(1, rows, columns, way.cell).filled(16, [&](int, int y, float *__restrict to) {
+            const int lower = 8 * y + 4 < one.height ? 8 * y + 4 : 8 * y, width = one.width;
+            const uint32_t *a = one.row(8 * y), *b = two.row(8 * y), *c = one.row(lower), *d = two.row(lower);
+            const Buffer<int> line(8 * columns);
+            int *__restrict same = line.get();
+            for (int x = 0; x < width; x++) same[x] = !((a[x] ^ b[x]) & 0xffffff) + !((c[x] ^ d[x]) & 0xffffff);
+            std::fill(same + width, same + 8 * columns, 0);
+            for (int x = 0; x < columns; x++) {
+                int sum = 0;
+                for (int i = 0; i < 8; i++) sum += same[8 * x + i];
+                to[x] = ramp(0.5f * sum / std::min(8, width - 8 * x), 0.5f, 0.8f);
+            }
+        });
+    }
+
+    // Along the camera's flow, and on the way from there to the own one.
     Grid mismatches() const
     {
         const int height = fine.rows, width = fine.columns;
-        const Grid flows[] = {enlarged(camera, height, width, fine.cell), fine};
+        const Grid flows[] = {enlarged(camera, height, width, fine.cell), fine.alike()};
+        std::transform(flows[0][0], flows[0][2], fine[0], flows[1][0],
+                       [](float its, float own) { return its + 0.4f * (own - its); });
         const Grid changes = Grid(2, height, width + 4, fine.cell).filled(12, [&](int plane, int y, float *__restrict to) {
             const float *u = flows[plane].row(0, y), *v = flows[plane].row(1, y), *one = gray1 + Index(y) * width,
                         *two = gray2;
@@ -199,7 +206,7 @@ class CameraStep {
         return coarser(result);
     }
 
-    // In place.
+    // The first plane, in place.
     void average_like_cells(const Grid &values) const
     {
         constexpr int FARTHEST = 32;
@@ -236,47 +243,41 @@ class CameraStep {
         for (int y = 0; y < rows; y++) std::copy_n(at(from, y), columns, values.row(0, y));
     }
 
-    // For each cell, how clearly the frames speak against the camera.
-    Grid kept() const
+    // For each cell, the mean vote of like cells for the camera, and how clearly the cell itself speaks against it.
+    Grid votes() const
     {
-        const Grid costs = mismatches(), votes(1, rows, columns, way.cell), judged = coarse.alike();
+        const Grid costs = mismatches(), copies = copied(), result = coarse.alike();
+        const float *its = costs[0], *between = costs[1], *apart = way[2], *slopes = pattern[1], *copy = copies[0];
+        float *__restrict vote = result[0], *__restrict clear = result[1];
         const Index count = way.cells();
-        const float *its = costs[0], *ours = costs[1], *apart = way[2], *curvature = pattern[1], *own = coarse[0],
-                    *other = camera[0];
-        float *vote = votes[0], *__restrict worse = judged[0], *__restrict margin = judged[1];
-        const float unit = 1 / (scatter + TINY);
         for (Index i = 0; i < count; i++) {
-            const float longer =
-                std::abs(own[i]) + std::abs(own[count + i]) - std::abs(other[i]) - std::abs(other[count + i]);
-            margin[i] = 1 - 0.85f * ramp((8 * longer + apart[i]) / (apart[i] + TINY), 0.4f, 0.8f);
-            margin[i] = std::min(margin[i], 0.15f + 0.2f * apart[i]);
+            const float excused = within(0.3f * slopes[i], 0, 6) * ramp(apart[i], 0, 8) * (1 - copy[i]);
+            const float against = within(its[i] - excused, 0, 8);
+            clear[i] = against * against;
         }
         for (Index i = 0; i < count; i++) {
-            worse[i] = its[i] - std::max(ours[i], within(0.5f * curvature[i], 0, 6) * ramp(apart[i], 0, 8));
-            vote[i] =
-                ramp(worse[i] / margin[i], 1.5f, 3) * ramp(apart[i] * unit, 1, 2) - ramp(ours[i] - 1.5f * its[i], 0.5f, 1);
+            vote[i] = copy[i] * within(1 - slopes[i] / 3.5f, -1, 1) + ramp(between[i] - 1.5f * its[i], 0.5f, 1) - clear[i];
+            clear[i] = ramp(clear[i], 4, 8);
         }
-        average_like_cells(votes);
-        for (Index i = 0; i < count; i++)
-            vote[i] =
-                std::max(ramp(vote[i], 0.0075f, 0.015f), ramp(worse[i] / (margin[i] + 120 * within(-vote[i], 0, 1)), 1, 2));
-        return votes;
+        average_like_cells(result);
+        return result;
     }
 
     // The camera's flow times the share that it takes, and that share.
     Grid taken() const
     {
-        const Grid keep = kept(), result(3, rows, columns, way.cell);
+        const Grid voted = votes(), result(3, rows, columns, way.cell);
         const Buffer<float> line(columns + 2);
         float *__restrict most = &line[1];
         for (int y = 0; y < rows; y++) {
-            const float *above = keep.row(0, std::max(y - 1, 0)), *own = keep.row(0, y),
-                        *under = keep.row(0, std::min(y + 1, rows - 1));
+            const float *above = voted.row(1, std::max(y - 1, 0)), *own = voted.row(1, y),
+                        *under = voted.row(1, std::min(y + 1, rows - 1));
             for (int x = 0; x < columns; x++) most[x] = larger_of(larger_of(above[x], own[x]), under[x]);
             most[-1] = most[columns] = 0;
-            const float *apart = way.row(2, y), *texture = pattern.row(0, y), scatter = this->scatter, trust = this->trust;
+            const float *apart = way.row(2, y), *texture = pattern.row(0, y), *vote = voted.row(0, y), trust = this->trust;
             float *__restrict share = result.row(2, y);
-            for (int x = 0; x < columns; x++) share[x] = ramp(apart[x] / (scatter + texture[x] + TINY), 1, 2);
+            for (int x = 0; x < columns; x++)
+                share[x] = ramp(vote[x], 0.05f, 0.15f) * ramp(apart[x] / (0.2f + texture[x]), 1, 2);
             for (int x = 0; x < columns; x++)
                 share[x] *= trust * (1 - larger_of(larger_of(most[x - 1], most[x]), most[x + 1]));
             for (int part = 0; part < 2; part++)
@@ -285,7 +286,12 @@ class CameraStep {
         return result;
     }
 
-    CameraStep(const float *gray1, const float *gray2, const Grid &fine) : gray1(gray1), gray2(gray2), fine(fine)
+    CameraStep(Frame &first, Frame &second, const Grid &fine)
+        : one(first.pixels(fine.cell / 2)),
+          two(second.pixels(fine.cell / 2)),
+          gray1(first.gray(fine.cell)),
+          gray2(second.gray(fine.cell)),
+          fine(fine)
     {
         fit(), judge();
     }
@@ -296,8 +302,8 @@ class CameraStep {
     {
         Grid fine = flow;
         while (fine.cell < cell) fine = coarser(fine);
-        if (std::min(fine.rows, fine.columns) < 8) return flow;
-        const CameraStep step(one.gray(cell), two.gray(cell), fine);
+        if (std::min(fine.rows, fine.columns) < 8 || cell < 2) return flow;
+        const CameraStep step(one, two, fine);
         if (!(step.trust > 0)) return flow;
         const Grid taken = step.taken(), result = flow.alike();
         in_bands(flow.rows, 3 * flow.columns, [&, columns = flow.columns](int first, int last) {

@@ -27,7 +27,7 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
     """
     if setup.compile or setup.precision != "float32":
         return f"{'compilation' if setup.compile else setup.precision} was asked for"
-    if isinstance(plan := exported_plan(network, setup.refiner, setup.fit), str):
+    if isinstance(plan := exported_plan(network, setup.refiner, setup.fit, setup.camera_step), str):
         return f"the C library does not compute {plan}"
     reasons: dict[str, object] = {
         "the network is not on the CPU": not plan.tensors[0].is_cpu,
@@ -45,8 +45,13 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
     return reason or (plan if _core.available() else "the C library is not compiled, or is switched off")
 
 
-def exported_plan(network: Any, refiner: str | None = None, fit: str | None = None) -> Plan | str:
-    """The plan of a FastFlowNet, or of a LadderFlow before a preset's `refiner`; or else what no core can compute."""
+def exported_plan(
+    network: Any, refiner: str | None = None, fit: str | None = None, camera_step: bool = True
+) -> Plan | str:
+    """The plan of a FastFlowNet, or of a LadderFlow before a preset's `refiner`; or else what no core can compute.
+
+    `camera_step`: whether the refiner takes it.
+    """
     kind = type(network)
     if kind is not (LadderFlow if refiner else FastFlowNet):
         name = getattr(network, "name", type(network).__name__)
@@ -60,4 +65,4 @@ def exported_plan(network: Any, refiner: str | None = None, fit: str | None = No
         return fastflownet_plan(network)
     if fit not in SHRINK:
         return f"the fit {fit or 'pad'}"
-    return preset_plan(network, SHRINK[fit], *_plan_of(refiner, network))
+    return preset_plan(network, SHRINK[fit], *_plan_of(refiner, network, camera_step))

@@ -57,9 +57,15 @@ class Contexts:
 CorePreset = Contexts  # its name in Predictors that earlier releases have pickled
 
 
-def open_context(weights: bytes | Path, threads: int = 1, background: str = "still", preset: str | None = None) -> Any:
+def open_context(
+    weights: bytes | Path,
+    threads: int = 1,
+    background: str = "still",
+    preset: str | None = None,
+    camera_step: bool = True,
+) -> Any:
     """A context of the core for a .mdflow file or its bytes; InputError if it refuses them."""
     try:
-        return _core.binding.Context(_core.library(), preset, weights, threads, background)
+        return _core.binding.Context(_core.library(), preset, weights, threads, background, camera_step=camera_step)
     except ValueError as error:
         raise InputError(str(error)) from error

@@ -3,10 +3,11 @@
 from collections.abc import Iterator
 from typing import Any
 
+import numpy as np
 from torch import Tensor, nn
 
 from mdflow.inference._core.plan import CAMERA_STEP, WITH_CAMERA_STEP, PackedStep, Plan, in_a_row, wholes
-from mdflow.networks._head import HEAD
+from mdflow.networks._head import HEAD, STILL_LIMITS
 from mdflow.networks.fastflownet import COARSEST, FINEST, FastFlowNet
 from mdflow.ops._camera_step import CELL
 
@@ -18,7 +19,7 @@ def fastflownet_plan(network: FastFlowNet) -> Plan:
     """The network, then the steps of its head."""
     options = options_of(network)
     head: Any = network.get_submodule(HEAD) if network.head else None
-    follows_camera = network.head and head.follows_camera()
+    follows_camera = network.head and head.follows_camera() and head._camera_step
 
     def steps(version: int) -> Iterator[PackedStep]:
         settings = wholes(*(options if version >= WITH_BINNING else options[:-1]))
@@ -28,10 +29,15 @@ def fastflownet_plan(network: FastFlowNet) -> Plan:
                 yield PackedStep(SETTLE, step.shape.cell, step.packed(), wholes(*step.shape[1:], True))
             if follows_camera:
                 yield PackedStep(CAMERA_STEP, CELL, None)
+            elif head.follows_camera():
+                yield PackedStep(STILL, 2, np.array(STILL_LIMITS.values, np.float32).ravel())
             elif head.limits() is not None:
                 yield PackedStep(STILL, 2, in_a_row([head.limits()]))
 
-    tensors, settings = [*network.parameters(), *network.buffers()], (network.shrink, network.head, options)
+    tensors, settings = (
+        [*network.parameters(), *network.buffers()],
+        (network.shrink, network.head, options, follows_camera),
+    )
     version = WITH_CAMERA_STEP if follows_camera else WITH_BINNING if network.binning > 1 else FIRST
     return Plan(version, steps, tensors, settings)
 

@@ -3,8 +3,8 @@
 A light network blurs motion across edges, and loses what is smaller than the way it moves. So, from coarse cells to
 fine ones, four kinds of step take turns: a *search* for each cell's best match however far off, a *vote* in which a
 learned scorer chooses among a cell's own motion, its neighbours' and that match, a variational step that *settles* the
-flow by learned weights, and a plain *solve* for the last part of a pixel. Before the solve, what the frames leave open
-takes the camera's motion (mdflow.ops._camera_step).
+flow by learned weights, and a plain *solve* for the last part of a pixel. Before the solve, copied blocks and matches
+that are one period off take the camera's motion (mdflow.ops._camera_step).
 The way back may take the same steps and *meet* the way there: each then knows what the other has found.
 Which steps a speed takes is its plan (mdflow.inference.refiner.plans).
 
@@ -165,7 +165,9 @@ class Review:
         own = min(self.flow.cell, cell)
         flow, (gray1, gray2) = self.on(own, self.flow), (torch.from_numpy(one)[None, None] for one in self.grays(cell))
         if min(gray1.shape[2:]) >= _camera_step.FEWEST:
-            flow = _camera_step.with_camera_motion(torch.from_numpy(flow)[None], cell // own, gray1, gray2)[0].numpy()
+            images = (torch.from_numpy(one).permute(2, 0, 1)[None, :3].float() for one in self.pixels(cell // 2))
+            seen = gray1, gray2, _camera_step.unchanged_share(*images)
+            flow = _camera_step.with_camera_motion(torch.from_numpy(flow)[None], cell // own, *seen)[0].numpy()
         return Grid(flow, own)
 
     def overlay(self, cell: int, flow: np.ndarray, planar: np.ndarray | None = None) -> Overlay:
@@ -245,23 +247,29 @@ def reviewed(
     before: np.ndarray | None = None,
     background: str = "still",
     network: object = None,
+    camera_step: bool = True,
 ) -> np.ndarray:
     """The flow (2,H,W) in pixels after the plan of a speed; `before`: that of the pair before in a film.
 
-    `network`: that of the sketch, which may have a refiner of its own.
+    `network`: that of the sketch, which may have a refiner of its own. `camera_step`: False leaves it out.
     """
     review = Review(*evenly_lit(image1, image2), sketch)
     if before is not None:
         review.recall(before)
-    review.follow(*_plan_of(speed, network))
+    review.follow(*_plan_of(speed, network, camera_step))
     return review.result(background, (image1, image2))
 
 
-def _plan_of(speed: str, network: object = None) -> tuple[tuple[Step, ...], Mapping[str, np.ndarray]]:
+def _plan_of(
+    speed: str, network: object = None, camera_step: bool = True
+) -> tuple[tuple[Step, ...], Mapping[str, np.ndarray]]:
     """The steps of a speed, and their weights: those that are stored with the network, else the shipped ones.
 
     "fastest" takes the steps of "fast" on cells of twice the size. InputError for weights that do not fit their plan.
     """
+    if not camera_step:
+        plan, weights = _plan_of(speed, network)  # no step behind it has weights, so theirs keep their places
+        return tuple(step for step in plan if not isinstance(step, _CameraStep)), weights
     if (own := getattr(network, "_refiners", {}).get(speed)) is not None:
         return plan_in(own, speed), own
     if speed == "fastest":

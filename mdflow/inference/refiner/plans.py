@@ -75,7 +75,7 @@ class Meet(NamedTuple):
 
 
 class _CameraStep(NamedTuple):
-    """The flow takes the camera's motion where the frames, compared on such cells, do not speak against it."""
+    """The flow takes the camera's motion where the frames, compared on such cells, show a copy or a repetition."""
 
     cell: int = 4
 
