@@ -30,12 +30,14 @@ def _known_format(number: int) -> int:
 
 def _whole_recipe(recipe: dict[str, Any]) -> dict[str, Any]:
     """A checked entry of `recipe_values`. The values in its rows are checked when a turn takes them."""
+    counts = "batch_factor", "samples_per_pair"
 
     def is_row(row: Any) -> bool:
-        if not (isinstance(row, dict) and isinstance(row.get("batch_factor", 1), int)):
+        if not (isinstance(row, dict) and all(isinstance(row.get(key, 1), int) for key in counts)):
             return False
         groups = (row.get(key, {}) for key in ("settings", "options", "student_options"))
-        return all(isinstance(one, dict) for one in groups) and ("cpu" not in row or is_row(row["cpu"]))
+        devices = (row[key] for key in ("cpu", "cuda") if key in row)
+        return all(isinstance(one, dict) for one in groups) and all(map(is_row, devices))
 
     try:
         table = recipe["turns"]
@@ -546,13 +548,13 @@ def _recipe_turns(verb: str, name: str, stored: Sequence[dict[str, Any]] = ()) -
 
 
 @cache
-def _only_in(recipe: str, kind: type[Settings] = DistillConfig) -> tuple[str, ...]:
-    """The settings that no other recipe of `distill` reads, by keys such as "augment.zoom"."""
+def _only_in(mark: str, kind: type[Settings] = DistillConfig) -> tuple[str, ...]:
+    """The settings whose type has a mark, such as the one recipe that reads them, by keys such as "augment.zoom"."""
     keys = []
     for name, field in kind.model_fields.items():
         if isinstance(group := field.annotation, type) and issubclass(group, Settings):
-            keys += [f"{name}.{key}" for key in _only_in(recipe, group)]
-        elif recipe in field.metadata:
+            keys += [f"{name}.{key}" for key in _only_in(mark, group)]
+        elif mark in field.metadata:
             keys.append(name)
     return tuple(keys)
 

@@ -31,7 +31,9 @@ def turns_of(config: _AdaptPresetsConfig) -> tuple[Planned, ...]:
         stage, rate, turn = one["stage"].replace("SPEED", str(config.speed)), config.optimiser.learning_rate, None
         if own := TURNS.get(stage):
             turns = plan_of(distillation(config, own["network"]), ["teacher"])
-            turn = next(turn for turn in turns if turn.stage == stage).model_copy(update=own | {"size": Size()})
+            turn = next(turn for turn in turns if turn.stage == stage).model_copy(
+                update=own | {"size": Size(), "videos": {}}
+            )
             turn = turn.at_rate(rate)
             rate = turn.values()[RATE]
         found.append(Planned(stage=stage, shares=one["shares"], rate=rate, turn=turn))

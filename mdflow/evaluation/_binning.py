@@ -6,7 +6,7 @@ camera these must also match about as well as at any other size.
 """
 
 import math
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from itertools import product
 from typing import NamedTuple
@@ -19,13 +19,14 @@ from mdflow.data._large_frames import binned
 from mdflow.data.sample import Sample, spread
 from mdflow.evaluation._five_frames import FlowOf
 from mdflow.evaluation._reference import geometric_mean
+from mdflow.evaluation._video import is_fixed_camera
 from mdflow.inference._binned import SHORTEST
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
 from mdflow.networks._sizes import WITH_HEAD, at_size, best_trade, most_shrink, work_at
 from mdflow.networks.fastflownet import _BINNINGS
 from mdflow.ops._arrays import length, sampled, stays_inside
-from mdflow.ops._motion_weights import is_mostly_still, motion_weights
+from mdflow.ops._motion_weights import motion_weights
 from teachers import load
 
 PAIRS = 3
@@ -51,11 +52,9 @@ class Scale(NamedTuple):
 HALF = Scale(1, 2)
 
 
-class Choice(NamedTuple):
-    """The size to take, and the most accurate one of those that were tried."""
-
-    taken: Scale
-    accurate: Scale
+def best_scale(errors: Mapping[Scale, float]) -> Scale:
+    """The size with the best trade of its error, in the video's pixels, against its time."""
+    return list(errors)[best_trade(list(errors.values()), [one.work() for one in errors])]
 
 
 class Judge:
@@ -152,22 +151,22 @@ class Trials:
         self.judge, self.base, pairs = judge, base, [binned(pair, base) for pair in pairs]
         first, *others = judge.voters()
         flows = list(map(first, pairs))
-        self.is_fixed = 2 * sum(is_mostly_still(flow, stays_inside(flow)) for flow in flows) > len(pairs)
+        self.is_fixed = is_fixed_camera(pairs, flows)
         both = zip(pairs, flows, strict=True)
         self.each = [Trial(pair, [flow, *(way(pair) for way in others)], self.is_fixed) for pair, flow in both]
         suitable = judge.scales(min(min(pair.image1.shape[:2]) for pair in pairs))
         self.scales = [one for one in suitable if base * one.binning in _BINNINGS]
         self.found: dict[Scale, np.ndarray] = {}
 
-    def choice(self, tries_full_scale: bool = True) -> Choice:
-        """The best trade of error against time. Slow sizes are tried only where they have a chance."""
+    def tried(self, tries_full_scale: bool = True) -> dict[Scale, float]:
+        """The `errors` of the sizes. Slow ones are tried only where they have a chance."""
         least = self.measure(one for one in self.scales if one.binning > 1 and one.shrink > 1)
         # The first voter is a part of the reference, so its error flatters whole frames.
         if self.is_fixed or geometric_mean([one.first_error for one in self.each]) < least:
             self.measure(one for one in self.scales if one.shrink > 1)
-        if (taken := self.best().taken).shrink == 2 and tries_full_scale:
-            self.measure({Scale(taken.binning, 1)} & {*self.scales})
-        return Choice(*(Scale(self.base * one.binning, one.shrink) for one in self.best()))
+        if (taken := best_scale(self.errors())).shrink == 2 and tries_full_scale:
+            self.measure({Scale(taken.binning // self.base, 1)} & {*self.scales})
+        return self.errors()
 
     def measure(self, scales: Iterable[Scale]) -> float:
         """Try more sizes; the least error of all so far."""
@@ -176,28 +175,27 @@ class Trials:
             self.found[scale] = np.array([one.figures(way(one.pair)) for one in self.each])
         return min((geometric_mean(one[:, 0]) for one in self.found.values()), default=math.inf)
 
-    def best(self) -> Choice:
-        """Of the sizes so far. One's error is raised as much as it matches small things worse than another."""
-        scales = list(self.found)
+    def errors(self) -> dict[Scale, float]:
+        """Of the sizes so far, for whole frames; each raised as much as it matches small things worse than others."""
+        scales = [Scale(self.base * one.binning, one.shrink) for one in self.found]
         errors = np.array([self.base * geometric_mean(one[:, 0]) for one in self.found.values()])
         mismatches = np.array([one[:, 1:].sum(0) for one in self.found.values()]).clip(1)
         worse = mismatches / mismatches.min(0)
         beyond = (worse / SHARPER).max(1)
         errors = np.where(beyond <= max(beyond.min(), 1), errors * worse.max(1), math.inf)
-        works = [Scale(self.base * one.binning, one.shrink).work() for one in scales]
-        return Choice(scales[best_trade(errors, works)], scales[errors.argmin()])
+        return dict(zip(scales, errors.tolist(), strict=True))
 
 
-def best_scale(pairs: Sequence[Sample], classical: bool) -> Choice:
-    """The size for frames of 720p or more; `classical`: judged by DIS without shipped weights, so only the binning."""
+def try_scales(pairs: Sequence[Sample], classical: bool) -> dict[Scale, float]:
+    """The errors of the sizes for 720p or more; `classical`: judged by DIS, so only those of the binnings."""
     frames = (Sample(pair.name, pair.image1, pair.image2) for pair in spread(pairs, PAIRS))
     pairs, judge = [bounded(pair, AS_IT_IS, 4 * LARGEST) for pair in frames], Judge(classical)
     if min(min(pair.image1.shape[:2]) for pair in pairs) < 2 * SHORTEST or pairs[0].image1[..., 0].size <= LARGEST:
-        return Trials(judge, pairs).choice()
+        return Trials(judge, pairs).tried()
     # Whole frames of 4K take seconds each, and matter only if halved ones are best or the camera is fixed.
     halved = Trials(judge, pairs, base=2)
-    if (found := halved.choice()).taken.binning > 2 and not halved.is_fixed:
+    if best_scale(found := halved.tried()).binning > 2 and not halved.is_fixed:
         return found
     busiest = pairs[np.argmax([one.things.sum() for one in halved.each])]
-    whole = Trials(judge, [busiest]).choice(tries_full_scale=False)
-    return whole if whole.taken.binning == 1 else found
+    whole = Trials(judge, [busiest]).tried(tries_full_scale=False)
+    return whole if best_scale(whole).binning == 1 else found

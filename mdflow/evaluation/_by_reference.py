@@ -6,7 +6,7 @@ judged where it is reliable, and in close cases also by the distance from their 
 """
 
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from functools import cached_property, partial
 from typing import NamedTuple
 
@@ -23,11 +23,11 @@ from mdflow.evaluation._reference import VIEWS, finite, flow_in_view, geometric_
 from mdflow.evaluation._validation import digest_of, predictor_of
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
-from mdflow.networks._sizes import Size, at_size, candidate_sizes, first_near_best, size_of, sizes_for
+from mdflow.networks._sizes import Size, at_size, size_of, sizes_for
 from mdflow.networks.dis import DISFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops._arrays import length, sampled
-from mdflow.ops._motion_weights import is_mostly_still, motion_weights
+from mdflow.ops._motion_weights import motion_weights
 from mdflow.system import ranks
 from mdflow.system.memory import _release_pages
 from teachers import load
@@ -213,28 +213,15 @@ class ByReference:
         side = min(min(pair.image1.shape[:2]) for pair in self.pairs)
         return sizes_for(network, side, head or bool(size_of(network).get("head")))
 
-    def by_size(self, network: FlowNetwork, sizes: Sequence[Size]) -> list[np.ndarray]:
-        """Each size's error on each pair.
+    def by_size(self, network: FlowNetwork, sizes: Sequence[Size]) -> list[float]:
+        """Each size's error, in the geometric mean over the pairs.
 
         The reference blurs small moving things as a network on shrunk frames does. So a size's error is raised where
         it matches these things much worse than another size.
         """
         found = [self.measured(at_size(network, size)) for size in sizes]
         allowed = SHARPER * np.min([one.photometric for one in found], 0).clip(1)  # less is rounding
-        return [one.on_valid * np.maximum(one.photometric / allowed, 1) for one in found]
-
-    def candidates(self, network: FlowNetwork, typed: Mapping[str, object], head: bool = False) -> list[Size]:
-        """The sizes to choose from; `head`: they may add one. `typed` options stay as they are."""
-        return candidate_sizes(network, self.sizes(network, head and "head" not in typed), typed)
-
-    def best_size(self, network: FlowNetwork, typed: Mapping[str, object], head: bool = False) -> Size:
-        """The fastest of the `candidates` whose error is near the least."""
-        sizes = self.candidates(network, typed, head)
-        return sizes[first_near_best(self.by_size(network, sizes)) if len(sizes) > 1 else 0]
-
-    def is_fixed_camera(self) -> bool:
-        """Whether most of the frame stands still in most pairs."""
-        return 2 * sum(is_mostly_still(np.asarray(one.flow12), one.known1) for one in self.references) > len(self.pairs)
+        return [geometric_mean(one.on_valid * np.maximum(one.photometric / allowed, 1)) for one in found]
 
 
 def is_on_cuda(network: FlowNetwork) -> bool:

@@ -1,18 +1,23 @@
-"""The plan of a training in a few lines."""
+"""The facts of a training's video and its plan, each in a few lines."""
 
 import copy
+import math
 import timeit
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 import torch
 
 from mdflow.config import DistillConfig
-from mdflow.data.sample import Sample
 from mdflow.evaluation._by_reference import ByReference, is_on_cuda
 from mdflow.inference.predictor import Predictor
 from mdflow.networks._sizes import Size, as_flags, at_size, binning_of, size_of
+from mdflow.networks.fastflownet import LARGE
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports._last_table import Learned
+from mdflow.system.settings import _flat as flat
+from mdflow.training._decide import NOISY
+from mdflow.training._facts import Facts
+from mdflow.training._material import Material
 from mdflow.training._turn import Turn
 from mdflow.training.unsupervised import _PHOTOMETRIC
 
@@ -21,6 +26,7 @@ DECIDES = """  Validation compares flows on held-out pairs, and refuses pseudo-l
     If that average is clearly worse than the old weights, it takes the turn back."""
 REPORTS = "  Validation only reports: every turn is kept."
 SCALES = {1: "their full size", 2: "half of their size", 4: "a quarter of their size"}
+CAMERAS = {"fixed": "is fixed", "turns": "moves", "travels": "travels over the ground"}
 
 
 def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
@@ -39,8 +45,56 @@ def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
             where = "In noisy video" if turn.noisy == "auto" else "The video counts as noisy, so"
             parts = "the encoder and the head learn" if turn.head_rate else "the encoder learns"
             lines += [f"    {where} {parts} {turn.noise_factor:g} times as fast."]
+        if turn.camera == "auto":  # the video has not been looked at yet
+            lines += [f"    {kind_words(kind)} it takes {listed(flat(row))}." for kind, row in turn.videos.items()]
         left *= 1 - turn.share
     return "\n".join([*lines, DECIDES if run.never_worse and run.reference_flow else REPORTS])
+
+
+def kind_words(kind: str) -> str:
+    """A kind of video at the start of a sentence."""
+    return "In noisy video" if kind == "noisy" else f"With a camera that {CAMERAS[kind]}"
+
+
+def listed(values: Mapping[str, object]) -> str:
+    """Values as they are typed."""
+    return ", ".join(f"{key}={str(value).lower().replace(' ', '')}" for key, value in values.items())
+
+
+def facts_lines(
+    facts: Facts, wanted: Sequence[Turn], turns: Sequence[Turn], networks: Mapping[str, FlowNetwork], material: Material
+) -> str:
+    """What a run has found of its video, and what follows for each role. `wanted`: the turns before that."""
+    found = [f"frames of {facts.frame[1]}x{facts.frame[0]} pixels (width x height)"]
+    found += [f"{facts.picture[3]}x{facts.picture[2]} of them between black bars"] if facts.picture else []
+    lines = [f"The video has {', '.join(found)}."]
+    lines += [f"  The camera {CAMERAS[facts.camera]}."] if facts.camera else []
+    if facts.noise is not None:
+        lines += [f"  The noise is {facts.noise:.3f} of the contrast, and noisy video has more than {NOISY:g}."]
+    for role, (before, turn) in {one.role: (old, one) for old, one in zip(wanted, turns, strict=True)}.items():
+        lines += [f"  {line}" for line in consequences(facts, before, turn, networks[role])]
+    last = turns and choice_line(turns[-1].role, networks[turns[-1].role], facts, material)
+    return "\n".join([*lines, *([f"  {last}"] if last else [])])
+
+
+def consequences(facts: Facts, before: Turn, turn: Turn, network: FlowNetwork) -> list[str]:
+    """What the kind of video and the size mean for a role's turn, each with the setting that overrides it."""
+    role, lines = turn.role, []
+    if turn.camera == "fixed" and turn.trains_head(network):
+        lines += [f"Small moving things count more for the {role}; --set {role}_turn.camera=turns turns that off."]
+    if row := before.model_copy(update={"camera": turn.camera, "noisy": False}).row():
+        off = f"; --set {role}_turn.camera=turns turns that off" * (turn.camera != "turns")
+        lines += [f"{kind_words(turn.camera)} the {role} takes {listed(row)}{off}."]
+    if turn.noisy and turn.noise_factor > 1:
+        lines += [
+            f"The video counts as noisy, so the {role} learns faster; --set {role}_turn.noisy=false turns that off."
+        ]
+    elif before.noisy == "auto" and not turn.noisy and (facts.noise or 0) > NOISY:
+        lines += [
+            f"The {role} keeps the rates of clear video, which spare a fixed camera's small things; --set "
+            f"{role}_turn.noisy=true raises them."
+        ]
+    return lines + (size_line(role, turn.options()).splitlines() if turn.options() and size_of(network) else [])
 
 
 def size_line(role: str, size: Size) -> str:
@@ -51,12 +105,6 @@ def size_line(role: str, size: Size) -> str:
     return f"{words}The {role}'s file will store {as_flags(size)}."
 
 
-def noise_line(turn: Turn) -> str:
-    """What it means for a turn that its video counts as noisy, whether that was measured or typed."""
-    role = turn.role
-    return f"The video counts as noisy, so the {role} learns faster; --set {role}_turn.noisy=false turns that off."
-
-
 def binning_line(binning: int, role: str) -> str:
     """What it means that a run bins its video."""
     return (
@@ -65,9 +113,18 @@ def binning_line(binning: int, role: str) -> str:
     )
 
 
-def choice_line(role: str, network: FlowNetwork, accurate: Size, pair: Sample) -> str:
-    """A FastFlowNet's size, its speed on a `pair` of whole frames, and the settings for the `accurate` size."""
+def choice_line(role: str, network: FlowNetwork, facts: Facts, material: Material) -> str:
+    """The size that was chosen for a large video, its speed, and the settings for the most accurate one; else empty."""
+    sizes = [one for one in facts.sizes.get(role, ()) if one.error]
+    if not sizes or math.prod(facts.frame) < LARGE or "shrink" in getattr(material.config, role).options:
+        return ""
     size = {"binning": binning_of(network), **size_of(network)}
+    pair = material.frames.video[material.frames.usual.places[0]]
+    best = min(facts.binnings or sizes, key=lambda one: one.error).size
+    if best.binning in (None, size["binning"]):  # there the network's own errors tell more than the shipped one's
+        accurate = {"binning": size["binning"], **min(sizes, key=lambda one: one.error).size.options()}
+    else:
+        accurate = {name: getattr(best, name) for name in ("binning", "shrink")}
     flow_of = Predictor(at_size(copy.deepcopy(network), size))
     seconds = min(timeit.repeat(lambda: flow_of(pair.image1, pair.image2), number=1, repeat=2))
     threads, (height, width) = torch.get_num_threads(), pair.image1.shape[:2]

@@ -108,7 +108,8 @@ def _turn() -> str:
         schema = kind.model_json_schema()["properties"]
         for name, meaning in meanings_of(kind).items():
             field = kind.model_fields[name]
-            default = "" if field.is_required() or isinstance(field.default, Size) else shown(field.default)
+            is_plain = not (field.is_required() or field.default_factory or isinstance(field.default, Size))
+            default = shown(field.default) if is_plain else ""
             rows.append(f"| `{above}{name}` | {default} | {_takes(schema[name])} | {cell(meaning)} |")
     fixed, offline = (key for key in Turn.model_fields if key in FIXED), config._only_in("offline", Turn)
     lead = _TURN.format(fixed=_keys(fixed), offline=_keys(offline))

@@ -3,12 +3,12 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from mdflow.config import _CLASSICAL, DistillConfig, PretrainConfig
-from mdflow.data._division import Binning, Division, checksums
+from mdflow.config import DistillConfig, PretrainConfig
+from mdflow.data._division import Division, checksums
 from mdflow.data._frame_sizes import FrameSizes, Shape
 from mdflow.data._large_frames import WIDE_WINDOW, binned, windowed
 from mdflow.data.sample import Sample, _Pairs
-from mdflow.evaluation._binning import PAIRS, Choice, best_scale
+from mdflow.evaluation._binning import PAIRS, Scale, best_scale, try_scales
 from mdflow.networks._sizes import binning_of, size_of
 from mdflow.networks.fastflownet import LARGE
 from mdflow.networks.network import FlowNetwork
@@ -18,17 +18,16 @@ from mdflow.training._turn import Size, Turn
 
 @dataclass
 class Chooser:
-    """Chooses a binning by held-out pairs, and keeps the whole `choice`. Most of the video's `frames` decide."""
+    """Chooses a binning by held-out pairs, and keeps the errors that it `tried`. Most of the `frames` decide."""
 
     classical: bool
-    frames: FrameSizes | None = None
-    choice: Choice | None = None
+    frames: FrameSizes
+    tried: dict[Scale, float] = field(default_factory=dict)
     usual: list[Sample] = field(default_factory=list)  # in place of the held-out pairs, if some have another size
 
     def __call__(self, pairs: Sequence[Sample]) -> int:
         """The binning; 1 below 720p."""
         frames = self.frames
-        assert frames is not None
         shapes = [*(clip.shape for clip in frames.clips), *(pair.image1.shape[:2] for pair in pairs)]
         others = [shape for shape in shapes if not frames.is_usual(shape)]
         if others and max(height * width for height, width in shapes) >= LARGE:
@@ -37,8 +36,8 @@ class Chooser:
                 pairs = self.usual = frames.usual_pairs(pairs, PAIRS)
         if frames.pixels < LARGE:
             return 1
-        self.choice = best_scale(pairs, self.classical)
-        return self.choice.taken.binning
+        self.tried = try_scales(pairs, self.classical)
+        return best_scale(self.tried).binning
 
     def on_usual_pairs(self, division: Division) -> Division:
         """The division, validating on frames of the size that most of the video has."""
@@ -61,18 +60,16 @@ def mixed_sizes(usual: Shape, others: Sequence[Shape]) -> str:
     )
 
 
-def binning_for(config: PretrainConfig | DistillConfig, role: str, network: FlowNetwork, is_open: bool) -> Binning:
-    """The network's own binning, or the function that chooses one if the run chooses its size.
+def binning_for(config: PretrainConfig | DistillConfig, role: str, network: FlowNetwork, is_open: bool) -> int | None:
+    """The network's own binning; None if the run chooses one with its size.
 
     A typed `shrink` is meant for the frames as the network sees them now, so it fixes the binning too.
     """
     is_typed = getattr(config, role).options.keys() & {"binning", "shrink"}
-    if is_open and config.reference_flow and size_of(network) and not is_typed:
-        return Chooser(config.reference_flow == _CLASSICAL)
-    return binning_of(network)
+    return None if is_open and config.reference_flow and size_of(network) and not is_typed else binning_of(network)
 
 
-def binning_of_turns(config: DistillConfig, networks: Mapping[str, FlowNetwork], turns: Sequence[Turn]) -> Binning:
+def binning_of_turns(config: DistillConfig, networks: Mapping[str, FlowNetwork], turns: Sequence[Turn]) -> int | None:
     """That of the network which learns last. Flow files may have detail that the frames lack, so they choose none."""
     if not turns or not size_of(network := networks[turns[-1].role]):
         return 1

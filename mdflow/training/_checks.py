@@ -4,6 +4,7 @@ import copy
 import logging
 import math
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import product
 from typing import Any
 
 import torch
@@ -23,7 +24,7 @@ from mdflow.system import ranks
 from mdflow.system.settings import _warn_once
 from mdflow.training._paper import unread_by, without_effect
 from mdflow.training._plan import LONG_MINUTES, LONG_STEPS
-from mdflow.training._turn import FIXED, PER_TURN, SCHEDULE, Turn
+from mdflow.training._turn import FIXED, PER_TURN, RESETS, SCHEDULE, Turn
 from mdflow.training.devices import pick_device
 from mdflow.training.optimiser import _ENCODER
 from mdflow.training.pseudo_labels.uncertainty import foretelling
@@ -66,6 +67,17 @@ def unread(typed: Mapping[str, Any], turns: Sequence[Turn], run: DistillConfig) 
             yield f"{key} has no effect: it needs reference_flow=true."
         elif value and key in (("student_steps", "teacher_steps") if by_clock else ("minutes",)):
             yield f"{key} has no effect: the turns go by {'the clock' if by_clock else 'their steps'}."
+
+
+def reset_factors(typed: Mapping[str, Any], turns: Sequence[Turn], recipe: Mapping[str, Turn]) -> Iterator[str]:
+    """A warning for each of the recipe's factors that a typed rate turns off."""
+    for turn, (key, rates) in product(turns, RESETS.items()):
+        own, usual = (
+            one.videos.get("noisy", {}).get(key, getattr(one, key)) for one in (turn, recipe.get(turn.role, turn))
+        )
+        prefix = f"{turn.role}_turn."
+        if own == 1 != usual and prefix + key not in typed and any(typed.get(prefix + rate) for rate in rates):
+            yield f"The {turn.role}'s rates apply as given, so its {key} is 1; --set {prefix}{key}={usual:g} keeps it."
 
 
 def unread_in_paper(turns: Sequence[Turn], recipe: Mapping[str, Turn]) -> Iterator[str]:
@@ -124,6 +136,9 @@ def check_turn(turn: Turn, recipe: Turn, network: FlowNetwork, run: DistillConfi
     """
     config, about = turn.config(run), f"{turn.role}_turn"
     try:
+        key = "videos"
+        for row in turn.videos.values():
+            turn.changed(flat(row))
         key = "augment.crop"
         yield from check_crop_of(turn, network)
         if turn.values()[key := LEVELS]:
@@ -207,6 +222,6 @@ def with_fitting_weights(turns: Sequence[Turn], networks: Mapping[str, FlowNetwo
 @torch.no_grad()
 def count_of_flows(turn: Turn, network: FlowNetwork, run: DistillConfig) -> int:
     """How many flows a network gives in a training step of a turn."""
-    images = torch.zeros(2, 3, *turn.sized(turn.size, network).config(run).augment.crop, device=pick_device(run.device))
+    images = torch.zeros(2, 3, *turn.fitted(network).config(run).augment.crop, device=pick_device(run.device))
     with fewer_iterations(network := for_training(copy.deepcopy(turn.without_head(network))), turn.most_iterations()):
         return len(network(images, images))

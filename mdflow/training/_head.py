@@ -22,7 +22,7 @@ from mdflow.networks._head import HEAD, trend_of
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops._arrays import length, sampled
-from mdflow.ops._motion_weights import is_mostly_still, motion_weights
+from mdflow.ops._motion_weights import motion_weights
 from mdflow.ops.geometry import enlarge
 from mdflow.ops.losses import _power
 
@@ -47,10 +47,10 @@ def example_of(network: FlowNetwork, pair: Sample, weight: np.ndarray) -> Exampl
     return Example(start[0].permute(1, 2, 0).contiguous().cpu().numpy(), flow12, weights, *images)
 
 
-def camera_example(network: FlowNetwork, pair: Sample, blends: bool, rng: np.random.Generator) -> Example:
+def camera_example(network: FlowNetwork, pair: Sample, blends: bool, fixed: bool, rng: np.random.Generator) -> Example:
     """What the head of a network learns from a pair of the user's video; with `blends`, labels that are `improved`.
 
-    What moves against its surroundings counts more. A fixed camera's pair also gets small objects with exact flow,
+    What moves against its surroundings counts more. A `fixed` camera's pair also gets small objects with exact flow,
     since pseudo-labels blur the real ones.
     """
     assert pair.flow12 is not None  # it is labelled
@@ -58,7 +58,7 @@ def camera_example(network: FlowNetwork, pair: Sample, blends: bool, rng: np.ran
     if blends:
         flow = improved(pair, flow, np.asarray(Predictor(network)(pair.image1, pair.image2)))
     pair = Sample(pair.name, pair.image1, pair.image2, flow, pair.known1)
-    if is_mostly_still(flow, pair.known1):
+    if fixed:
         pair, _ = with_small_objects(pair, pair.known1.size // PIXELS_PER_OBJECT, rng)
     return example_of(network, pair, motion_weights(np.asarray(pair.flow12)))
 

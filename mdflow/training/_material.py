@@ -4,16 +4,17 @@ import logging
 import math
 from collections.abc import Iterable, Mapping
 from contextlib import AbstractContextManager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 
 from mdflow.config import _CLASSICAL, DataConfig, DistillConfig, RunConfig
-from mdflow.data._division import AS_IT_IS, Binning, Division, ForTraining, divide, read_division, sources_of
+from mdflow.data._division import AS_IT_IS, Division, ForTraining, divide, read_division, sources_of
 from mdflow.data._frame_sizes import FrameSizes
 from mdflow.data._label_cache import HEAD_BYTES, PIXEL_BYTES, room_at
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
+from mdflow.evaluation._binning import Scale
 from mdflow.evaluation._by_reference import ByReference
 from mdflow.evaluation._classical import ByClassicalReference
 from mdflow.evaluation._validation import labelled_size
@@ -23,7 +24,6 @@ from mdflow.system import ranks
 from mdflow.system.memory import _release_pages
 from mdflow.training._binning import Chooser
 from mdflow.training._new_head import VIEW, VIEWS
-from mdflow.training._size import Sizing
 from mdflow.training._turn import Turn
 from mdflow.training.devices import pick_device
 from mdflow.training.pseudo_labels._offline import Labeller
@@ -43,7 +43,8 @@ class Material:
     video: Dataset  # to learn from
     division: Division
     size: tuple[int, int]
-    sizing: Sizing
+    frames: FrameSizes
+    tried: dict[Scale, float] = field(default_factory=dict)  # the sizes by whose errors the binning was chosen
     is_rebinned: bool = False  # whether the binning is another than that of a network's starting weights
 
     @cached_property
@@ -101,23 +102,25 @@ def set_up(
     other: Dataset | None,
     resumed: Path | None,
     size: tuple[int, int],
-    binning: Binning = 1,
+    binning: int | None = 1,
 ) -> Material:
-    """With the split that the `resumed` run has stored, or else a new one. `other` video validates, if there is any."""
-    found, frames, choice = None, FrameSizes(other if other is not None and is_synthetic(video) else video), None
+    """With the split that the `resumed` run has stored, or else a new one, for which a `binning` of None is chosen.
+
+    `other` video validates, if there is any.
+    """
+    found, frames = None, FrameSizes(other if other is not None and is_synthetic(video) else video)
+    chooser = Chooser(getattr(config, "reference_flow", True) == _CLASSICAL, frames)
     if ranks.number() == 0 and resumed and (resumed / DIVISION).exists():
         found = read_division(resumed / DIVISION, video)
     elif ranks.number() == 0:
         has_begun = resumed is not None and begun(resumed)  # in a release that stored no split
-        if isinstance(binning, Chooser):
-            binning = 1 if has_begun or size != AS_IT_IS else Chooser(binning.classical, frames)
-        found = divide(video, config.score_pairs, size, other, binning)
-        if isinstance(binning, Chooser):
-            found, choice = binning.on_usual_pairs(found) if other is None else found, binning.choice
+        way = binning or (1 if has_begun or size != AS_IT_IS else chooser)
+        found = divide(video, config.score_pairs, size, other, way)
+        found = chooser.on_usual_pairs(found) if other is None else found
     _release_pages()  # of the whole frames
-    division, choice = ranks.from_first((found, choice))
+    division, tried = ranks.from_first((found, chooser.tried))
     assert division is not None
-    return Material(config, ForTraining(video, division), division, size, Sizing(frames, division.binning, choice))
+    return Material(config, ForTraining(video, division), division, size, frames, tried)
 
 
 def is_synthetic(video: Dataset) -> bool:

@@ -23,7 +23,7 @@ from mdflow.networks._sizes import set_size, size_of
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
-from mdflow.training._head import camera_example, example_of
+from mdflow.training._head import example_of
 from mdflow.training.devices import to_device
 
 MEASURED_PAIRS, MEASURED_CROPS = 3, 4  # the inputs' mean and deviation come from so many pairs, and crops of each
@@ -67,10 +67,9 @@ def normalise_inputs(head: Head, network: FlowNetwork, pairs: Sequence[Sample], 
     head.normalise_for(batch["image1"], batch["image2"], *batch["start"].chunk(2, 1))
 
 
-def examples_of(network: FlowNetwork, pair: Sample, augment: AugmentConfig, rng: np.random.Generator) -> list[Example]:
-    """What an untrained head learns from a pair with masked pseudo-labels: the pair, and augmented views of it."""
+def views_of(network: FlowNetwork, pair: Sample, augment: AugmentConfig, rng: np.random.Generator) -> list[Example]:
+    """What an untrained head learns beside a pair with masked pseudo-labels: augmented views of it."""
     parts = _Pairs(shrunk_part(pair, VIEWED, 1, rng) for _ in range(VIEWS))
     flips = augment.flip_horizontal, augment.flip_vertical
     views = _Views(parts, VIEW, int(rng.integers(2**31)), colour=0, flips=flips)
-    hard = [example_of(network, views.sample(number), np.ones(VIEW, np.float32)) for number in range(VIEWS)]
-    return [camera_example(network, pair, False, rng), *hard]
+    return [example_of(network, views.sample(number), np.ones(VIEW, np.float32)) for number in range(VIEWS)]

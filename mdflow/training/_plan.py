@@ -7,6 +7,7 @@ from typing import Any
 
 from mdflow.config import _FROM_TEACHER, UNTRAINED, DistillConfig, RunConfig, _recipe, _recipe_turns
 from mdflow.networks._own import is_code
+from mdflow.system import ranks
 from mdflow.system.settings import _validated, overlay
 from mdflow.training._start import GIVEN, start_of
 from mdflow.training._turn import RATE, Turn, is_per_turn, nested
@@ -45,27 +46,36 @@ def recipe_turn(config: DistillConfig, role: str, trained: bool, defaults: Mappi
     if is_new(config, role):  # the head would learn to mend the flow of random weights
         row.pop("head_rate", None)
     row.setdefault("frozen_norm", not (is_new(config, role) or is_code(own.name) or start_of(own) == GIVEN))
+    if "samples_per_pair" in row:
+        row["pair_every"] = max(row["samples_per_pair"] * ranks.count() // defaults["batch_size"], 1)
     turn = _validated(Turn, {key: value for key, value in row.items() if key in Turn.model_fields})
     return turn.at_rate(defaults[RATE])
 
 
 def in_rounds(first: Sequence[Turn], config: DistillConfig) -> list[Turn]:
     """The turns of all rounds, from the first turn of each role. All rounds take equally long."""
-    forward = 0.0  # the student's share of a round
-    if len(first) > 1:
-        student, teacher = (turn.share for turn in first)
-        typed = ["share" in own for own in (config.student_turn, config.teacher_turn)]
-        forward = student / (student + teacher or 1) if all(typed) else 1 - teacher if typed[1] else student
-    turns = []
-    for past, turn in product(range(config.rounds), first):
-        left = config.rounds - past
-        share = (1 - forward) / (left - forward or 1) if turn is first[-1] else forward / left
-        own = {"stage": f"round{past + 1}_{turn.role}", "share": share, "shift": turn.shift + 2000 * past}
-        turns.append(turn.model_copy(update=own))
+    forward = first[0].share if first else 0  # the student's share of a round
+    if len(first) > 1 and "share" in config.teacher_turn:
+        teacher = first[1].share
+        forward = forward / (forward + teacher or 1) if "share" in config.student_turn else 1 - teacher
+    turns = [
+        turn.model_copy(update={"stage": f"round{past + 1}_{turn.role}", "shift": turn.shift + 2000 * past})
+        for past, turn in product(range(config.rounds), first)
+    ]
     role = first[0].role if first else "teacher"
     if turns and config.offline and is_new(config, OTHER[role]) and not (is_new(config, role) or config.label_folder):
         turns[0] = turns[0].changed({"labels": getattr(config, f"{role}_turn").get("labels", role)})
-    return turns
+    return shared_out(turns, forward)
+
+
+def shared_out(turns: Sequence[Turn], forward: float) -> list[Turn]:
+    """The turns, each with its share of the minutes that are left. `forward`: the student's share of a round."""
+    forward, shared = forward * (len({turn.role for turn in turns}) > 1), []
+    for turn in turns:
+        left = turns[-1].round - turn.round + 1
+        share = (1 - forward) / (left - forward or 1) if turn.role == turns[-1].role else forward / left
+        shared.append(turn.model_copy(update={"share": share}))
+    return shared
 
 
 def row_of(config: DistillConfig, role: str, trained: bool) -> dict[str, Any]:

@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Collection, Iterable, Mapping
-from typing import Any, Literal
+from typing import Annotated, Any, Literal, TypeVar
 
 from pydantic import Field, NonNegativeInt, SerializerFunctionWrapHandler, model_serializer
 
@@ -21,6 +21,14 @@ FIXED = {"stage", "role", "network", "start", "settings"}  # what `ROLE_turn` do
 SCHEDULE = {"steps", "share", "shift", "labels"}  # what differs between the rounds of a role
 PHOTOMETRIC = "loss.", "unsupervised", "labels"  # how the settings begin that only a photometric turn reads
 PER_TURN = "batch_size", "augment.", "confidence.", "supervised.", "optimiser.", "multi_frame", *PHOTOMETRIC
+RESETS = {"encoder_factor": {RATE}, "noise_factor": {RATE, "encoder_factor", "head_rate"}}  # by these typed rates
+
+Camera = Literal["fixed", "turns", "travels"]
+# Where a stored plan is run with another network, such values are the recipe's. Those of the second kind are also
+# where it is run with random weights.
+_Type = TypeVar("_Type")
+OfNetwork = Annotated[_Type, "network"]
+OfWeights = Annotated[_Type, "network", "weights"]
 
 
 class Size(Settings):
@@ -38,6 +46,10 @@ class Size(Settings):
     @model_serializer(mode="wrap")
     def _without_unset_binning(self, dump: SerializerFunctionWrapHandler) -> dict[str, Any]:
         return {key: value for key, value in dump(self).items() if value or key != "binning"}
+
+    def options(self) -> dict[str, int]:
+        """The options that it gives the network for frames that are binned already."""
+        return self.model_dump(exclude_none=True, exclude={"binning"})
 
 
 class Turn(Settings):
@@ -61,29 +73,33 @@ class Turn(Settings):
     """A number that is added to the seed, so that no turn sees the batches of another."""
     rate_share: Positive = 1
     """Factor on the plain setting `optimiser.learning_rate`. A rate that is given for the turn is not scaled."""
-    encoder_factor: Positive = 1
+    encoder_factor: OfWeights[Positive] = 1
     """Factor on the turn's learning rate for the network's encoder. Giving the turn a rate resets it to 1."""
-    noisy: _OnlyOffline[Literal["auto"] | bool] = False
-    """Whether the video counts as noisy, so that the head learns only masked pseudo-labels; auto: it is measured."""
-    noise_factor: _OnlyOffline[Positive] = 1
+    camera: Literal["auto", Camera] = "auto"
+    """How the camera moves; auto: it is measured. With a fixed one and a head, small moving things count more."""
+    noisy: _OnlyOffline[OfWeights[Literal["auto"] | bool]] = False
+    """Whether `noise_factor` applies, and the head learns only masked labels; auto: if a moving camera is noisy."""
+    videos: OfWeights[dict[Literal["noisy", Camera], dict[str, Any]]] = Field(default_factory=dict)
+    """The values that the turn takes with a `camera`, or if it is `noisy`. A value that you give replaces them."""
+    noise_factor: _OnlyOffline[OfWeights[Positive]] = 1
     """Factor on the encoder's and the head's rates in noisy video. Giving the turn any rate but 0 resets it to 1."""
-    least_gain: _OnlyOffline[Weight] = 0
+    least_gain: _OnlyOffline[OfWeights[Weight]] = 0
     """Pixels by which validation's figure must fall, or else the old and the new weights are averaged."""
     warm_up_steps: Count = 1
     """Fewest steps in which the learning rate rises, unless `optimiser.warm_up` is 0."""
-    size: Literal["auto"] | Size = Size()
+    size: OfNetwork[Literal["auto"] | Size] = Size()
     """FastFlowNet's options below; auto: they are chosen on the held-out pairs."""
-    head_rate: _OnlyOffline[Weight] = 0
+    head_rate: _OnlyOffline[OfNetwork[Weight]] = 0
     """Learning rate of FastFlowNet's refinement head; 0: the head does not learn."""
-    one_decoder: bool = False
+    one_decoder: OfNetwork[bool] = False
     """Whether all levels of FastFlowNet share one decoder. The weights must be untrained, or have learned that way."""
     plain: _OnlyOffline[Share] = 0
     """Share of the training samples that are plain crops, without augmentation."""
-    enlarged: _OnlyOffline[Share] = 0
+    enlarged: _OnlyOffline[OfNetwork[Share]] = 0
     """Share of the plain crops that have twice the scale, as FastFlowNet's fine iterations see them, if it has any."""
-    copied_blocks: _OnlyOffline[Share] = 0
+    copied_blocks: _OnlyOffline[OfWeights[Share]] = 0
     """Share of the augmented samples in which blank blocks stay in place, as a codec leaves them."""
-    mask_copied: _OnlyOffline[bool] = False
+    mask_copied: _OnlyOffline[OfWeights[bool]] = False
     """Whether pseudo-labels are dropped that stand still on such blocks while the texture moves."""
     halved: _OnlyOffline[bool] = False
     """Whether plain crops come from frames at the reduced scale at which the network makes pseudo-labels."""
@@ -91,11 +107,11 @@ class Turn(Settings):
     """Whether the turn also has the photometric and smoothness losses. The recipe `offline` has them on plain crops."""
     frozen_norm: bool = False
     """Whether batch normalisation keeps its statistics."""
-    frozen_update: bool = False
+    frozen_update: OfWeights[bool] = False
     """Whether RAFT's update block keeps its weights."""
-    iterations: Count | None = None
+    iterations: OfNetwork[Count | None] = None
     """Most iterations of RAFT in a training step; none: all. It labels and is stored with all of its iterations."""
-    matching: _OnlyOffline[Weight] = 0
+    matching: _OnlyOffline[OfWeights[Weight]] = 0
     """Weight of a loss that makes RAFT's features match where the pseudo-labels point."""
     first_pairs: _OnlyOffline[Count] = 24
     """Number of pairs that each process labels at the start of the turn, one in each step."""
@@ -123,14 +139,22 @@ class Turn(Settings):
         return self.iterations and (len(self.settings["supervised"]["level_weights"]) or self.iterations)
 
     def options(self) -> dict[str, int]:
-        """The options that the turn's `size` gives the network for frames that are binned already."""
-        return self.size.model_dump(exclude_none=True, exclude={"binning"}) if isinstance(self.size, Size) else {}
+        """Those of the turn's `size`; none while that is `auto`."""
+        return self.size.options() if isinstance(self.size, Size) else {}
 
-    def sized(self, size: Literal["auto"] | Size, network: FlowNetwork) -> "Turn":
-        """The turn with a size, and with its crop rounded down to the stride that the network has at that size."""
-        turn = self.model_copy(update={"size": size})
-        stride = turn.without_head(network).stride if size_of(network) else 1
-        return turn.changed({CROP: [max(side // stride, 1) * stride for side in self.values()[CROP]]})
+    def row(self) -> dict[str, Any]:
+        """The values in `videos` for the turn's kind of video, by keys such as "augment.crop"."""
+        noisy = self.videos.get("noisy", {}) if self.noisy is True else {}
+        return flat({} if self.camera == "auto" else self.videos.get(self.camera, {})) | flat(noisy)
+
+    def with_row(self) -> "Turn":
+        """The turn with those values. They leave `videos`, so that they do not undo an edit of the stored plan."""
+        return self.given(self.row())
+
+    def fitted(self, network: FlowNetwork) -> "Turn":
+        """The turn with its crop rounded down to the stride that a FastFlowNet has at the turn's size."""
+        stride = self.without_head(network).stride if size_of(network) else 1
+        return self.changed({CROP: [max(side // stride, 1) * stride for side in self.values()[CROP]]})
 
     def without_head(self, network: FlowNetwork) -> FlowNetwork:
         """The network at the turn's size, but without a head, whose weights would have to be read."""
@@ -179,6 +203,12 @@ class Turn(Settings):
             return turn.at_rate(checked[RATE] / self.rate_share)
         return turn
 
+    def given(self, values: Mapping[str, Any], beaten: Iterable[str] = ()) -> "Turn":
+        """The turn `changed` for any kind of video: `videos` loses these keys, and the `beaten` ones."""
+        gone, rows = {*values, *beaten}, flat(self.model_dump()["videos"])
+        rows = {key: one for key, one in rows.items() if key.partition(".")[2] not in gone}
+        return self.model_copy(update={"videos": nested(rows)}).changed(values)
+
     def at_rate(self, rate: float) -> "Turn":
         """The turn with its `rate_share` of a learning rate."""
         settings = overlay(self.settings, nested({RATE: float(f"{self.rate_share * rate:g}")}))
@@ -187,12 +217,13 @@ class Turn(Settings):
     def steered(self, typed: Mapping[str, Any]) -> "Turn":
         """The turn with typed settings: first those for both roles, then those below `ROLE_turn`."""
         prefix, read = f"{self.role}_turn.", flat(self.settings)
-        turn = self.changed({key: value for key, value in typed.items() if key in read})
+        turn = self.given({key: value for key, value in typed.items() if key in read})
         turn = turn.at_rate(turn.values()[RATE]) if RATE in typed else turn
         own = {key.removeprefix(prefix): value for key, value in typed.items() if key.startswith(prefix)}
-        resets = {"encoder_factor": {RATE}, "noise_factor": {RATE, "encoder_factor", "head_rate"}}
-        given = {key for key, value in own.items() if value != 0}  # no factor changes a frozen head
-        turn = turn.changed({key: 1 for key, rates in resets.items() if rates & given} | own)
+        rates = {key for key, value in own.items() if value != 0}  # no factor changes a frozen head
+        beaten = {RATE, "rate_share"} if own.keys() & {RATE, "rate_share"} else set()
+        beaten |= {"share"} if self.steps or any(key.endswith("_turn.share") for key in typed) else set()
+        turn = turn.given({key: 1 for key in RESETS if RESETS[key] & rates} | own, beaten)
         if unread := sorted((own.keys() & read.keys()) - turn.trimmed().values().keys()):
             raise InputError(
                 f"Unknown setting '{prefix}{unread[0]}': only a turn with {prefix}photometric=true has it."

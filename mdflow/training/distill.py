@@ -8,8 +8,8 @@ import copy
 import math
 import shutil
 import sys
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import closing, contextmanager, nullcontext
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing, nullcontext
 from dataclasses import dataclass, field, replace
 from functools import partial
 
@@ -18,7 +18,7 @@ from torch import nn
 
 from mdflow import _AlsoAWorkflow
 from mdflow.config import _CLASSICAL, _FROM_TEACHER, DistillConfig
-from mdflow.data._division import AS_IT_IS, Binning, is_same
+from mdflow.data._division import AS_IT_IS, is_same
 from mdflow.data._label_cache import LabelCache
 from mdflow.data.augment._copied_blocks import without_copied_labels
 from mdflow.data.augment._label_samples import packed
@@ -26,7 +26,6 @@ from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation._by_reference import ByReference
 from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse
-from mdflow.evaluation._noise import is_noisy
 from mdflow.evaluation._reference import REFERENCE, ratio_of
 from mdflow.evaluation._validation import examiner_of
 from mdflow.evaluation.examine import Examination
@@ -39,15 +38,17 @@ from mdflow.system import ranks
 from mdflow.training._binning import binning_of_turns
 from mdflow.training._checks import check_settings, require_inputs, with_fitting_weights
 from mdflow.training._clock import Clock
+from mdflow.training._decide import decide
+from mdflow.training._facts import Facts, measure
 from mdflow.training._head import camera_example, learning_head
 from mdflow.training._material import Material, set_up, size_for
-from mdflow.training._new_head import add_new_head, examples_of
+from mdflow.training._new_head import add_new_head, views_of
 from mdflow.training._paper import paper_step
 from mdflow.training._paper import teach_student as teach_student
 from mdflow.training._paper import teach_teacher as teach_teacher
 from mdflow.training._plan import OTHER, plan_of, recipe_of
 from mdflow.training._start import GIVEN, is_trained
-from mdflow.training._turn import Size, Turn
+from mdflow.training._turn import Turn
 from mdflow.training._verdict import GAIN, settle
 from mdflow.training.devices import _training_modes
 from mdflow.training.loop import Step, train
@@ -55,7 +56,7 @@ from mdflow.training.optimiser import _with_rates
 from mdflow.training.pseudo_labels._offline import label_terms, masked
 from mdflow.training.pseudo_labels._renewal import Window
 from mdflow.training.runs._kept import kept
-from mdflow.training.runs._planned import beside_turns, resumed_turns, store_plan, with_stored_recipes
+from mdflow.training.runs._planned import beside_turns, resumed_turns, store_plan, stored_facts, with_stored_recipes
 from mdflow.training.runs._resuming import LABELS
 from mdflow.training.runs.folder import RunFolder
 
@@ -92,13 +93,12 @@ def _label_and_mask(run: "_Run", turn: Turn, flow_of: RefinedFlow, before: FlowN
     if turn.trains_head(before):
         network = for_shrunk_frames(before, not labeller.is_whole(flow_of)).eval()
         rng = np.random.default_rng([run.config.seed, place])
-        if run.is_classical:
-            examples = examples_of(network, reliable, config.augment, rng)
-        elif turn.noisy:  # the unmasked pseudo-labels have blotches there, which a fast head learns to repeat
-            examples = [camera_example(network, reliable, False, rng)]
-        else:
-            examples = [camera_example(network, pair, not labeller.files, rng)]
-        run.cache(turn).write(f"{place}.head", packed(examples))
+        views = views_of(network, reliable, config.augment, rng) if run.is_classical else []
+        # In noisy video the unmasked pseudo-labels have blotches, which a fast head learns to repeat.
+        is_masked = run.is_classical or turn.noisy
+        blends = not (is_masked or labeller.files)
+        example = camera_example(network, reliable if is_masked else pair, blends, turn.camera == "fixed", rng)
+        run.cache(turn).write(f"{place}.head", packed([example, *views]))
     return reliable
 
 
@@ -148,36 +148,24 @@ def run(
     given = {role: {"name": one.description()["network"], "init": GIVEN} for role, one in networks.items()}
     is_good = partial(is_trained, may_open_shipped=config.reference_flow is True)
     trained = [role for role, one in networks.items() if (is_good(one) if config.offline else one._fine_tuned)]
-    turns = resumed_turns(folder.path, plan_of(DistillConfig.model_validate(config.model_dump() | given), trained))
+    turns: Sequence[Turn] = resumed_turns(
+        folder.path, plan_of(DistillConfig.model_validate(config.model_dump() | given), trained)
+    )
     # The paper's recipe learns from all that its caller gives it.
     is_other = (
         not config.offline or config.data.held_out or dataset.name == "synthetic" or not is_same(dataset, held_out)
     )
-    decides = bool(config.never_worse and config.reference_flow)
-
-    def split(size: tuple[int, int], binning: Binning) -> Material:
-        if callable(binning) and (validation or not decides):  # no size is chosen, or it is on the caller's own pairs
-            binning = binning_of(networks[turns[-1].role])
-        return set_up(config, dataset, held_out if is_other else None, folder.path, size, binning)
-
-    material = _material_for(config, networks, turns, dataset, split)
+    decides, binning = bool(config.never_worse and config.reference_flow), binning_of_turns(config, networks, turns)
+    if not binning and (validation or not decides):  # no size is chosen, or it is on the caller's own pairs
+        binning = binning_of(networks[turns[-1].role])
+    require_inputs(turns, networks, dataset)
+    size = size_for(config, networks.values(), turns)
+    material = set_up(config, dataset, held_out if is_other else None, folder.path, size, binning)
     material.video = material.video if config.offline else dataset
     clock = clock or (Clock(config.minutes, folder) if config.minutes else None)
     done = _Run(config, networks, material, folder, clock, validation)
-    with done.begun(with_fitting_weights(turns, networks, config), validates=decides) as sized:
-        return done.follow(sized).remarks
-
-
-def _material_for(
-    config: DistillConfig,
-    networks: Mapping[str, FlowNetwork],
-    turns: Sequence[Turn],
-    video: Dataset,
-    split: Callable[[tuple[int, int], Binning], Material],
-) -> Material:
-    """The video, `split` at the size and the binning that the turns need; InputError if it cannot serve them."""
-    require_inputs(turns, networks, video)
-    return split(size_for(config, networks.values(), turns), binning_of_turns(config, networks, turns))
+    with material.binned_for(networks, turns := with_fitting_weights(turns, networks, config)):
+        return done.follow(done.begin(turns, validates=decides)).remarks
 
 
 @dataclass
@@ -190,75 +178,47 @@ class _Run:
     folder: RunFolder
     clock: Clock | None = None
     validation: ByReference | None = None
+    facts: Facts | None = None  # known once the run has begun
     remarks: list[str] = field(default_factory=list)
     lines: list[str] = field(default_factory=list)
     examples: dict[str, Sample] = field(default_factory=dict)  # a labelled pair of each role, for the report
     labelled: int = 0  # pairs of this rank in the turns so far: the next one goes on behind them
     student_start: FlowNetwork | None = None  # of the turn that has just ended, if that hardly changed the student
 
-    @contextmanager
-    def begun(
-        self, turns: Sequence[Turn], validates: bool, announce: Callable[[], None] = lambda: None
-    ) -> Iterator[list[Turn]]:
-        """Set the networks up for the binned video, make the validation, and `begin`; yields the turns to follow.
+    def begin(self, turns: Sequence[Turn], validates: bool) -> list[Turn]:
+        """Look at the video, unless a stored plan has its facts; decide the turns by them, and store the plan."""
+        if validates and not self.validation:
+            self.validation = self.material.validation(self.networks.values())
+        open_roles: set[str] = {one.role for one in turns if one.size == "auto"}
+        open_sizes = {role: self.to_size(role) for role in sorted(open_roles)}
+        stored = None if open_sizes else stored_facts(self.folder.path)
+        self.facts = stored or measure(self.material, self.validation, open_sizes)
+        decided = [self.fitted(turn) for turn in decide(turns, self.facts)]
+        others = beside_turns(self.config.model_dump(mode="json"), decided)
+        store_plan(self.folder, recipe_of(self.config), decided, self.material.division, others, self.facts)
+        return decided
 
-        `announce` is called before the validation is made, which takes a while.
-        """
-        with self.material.binned_for(self.networks, turns):
-            announce()
-            if validates and not self.validation:
-                self.validation = self.material.validation(self.networks.values())
-            yield self.begin(turns)
+    def to_size(self, role: str) -> FlowNetwork:
+        """The network whose sizes are measured. With a new head, the size that it came with is not preferred."""
+        network, typed = self.networks[role], getattr(self.config, role).options
+        if self.validation and self.material.size == AS_IT_IS and "head" not in typed and self.start_head(network):
+            return at_size(network, {name: value for name, value in WITH_HEAD[-1].items() if name not in typed})
+        return network
 
-    def begin(self, turns: Sequence[Turn]) -> list[Turn]:
-        """Settle each `size` and `noisy` that is `auto`, and store the plan."""
-        if any(turn.noisy == "auto" for turn in turns):
-            found = {"noisy": ranks.from_first(self.counts_as_noisy())}
-            turns = [turn.changed(found) if turn.noisy == "auto" else turn for turn in turns]
-        sizes = {
-            role: self.chosen_size(turn)
-            for role, turn in {one.role: one for one in turns if one.size == "auto"}.items()
-        }
-        turns = [one.sized(sizes[one.role], self.networks[one.role]) if one.size == "auto" else one for one in turns]
-        turns = [turn.changed({"size.head": False}) if self.loses_head(turn) else turn for turn in turns]
-        if self.material.is_rebinned:
-            turns = [
-                one.changed({"size.binning": self.material.division.binning}) if one.role in sizes else one
-                for one in turns
-            ]
-        for turn in (turn for turn in turns if turn.options().get("head")):
-            self.start_head(self.networks[turn.role])
-        others = beside_turns(self.config.model_dump(mode="json"), turns)
-        store_plan(self.folder, recipe_of(self.config), turns, self.material.division, others)
-        return turns
-
-    def counts_as_noisy(self) -> bool:
-        """Whether the held-out video is noisy, and not a fixed camera's, whose small things the pseudo-labels lose."""
-        by = self.validation
-        return bool(by and is_noisy(by.references) and not by.is_fixed_camera())
-
-    def chosen_size(self, turn: Turn) -> Size:
-        """The best size on the held-out video."""
-        if not (self.validation and self.material.size == AS_IT_IS):
-            return Size()
-        network, typed = self.networks[turn.role], getattr(self.config, turn.role).options
-        if self.is_classical and "head" not in typed and self.start_head(network):
-            # The size that it came with was chosen without a head, and is not preferred.
-            network = at_size(network, {name: value for name, value in WITH_HEAD[-1].items() if name not in typed})
-        return Size.model_validate(
-            self.material.sizing.best(self.validation, network, typed, self.config._may_add_head)
-        )
+    def fitted(self, turn: Turn) -> Turn:
+        """Fit a turn and its network to each other. The recipe paper takes off a head that nobody has asked for."""
+        network, asked = self.networks[turn.role], getattr(self.config, turn.role).options | turn.options()
+        if turn.options().get("head"):
+            self.start_head(network)
+        elif size_of(network).get("head") and not (self.config.offline or "head" in asked):
+            turn = turn.changed({"size.head": False})
+        return turn.fitted(network)
 
     def start_head(self, network: FlowNetwork) -> bool:
         """Add a head from random weights, where `set_size` must not add the shipped one; whether it was added."""
         if is_due := self.is_classical and not size_of(network).get("head", True):
             add_new_head(network, self.material.division.pairs, self.config.seed)
         return is_due
-
-    def loses_head(self, turn: Turn) -> bool:
-        """Whether the recipe paper takes off a head that the starting weights have, and that nobody has asked for."""
-        is_asked_for = "head" in turn.options() or "head" in getattr(self.config, turn.role).options
-        return bool(size_of(self.networks[turn.role]).get("head")) and not (self.config.offline or is_asked_for)
 
     def follow(self, turns: Sequence[Turn]) -> "_Run":
         """Take the turns, until the teacher gains nothing in one."""

@@ -6,14 +6,16 @@ from functools import partial
 
 from mdflow.config import UNTRAINED, DistillConfig
 from mdflow.data._for_threads import keep_one_file_open
-from mdflow.data.sample import Dataset
 from mdflow.networks._one_decoder import start_with_one_decoder
-from mdflow.networks._sizes import set_size, size_of
+from mdflow.networks._sizes import set_size
 from mdflow.networks.checkpoint import load_weights, read_network
 from mdflow.reports._last_table import Learned, table_of, true_errors
-from mdflow.reports._plan import lost_head, noise_line, plan_lines, size_line
+from mdflow.reports._plan import facts_lines, lost_head, plan_lines
 from mdflow.system import ranks
 from mdflow.training import distill
+from mdflow.training._binning import binning_of_turns
+from mdflow.training._checks import require_inputs
+from mdflow.training._material import size_for
 from mdflow.training._plan import is_outmatched, recipe_of
 from mdflow.training._start import open_training_data, origin_of
 from mdflow.training._turn import Turn
@@ -74,15 +76,6 @@ def summary(config: DistillConfig, turns: tuple[Turn, ...], request: Request, pr
     return described(recipe_of(config), request, turns[-1].config(config) if turns else config, processes)
 
 
-def say_plan(run: distill._Run, turns: tuple[Turn, ...], steps: dict[str, int], video: Dataset) -> None:
-    """Say how long each role's `steps` will take, what is read, and the turns."""
-    config = run.config
-    work = {turn.role: (run.networks[turn.role], turn.config(config), steps[turn.role]) for turn in turns}
-    _run.say_time(run.folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
-    _run.say_data(video, run.material)
-    _run.say(plan_lines(turns, config))
-
-
 def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began: float) -> _run.Trained:
     """What each rank does."""
     config = resolved(asked, request)
@@ -91,9 +84,9 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         start_with_one_decoder(networks[new])
     if config.offline:  # which reads single pairs from all over the video
         keep_one_file_open(dataset)
-    material = distill._material_for(
-        config, networks, turns, dataset, partial(_run.material_of, config, dataset, request)
-    )
+    require_inputs(turns, networks, dataset)
+    size = size_for(config, networks.values(), turns)
+    material = _run.material_of(config, dataset, request, size, binning_of_turns(config, networks, turns))
     binning = material.division.binning
     material.labeller.place_of(0)  # flow files are refused before an earlier run is replaced
     steps = {role: sum(turn.steps or 0 for turn in turns if turn.role == role) for role in networks}
@@ -101,21 +94,21 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         lead = _run.announce(folder, config, [(getattr(config, role), steps[role]) for role in networks])
         _run.say(summary(config, turns, request))
         networks = dict(zip(networks, folder.keep_start(**networks), strict=True))
+        stack.enter_context(material.binned_for(networks, turns))
+        work = {turn.role: (networks[turn.role], turn.config(config), steps[turn.role]) for turn in turns}
+        _run.say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
+        _run.say_data(dataset, material)
         done = distill._Run(config, networks, material, folder)
-        say = partial(say_plan, done, turns, steps, dataset)
-        turns = tuple(stack.enter_context(done.begun(turns, bool(config.reference_flow), say)))
+        wanted, turns = turns, tuple(done.begin(turns, bool(config.reference_flow)))
         validation, learned = done.validation, dict[str, Learned]()
         for role, network in networks.items():
             own = [turn for turn in turns if turn.role == role]
             is_halved = own[-1].halved if own else role == "student"
             learned[role] = Learned(copy.deepcopy(network), network, validation.fit(is_halved) if validation else "pad")
-            if own and own[0].options() and size_of(network):
-                set_size(network, own[0].options())
-                _run.say(size_line(role, own[0].options()))
-            if own and own[0].noisy and own[0].noise_factor > 1:
-                _run.say(noise_line(own[0]))
-        if turns:
-            _run.say_choice(turns[-1].role, networks[turns[-1].role], material)
+            set_size(network, own[0].options() if own else {})
+        if folder.writes and done.facts:
+            _run.say(facts_lines(done.facts, wanted, turns, networks, material))
+        _run.say(plan_lines(turns, config))
         done.clock = _run.clock_of(config, folder, began, validation, learned)
         try:
             done.follow(turns)

@@ -55,6 +55,9 @@ def is_beaten(key: str, flags: Mapping[str, Any]) -> bool:
     """Whether a flag replaces a value that a file has for the turns of one role, as `batch_size` does for both."""
     role, found, name = key.partition("_turn.")
     rivals = {name, f"{role}.options.{name.removeprefix('size.')}" if name.startswith("size.") else name}
+    if name.startswith("videos."):
+        rivals |= {plain := name.split(".", 2)[-1], f"{role}_turn.{plain}"}
+        rivals |= {f"{role}_turn.{RATE}"} if plain == "rate_share" else set()
     rivals |= {RATE: {f"{role}_turn.rate_share"}, "steps": {"minutes", f"{role}_steps"}}.get(name, set())
     return bool(found) and any(flag in rivals or flag.startswith(f"{key}.") for flag in flags)
 
@@ -109,7 +112,7 @@ def read_plan(plan: dict[str, Any], file: Path, by_steps: bool) -> tuple[dict[st
             key: value for one in turns for key, value in flat(one.settings).items() if not is_per_turn(key, offline)
         }
         values = plan.get("settings") or {}
-        others = plan.keys() - {"mdflow", "recipe", "split", "turns", "settings"}
+        others = plan.keys() - {"mdflow", "recipe", "split", "facts", "turns", "settings"}
         values = nested(flat(values) | flat({key: plan[key] for key in others}) | stray)
     except (InputError, TypeError, AttributeError, KeyError) as error:
         raise InputError(f"'{file}' is not a plan of distill: {str(error).rstrip('.')}.") from error

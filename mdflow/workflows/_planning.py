@@ -6,7 +6,7 @@ from typing import Any
 
 from mdflow.config import SHIPPED, UNTRAINED, DistillConfig, _only_in
 from mdflow.system.settings import build, overlay
-from mdflow.training._checks import check_settings, check_turns, runnable, unread, with_fitting_weights
+from mdflow.training._checks import check_settings, check_turns, reset_factors, runnable, unread, with_fitting_weights
 from mdflow.training._plan import OTHER, recipe_turn, row_of, steps_of, turns_of
 from mdflow.training._start import start_of
 from mdflow.training._turn import PER_TURN, RATE, SCHEDULE, Turn, nested
@@ -58,6 +58,7 @@ def checked(asked: _entrance.Asked, config: DistillConfig, wanted: list[Turn], r
     # A config file may list settings that nobody chose, and a plan lists those of the other recipe too.
     edits = {key: one for key, one in asked.typed.items() if asked.stored and key not in _only_in("offline")}
     warnings = [*unread(edits | request.typed_flags(), turns, config)]
+    warnings += reset_factors(request.typed_flags() if "format" in asked.typed else asked.typed, turns, recipe)
     warnings += check_turns(turns, recipe, networks, starts, goes_on)
     if goes_on and asked.stored:
         warnings += unheeded(config, turns, with_fitting_weights(wanted, networks, starts))
@@ -104,10 +105,8 @@ def from_plan(asked: _entrance.Asked, fresh: Sequence[Turn], offline: bool) -> I
             ("share",): any(key.endswith(("rounds", "_steps", "_turn.share")) for key in typed),
             ("shift",): f"{role}_turn.shift" in typed,
             ("labels",): "label_folder" in flags,
-            ("size", "head_rate", "one_decoder", "enlarged", "iterations"): turn.network != new.network,
-            ("frozen_update", "matching", "encoder_factor", "noisy", "noise_factor", "least_gain"): (
-                turn.network != new.network or turn.start != new.start == UNTRAINED
-            ),
+            _only_in("network", Turn): turn.network != new.network,
+            _only_in("weights", Turn): turn.start != new.start == UNTRAINED,
             _only_in("offline", Turn): "offline" in typed and not offline,
         }
         settings = {key: flat(turn.settings).get(key, one) for key, one in flat(new.settings).items()}
@@ -115,7 +114,8 @@ def from_plan(asked: _entrance.Asked, fresh: Sequence[Turn], offline: bool) -> I
         sizes = {f"size.{key}": None for key in fixed if f"{role}.options.{key}" in flags}
         turn = turn.model_copy(update={"settings": nested(settings)}).changed(sizes).steered(typed)
         turn = turn.model_copy(update={key: getattr(new, key) for keys in replaced if replaced[keys] for key in keys})
-        if turn.rate_share != new.rate_share and f"{role}_turn.{RATE}" not in typed:
+        new = new.changed({"camera": turn.camera, "noisy": turn.noisy}).with_row()
+        if turn.with_row().rate_share != new.rate_share and f"{role}_turn.{RATE}" not in typed:
             _run.warn(
                 f"{turn.stage} keeps the plan's learning_rate, {turn.values()[RATE]:g}, which follows neither its "
                 f"rate_share nor --init. For the recipe's with these weights, give --set "
@@ -130,7 +130,8 @@ def recorded(config: DistillConfig, turns: Sequence[Turn], recipe: Mapping[str, 
     """The config whose `ROLE_turn` also has what else sets a role apart, so that config.yaml gives the turns again."""
     shared = {key: one for key, one in flat(config.model_dump(mode="json")).items() if key.startswith(PER_TURN)}
     for role, turn in {turn.role: turn for turn in turns}.items():
-        own = turn.differences(recipe[role].steered(shared))
-        own |= {RATE: turn.values()[RATE]} if "rate_share" in own else {}
-        config = config.model_copy(update={f"{role}_turn": overlay(nested(own), getattr(config, f"{role}_turn"))})
+        own = flat(getattr(config, name := f"{role}_turn"))
+        for _ in range(3):  # a rate_share that is recorded changes the rate, and a rate resets its factors
+            own = turn.differences(recipe[role].steered(shared | flat({name: own}))) | own
+        config = config.model_copy(update={name: nested(own)})
     return config

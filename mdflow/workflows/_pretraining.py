@@ -16,12 +16,14 @@ from mdflow.networks._raft_start import start_as_matcher
 from mdflow.networks._sizes import binning_of, on_binned_video, set_size, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports._last_table import Learned
-from mdflow.reports._plan import lost_head
+from mdflow.reports._plan import choice_line, lost_head
 from mdflow.system import ranks
 from mdflow.system.settings import overlay
 from mdflow.training import pretrain
 from mdflow.training._binning import binning_for
 from mdflow.training._checks import long_with_one_decoder
+from mdflow.training._decide import best_size
+from mdflow.training._facts import measure
 from mdflow.training._material import size_for
 from mdflow.training._start import open_training_data, start_of
 from mdflow.training.devices import _advice_on_memory, _training_modes
@@ -100,8 +102,10 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         finally:
             _run.list_left_out(folder, dataset)
         if validation and chooses_size and material.size == AS_IT_IS:
-            set_size(network, material.sizing.best(validation, network, config.network.options, head=False))
-            _run.say_choice("network", network, material)
+            facts = measure(material, validation, {"network": network})
+            set_size(network, best_size(facts, "network").options())
+            if folder.writes and (line := choice_line("network", network, facts, material)):
+                print(line)
         _run.write_results(folder, {"network": network}, request)
         remarks = lost_head("network", learned, validation)
         if validation and not validation.ratio(network, learned.resized) < 1:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from mdflow.config import SHIPPED, UNTRAINED, DistillConfig, NetworkConfig, PretrainConfig, RunConfig
 from mdflow.data import open_dataset, split_options, split_weight
-from mdflow.data._division import AS_IT_IS, Binning, sources_of
+from mdflow.data._division import AS_IT_IS, sources_of
 from mdflow.data._frame_sizes import FrameSizes
 from mdflow.data._large_frames import WHOLE, Binned
 from mdflow.data._training_sets import what_is_read
@@ -26,7 +26,7 @@ from mdflow.networks._own import check_crop
 from mdflow.networks.fastflownet import LARGE
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports._last_table import Learned, figures_of, legend_of, outcome_of, seconds_to_conclude, table_of
-from mdflow.reports._plan import binning_line, choice_line
+from mdflow.reports._plan import binning_line
 from mdflow.reports._sections import SHOWN_PAIRS
 from mdflow.reports._training import label_free_figures, write_report
 from mdflow.system import _local_ranks, ranks
@@ -184,7 +184,7 @@ def write_results(folder: RunFolder, networks: Mapping[str, FlowNetwork], reques
 
 
 def material_of(
-    config: RunConfig, dataset: Dataset, request: Request, size: tuple[int, int], binning: Binning = 1
+    config: RunConfig, dataset: Dataset, request: Request, size: tuple[int, int], binning: int | None = 1
 ) -> Material:
     """The split of a run's data, or that which it has stored."""
     is_other = config.data.held_out or all(source.name == "synthetic" for source, _ in sources_of(dataset))
@@ -209,13 +209,6 @@ def say_data(dataset: Dataset, material: Material | None = None) -> None:
         say(binning_line(material.division.binning, "teacher" if hasattr(material.config, "teacher") else "network"))
     if material and not material.division.frames and not material.config.data.held_out:
         say("The video is too short to hold pairs out, so validation sees pairs that are trained on.")
-
-
-def say_choice(role: str, network: FlowNetwork, material: Material) -> None:
-    """Say what size was chosen for a large video, how fast it is, and how to get the most accurate one."""
-    sizing = material.sizing
-    if sizing.accurate and ranks.number() == 0 and "shrink" not in getattr(material.config, role).options:
-        say(choice_line(role, network, sizing.accurate, sizing.frames.video[sizing.frames.usual.places[0]]))
 
 
 def open_held_out(config: RunConfig, _size: tuple[int, int] | None = None) -> Dataset:

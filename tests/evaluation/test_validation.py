@@ -1,6 +1,7 @@
 import math
 from dataclasses import replace
 from itertools import pairwise, permutations
+from types import SimpleNamespace
 
 import numpy as np
 import pytest
@@ -10,6 +11,8 @@ from toy import Pairs, Translation
 
 from mdflow import Predictor
 from mdflow.adaptation._result import Candidate, nearest
+from mdflow.config import DistillConfig
+from mdflow.data._division import AS_IT_IS
 from mdflow.data.sample import Sample
 from mdflow.evaluation._by_reference import ByReference, Measured
 from mdflow.evaluation._reference import VIEWS, flow_in_view, inside_frame, reliable, with_median
@@ -19,7 +22,18 @@ from mdflow.inference.refiner._stored import with_plan
 from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.networks import create
 from mdflow.networks._sizes import SIZES, size_of
+from mdflow.training._decide import best_size
+from mdflow.training._facts import Facts, candidates
+from mdflow.training._material import Material
 from teachers import load
+
+
+def size_for(validation, network, typed, head=False):
+    """The size that a run chooses for small frames."""
+    config = DistillConfig(refiner=head, teacher={"options": typed})
+    material = Material(config, None, SimpleNamespace(binning=1), AS_IT_IS, None)
+    sizes = candidates(material, validation, "teacher", network)
+    return best_size(Facts(frame=(480, 640), sizes={"teacher": sizes}), "teacher").options()
 
 
 @pytest.fixture(scope="module")
@@ -90,7 +104,7 @@ def test_the_fastest_size_near_the_least_error_is_chosen(validation, monkeypatch
     found = [Measured(0, np.broadcast_to(one, 8), None, np.zeros(8), []) for one in errors]
     monkeypatch.setattr(validation, "measured", lambda one: found[SIZES.index(size_of(one))])
     network = create("fastflownet", shrink=start[0], fine_iterations=start[1])
-    assert tuple(validation.best_size(network, dict.fromkeys(typed)).values()) == (*chosen, False)
+    assert tuple(size_for(validation, network, dict.fromkeys(typed)).values()) == (*chosen, False)
 
 
 @pytest.mark.parametrize(
@@ -114,7 +128,7 @@ def test_the_head_is_taken_unless_it_is_clearly_worse(validation, monkeypatch, e
     monkeypatch.setattr(validation, "pairs", [Sample("", np.zeros((side, 999, 3)), None)])
     monkeypatch.setattr(validation, "measured", measured)
     network = create("fastflownet", shrink=start[0], fine_iterations=start[1], head=start[2])
-    assert tuple(validation.best_size(network, dict.fromkeys(typed), head=True).values()) == chosen
+    assert tuple(size_for(validation, network, dict.fromkeys(typed), head=True).values()) == chosen
 
 
 @pytest.mark.parametrize(("on_cuda", "error", "head"), [(False, 1, True), (True, 1, True), (True, 2, True)])
@@ -125,7 +139,7 @@ def test_a_gpus_times_do_not_decide_the_size(validation, monkeypatch, on_cuda, e
     monkeypatch.setattr("mdflow.evaluation._by_reference.is_on_cuda", lambda _: on_cuda)
     monkeypatch.setattr(validation, "measured", measured)
     monkeypatch.setattr(validation, "seconds", lambda one: 1 + one.head)
-    assert validation.best_size(create("fastflownet", fine_iterations=1), {}, head=True)["head"] == head
+    assert size_for(validation, create("fastflownet", fine_iterations=1), {}, head=True)["head"] == head
 
 
 def walkers(count):
@@ -139,7 +153,7 @@ def walkers(count):
 
 
 def test_no_size_is_chosen_that_loses_small_moving_things():
-    assert ByReference(walkers(3)).best_size(load("fastflownet"), {})["shrink"] == 1
+    assert size_for(ByReference(walkers(3)), load("fastflownet"), {})["shrink"] == 1
 
 
 def test_the_error_on_small_moving_things_is_given_apart_and_their_pair_is_shown_first():

@@ -3,13 +3,16 @@
 import math
 from types import SimpleNamespace
 
-import numpy as np
 import pytest
 
-from mdflow.evaluation._binning import Choice, Scale
+from mdflow.config import DistillConfig
+from mdflow.data._division import AS_IT_IS
+from mdflow.evaluation._binning import Scale
 from mdflow.networks import create
 from mdflow.networks._sizes import WITH_HEAD, best_trade
-from mdflow.training._size import Sizing
+from mdflow.training._decide import best_size
+from mdflow.training._facts import Facts, binnings, candidates
+from mdflow.training._material import Material
 
 
 @pytest.mark.parametrize(
@@ -30,23 +33,23 @@ def test_a_third_of_the_time_is_worth_12_percent_or_a_tenth_of_a_pixel(errors, w
     assert best_trade(errors, works) == taken
 
 
-def validation(errors, is_fixed=False):
-    """With these errors at a shrink of 4, 2 and 1."""
-    return SimpleNamespace(
-        candidates=lambda *_: WITH_HEAD,
-        by_size=lambda *_: [np.full(2, one) for one in errors],
-        is_fixed_camera=lambda: is_fixed,
-    )
+def chosen(errors, binning, typed, head=True, camera="turns", tried=()):
+    """The shrink of a network that has these errors at a shrink of 4, 2 and 1."""
+    config = DistillConfig(refiner=head, teacher={"options": typed})
+    material = Material(config, None, SimpleNamespace(binning=binning), AS_IT_IS, None, dict.fromkeys(tried, 0.2), True)
+    validation = SimpleNamespace(sizes=lambda *_: WITH_HEAD, by_size=lambda _, sizes: [*errors, 9][: len(sizes)])
+    facts = Facts(frame=(1080, 1920), camera=camera, binnings=binnings(material))
+    sizes = candidates(material, validation, "teacher", create("fastflownet"))
+    size = best_size(facts.model_copy(update={"sizes": {"teacher": sizes}}), "teacher")
+    assert size.binning == binning
+    return size.shrink
 
 
-@pytest.mark.parametrize(("binning", "is_fixed", "shrink"), [(1, False, 4), (2, False, 2), (1, True, 2)])
-def test_at_a_typed_binning_the_rule_counts_the_videos_pixels_and_spares_a_fixed_camera(binning, is_fixed, shrink):
-    sizing = Sizing(SimpleNamespace(pixels=1080 * 1920), binning)
-    size = sizing.best(validation([0.15, 0.102, 0.1], is_fixed), create("fastflownet"), {"binning": binning}, True)
-    assert size["shrink"] == shrink and (sizing.accurate["binning"], sizing.accurate["shrink"]) == (binning, 1)
+@pytest.mark.parametrize(("binning", "camera", "shrink"), [(1, "turns", 4), (2, "turns", 2), (1, "fixed", 2)])
+def test_at_a_typed_binning_the_rule_counts_the_videos_pixels_and_spares_a_fixed_camera(binning, camera, shrink):
+    assert chosen([0.15, 0.102, 0.1], binning, {"binning": binning}, camera=camera) == shrink
 
 
 @pytest.mark.parametrize(("typed", "head", "shrink"), [({}, True, 4), ({"head": False}, True, 1), ({}, False, 1)])
 def test_the_scale_that_was_chosen_with_the_binning_holds_only_with_the_head(typed, head, shrink):
-    sizing = Sizing(SimpleNamespace(pixels=1080 * 1920), 2, Choice(Scale(2, 4), Scale(1, 2)))
-    assert sizing.best(validation([9, 9, 1]), create("fastflownet"), typed, head)["shrink"] == shrink
+    assert chosen([9, 9, 1], 2, typed, head, tried=[Scale(2, 2), Scale(2, 4), Scale(1, 2)]) == shrink

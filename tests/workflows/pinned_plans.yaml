@@ -15,7 +15,6 @@ adapt:
     least_gain: 0.0
     mask_copied: false
     network: ladderflow
-    noise_factor: 1.0
     noisy: false
     pair_every: 16
     photometric: false
@@ -25,8 +24,8 @@ adapt:
     size.fine_iterations: null
     size.head: null
     size.shrink: null
-  round2_teacher: {.batch_size: 1, copied_blocks: 0.0, encoder_factor: 1.0, least_gain: 0.0, mask_copied: false, noise_factor: 1.0,
-    noisy: false, pair_every: 16, rate_share: 0.03, shift: 5000, size.fine_iterations: null, size.head: null, size.shrink: null}
+  round2_teacher: {.batch_size: 1, copied_blocks: 0.0, encoder_factor: 1.0, least_gain: 0.0, mask_copied: false, noisy: false,
+    pair_every: 16, rate_share: 0.03, shift: 5000, size.fine_iterations: null, size.head: null, size.shrink: null}
 batch_size=2 optimiser.learning_rate=5e-3:
   round1_student: {.batch_size: 2, .optimiser.learning_rate: 0.0005}
   round1_teacher: {.optimiser.learning_rate: 0.00075}
@@ -64,6 +63,7 @@ rounds=1:
     .supervised.reduction: mean
     .supervised.uncertainty: 0.0
     .supervised.unit: 1.0
+    camera: auto
     copied_blocks: 0.0
     encoder_factor: 1.0
     enlarged: 0.0
@@ -138,6 +138,7 @@ rounds=1:
     .supervised.uncertainty: 0.0
     .supervised.unit: 1.0
     .unsupervised: 0.5
+    camera: auto
     copied_blocks: 0.5
     encoder_factor: 4.0
     enlarged: 0.5
@@ -152,7 +153,7 @@ rounds=1:
     mask_copied: true
     matching: 0.0
     network: fastflownet
-    noise_factor: 4.0
+    noise_factor: 1.0
     noisy: auto
     one_decoder: false
     pair_every: 32
@@ -165,12 +166,13 @@ rounds=1:
     size: auto
     start: shipped
     steps: 1000
+    videos.noisy.noise_factor: 4
     warm_up_steps: 4
 student.name=lightflow:
   round1_student: {network: lightflow}
   round1_teacher: {}
 student.name=pwcnet:
-  round1_student: {.optimiser.learning_rate: 3.0e-05, network: pwcnet, noise_factor: 10.0, noisy: auto, rate_share: 0.03}
+  round1_student: {.optimiser.learning_rate: 3.0e-05, network: pwcnet, noisy: auto, rate_share: 0.03, videos.noisy.noise_factor: 10}
   round1_teacher: {}
 student.name=raft minutes=10:
   round1_student: {frozen_update: true, iterations: 4, network: raft, steps: null}
@@ -252,7 +254,6 @@ student.name=raft offline=false:
     head_rate: 0.0
     least_gain: 0.0
     mask_copied: false
-    noise_factor: 1.0
     noisy: false
     pair_every: 16
     plain: 0.0
@@ -283,7 +284,6 @@ teacher.init=untrained:
     head_rate: 0.0
     least_gain: 0.0
     mask_copied: false
-    noise_factor: 1.0
     noisy: false
     one_decoder: true
     plain: 0.5
@@ -307,7 +307,6 @@ teacher.name=ladderflow:
     least_gain: 0.0
     mask_copied: false
     network: ladderflow
-    noise_factor: 1.0
     noisy: false
     pair_every: 16
     plain: 0.125
@@ -333,7 +332,6 @@ teacher.name=ladderflow teacher.init=untrained student.init=teacher:
     least_gain: 0.0
     mask_copied: false
     network: ladderflow
-    noise_factor: 1.0
     noisy: false
     pair_every: 16
     plain: 0.125

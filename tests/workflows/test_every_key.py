@@ -34,6 +34,7 @@ OTHERS = {
     "labels": ["student", "teacher", "files"],
     "iterations": [2, 3],
     "noisy": [True, False],
+    "camera": ["fixed", "travels"],
     "size": [{"shrink": 2, "fine_iterations": 0, "head": True}],
     "size.shrink": [2, 4],
     "size.fine_iterations": [0, 1],
@@ -260,7 +261,10 @@ def test_of_minutes_and_steps_in_a_plan_the_steps_count(capsys):
 @pytest.mark.parametrize("size", ["teacher.options.shrink=2", "teacher_turn.size.shrink=2", ""])
 def test_a_crop_needs_to_fit_only_the_input_scale_that_is_taken(size):
     turn = planned(file=written(begun(f"{size} augment.crop=64x96")))[1][-1]
-    crops = [turn.sized(Size(shrink=shrink), create("fastflownet")).values()["augment.crop"] for shrink in (1, 2)]
+    crops = [
+        turn.model_copy(update={"size": Size(shrink=shrink)}).fitted(create("fastflownet")).values()["augment.crop"]
+        for shrink in (1, 2)
+    ]
     assert crops == [[64, 64], [64, 96]]
 
 

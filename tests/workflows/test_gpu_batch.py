@@ -48,3 +48,10 @@ def test_a_stored_run_keeps_the_batch_that_little_shared_memory_gave_it(tmp_path
 def test_the_plan_of_a_release_keeps_its_batch_on_a_gpu(tmp_path: Path) -> None:
     plan = unpack(tmp_path) / "df51e3c" / "default" / "plan.yaml"
     assert batches(Request({"device": "cuda"}, file=plan)) == batches(Request({}, file=plan))
+
+
+@pytest.mark.parametrize("memory", [16 << 30, 2 << 30, 64 << 20])
+def test_a_larger_batch_sees_new_pairs_as_often(memory: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("mdflow.workflows._request._shareable_bytes", lambda: memory)
+    turns = [planned(Request({"device": device}))[1][1] for device in ("cpu", "cuda")]
+    assert [turn.pair_every * turn.settings["batch_size"] for turn in turns] == [64, 64]

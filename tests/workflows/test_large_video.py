@@ -16,7 +16,7 @@ from mdflow.data._division import AS_IT_IS
 from mdflow.data._frame_sizes import FrameSizes
 from mdflow.data._large_frames import windowed
 from mdflow.data.sample import Sample, _Pairs
-from mdflow.evaluation._binning import Judge, Scale, best_scale, reference_of
+from mdflow.evaluation._binning import Judge, Scale, best_scale, reference_of, try_scales
 from mdflow.system.settings import _warn_once
 from mdflow.training._binning import Chooser
 from mdflow.training._material import set_up
@@ -60,7 +60,7 @@ def test_soft_video_is_binned_but_neither_small_things_nor_small_frames(classica
 
 def test_a_sharp_pan_takes_a_fast_size_that_is_nearly_as_accurate():
     frames = panning(2, step=3, size=(1080, 1920))
-    taken, _ = best_scale([Sample("", *frames)], classical=False)
+    taken = best_scale(try_scales([Sample("", *frames)], classical=False))
     flow = mdflow.Predictor(load("fastflownet", head=True, fine_iterations=0, **taken._asdict()))(*frames)
     assert taken.work() < Scale(1, 2).work() / 3 and np.linalg.norm(flow - (-3, 0), axis=-1).mean() < 0.25
 
@@ -77,7 +77,7 @@ def test_halved_frames_decide_for_4k_and_their_errors_count_twice(monkeypatch):
     errors = {1: 0.1, 2: 0.1, 4: 0.115}  # the last would be worth its time if 0.015 px were not 0.03 of the video
     monkeypatch.setattr(Judge, "at", at)
     monkeypatch.setattr(Judge, "voters", lambda _: [lambda _: np.full((1080, 1920, 2), (5, 0), np.float32)] * 4)
-    assert best_scale([Sample("", *np.zeros((2, 2160, 3840, 3), np.uint8))], classical=False).taken == (4, 4)
+    assert best_scale(try_scales([Sample("", *np.zeros((2, 2160, 3840, 3), np.uint8))], classical=False)) == (4, 4)
 
 
 @pytest.mark.parametrize(("large", "small", "binning"), [(3, 4, 2), (1, 9, 1)])
@@ -86,7 +86,14 @@ def test_most_of_the_video_decides_the_binning_and_validates(large, small, binni
         written(Path("clips", name), soft(large + 1))
     written(Path("clips", "b"), panning(small + 1, size=(96, 128)))
     _warn_once.cache_clear()
-    material = set_up(DistillConfig(score_pairs=3), mdflow.open_dataset("clips"), None, None, AS_IT_IS, Chooser(True))
+    material = set_up(
+        DistillConfig(score_pairs=3, reference_flow="classical"),
+        mdflow.open_dataset("clips"),
+        None,
+        None,
+        AS_IT_IS,
+        None,
+    )
     assert material.division.binning == binning
     assert {pair.image1.shape[:2] for pair in material.division.pairs} == {(360, 640) if binning > 1 else (96, 128)}
     held_out = {pair.name for pair in material.division.pairs}
@@ -111,7 +118,7 @@ def test_distill_stores_its_choice_and_an_older_plan_keeps_whole_frames(monkeypa
     assert flow.shape == (720, 1280, 2) and np.abs(flow - (-8, 0)).mean() < 0.5
     assert np.load("run/checkpoints/start_held_out.npz")["0_image1"].shape == (360, 640, 3)
 
-    monkeypatch.setattr("mdflow.training._binning.best_scale", lambda *_, **__: pytest.fail("it chose again"))
+    monkeypatch.setattr("mdflow.training._binning.try_scales", lambda *_, **__: pytest.fail("it chose again"))
     monkeypatch.setattr("mdflow.workflows._run.conclude", lambda *_: None)
     assert main(["distill", "-o", "run", "--resume", "--steps", "2"]) == 0
     assert [binning_in(f"run/{name}.safetensors") for name in ("teacher", "checkpoints/best_round1_teacher")] == [2, 2]

@@ -1,6 +1,7 @@
 """Noisy video is recognised without labels, and the teacher's encoder and head then learn faster."""
 
 from pathlib import Path
+from types import SimpleNamespace
 from unittest.mock import patch
 
 import numpy as np
@@ -10,10 +11,15 @@ from noisy import panning, written
 
 import mdflow
 from mdflow.commands import main
-from mdflow.data.sample import Sample
-from mdflow.evaluation._noise import is_noisy, noise_of
+from mdflow.config import DistillConfig
+from mdflow.data._division import AS_IT_IS
+from mdflow.data.sample import Sample, _Pairs
+from mdflow.evaluation._video import noise_of
 from mdflow.networks.checkpoint import digest, read_network
 from mdflow.training import _head, distill
+from mdflow.training._decide import NOISY, decide
+from mdflow.training._facts import Facts, measure
+from mdflow.training._material import set_up
 from mdflow.workflows import _planning
 from mdflow.workflows._request import Request
 from teachers import load
@@ -40,15 +46,39 @@ def test_noise_is_what_the_flow_leaves_as_a_share_of_the_contrast():
 
 @pytest.mark.parametrize("change", [lambda frames: frames + np.float32([0, 30])[:, None, None, None], lost_object])
 def test_a_change_of_light_and_a_lost_object_are_no_noise(change):
-    assert not is_noisy([pair(1, change)])
+    assert noise_of(pair(1, change)) < NOISY
 
 
 def test_blank_frames_and_a_flow_that_leaves_the_frame_have_no_noise():
     assert noise_of(pair(0, np.zeros_like)) == noise_of(pair(10, step=500)) == 0
 
 
+def facts_of(*pairs):
+    material = set_up(DistillConfig(), _Pairs(pairs), None, None, AS_IT_IS)
+    return measure(material, SimpleNamespace(references=pairs), {})
+
+
 def test_most_pairs_decide():
-    assert is_noisy([pair(10), pair(10), pair(1)]) and not is_noisy([pair(30), pair(1), pair(1)])
+    assert facts_of(pair(10), pair(10), pair(1)).noise > NOISY > facts_of(pair(30), pair(1), pair(1)).noise
+    cameras = [facts_of(*(pair(step=one) for one in steps)).camera for steps in ([0, 0, 2], [0, 2, 2])]
+    assert cameras == ["fixed", "turns"]
+
+
+@pytest.mark.parametrize(("step", "camera"), [(0, "fixed"), (2, "turns")])
+def test_a_run_without_a_reference_flow_knows_its_camera(step, camera):
+    video = _Pairs([Sample("", *panning(2, step=step))])
+    facts = measure(set_up(DistillConfig(), video, video, None, AS_IT_IS), None, {})
+    assert (facts.camera, facts.noise) == (camera, None)
+
+
+@pytest.mark.parametrize("bars", [(0, 150), (90, 0)])
+@pytest.mark.parametrize("level", [0, 16])
+def test_black_bars_are_neither_clear_video_nor_a_fixed_camera(bars, level):
+    dark, margins = pair(10, lambda frames: frames / 4), [*((one, one) for one in bars), (0, 0)]
+    frames = (np.pad(one, margins, constant_values=level) for one in (dark.image1, dark.image2))
+    facts = facts_of(Sample("", *frames, np.pad(dark.flow12, margins)))
+    assert (facts.picture, facts.camera) == ((*bars, 96, 160), "turns")
+    assert facts.noise == pytest.approx(noise_of(dark)) and facts_of(dark).picture is None
 
 
 @pytest.mark.parametrize(
@@ -63,7 +93,8 @@ def test_most_pairs_decide():
     ],
 )
 def test_a_typed_rate_is_the_one_that_applies(settings, encoder, head):
-    turn = _planning.planned(Request({}, overrides=settings.split()))[1][1]
+    turns = _planning.planned(Request({}, overrides=[*settings.split(), "teacher_turn.size.head=true"]))[1]
+    turn = decide(turns, Facts(frame=(480, 640)))[1]
     factors, rate = turn.rate_factors(load("fastflownet", head=True)), turn.values()["optimiser.learning_rate"]
     assert (rate * factors.get("encoder", 1), rate * factors["head"]) == pytest.approx((encoder, head))
 

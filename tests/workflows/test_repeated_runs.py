@@ -166,3 +166,14 @@ def test_the_papers_recipe_keeps_a_trained_rafts_statistics():
     after = mdflow.distill("clip", "run", steps=1, **asked).student.state_dict()
     changed = [key for key, value in load("raft").state_dict().items() if not torch.equal(value, after[key])]
     assert changed and not [key for key in changed if "running" in key]
+
+
+def test_a_run_folder_may_hold_the_programs_own_config(tmp_path):
+    config = DistillConfig(out="run", steps=1, augment={"crop": (32, 32)}, data={"frame": (64, 64), "workers": 0})
+    with RunFolder(config.out) as folder:
+        (tmp_path / "run/config.yaml").write_text(yaml.dump(config.model_dump()))
+        for steps in (1, 2):
+            distill.run(
+                config.model_copy(update={"steps": steps}), Translation(), Translation(), Pairs(8), Pairs(8), folder
+            )
+    assert 2 in read_metrics(config.out)["round1_teacher/held-out"]

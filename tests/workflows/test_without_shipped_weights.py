@@ -24,7 +24,8 @@ from mdflow.evaluation._classical import ByClassicalReference
 from mdflow.networks import create
 from mdflow.networks.checkpoint import read_network
 from mdflow.system.settings import build
-from mdflow.training._new_head import add_new_head, examples_of, has_new_head
+from mdflow.training._head import camera_example
+from mdflow.training._new_head import add_new_head, has_new_head, views_of
 
 ROOT = Path(__file__).parents[2]
 SHORT = "--data clip --steps 2 --size 64x64 --set score_pairs=1"
@@ -84,7 +85,8 @@ def test_a_new_head_learns_masked_labels_and_augmented_views(tmp_path):
     kept = np.broadcast_to(np.arange(128) < 64, (64, 128)).copy()
     pair = replace(pair, flow12=np.where(kept[..., None], (-2, 0), 999).astype(np.float32), valid1=kept)
     cache = LabelCache(tmp_path)
-    cache.write("0.head", packed(examples_of(network, pair, AugmentConfig(), np.random.default_rng(0))))
+    views = views_of(network, pair, AugmentConfig(), rng := np.random.default_rng(0))
+    cache.write("0.head", packed([camera_example(network, pair, False, False, rng), *views]))
     own, *views = unpacked(cache.read("0.head"))
     assert np.array_equal(own.weight[..., 0] > 0, kept) and len({one.image1.tobytes() for one in views}) == 3
     assert all(0 < np.abs(one.flow12 * one.weight).max() < 500 for one in views)
@@ -94,7 +96,7 @@ def test_each_pair_has_its_own_views_but_outlines_are_drawn_once():
     pair = Sample("", *panning(2), np.zeros((64, 128, 2), np.float32))
     network = create("fastflownet", shrink=2, head=True).eval()
     outlines_of.cache_clear()
-    found = [examples_of(network, pair, AugmentConfig(), np.random.default_rng(place))[1:] for place in range(3)]
+    found = [views_of(network, pair, AugmentConfig(), np.random.default_rng(place)) for place in range(3)]
     assert len({view.flow12.tobytes() for views in found for view in views}) == 9
     assert outlines_of.cache_info().misses == 1
 

@@ -16,11 +16,14 @@ optimiser: {learning_rate: 1.0e-3, orthogonal: true, constant: 0.3, weight_decay
 # A turn takes the defaults, then its role's row, then its network's, and last what you type. `trained` weights are
 # only fine-tuned: they are shipped or published, come from such, or are well ahead of DIS. All others are `new`.
 # `Turn` in mdflow/training/_turn.py explains the keys, but for these:
-#   cpu                        values for a run without a GPU
+#   cpu, cuda                  values for a run on that device
 #   options, student_options   the network's, unless it starts from a file
 #   default_steps              of a run without a length
 #   batch_factor               times the device's batch size
 #   gpu_batch_factor           the same on a GPU, if the loader has as many workers
+#   samples_per_pair           of a process between newly labelled pairs, which gives `pair_every`
+# Under `videos` stand the values for a kind of video, named as for `--set teacher_turn.`. They apply once the run has
+# looked at its video: first those of its camera (fixed, turns or travels), then those of `noisy`. What you type stays.
 turns:
   defaults:
     new: {share: 0.4, warm_up_steps: 4}
@@ -47,6 +50,7 @@ turns:
         enlarged: 0.33
         gpu_batch_factor: 4
         cpu: {batch_factor: 2, first_pairs: 12, pair_every: 32}
+        cuda: {samples_per_pair: 64}
         settings:
           supervised: {exponent: 0.7, gamma: 0.7}
           optimiser: {learning_rate: 2.0e-3, orthogonal: false, soap: true}
@@ -55,7 +59,8 @@ turns:
         rate_share: 0.15
         encoder_factor: 4  # the encoder is what adapts to a camera; the decoders would forget at its rate
         noisy: auto
-        noise_factor: 4  # on clear video such rates raise the error
+        videos:
+          noisy: {noise_factor: 4}  # on clear video such rates raise the error
         least_gain: 0.05  # with less, it has only learned the errors that the pseudo-labels share with the reference
         copied_blocks: 0.5
         mask_copied: true
@@ -64,6 +69,7 @@ turns:
         enlarged: 0.5
         gpu_batch_factor: 4
         cpu: {batch_factor: 2, first_pairs: 12, pair_every: 32}
+        cuda: {samples_per_pair: 64}
         settings: {augment: {crop: [256, 320]}, supervised: {exponent: 0.7, gamma: 0.9}}
     ladderflow:
       new:
@@ -94,7 +100,7 @@ turns:
       # Fine iterations take twenty times as long, and the refiner does their job.
       trained: {student_options: {fine_iterations: 0, finest_iterations: 0, fine_training: false}}
     pwcnet:
-      trained: {rate_share: 0.03, noisy: auto, noise_factor: 10}
+      trained: {rate_share: 0.03, noisy: auto, videos: {noisy: {noise_factor: 10}}}
 
   # A student from nothing that cannot reach a trained teacher in the run's time. It does not teach.
   outmatched: {share: 0.04, default_steps: 50}

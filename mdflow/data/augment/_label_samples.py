@@ -15,7 +15,7 @@ from mdflow.data.augment._head_crops import Example, crop_of
 from mdflow.data.augment._plain_crops import SHIFT, enlarged_crop, plain_crop
 from mdflow.data.batches import Batch, cut, scaled
 from mdflow.data.sample import Sample, _Pairs
-from mdflow.ops._motion_weights import is_mostly_still, motion_weights
+from mdflow.ops._motion_weights import motion_weights
 
 FOR_HEAD = "head/"
 HALVED_FROM = 352  # pixels of the shorter side, from which a network sees half of the size before the refiner
@@ -38,6 +38,7 @@ class LabelSamples:
     for_head: bool = False  # whether a sample also has a "weight", and the head's crop by keys with FOR_HEAD
     head_cell: int | None = None  # the pixels a side of the cells from which the head starts; none: as stored
     copied_blocks: float = 0  # the share of the augmented views whose blank blocks stay in place
+    fixed_camera: bool = False
 
     @property
     def flips(self) -> tuple[float, float]:
@@ -61,7 +62,7 @@ class LabelSamples:
         examples = unpacked(self.pairs.read(f"{place}.head"))
         example = examples[number % len(examples)].on_cells(self.head_cell)
         crop = crop_of(example, np.random.default_rng([self.seed, number, 2]))
-        sample["weight"] = weights_of(sample, pair)
+        sample["weight"] = weights_of(sample, self.fixed_camera)
         return sample | {FOR_HEAD + name: one for name, one in crop.items()}
 
     def for_network(self, number: int, pair: Sample, is_plain: bool) -> Batch:
@@ -93,13 +94,13 @@ def unpacked(arrays: Mapping[str, np.ndarray]) -> list[Example]:
     return [Example(*(arrays[f"{name}{place or ''}"] for name in Example._fields)) for place in places]
 
 
-def weights_of(sample: Batch, pair: Sample) -> torch.Tensor:
-    """How much each label (1,H,W) of a sample counts: small moving things more, if its pair is of a fixed camera.
+def weights_of(sample: Batch, fixed_camera: bool) -> torch.Tensor:
+    """How much each label (1,H,W) of a sample counts: small moving things more, before a fixed camera.
 
     The head can sharpen only those things that the network has found.
     """
     valid = sample["valid1"].float()
-    if not is_mostly_still(np.asarray(pair.flow12), pair.known1):
+    if not fixed_camera:
         return valid
     return valid * torch.from_numpy(motion_weights(sample["flow12"].permute(1, 2, 0).contiguous().numpy()))
 

@@ -52,8 +52,8 @@ class Window:
         by = None if turn.halved and self.config.refiner else shrink
         for_head = turn.trains_head(learner)
         cell = cast(FastFlowNet, learner)._head_cell() if for_head else None
-        augment, seed = self.config.augment, self.config.seed
-        samples = LabelSamples(self.cache, augment, seed, enlarged, by, for_head, cell, turn.copied_blocks)
+        augment, seed, fixed = self.config.augment, self.config.seed, turn.camera == "fixed"
+        samples = LabelSamples(self.cache, augment, seed, enlarged, by, for_head, cell, turn.copied_blocks, fixed)
         return _loaded(samples, self.keys(turn, start), self.config.data.workers, AHEAD)
 
     def keys(self, turn: Turn, start: int) -> Iterator[list[tuple[int, int, bool]]]:

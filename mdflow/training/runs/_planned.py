@@ -1,6 +1,6 @@
 """A run's plan.yaml, which --resume follows and --config repeats."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -13,22 +13,29 @@ from mdflow.errors import InputError
 from mdflow.system import ranks
 from mdflow.system.settings import Settings, _as_yaml, _validated, read_yaml
 from mdflow.system.storage import write_whole
+from mdflow.training._facts import Facts
 from mdflow.training._plan import OTHER
 from mdflow.training._turn import SCHEDULE, Turn, beside_roles
 from mdflow.training.runs._resuming import DIVISION, MEMORY, PLAN
-from mdflow.training.runs._upgrade import RECIPES, NewerFormat, begun_without_plan, read_config, read_turns
+from mdflow.training.runs._upgrade import RECIPES, NewerFormat, begun_without_plan, read_record, read_turns
 from mdflow.training.runs.folder import RunFolder, flat
 
 AnyTurn = TypeVar("AnyTurn", bound=Settings)
+Found = TypeVar("Found")
 ANEW = "To change them, start another -o from its weights with --init."
-NOTE = """# `mdflow distill --config` takes this file, or an edited copy. `split` only tells what the settings gave.
+NOTE = """# `mdflow distill --config` takes this file, or an edited copy. `split` and `facts` only tell what was found.
 # A turn's learning_rate is the one that applies; its rate_share scales only a typed optimiser.learning_rate.
 # recipe_values gives only what the turns lack, as when a flag names another network.
 """
 
 
 def store_plan(
-    folder: RunFolder, recipe: str, turns: Sequence[Settings], division: Division, run: dict[str, Any] | None = None
+    folder: RunFolder,
+    recipe: str,
+    turns: Sequence[Settings],
+    division: Division,
+    run: dict[str, Any] | None = None,
+    facts: Facts | None = None,
 ) -> None:
     """Write plan.yaml, and the held-out pairs that it names. `run`: the settings that no turn has."""
     if folder.writes:
@@ -36,6 +43,7 @@ def store_plan(
         split = {"pairs": division.length, "training": len(division.training), "file": DIVISION}
         split["validation"] = [pair.name for pair in division.pairs]
         plan: dict[str, object] = {"format": _FORMAT, "mdflow": __version__, "recipe": recipe, "split": split}
+        plan |= {"facts": facts.model_dump(exclude_defaults=True)} if facts else {}
         plan |= {"turns": [turn.model_dump(mode="json") for turn in turns]} | ({"settings": run} if run else {})
         write_whole(folder.path / PLAN, (NOTE * bool(run) + _as_yaml(plan, flow_style=None)).encode())
 
@@ -81,7 +89,7 @@ def unheeded(run: DistillConfig, stored: Sequence[Turn], wanted: Sequence[Turn])
     by_stage = {one.stage: one for one in stored}
     for turn, old in ((one, by_stage[one.stage]) for one in wanted if one.stage in by_stage):
         free = ["steps", *["share"] * bool(turn.steps)]
-        free += [key for key in ("size", "noisy") if getattr(turn, key) == "auto"]
+        free += [key for key in ("size", "noisy", "camera") if getattr(turn, key) == "auto"]
         before = flat(old.config(run).model_dump(mode="json") | old.model_dump(exclude={"settings"}))
         new = {key: value for key, value in turn.differences(old, free).items() if before.get(key, ...) != value}
         if changed := [f"{key} {before.get(key, old.size)} -> {value}" for key, value in new.items()]:
@@ -100,23 +108,30 @@ def edited_settings(run: Path) -> list[str]:
 
 def stored_settings(run: RunConfig) -> dict[str, Any]:
     """The settings in a resumed run's config.yaml, by keys such as "data.frame"; without that file, the given ones."""
-    has_file = ranks.number() == 0 and (run.out / "config.yaml").exists()
-    return ranks.from_first(flat(read_config(run.out / "config.yaml") if has_file else run.model_dump(mode="json")))
+    return ranks.from_first(flat((ranks.number() == 0 and read_record(run.out)) or run.model_dump(mode="json")))
 
 
-def stored_turns(run: Path, kind: type[AnyTurn]) -> list[AnyTurn]:
-    """The turns in a run's plan.yaml, each with all of its settings; none if the run has no plan."""
-    has_plan = ranks.number() == 0 and (run / PLAN).exists()
+def from_stored_plan(run: Path, read: Callable[[Path], Found]) -> Found | None:
+    """What the first rank reads in a run's plan.yaml; None if the run has none, InputError if it is damaged."""
     try:
-        return ranks.from_first([kind(**one) for one in read_turns(run / PLAN)] if has_plan else [])
+        return ranks.from_first(read(run / PLAN) if ranks.number() == 0 and (run / PLAN).exists() else None)
     except NewerFormat:
         raise
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         raise InputError(f"'{run / PLAN}' is damaged; remove it, and resume again.") from error
 
 
+def stored_turns(run: Path, kind: type[AnyTurn]) -> list[AnyTurn]:
+    """The turns in a run's plan.yaml, each with all of its settings; none if the run has no plan."""
+    return from_stored_plan(run, lambda file: [kind(**one) for one in read_turns(file)]) or []
+
+
+def stored_facts(run: Path) -> Facts | None:
+    """The facts in a run's plan.yaml, which those of release 0.4.0 and before lack."""
+    return from_stored_plan(run, lambda file: Facts(**own) if (own := read_yaml(file).get("facts")) else None)
+
+
 def with_stored_recipes(config: DistillConfig, run: Path) -> DistillConfig:
     """The config with the recipes in a run's config.yaml, which a resumed run has kept from its start."""
-    has_file = ranks.number() == 0 and (run / "config.yaml").exists()
-    stored = ranks.from_first(read_config(run / "config.yaml").get(RECIPES) if has_file else None)
+    stored = ranks.from_first(read_record(run).get(RECIPES) if ranks.number() == 0 else None)
     return _validated(DistillConfig, config.model_dump() | {RECIPES: stored}) if stored else config

@@ -56,6 +56,15 @@ def read_config(file: Path) -> dict[str, Any]:
     return upgraded_config(read_yaml(file), file)
 
 
+def read_record(run: Path) -> dict[str, Any]:
+    """The config.yaml in a run folder, upgraded; empty if there is none, or a program's own that is no plain YAML."""
+    try:
+        values = read_yaml(run / "config.yaml")
+    except InputError:
+        return {}
+    return upgraded_config(values, run / "config.yaml")
+
+
 def upgraded_config(values: dict[str, Any], file: Path) -> dict[str, Any]:
     """The settings of a config file in today's format. A user's short file stays as it is."""
     if is_numbered(values, file) or not (keys := flat(values).keys()) >= STORED or "network" in values:
@@ -92,10 +101,9 @@ def upgraded_plan(plan: dict[str, Any], file: Path) -> dict[str, Any]:
 
 def read_turns(file: Path) -> list[dict[str, Any]]:
     """The turns in the plan.yaml of a run that is resumed, each with all the settings that it reads today."""
-    plan, record = read_yaml(file), file.with_name("config.yaml")
-    is_numbered(plan, file)
+    is_numbered(plan := read_yaml(file), file)
     usual = flat(DistillConfig().model_dump(mode="json"))
-    run = usual | (flat(read_yaml(record)) if record.exists() else {})
+    run = usual | flat(read_record(file.parent))
 
     def complete(turn: dict[str, Any], values: dict[str, Any]) -> dict[str, Any]:
         keys = [key for key in usual if is_per_turn(key, plan.get("recipe") != "paper")]

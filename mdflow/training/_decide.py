@@ -1,0 +1,40 @@
+"""From the facts of a video to turns without `auto`. Nothing here reads a frame or runs a network."""
+
+import math
+from collections.abc import Sequence
+
+import numpy as np
+
+from mdflow.networks._sizes import best_trade, first_near_best
+from mdflow.networks.fastflownet import LARGE
+from mdflow.training._facts import Facts
+from mdflow.training._plan import shared_out
+from mdflow.training._turn import Size, Turn
+
+# 34 public clips had up to 0.11, and real snowfall 0.07. Simulated night, heavy rain and dense snow had 0.21 to 0.38.
+NOISY = 0.125
+
+
+def decide(turns: Sequence[Turn], facts: Facts) -> list[Turn]:
+    """The turns with the facts in place of each `auto`, and with the recipe's rows for that kind of video."""
+    decided, shares = [], []
+    for turn in turns:
+        camera = (facts.camera or "turns") if turn.camera == "auto" else turn.camera
+        # In heavy noise the pseudo-labels lose a fixed camera's small things, and higher rates would learn that.
+        noisy = (facts.noise or 0) > NOISY and camera != "fixed" if turn.noisy == "auto" else turn.noisy
+        size = best_size(facts, turn.role) if turn.size == "auto" else turn.size
+        turn = turn.model_copy(update={"camera": camera, "noisy": noisy, "size": size})
+        if (share := turn.row().get("share")) is not None:
+            shares.append(share if turn.role == "student" else 1 - share)
+        decided.append(turn.with_row())
+    return shared_out(decided, shares[0]) if shares else decided
+
+
+def best_size(facts: Facts, role: str) -> Size:
+    """Below 720p the first of a role's sizes whose error is near the least; from there on the best trade for time."""
+    sizes = facts.sizes[role]
+    errors, is_large = [one.error for one in sizes], math.prod(facts.frame) >= LARGE
+    # A tenth of a pixel could be all of a fixed camera's small things. Only the errors of `binnings` guard those.
+    if is_large and len(sizes) > 1 and (facts.camera != "fixed" or sizes[0] in facts.binnings):
+        return sizes[best_trade(errors, [one.work for one in sizes])].size
+    return sizes[first_near_best(list(np.c_[errors]))].size
