@@ -481,6 +481,8 @@ class DistillConfig(RunConfig):
     """Whether new pairs replace the oldest during a turn. The default recipe does so unless you set `pairs`."""
     refiner: bool = False
     """Whether pseudo-labels may go through the refiner, which learned from synthetic truth; false: a plain step."""
+    complete_labels: _OnlyOffline[bool] = False
+    """Whether the ground plane and the frame before complete the pseudo-labels of a camera that travels."""
     label_folder: Path | None = None
     """Folder of flow files, named as the frames, that are the pseudo-labels in place of a network's flow."""
     student_turn: dict[str, Any] = Field(default_factory=dict)

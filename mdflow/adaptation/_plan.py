@@ -44,7 +44,7 @@ def distillation(config: _AdaptPresetsConfig, network: str) -> DistillConfig:
     """The recipe of `distill` for a network, with this run's settings."""
     crop = np.clip(config.augment.crop, SMALLEST, AugmentConfig().crop if network == "ladderflow" else None)
     own = config.model_dump(include=SHARED)
-    own |= {"offline": True, "rounds": 2, "student_steps": 0, "device": "cpu"}
+    own |= {"offline": True, "rounds": 2, "student_steps": 0, "device": "cpu", "complete_labels": False}
     own |= {"batch_size": 1, "score_pairs": 1, "data__workers": 0, "data__frame": config.data.frame}
     own |= {"augment__crop": (crop // SMALLEST * SMALLEST).tolist(), "teacher__name": network}
     return build(DistillConfig, base=row_of(build(DistillConfig, **own), "teacher", True)["settings"], **own)

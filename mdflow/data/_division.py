@@ -23,7 +23,7 @@ from mdflow.data._repeats import Changes, is_repeat, neighbours
 from mdflow.data._screening import has_flow
 from mdflow.data.batches import _covering, cut, scaled
 from mdflow.data.order import runs_of
-from mdflow.data.previous import before
+from mdflow.data.previous import WithPrevious, before
 from mdflow.data.sample import Dataset, Sample, _Pairs, _spread_order, evenly
 from mdflow.errors import InputError
 from mdflow.system import ranks
@@ -96,11 +96,17 @@ def stored_length(path: Path) -> int | None:
 
 
 def divide(
-    video: Dataset, count: int, size: tuple[int, int], other: Dataset | None = None, binning: Binning = 1
+    video: Dataset,
+    count: int,
+    size: tuple[int, int],
+    other: Dataset | None = None,
+    binning: Binning = 1,
+    previous: bool = False,
 ) -> Division:
     """Hold out stretches of each source, and take `count` of their pairs, binned and shrunk to cover `size`.
 
     With `other` video that validates instead. If all sources are too short to be split, their pairs serve both ends.
+    With `previous` the pairs have the frame before.
     """
     training, held_out = split_sources(video) if other is None else (range(len(video)), [])
     source = video if other is None else other
@@ -114,7 +120,7 @@ def divide(
         for index in dict.fromkeys([*wanted, *_spread_order(len(places), TRIES)]):
             if has_flow(pair := read.pop(index, None) or source[places[index]], source, places[index], moving=True):
                 frames.update(() if other is None else checksums(pair))
-                yield index, pair
+                yield index, WithPrevious(source)[places[index]] if previous else pair
 
     found = islice(without_repeats(with_motion(), source, places), count)
     first = dict(islice(found, JUDGED))
@@ -239,6 +245,17 @@ class ForTraining:
                     _warn_once(REPEATS)
             self.usable[place] = is_fit and place not in self.repeats
         return pair if self.usable[place] else None
+
+    def around(self, place: int) -> tuple[np.ndarray | None, np.ndarray | None]:
+        """The binned frames before and behind the pair at a place, as far as they may be learned from."""
+        earlier = before(self.video, place)
+        later = place + (1 if earlier is None else place - earlier)
+        first = None if earlier is None else self.own(earlier)
+        if not self.own(place):  # another pair replaces it
+            return None, None
+        last = self.own(later) if later < len(self) and before(self.video, later) == place else None
+        image0 = binned(first, self.binning).image1 if first else None
+        return image0, binned(last, self.binning).image2 if last else None
 
     def before(self, index: int) -> int | None:
         """The pair whose second frame is the first of this pair, unless one of them was replaced."""

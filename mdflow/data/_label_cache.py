@@ -14,8 +14,8 @@ from mdflow.data.sample import Sample
 from mdflow.errors import InputError
 from mdflow.system.storage import write_whole, writing
 
-PARTS = "flow12", "flow21", "image1", "image2", "valid1", "valid2"  # floats first, which keeps them aligned
-PIXEL_BYTES = 24  # of all parts
+PARTS = "flow12", "flow21", "image1", "image2", "valid1", "valid2", "visible1", "visible2"  # floats first, to align
+PIXEL_BYTES = 24  # of all parts but the last two, which only completed labels have
 HEAD_BYTES = 19  # for each pixel, of the head's file: 18 for frames, flow and weight, and at most 1 for its start
 MOST_BYTES = 16 << 30  # of a cache by default
 

@@ -39,6 +39,11 @@ class Binned:
         return binned(self.dataset[index], self.binning)
 
 
+def stays_whole(pixels: float, window: tuple[int, int] = WIDE_WINDOW) -> bool:
+    """Whether frames of so many pixels are not cut to a window."""
+    return bool(pixels <= max(1.05 * window[0] * window[1], WHOLE))
+
+
 def windowed(pair: Sample, window: tuple[int, int]) -> Sample:
     """A part of a large pair with the pixels of a `window` (height, width), in that shape if the frames allow.
 
@@ -46,7 +51,7 @@ def windowed(pair: Sample, window: tuple[int, int]) -> Sample:
     What changes in place, as a timecode does, counts little.
     """
     sides, pixels = np.array(pair.image1.shape[:2]), window[0] * window[1]
-    if sides.prod() <= max(1.05 * pixels, WHOLE):
+    if stays_whole(sides.prod(), window):
         return pair
     height = min(pixels // min(window[1], sides[1]), sides[0])
     size, cells = np.array([height, min(pixels // height, sides[1])]), np.maximum(sides // CELL, 1)

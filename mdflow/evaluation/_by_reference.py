@@ -3,22 +3,28 @@
 The reference is the median of `fast`, `balanced`, and a network's pseudo-labels. It ranks input scales well. But on
 blank surfaces it errs as the shipped weights do, and so takes a gain there for a loss. Trained weights are therefore
 judged where it is reliable, and in close cases also by the distance from their own flow on mirrored frames.
+
+Before a camera that travels, all three read the road as standing. The reference is then completed as the pseudo-labels
+are. Its completed pixels and the others count equally by their relative errors, so the road hides no harm beside it.
 """
 
 import time
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from functools import cached_property, partial
 from typing import NamedTuple
 
 import cv2
 import numpy as np
 
+from mdflow.data._completion.labels import Completed, Completion
+from mdflow.data._completion.travel import Travel
 from mdflow.data._large_frames import WHOLE
 from mdflow.data.augment._label_samples import labelling_shrink
 from mdflow.data.sample import Sample
 from mdflow.evaluation import _reference
 from mdflow.evaluation._five_frames import FlowOf
-from mdflow.evaluation._label_quality import FITS, RefinedFlow, is_clearly_worse
+from mdflow.evaluation._label_quality import FITS, RefinedFlow, both_ways, is_clearly_worse
 from mdflow.evaluation._reference import VIEWS, finite, flow_in_view, geometric_mean, mean_distance, ratio_of
 from mdflow.evaluation._validation import digest_of, predictor_of
 from mdflow.evaluation.at_speed import AtSpeed
@@ -65,6 +71,7 @@ class ByReference:
         labellers: Iterable[FlowNetwork] = (),
         refiner: bool = True,
         adapted: AtSpeed | None = None,
+        travel: Travel | None = None,
     ) -> None:
         self.pairs, self.refiner = pairs, refiner
         self.preset = predictor_of(adapted) if adapted else self.estimator()
@@ -74,12 +81,16 @@ class ByReference:
         self.times: dict[tuple[str, str], float] = {}
 
         balanced, visible = zip(*ranks._divided(partial(with_visible, self.preset), pairs), strict=True)
+        self.completed = ranks._divided(partial(completed, self.preset, travel), pairs) if travel else []
         labels = {one: self.flows(RefinedFlow(one, refiner)) for one in labellers}
         self.label_errors = {digest_of(one): mean_distance(labels[one][self.few], self.views) for one in labels}
         least = min(*self.label_errors.values(), mean_distance(balanced[self.few], self.views)) if labels else 0
         self.labeller = next((one for one in labels if not is_clearly_worse(self.label_error(one), least)), None)
         good = labels[self.labeller] if self.labeller is not None else None
         self.references, self.reliable = self.without_presets(good) if adapted else self.vote(balanced, visible, good)
+        for place, whole in enumerate(self.completed):
+            self.references[place] = _reference.with_added(self.references[place], whole)
+            self.reliable[place] = self.reliable[place] & whole.own()
         self.weights = [motion_weights(np.asarray(one.flow12)) for one in self.references]
 
     def estimator(self) -> Predictor:
@@ -114,7 +125,8 @@ class ByReference:
     @cached_property
     def views(self) -> list[Sample]:
         """The preset's median over mirrored and shrunk frames. It judges pseudo-labels, which have no part in it."""
-        return ranks._divided(partial(_reference.over_views, self.preset), self.pairs[self.few])
+        views = ranks._divided(partial(_reference.over_views, self.preset), self.pairs[self.few])
+        return list(map(_reference.only_own, views, self.completed[self.few])) or views
 
     def label_error(self, network: FlowNetwork) -> float:
         """The estimated EPE of a network's pseudo-labels. It finds poor ones, but does not rank good ones."""
@@ -144,7 +156,8 @@ class ByReference:
     def compared(self, network: FlowNetwork, other: FlowNetwork, fit: str = "pad") -> tuple[float, float]:
         """The figures that decide between two networks; less is better. On shrunk frames none is mirrored."""
         both = [self.measured(one, fit).on_reliable for one in (network, other)]
-        if fit == "pad" and CLOSE[0] < geometric_mean(both[0]) / max(geometric_mean(both[1]), 1e-9) < CLOSE[1]:
+        may_mirror = fit == "pad" and not self.completed  # no road is learned upside down
+        if may_mirror and CLOSE[0] < geometric_mean(both[0]) / max(geometric_mean(both[1]), 1e-9) < CLOSE[1]:
             both = [both[0] + self.from_mirrored(network), both[1] + self.from_mirrored(other)]
         return geometric_mean(both[0]), geometric_mean(both[1])
 
@@ -175,11 +188,10 @@ class ByReference:
         ways = [as_users_call(one, fit, self.pairs[0]) for one in networks]
 
         def on(place: int, flow_of: FlowOf) -> tuple[float, float, float, float, float, np.ndarray, float]:
-            pair, reliable, weights = self.references[place], self.reliable[place], self.weights[place]
-            began = time.perf_counter()
+            pair, began = self.references[place], time.perf_counter()
             flow = flow_of(pair.image1, pair.image2)
             seconds, error = time.perf_counter() - began, length(flow - pair.flow12)
-            means = mean_over(error, pair.known1, weights), mean_over(error, reliable, weights)
+            means = self.figure(place, error, pair.known1), self.figure(place, error, self.reliable[place])
             photometric = photometric_error(pair, flow, moving := self.moving(place))
             return seconds, error[pair.known1].mean(), *means, photometric, flow[THINNED].copy(), error[moving].sum()
 
@@ -199,6 +211,12 @@ class ByReference:
             on_moving = finite(sum(moving) / pixels) if pixels else None
             self.errors[digest_of(network), fit] = Measured(finite(np.mean(errors)), *of_pairs, flows, on_moving)
             self.times[kind_of(network), fit] = float(np.quantile(seconds, 0.5, method="lower"))
+
+    def figure(self, place: int, errors: np.ndarray, mask: np.ndarray) -> float:
+        """A pair's weighted error within a mask; with completed labels, the geometric mean of theirs and the rest's."""
+        if not (self.completed and (added := self.completed[place].added()).any()):
+            return mean_over(errors, mask, self.weights[place])
+        return geometric_mean([mean_over(errors, mask & ~added, self.weights[place]), errors[added].mean()])
 
     def moving(self, place: int) -> np.ndarray:
         """The mask of a pair's small things that move against their surroundings."""
@@ -233,6 +251,12 @@ def with_visible(preset: Predictor, pair: Sample) -> tuple[np.ndarray, np.ndarra
     """A preset's flow of a pair, and the mask of the pixels that pass the forward-backward check."""
     both = preset.both(pair.image1, pair.image2)
     return np.asarray(both.flow12), np.asarray(both.visible1)
+
+
+def completed(preset: Predictor, travel: Travel, pair: Sample) -> Completed:
+    """A preset's flow of a pair that may have the frame before, completed."""
+    flow12, flow21 = both_ways(preset, pair.image1, pair.image2)
+    return next(Completion(travel, partial(both_ways, preset))(replace(pair, flow12=flow12, flow21=flow21)))
 
 
 def mean_over(errors: np.ndarray, mask: np.ndarray, weights: np.ndarray) -> float:

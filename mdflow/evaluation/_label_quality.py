@@ -39,9 +39,19 @@ class RefinedFlow:
         """The flow (H,W,2) between two frames (H,W,3)."""
         return np.asarray(self.predictor(image1)(image1, image2))
 
+    def both_ways(self, image1: np.ndarray, image2: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+        """That flow, and the backward one."""
+        return both_ways(self.predictor(image1), image1, image2)
+
     def predictor(self, image: np.ndarray) -> Predictor:
         """The predictor for frames of this size."""
         return self.predictors[labelling_shrink(image)]
+
+
+def both_ways(predictor: Predictor, image1: np.ndarray, image2: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    """A predictor's flow (H,W,2) between two frames, and the backward one."""
+    both = predictor.both(image1, image2)
+    return np.asarray(both.flow12), np.asarray(both.flow21)
 
 
 def is_clearly_worse(error: float, other: float) -> bool:

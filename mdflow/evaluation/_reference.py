@@ -6,6 +6,7 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
+from mdflow.data._completion.labels import Completed
 from mdflow.data.sample import Sample
 from mdflow.evaluation._five_frames import FlowOf
 from mdflow.ops._arrays import length, stays_inside
@@ -48,6 +49,19 @@ def reliable(reference: Sample, visible: np.ndarray, flows: Sequence[np.ndarray]
     """The valid, `visible` pixels of a reference at which none of its `flows` is an outlier; else all valid ones."""
     found = reference.known1 & visible & np.all([length(one - reference.flow12) < OUTLIER for one in flows], 0)
     return found if found.any() else reference.known1
+
+
+def with_added(reference: Sample, whole: Completed) -> Sample:
+    """The reference with the labels that the whole video has added, and without those that it doubts."""
+    assert reference.flow12 is not None
+    added, valid = whole.added(), only_own(reference, whole).known1
+    return replace(reference, flow12=np.where(added[..., None], whole.flow, reference.flow12), valid1=valid | added)
+
+
+def only_own(reference: Sample, whole: Completed) -> Sample:
+    """The reference, valid only where the video neither replaces nor doubts the pair's flow, if that leaves any."""
+    valid = reference.known1 & whole.own()
+    return replace(reference, valid1=valid) if valid.any() else reference
 
 
 def flow_in_view(flow_of: FlowOf, pair: Sample, view: tuple[float, int, int]) -> np.ndarray:

@@ -26,6 +26,10 @@ DECIDES = """  Validation compares flows on held-out pairs, and refuses pseudo-l
     If that average is clearly worse than the old weights, it takes the turn back."""
 REPORTS = "  Validation only reports: every turn is kept."
 SCALES = {1: "their full size", 2: "half of their size", 4: "a quarter of their size"}
+TRAVELS = (
+    "The ground plane and the frame before complete this travelling camera's pseudo-labels; --set "
+    "complete_labels=false turns that off."
+)
 CAMERAS = {"fixed": "is fixed", "turns": "moves", "travels": "travels over the ground"}
 
 
@@ -69,6 +73,7 @@ def facts_lines(
     found += [f"{facts.picture[3]}x{facts.picture[2]} of them between black bars"] if facts.picture else []
     lines = [f"The video has {', '.join(found)}."]
     lines += [f"  The camera {CAMERAS[facts.camera]}."] if facts.camera else []
+    lines += [f"  {TRAVELS}"] if facts.travel else []
     if facts.noise is not None:
         lines += [f"  The noise is {facts.noise:.3f} of the contrast, and noisy video has more than {NOISY:g}."]
     for role, (before, turn) in {one.role: (old, one) for old, one in zip(wanted, turns, strict=True)}.items():

@@ -9,7 +9,7 @@ from mdflow.networks._sizes import best_trade, first_near_best
 from mdflow.networks.fastflownet import LARGE
 from mdflow.training._facts import Facts
 from mdflow.training._plan import shared_out
-from mdflow.training._turn import Size, Turn
+from mdflow.training._turn import CROP, Size, Turn
 
 # 34 public clips had up to 0.11, and real snowfall 0.07. Simulated night, heavy rain and dense snow had 0.21 to 0.38.
 NOISY = 0.125
@@ -26,8 +26,15 @@ def decide(turns: Sequence[Turn], facts: Facts) -> list[Turn]:
         turn = turn.model_copy(update={"camera": camera, "noisy": noisy, "size": size})
         if (share := turn.row().get("share")) is not None:
             shares.append(share if turn.role == "student" else 1 - share)
-        decided.append(turn.with_row())
+        decided.append(within_frames(turn.with_row(), facts) if CROP in turn.row() else turn.with_row())
     return shared_out(decided, shares[0]) if shares else decided
+
+
+def within_frames(turn: Turn, facts: Facts) -> Turn:
+    """The turn with its crop cut to the frames as its network sees them. Low frames give a wider one."""
+    height, width = (side // (facts.binning * turn.options().get("shrink", 1)) for side in facts.frame)
+    high, wide = turn.values()[CROP]
+    return turn.changed({CROP: [max(min(high, height), 1), max(min(high * wide // min(high, height or 1), width), 1)]})
 
 
 def best_size(facts: Facts, role: str) -> Size:

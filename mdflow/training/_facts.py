@@ -7,6 +7,7 @@ import numpy as np
 from pydantic import Field
 
 from mdflow.config import DistillConfig
+from mdflow.data._completion.travel import Travel
 from mdflow.data._division import AS_IT_IS
 from mdflow.data._picture import picture_of
 from mdflow.evaluation._by_reference import ByReference
@@ -39,6 +40,10 @@ class Facts(Settings):
     """The part of the contrast that the reference flow does not explain, in the median over the held-out pairs."""
     camera: Camera | None = None
     """Whether the camera is fixed or travels over the ground; any other one turns."""
+    travel: Travel | None = None
+    """Of a camera that travels, its heading and its bonnet. It is looked for only with `complete_labels`."""
+    binning: int = 1
+    """The binning at which the run works."""
     binnings: tuple[Candidate, ...] = ()
     """The sizes at which the shipped network was tried, to choose the binning of a large video before its split."""
     sizes: dict[str, tuple[Candidate, ...]] = Field(default_factory=dict)
@@ -48,6 +53,7 @@ class Facts(Settings):
 def measure(material: Material, validation: ByReference | None, open_sizes: Mapping[str, FlowNetwork]) -> Facts:
     """Look at the video; all ranks do so together. `open_sizes`: the networks whose size is to be chosen, by role."""
     found: dict[str, Any] = {"frame": material.frames.usual.shape, "binnings": binnings(material)}
+    found |= {"travel": material.travel, "binning": material.division.binning}
     found["sizes"] = {role: candidates(material, validation, role, network) for role, network in open_sizes.items()}
     if pair := next(material.frames.with_motion(), None):
         rows, columns = part = picture_of(pair)
@@ -57,7 +63,7 @@ def measure(material: Material, validation: ByReference | None, open_sizes: Mapp
         found["noise"] = float(np.median([noise_of(one) for one in validation.references]))
     if pairs := validation.references if validation else with_dis_flow(material.division.pairs):
         found["camera"] = "fixed" if is_fixed_camera(pairs, [np.asarray(one.flow12) for one in pairs]) else "turns"
-    return ranks.from_first(Facts(**found))
+    return ranks.from_first(Facts(**found | ({"camera": "travels"} if material.travel else {})))
 
 
 def binnings(material: Material) -> list[Candidate]:

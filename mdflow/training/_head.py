@@ -14,7 +14,7 @@ from torch import Tensor
 
 from mdflow.data.augment._head_crops import Example
 from mdflow.data.augment._small_objects import with_small_objects
-from mdflow.data.batches import Batch
+from mdflow.data.batches import Batch, planes
 from mdflow.data.sample import Sample
 from mdflow.evaluation._reference import AGREED
 from mdflow.inference.predictor import Predictor, image_tensor
@@ -51,16 +51,33 @@ def camera_example(network: FlowNetwork, pair: Sample, blends: bool, fixed: bool
     """What the head of a network learns from a pair of the user's video; with `blends`, labels that are `improved`.
 
     What moves against its surroundings counts more. A `fixed` camera's pair also gets small objects with exact flow,
-    since pseudo-labels blur the real ones.
+    since pseudo-labels blur the real ones. Where labels were completed, the pair's `visible1` is false.
     """
     assert pair.flow12 is not None  # it is labelled
     flow = np.where(pair.known1[..., None], pair.flow12, np.float32(0))
+    own, labels = pair.visible1, pair.flow12
     if blends:
-        flow = improved(pair, flow, np.asarray(Predictor(network)(pair.image1, pair.image2)))
+        blended = improved(pair, flow, np.asarray(Predictor(network)(pair.image1, pair.image2)))
+        flow = blended if own is None else np.where(own[..., None], blended, flow)
     pair = Sample(pair.name, pair.image1, pair.image2, flow, pair.known1)
     if fixed:
         pair, _ = with_small_objects(pair, pair.known1.size // PIXELS_PER_OBJECT, rng)
-    return example_of(network, pair, motion_weights(np.asarray(pair.flow12)))
+    example = example_of(network, pair, motion_weights(np.asarray(pair.flow12)))
+    return example if own is None else as_if_learned(example, labels, pair.known1 & ~own)
+
+
+def as_if_learned(example: Example, labels: np.ndarray, added: np.ndarray) -> Example:
+    """The example with blurred labels (H,W,2) as its start where the video has `added` them.
+
+    The network has yet to learn those. The head must keep them once it has, although the frames speak against them.
+    """
+    (height, width), cell = example.start.shape[:2], example.cell
+    margins = (0, cell * height - added.shape[0]), (0, cell * width - added.shape[1]), (0, 0)
+    whole = np.pad(np.dstack([labels / cell, added]).astype(np.float32), margins, "edge")
+    blurred = cv2.GaussianBlur(cv2.resize(whole, (width, height), interpolation=cv2.INTER_AREA), (0, 0), 1)
+    share = (2 * blurred[..., 2:]).clip(max=1)
+    flow = planes(share * blurred[..., :2] + (1 - share) * example.start[..., :2])[None]
+    return example._replace(start=torch.cat([flow, trend_of(flow, cell)], 1)[0].permute(1, 2, 0).contiguous().numpy())
 
 
 def improved(pair: Sample, labels: np.ndarray, own: np.ndarray) -> np.ndarray:

@@ -9,6 +9,7 @@ from functools import cached_property
 from pathlib import Path
 
 from mdflow.config import _CLASSICAL, DataConfig, DistillConfig, RunConfig
+from mdflow.data._completion.travel import Travel
 from mdflow.data._division import AS_IT_IS, Division, ForTraining, divide, read_division, sources_of
 from mdflow.data._frame_sizes import FrameSizes
 from mdflow.data._label_cache import HEAD_BYTES, PIXEL_BYTES, room_at
@@ -22,7 +23,7 @@ from mdflow.networks._sizes import binning_of, on_binned_video, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.memory import _release_pages
-from mdflow.training._binning import Chooser
+from mdflow.training._binning import Chooser, with_travel
 from mdflow.training._new_head import VIEW, VIEWS
 from mdflow.training._turn import Turn
 from mdflow.training.devices import pick_device
@@ -45,6 +46,7 @@ class Material:
     size: tuple[int, int]
     frames: FrameSizes
     tried: dict[Scale, float] = field(default_factory=dict)  # the sizes by whose errors the binning was chosen
+    travel: Travel | None = None
     is_rebinned: bool = False  # whether the binning is another than that of a network's starting weights
 
     @cached_property
@@ -56,7 +58,7 @@ class Material:
     def validation(self, labellers: Iterable[FlowNetwork] = ()) -> ByReference:
         """On the held-out pairs, with these networks' pseudo-labels as they are now."""
         kind = ByClassicalReference if getattr(self.config, "reference_flow", True) == _CLASSICAL else ByReference
-        return kind(self.division.pairs, labellers, getattr(self.config, "refiner", True))
+        return kind(self.division.pairs, labellers, getattr(self.config, "refiner", True), travel=self.travel)
 
     def binned_for(self, networks: Mapping[str, FlowNetwork], turns: Iterable[Turn]) -> AbstractContextManager[None]:
         """`on_binned_video` of a distillation's networks. On whole frames, one that only labels keeps its binning."""
@@ -108,19 +110,21 @@ def set_up(
 
     `other` video validates, if there is any.
     """
-    found, frames = None, FrameSizes(other if other is not None and is_synthetic(video) else video)
+    found, travel, frames = None, None, FrameSizes(other if other is not None and is_synthetic(video) else video)
     chooser = Chooser(getattr(config, "reference_flow", True) == _CLASSICAL, frames)
     if ranks.number() == 0 and resumed and (resumed / DIVISION).exists():
         found = read_division(resumed / DIVISION, video)
     elif ranks.number() == 0:
         has_begun = resumed is not None and begun(resumed)  # in a release that stored no split
         way = binning or (1 if has_begun or size != AS_IT_IS else chooser)
-        found = divide(video, config.score_pairs, size, other, way)
+        if getattr(config, "complete_labels", False) and not (has_begun or getattr(config, "label_folder", None)):
+            travel, way = with_travel(frames, way, size)
+        found = divide(video, config.score_pairs, size, other, way, previous=travel is not None)
         found = chooser.on_usual_pairs(found) if other is None else found
     _release_pages()  # of the whole frames
-    division, tried = ranks.from_first((found, chooser.tried))
+    division, tried, travel = ranks.from_first((found, chooser.tried, travel))
     assert division is not None
-    return Material(config, ForTraining(video, division), division, size, frames, tried)
+    return Material(config, ForTraining(video, division), division, size, frames, tried, travel)
 
 
 def is_synthetic(video: Dataset) -> bool:

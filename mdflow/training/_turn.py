@@ -95,6 +95,8 @@ class Turn(Settings):
     """Whether all levels of FastFlowNet share one decoder. The weights must be untrained, or have learned that way."""
     plain: _OnlyOffline[Share] = 0
     """Share of the training samples that are plain crops, without augmentation."""
+    lower_edge: _OnlyOffline[Share] = 0
+    """Share of the plain crops that hold the frame's lower edge, where a road is fastest and a bonnet begins."""
     enlarged: _OnlyOffline[OfNetwork[Share]] = 0
     """Share of the plain crops that have twice the scale, as FastFlowNet's fine iterations see them, if it has any."""
     copied_blocks: _OnlyOffline[OfWeights[Share]] = 0

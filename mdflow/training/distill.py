@@ -8,6 +8,7 @@ import copy
 import math
 import shutil
 import sys
+from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, nullcontext
 from dataclasses import dataclass, field, replace
@@ -18,6 +19,7 @@ from torch import nn
 
 from mdflow import _AlsoAWorkflow
 from mdflow.config import _CLASSICAL, _FROM_TEACHER, DistillConfig
+from mdflow.data._completion.labels import Completed, Completion, with_completed
 from mdflow.data._division import AS_IT_IS, is_same
 from mdflow.data._label_cache import LabelCache
 from mdflow.data.augment._copied_blocks import without_copied_labels
@@ -25,10 +27,11 @@ from mdflow.data.augment._label_samples import packed
 from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset, Sample
 from mdflow.evaluation._by_reference import ByReference
-from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse
+from mdflow.evaluation._label_quality import RefinedFlow, both_ways, is_clearly_worse
 from mdflow.evaluation._reference import REFERENCE, ratio_of
 from mdflow.evaluation._validation import examiner_of
 from mdflow.evaluation.examine import Examination
+from mdflow.inference.predictor import Predictor
 from mdflow.networks._modes import frozen_update
 from mdflow.networks._one_decoder import one_decoder
 from mdflow.networks._own import as_flow_network
@@ -78,17 +81,24 @@ def _learn_offline(run: "_Run", turn: Turn, by: str, before: FlowNetwork) -> Non
     """Label and mask pairs as the turn goes on, make augmented samples of them, and train on those."""
     config, learner = turn.config(run.config), run.networks[turn.role]
     flow_of = RefinedFlow(run.networks[by], config.refiner, own_size=run.is_classical)
-    with closing(run.window(turn, flow_of, before, partial(_label_and_mask, run, turn, flow_of, before))) as window:
+    label = partial(_label_and_mask, run, turn, flow_of, run.completion(turn, flow_of), before)
+    with closing(run.window(turn, flow_of, before, label)) as window:
         augmented, loss = partial(window.batches, turn, learner), partial(label_terms, turn, config, learner)
         run.train(turn, before, loss, augmented)
     run.note(turn, by, flow_of.refiner)
 
 
-def _label_and_mask(run: "_Run", turn: Turn, flow_of: RefinedFlow, before: FlowNetwork, place: int) -> Sample:
-    """The pair at a place of the video, with pseudo-labels where they are reliable."""
+def _label_and_mask(
+    run: "_Run", turn: Turn, flow_of: RefinedFlow, completion: Completion | None, before: FlowNetwork, place: int
+) -> Sample:
+    """The pair at a place of the video, with pseudo-labels where they are reliable, or the whole video gives them."""
     config, labeller = turn.config(run.config), run.material.labeller
-    pair = labeller.unmasked(flow_of, place, size_of(before).get("shrink", 1), config.augment.crop)
+    pair = labeller.unmasked(flow_of, place, size_of(before).get("shrink", 1), config.augment.crop, bool(completion))
     pair = without_copied_labels(pair) if turn.mask_copied and not labeller.files else pair
+    if completion:
+        forth, back = labeller.completed(flow_of, place, pair, completion)
+        run.completed.append((pair, forth))
+        pair = with_completed(pair, forth, back)
     run.examples[turn.role] = reliable = masked(pair, config.confidence, labeller.device)
     if turn.trains_head(before):
         network = for_shrunk_frames(before, not labeller.is_whole(flow_of)).eval()
@@ -182,17 +192,19 @@ class _Run:
     remarks: list[str] = field(default_factory=list)
     lines: list[str] = field(default_factory=list)
     examples: dict[str, Sample] = field(default_factory=dict)  # a labelled pair of each role, for the report
+    completed: deque[tuple[Sample, Completed]] = field(default_factory=lambda: deque(maxlen=3))  # for the report too
     labelled: int = 0  # pairs of this rank in the turns so far: the next one goes on behind them
     student_start: FlowNetwork | None = None  # of the turn that has just ended, if that hardly changed the student
 
     def begin(self, turns: Sequence[Turn], validates: bool) -> list[Turn]:
         """Look at the video, unless a stored plan has its facts; decide the turns by them, and store the plan."""
+        if stored := stored_facts(self.folder.path):
+            self.material.travel = stored.travel
         if validates and not self.validation:
             self.validation = self.material.validation(self.networks.values())
         open_roles: set[str] = {one.role for one in turns if one.size == "auto"}
         open_sizes = {role: self.to_size(role) for role in sorted(open_roles)}
-        stored = None if open_sizes else stored_facts(self.folder.path)
-        self.facts = stored or measure(self.material, self.validation, open_sizes)
+        self.facts = stored if stored and not open_sizes else measure(self.material, self.validation, open_sizes)
         decided = [self.fitted(turn) for turn in decide(turns, self.facts)]
         others = beside_turns(self.config.model_dump(mode="json"), decided)
         store_plan(self.folder, recipe_of(self.config), decided, self.material.division, others, self.facts)
@@ -295,6 +307,13 @@ class _Run:
         reason = behind if other == "student" else "is ahead of the teacher already."
         self.remarks.append(f"{turn.stage}: left out, since the student {reason}")
         return None
+
+    def completion(self, turn: Turn, flow_of: RefinedFlow) -> Completion | None:
+        """What completes a turn's labels. The flow to the frames around a pair is a preset's, if it may be opened."""
+        if not (self.config.complete_labels and turn.camera == "travels") or self.config.label_folder:
+            return None
+        way = partial(both_ways, Predictor(speed="balanced")) if flow_of.refiner else flow_of.both_ways
+        return Completion(self.material.travel, way)
 
     def cache(self, turn: Turn) -> LabelCache:
         """Where this rank keeps a turn's labelled pairs."""

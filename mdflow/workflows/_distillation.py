@@ -6,9 +6,11 @@ from functools import partial
 
 from mdflow.config import UNTRAINED, DistillConfig
 from mdflow.data._for_threads import keep_one_file_open
+from mdflow.data.io import write_image
 from mdflow.networks._one_decoder import start_with_one_decoder
 from mdflow.networks._sizes import set_size
 from mdflow.networks.checkpoint import load_weights, read_network
+from mdflow.reports._completed import completed_picture
 from mdflow.reports._last_table import Learned, table_of, true_errors
 from mdflow.reports._plan import facts_lines, lost_head, plan_lines
 from mdflow.system import ranks
@@ -116,6 +118,8 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
             _run.list_left_out(folder, dataset)
         _run.write_results(folder, networks, request)
         done.remarks += [line for role in learned for line in lost_head(role, learned[role], validation)]
+        if folder.writes and done.completed:
+            write_image(folder.path / "completed.png", completed_picture(done.completed))
         remarks = [*done.lines, *done.remarks]
         held_out, examples = validation or material.division.pairs, list(done.examples.items())
         _run.conclude(folder, config, lead, remarks, learned, held_out, request.judges, examples, binning)

@@ -2,6 +2,7 @@
 offline: true
 never_worse: true
 refiner: true
+complete_labels: true
 renew: true
 pairs: 128
 score_every: 1000
@@ -61,6 +62,14 @@ turns:
         noisy: auto
         videos:
           noisy: {noise_factor: 4}  # on clear video such rates raise the error
+          travels:
+            plain: 0.75
+            lower_edge: 0.5
+            enlarged: 0
+            batch_size: 1
+            encoder_factor: 2
+            augment: {crop: [256, 448], flip_vertical: 0}
+            optimiser: {learning_rate: 3.0e-4}
         least_gain: 0.05  # with less, it has only learned the errors that the pseudo-labels share with the reference
         copied_blocks: 0.5
         mask_copied: true

@@ -9,6 +9,7 @@ import torch
 
 from mdflow.config import AugmentConfig
 from mdflow.data._label_cache import LabelCache
+from mdflow.data._large_frames import part_of
 from mdflow.data.augment._copied_blocks import with_copied_blocks
 from mdflow.data.augment._hard_views import HardViews
 from mdflow.data.augment._head_crops import Example, crop_of
@@ -39,6 +40,7 @@ class LabelSamples:
     head_cell: int | None = None  # the pixels a side of the cells from which the head starts; none: as stored
     copied_blocks: float = 0  # the share of the augmented views whose blank blocks stay in place
     fixed_camera: bool = False
+    lower_edge: float = 0  # the share of the plain crops that hold the frame's lower edge
 
     @property
     def flips(self) -> tuple[float, float]:
@@ -75,10 +77,12 @@ class LabelSamples:
             view = self.views[number]
             if rng.random() < self.copied_blocks:
                 view["image2"] = with_copied_blocks(view["image1"], view["image2"], rng)
-            return view | {"plain": torch.tensor(False)}
+            return view | {"visible1": view["valid1"], "plain": torch.tensor(False)}
         crop = plain_crop
         if rng.random() < self.enlarged:
             crop, shrink = (enlarged_crop, 1) if shrink == 1 else (plain_crop, shrink // 2)
+        if self.lower_edge and rng.random() < self.lower_edge:
+            pair = lower_part(pair, (shrink * (height + SHIFT), shrink * (width + SHIFT)), rng)
         pair = shrunk_part(pair, (height + SHIFT, width + SHIFT), shrink, rng) if shrink > 1 else pair
         return crop(pair, self.augment.crop, rng, self.flips) | {"plain": torch.tensor(True)}
 
@@ -110,6 +114,12 @@ def shrunk_part(pair: Sample, size: tuple[int, int], shrink: int, rng: np.random
     height, width = (min(most, max(side // shrink, 1)) for most, side in zip(size, pair.image1.shape, strict=False))
     pair = cut(pair, (shrink * height, shrink * width), False, rng)
     return scaled(pair, height, width) if shrink > 1 else pair
+
+
+def lower_part(pair: Sample, size: tuple[int, int], rng: np.random.Generator) -> Sample:
+    """A part of at most `size` (height, width) at the pair's lower edge; half of the time it holds a corner."""
+    below, beside = (np.array(pair.image1.shape[:2]) - size).clip(0)
+    return part_of(pair, below, int(np.clip(rng.uniform(-0.5, 1.5), 0, 1) * beside), *size)
 
 
 def labelling_shrink(image: np.ndarray) -> int:

@@ -14,7 +14,10 @@ FLIPS = 0.5, 0.15  # the probabilities of a horizontal and of a vertical flip
 def plain_crop(
     pair: Sample, size: tuple[int, int], rng: np.random.Generator, flips: tuple[float, float] = FLIPS
 ) -> Batch:
-    """A part of `size` (height, width) of a labelled pair, in whole pixels; smaller frames are enlarged."""
+    """A part of `size` (height, width) of a labelled pair, in whole pixels; smaller frames are enlarged.
+
+    Its "visible1" marks the labels that the pair itself shows, which are all unless the video has completed them.
+    """
     pair = either_way(pair, rng)
     room = (np.array(pair.image1.shape[:2]) - size).clip(0, SHIFT)
     pair = cut(pair, tuple((size + room).tolist()), False, rng)
@@ -28,6 +31,7 @@ def plain_crop(
     flow = (part(pair.flow12, first) + (first - second)[::-1]) * (across, down)
     parts = {"image1": part(pair.image1, first), "image2": part(pair.image2, second)}
     parts |= {"flow12": flow.astype(np.float32), "valid1": part(pair.known1, first)[..., None]}
+    parts["visible1"] = parts["valid1"] if pair.visible1 is None else part(pair.visible1, first)[..., None]
     return {name: planes(array) for name, array in parts.items()}
 
 
@@ -39,4 +43,5 @@ def enlarged_crop(
     valid = small["valid1"][None].float()
     flow, share = labels_at(size, small["flow12"][None].nan_to_num(), valid)
     images = {name: enlarge(small[name][None].float(), 2)[0].round().byte() for name in ("image1", "image2")}
-    return images | {"flow12": flow[0], "valid1": share[0] > 0.5}
+    added = enlarge((valid - small["visible1"][None].float()), 2)[0] > 0
+    return images | {"flow12": flow[0], "valid1": share[0] > 0.5, "visible1": (share[0] > 0.5) & ~added}

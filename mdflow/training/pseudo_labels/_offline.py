@@ -12,12 +12,13 @@ import torch
 from torch import Tensor
 
 from mdflow.config import ConfidenceConfig, DistillConfig
+from mdflow.data._completion.labels import Completed, Completion
 from mdflow.data._division import AS_IT_IS, ForTraining, bounded
 from mdflow.data._flow_files import FlowFiles
 from mdflow.data._for_threads import for_thread
 from mdflow.data._large_frames import WIDE_WINDOW, WINDOW, binned, windowed
 from mdflow.data.augment._label_samples import FOR_HEAD, labelling_shrink
-from mdflow.data.batches import Batch
+from mdflow.data.batches import Batch, _covering
 from mdflow.data.sample import Sample, _Pairs
 from mdflow.errors import InputError
 from mdflow.evaluation._label_quality import RefinedFlow
@@ -83,8 +84,13 @@ class Labeller:
         """The pair at a place with its flow and mask; several threads may ask at once."""
         return masked(self.unmasked(flow_of, place), confidence, self.device)
 
-    def unmasked(self, flow_of: RefinedFlow, place: int, shrink: int = 1, crop: tuple[int, int] = (0, 0)) -> Sample:
-        """The pair at a place with its flow. Of large frames it is a window, for crops at 1/shrink of their size."""
+    def unmasked(
+        self, flow_of: RefinedFlow, place: int, shrink: int = 1, crop: tuple[int, int] = (0, 0), whole: bool = False
+    ) -> Sample:
+        """The pair at a place with its flow. Of large frames it is a window, for crops at 1/shrink of their size.
+
+        Frames of up to 720p can stay `whole`.
+        """
         size, video = self.size_for(flow_of), self.own_video()
         if self.files:
             self.place_of(0)  # which checks how the files are numbered
@@ -94,10 +100,16 @@ class Labeller:
         if size != AS_IT_IS:
             return labelled(pair, flow_of, size)
         least = (LEAST_OF_CROP * shrink * np.array(crop)).astype(int)
-        wide, narrow = (tuple(np.maximum(window, least)) for window in (WIDE_WINDOW, WINDOW))
+        wide, narrow = (tuple(np.maximum(window, least)) for window in (WIDE_WINDOW, WIDE_WINDOW if whole else WINDOW))
         # At quarter scale the labelling network needs more of the surroundings than the samples do.
         pair = labelled(windowed(pair, wide if labelling_shrink(pair.image1) > 2 else narrow), flow_of, size)
         return windowed(pair, narrow)
+
+    def completed(self, flow_of: RefinedFlow, place: int, pair: Sample, completion: Completion) -> list[Completed]:
+        """Both directions of the labelled pair of a place, completed from the frames around it."""
+        around, size = self.own_video().around(place), self.size_for(flow_of)
+        image0, image3 = (one if one is None else _covering(Sample("", one, one), size).image1 for one in around)
+        return list(completion(replace(pair, image0=image0), image3))
 
     def size_for(self, flow_of: RefinedFlow) -> tuple[int, int]:
         """What frames are shrunk to cover."""
@@ -124,12 +136,12 @@ class Labeller:
 def labelled(pair: Sample, flow_of: RefinedFlow, size: tuple[int, int]) -> Sample:
     """The pair, shrunk to cover `size`, with this flow both ways in place of any ground truth."""
     pair = bounded(Sample(pair.name, pair.image1, pair.image2), size)
-    both = flow_of.predictor(pair.image1).both(pair.image1, pair.image2)
-    return replace(pair, flow12=np.asarray(both.flow12), flow21=np.asarray(both.flow21))
+    flow12, flow21 = flow_of.both_ways(pair.image1, pair.image2)
+    return replace(pair, flow12=flow12, flow21=flow21)
 
 
 def masked(pair: Sample, confidence: ConfidenceConfig, device: torch.device) -> Sample:
-    """A labelled pair whose flow is valid only where the confidence mask keeps it."""
+    """A labelled pair whose flow is valid only where the confidence mask keeps it, or the video has completed it."""
     assert pair.flow12 is not None
     image1, image2 = image_tensor(pair.image1).to(device), image_tensor(pair.image2).to(device)
     forth = image_planes(pair.flow12).to(device).contiguous()
@@ -143,7 +155,11 @@ def masked(pair: Sample, confidence: ConfidenceConfig, device: torch.device) -> 
     back = image_planes(pair.flow21).to(device).contiguous()
     valid1 = valid(reliable_mask(image1, image2, forth, back, confidence), pair.valid1)
     valid2 = valid(reliable_mask(image2, image1, back, forth, confidence), pair.valid2)
-    return replace(pair, valid1=valid1, valid2=valid2)
+    if pair.visible1 is None or pair.visible2 is None:
+        return replace(pair, valid1=valid1, valid2=valid2)
+    own1, own2 = valid1 & pair.visible1, valid2 & pair.visible2
+    valid1, valid2 = own1 | (pair.valid1 & ~pair.visible1), own2 | (pair.valid2 & ~pair.visible2)
+    return replace(pair, valid1=valid1, valid2=valid2, visible1=own1, visible2=own2)
 
 
 def label_terms(
@@ -161,7 +177,8 @@ def label_terms(
     if features:
         terms["matching"] = turn.matching * matching_loss(features[0][0], features[1][0], batch["flow12"], valid)
     if turn.photometric and config.unsupervised and plain.any():
-        own = _forward_terms(image1[plain], image2[plain], flow[plain], valid[plain], config.loss)
+        visible = batch.get("visible1", valid)[plain].float()  # where labels were completed, the frames mislead
+        own = _forward_terms(image1[plain], image2[plain], flow[plain], visible, config.loss)
         add_terms(terms, own, config.unsupervised * float(plain.float().mean()))
     if crops := {key.removeprefix(FOR_HEAD): one for key, one in batch.items() if key.startswith(FOR_HEAD)}:
         terms["head"] = head_loss(network.get_submodule(HEAD), crops)

@@ -54,6 +54,7 @@ class Window:
         cell = cast(FastFlowNet, learner)._head_cell() if for_head else None
         augment, seed, fixed = self.config.augment, self.config.seed, turn.camera == "fixed"
         samples = LabelSamples(self.cache, augment, seed, enlarged, by, for_head, cell, turn.copied_blocks, fixed)
+        samples.lower_edge = turn.lower_edge
         return _loaded(samples, self.keys(turn, start), self.config.data.workers, AHEAD)
 
     def keys(self, turn: Turn, start: int) -> Iterator[list[tuple[int, int, bool]]]:

@@ -1,14 +1,16 @@
 """Labels for pixels that the next frame hides, from the frame before (SMURF, Stone et al., CVPR 2021)."""
 
+import numpy as np
 import torch
 from torch import Tensor
 
+from mdflow.data._completion import frame_before
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import coordinate_grid
 from mdflow.ops.occlusion import visible_inside
 from mdflow.training.pseudo_labels.imitation import pseudo_labels
 
-ENOUGH = 0.1  # of a frame's pixels must be visible in both other frames, or nothing is said
+ENOUGH = frame_before.ENOUGH  # of a frame's pixels must be visible in both other frames, or nothing is said
 RIDGE = 1e-6  # against frames that move as a whole: their motion tells nothing that the constant does not
 
 
@@ -17,15 +19,22 @@ def hidden_labels(
 ) -> tuple[Tensor, Tensor]:
     """(flow (B,2,H,W), weight (B,1,H,W)): labels of image1's pixels that image2 hides and image0 shows.
 
-    A frozen network's flow to the frame before foretells that to the frame after: as `foretell` learns on pixels
-    that both show. flow12, visible12 (B,1,H,W): its flow to the frame after, and where that is visible; known0 (B,)
-    bool: whether image0 is a frame. SMURF fits a small network to each image, a linear map is five numbers a component.
+    A frozen network's flow to the frame before foretells that to the frame after, in images of a rigid scene; others
+    get no labels. flow12, visible12 (B,1,H,W): its flow to the frame after, and where that is visible; known0 (B,)
+    bool: whether image0 is a frame.
     """
     flow10, flow01 = pseudo_labels(network, image1, image0)
     visible10 = visible_inside(flow10, flow01) * known0.view(-1, 1, 1, 1)
-    both = visible10 * visible12
-    enough = both.mean((1, 2, 3), keepdim=True) >= ENOUGH
-    return foretell(flow10, flow12, both), (1 - visible12) * visible10 * enough
+    maps = flow10, visible10, flow12, visible12
+    arrays = (one.detach().float().permute(0, 2, 3, 1).contiguous().cpu().numpy() for one in maps)
+    found = [
+        frame_before.hidden_flow(back, shown[..., 0] > 0, forth, seen[..., 0] > 0)
+        for back, shown, forth, seen in zip(*arrays, strict=True)
+    ]
+    flows, taken = (
+        torch.from_numpy(np.stack(one)).to(flow12.device, torch.float32) for one in zip(*found, strict=True)
+    )
+    return flows.permute(0, 3, 1, 2), taken[:, None] * (1 - visible12)
 
 
 @torch.no_grad()
