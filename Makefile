@@ -32,9 +32,9 @@ headline: $(READY)  ## Train for five minutes each on the sample camera and the 
 	  runs/headline/drive=data/drive_test $(FLAGS)
 
 rain: $(READY)  ## Train for five minutes on the sample camera in light rain, and measure the result
-	$(BIN)/python scripts/sample_camera/rain.py runs/rain/video
-	$(HEADLINE) --data runs/rain/video/clips -o runs/rain/run
-	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.head runs/rain/run=runs/rain/video/test $(FLAGS)
+	$(BIN)/python scripts/sample_camera/rain.py runs/rain/light_rain
+	$(HEADLINE) --data runs/rain/light_rain/clips -o runs/rain/run
+	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.head runs/rain/run=runs/rain/light_rain/test $(FLAGS)
 
 test: $(READY)  ## Run the tests that QUICK names in tests/conftest.py: some of every package, and the three scripts
 	$(RUN_TESTS) -n 2 -m quick --durations=10

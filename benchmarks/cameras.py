@@ -2,8 +2,8 @@
 
     python -m benchmarks.cameras CAMERA... -o OUT [--rows ROW...] [--seeds 0 1] [--minutes 10]
 
-A camera is a folder with unlabelled video in clips/ and pairs with ground truth in test/. Each row is a command with
-its defaults; one whose report is in OUT already is only measured.
+A camera is a folder with unlabelled video in clips/ or learn/, and pairs with ground truth in test/. Each row is a
+command with its defaults; one whose report is in OUT already is only measured.
 """
 
 import argparse
@@ -41,7 +41,8 @@ def predictors(row: str, run: Path | None) -> Iterator[tuple[str, Predictor]]:
 
 def trained(row: str, camera: Path, seed: int, minutes: float, out: Path) -> Path:
     """The folder of a finished run."""
-    words = [*ROWS[row].split(), camera / "clips", "--minutes", minutes, "--seed", seed]
+    video = camera / ("learn" if (camera / "learn").is_dir() else "clips")
+    words = [*ROWS[row].split(), video, "--minutes", minutes, "--seed", seed]
     return _finish(words, out / f"{row}_{camera.name}_seed{seed}")
 
 

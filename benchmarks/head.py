@@ -5,7 +5,8 @@
 RUN is the folder of a finished `distill`. TEST has other pairs of its camera with ground truth, or is a video, which is
 then only timed. All methods take turns on each pair, on as many threads as OMP_NUM_THREADS says. A time is the median
 and the range of the turns, as a multiple of DIS's; its milliseconds are that median times DIS's. The presets and a
-FastFlowNet with its head run in the C library, called through `Predictor`.
+FastFlowNet with its head run in the C library, called through `Predictor`. `--record` stores each run under the name of
+its camera: that of TEST, or for CAMERA/test that of CAMERA.
 """
 
 import argparse
@@ -78,6 +79,12 @@ def figures_of(run: Path, test: str, runs: int, sizes: bool = False) -> results.
     }
 
 
+def camera_of(test: str) -> str:
+    """The name under which the figures on a set of test pairs are recorded."""
+    path = Path(test).absolute()
+    return path.parent.name if path.name == "test" else path.name
+
+
 def main(words: Sequence[str] | None = None) -> None:
     """Print a table for each run."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -86,12 +93,18 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("--sizes", action="store_true", help="also the shipped weights and head at the other sizes")
     parser.add_argument("--record", choices=("headline", "cameras"), help="replace this table in results.yaml")
     arguments = parser.parse_args(words)
+    given = [one.partition("=")[::2] for one in arguments.runs_and_tests]
+    cameras = [camera_of(test) for _, test in given]
+    if arguments.record and (twice := sorted({name for name in cameras if cameras.count(name) > 1})):
+        parser.error(f"a table has one run for each camera, but there are several for: {', '.join(twice)}")
+    if missing := [run for run, _ in given if not Path(run, "teacher.safetensors").exists()]:
+        parser.error(f"expected the folders of finished runs, but there is no teacher.safetensors in: {missing}")
     keep_pages()
     cv2.setNumThreads(torch.get_num_threads())
     print(machine())
     found = {}
-    for run, _, test in (one.partition("=") for one in arguments.runs_and_tests):
-        found[Path(run).name] = own = figures_of(Path(run), test, arguments.runs, arguments.sizes)
+    for camera, (run, test) in zip(cameras, given, strict=True):
+        found[camera] = own = figures_of(Path(run), test, arguments.runs, arguments.sizes)
         print(f"\n'{run}' chose {as_flags(own['size'])}. The frames have {results.frame_size(own)} pixels.")
         rows = [
             [

@@ -34,10 +34,14 @@ HEADLINE = {  # by the names of benchmarks.head
 }
 SAMPLES = {"room_test": "room", "drive_test": "dashcam"}  # by the folder of their test pairs
 CAMERAS = {  # by the name of the camera's folder
+    "highway": "car, highway (real), its lane",
+    "drive": "car, 720p (simulated)",
+    "kitti_drive": "car, fast drive (KITTI)",
+    "kitti": "car, town (KITTI 2012)",
+    "light_rain": "light rain (simulated)",
     "rain": "heavy rain (simulated)",
     "night": "night (simulated)",
     "snow": "snowfall",
-    "kitti": "car (KITTI 2012)",
     "icl": "room (ICL-NUIM, rendered)",
     "tartanair": "flight (TartanAir, rendered)",
     "fixed": "fixed (simulated), moving things",
@@ -95,14 +99,14 @@ def headline(figures: Figures) -> Rows:
 
 
 def cameras(figures: Figures) -> Rows:
-    """The errors on each camera, FastFlowNet's before and after training, and the time of its result."""
-    methods = {"DIS": "DIS", "fast": "`fast`", "balanced": "`balanced`", "with the head": "before", "trained": "after"}
-    yield ["camera", *methods.values(), "scale", "its time, DIS = 1"]
+    """The errors on each camera, FastFlowNet's before and after training, and the time of its result and of DIS."""
+    presets = {speed: f"`{speed}`" for speed in ("fastest", "fast", "balanced")}
+    methods = {"DIS": "DIS", **presets, "with the head": "before", "trained": "after"}
+    yield ["camera", *methods.values(), "input scale", "ms, result/DIS"]
     for name, run in figures.items():
         errors = (f"{run['epe'][method]:.2f}" for method in methods)
         scale = f"1/{run['size']['binning'] * run['size']['shrink']}".removesuffix("/1")
-        camera = re.sub(r"^raft_|_seed\d+$", "", name)  # as benchmarks.cameras names its runs
-        yield [CAMERAS.get(camera, camera), *errors, scale, with_range(run["time"]["trained"])]
+        yield [CAMERAS.get(name, name), *errors, scale, f"{milliseconds(run, 'trained')}/{milliseconds(run, 'DIS')}"]
 
 
 def demo(figures: Figures) -> Rows:

@@ -3,7 +3,7 @@ headline:
   commit: 32191b4
   machine: Intel(R) Xeon(R) Processor @ 2.00GHz, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
-    room:
+    room_test:
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
       test: room_test
       frame: [384, 512]
@@ -23,7 +23,21 @@ cameras:
   commit: 32191b4
   machine: Intel(R) Xeon(R) Processor @ 2.00GHz, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
-    raft_rain_seed0:
+    light_rain:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      epe: {DIS: 1.785, fastest: 0.5945, fast: 0.6657, balanced: 0.5757, shipped: 0.9443, at the chosen size: 0.997, with the head: 0.6278,
+        trained: 0.5681}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        fastest: [0.287, 0.268, 0.37]
+        fast: [0.716, 0.684, 0.887]
+        balanced: [1.889, 1.609, 2.129]
+        shipped: [10.202, 8.704, 13.007]
+        at the chosen size: [1.377, 1.038, 2.088]
+        with the head: [0.928, 0.715, 1.047]
+        trained: [0.92, 0.618, 1.329]
+      dis_ms: 44
+    rain:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 3.8876, fastest: 1.8515, fast: 2.4692, balanced: 1.7145, shipped: 2.7826, at the chosen size: 3.0575, with the head: 2.7309,
         trained: 1.0105}
@@ -37,7 +51,7 @@ cameras:
         with the head: [0.931, 0.875, 1.004]
         trained: [0.949, 0.831, 1.062]
       dis_ms: 44
-    raft_night_seed0:
+    night:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 1.3894, fastest: 0.7466, fast: 0.824, balanced: 0.6937, shipped: 1.2018, at the chosen size: 1.0884, with the head: 0.8301,
         trained: 0.7178}
@@ -51,7 +65,7 @@ cameras:
         with the head: [0.908, 0.614, 1.44]
         trained: [0.897, 0.611, 1.501]
       dis_ms: 44
-    raft_snow_seed0:
+    snow:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 1.0692, fastest: 0.4223, fast: 0.5359, balanced: 0.4548, shipped: 0.537, at the chosen size: 0.7395, with the head: 0.5334,
         trained: 0.4205}
@@ -65,7 +79,7 @@ cameras:
         with the head: [0.924, 0.912, 0.948]
         trained: [0.929, 0.921, 0.945]
       dis_ms: 51
-    raft_kitti_seed0:
+    kitti:
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 4.4847, fastest: 4.4359, fast: 3.8004, balanced: 3.1241, shipped: 3.0906, at the chosen size: 3.2937, with the head: 3.1847,
         trained: 2.9977}
@@ -79,7 +93,7 @@ cameras:
         with the head: [1.454, 1.384, 1.551]
         trained: [1.454, 1.386, 1.65]
       dis_ms: 105
-    raft_icl_seed0:
+    icl:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 1.2117, fastest: 0.3237, fast: 0.3938, balanced: 0.4165, shipped: 0.8601, at the chosen size: 0.4823, with the head: 0.1759,
         trained: 0.1759}
@@ -93,7 +107,7 @@ cameras:
         with the head: [0.882, 0.872, 0.939]
         trained: [0.89, 0.875, 0.922]
       dis_ms: 64
-    raft_tartanair_seed0:
+    tartanair:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 9.6501, fastest: 5.2669, fast: 5.1365, balanced: 9.0499, shipped: 11.2117, at the chosen size: 5.1781, with the head: 4.5624,
         trained: 3.0006}
@@ -107,7 +121,7 @@ cameras:
         with the head: [0.864, 0.845, 0.892]
         trained: [0.856, 0.837, 0.887]
       dis_ms: 66
-    raft_fixed_seed0:
+    fixed:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 0.6731, fastest: 1.3314, fast: 0.831, balanced: 0.6595, shipped: 0.7503, at the chosen size: 1.8989, with the head: 0.2831,
         trained: 0.2663}
@@ -121,7 +135,7 @@ cameras:
         with the head: [0.891, 0.865, 1.042]
         trained: [0.891, 0.867, 0.977]
       dis_ms: 62
-    raft_sintel_seed0:
+    sintel:
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 17.779, fastest: 13.7998, fast: 12.919, balanced: 11.2104, shipped: 15.0005, at the chosen size: 15.033,
         with the head: 14.6637, trained: 14.6637}
@@ -135,7 +149,7 @@ cameras:
         with the head: [1.498, 1.406, 1.659]
         trained: [1.48, 1.402, 1.61]
       dis_ms: 98
-    raft_tum_seed0:
+    tum:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       epe: {DIS: 0.764, fastest: 0.3931, fast: 0.4116, balanced: 0.3564, shipped: 0.6193, at the chosen size: 0.5404, with the head: 0.3597,
         trained: 0.354}
@@ -149,7 +163,7 @@ cameras:
         with the head: [0.88, 0.836, 0.914]
         trained: [0.883, 0.841, 0.922]
       dis_ms: 69
-    raft_sky_seed0:
+    sky:
       size: {shrink: 4, fine_iterations: 0, head: true, binning: 2}
       epe: {DIS: 3.8221, fastest: 0.2026, fast: 0.1872, balanced: 0.1762, shipped: 7.2603, at the chosen size: 1.3704, with the head: 0.2511,
         trained: 0.2457}
@@ -163,7 +177,7 @@ cameras:
         with the head: [0.157, 0.127, 0.204]
         trained: [0.156, 0.126, 0.185]
       dis_ms: 494
-    raft_facade_seed0:
+    facade:
       size: {shrink: 4, fine_iterations: 0, head: true, binning: 2}
       epe: {DIS: 1.8937, fastest: 0.225, fast: 0.2107, balanced: 0.1853, shipped: 1.4802, at the chosen size: 4.0424, with the head: 0.3772,
         trained: 0.3831}
@@ -177,7 +191,7 @@ cameras:
         with the head: [0.15, 0.122, 0.168]
         trained: [0.151, 0.143, 0.17]
       dis_ms: 777
-    raft_tum_1080p_seed0:
+    tum_1080p:
       size: {shrink: 4, fine_iterations: 0, head: true, binning: 2}
       epe: {DIS: 3.3869, fastest: 1.2406, fast: 1.3742, balanced: 1.509, shipped: 6.2761, at the chosen size: 2.1428, with the head: 1.1835,
         trained: 1.1943}
@@ -191,7 +205,7 @@ cameras:
         with the head: [0.15, 0.09, 0.233]
         trained: [0.144, 0.09, 0.233]
       dis_ms: 618
-    raft_tum_4k_seed0:
+    tum_4k:
       size: {shrink: 4, fine_iterations: 0, head: true, binning: 4}
       epe: {DIS: 8.2852, fastest: 2.8295, fast: 3.9669, balanced: 7.8445, shipped: 53.1476, at the chosen size: 4.2978, with the head: 2.4199,
         trained: 2.3676}

@@ -37,8 +37,8 @@ def figure_table(figures: Mapping[str, Figures], columns: Sequence[Column], mark
     return page.table(["network", *(column.heading for column in columns)], lines, marked)
 
 
-def charts(folders: Sequence[Path], start: float) -> list[str]:
-    """The held-out score and the loss over the steps of all stages, one after the other."""
+def charts(folders: Sequence[Path], start: float, _fewest: int = 0) -> list[str]:
+    """The held-out score and the loss over the steps of all stages, without curves of less than `_fewest` points."""
     stages = {name: curve for folder in folders for name, curve in read_metrics(folder).items()}
     turns = [name for name in stages if not name.endswith("/held-out")]
     begins = dict(zip(turns, accumulate((max(stages[turn]) + 1 for turn in turns), initial=0), strict=False))
@@ -46,12 +46,12 @@ def charts(folders: Sequence[Path], start: float) -> list[str]:
     own = next((place for place, turn in enumerate(turns) if not turn.endswith("student")), 0)
     scores[own] = scores[own]._replace(points=[(begins[turns[own]], start), *scores[own].points])
     losses = [line_of(turn, totals(stages[turn]), begins[turn], "loss") for turn in turns]
-    return [
-        page.note("Label-free score on your video:"),
-        line_chart(scores, "step", "score", {"start": start}),
-        page.note("Training loss; its terms differ between stages:"),
-        line_chart(losses, "step", "loss"),
-    ]
+    body = []
+    if scores := [line for line in scores if len(line.points) >= _fewest]:
+        body += [page.note("Label-free score on your video:"), line_chart(scores, "step", "score", {"start": start})]
+    if losses := [line for line in losses if len(line.points) >= _fewest]:
+        body += [page.note("Training loss; its terms differ between stages:"), line_chart(losses, "step", "loss")]
+    return body
 
 
 def line_of(turn: str, curve: Curve, begin: int, key: str) -> Line:
@@ -74,7 +74,16 @@ def pictures(dataset: Dataset, before: FlowNetwork, after: FlowNetwork) -> list[
 
 def comparison(sample: Sample, before: FlowNetwork, after: FlowNetwork, fit: str = "pad") -> tuple[np.ndarray, str]:
     """A panel of one pair, two rows of three, and its caption: with truth the errors, else what stays unexplained."""
-    flows = [np.asarray(Predictor(network, fit)(sample.image1, sample.image2)) for network in (before, after)]
+    return _panel_of(sample, _flows_of(sample, before, after, fit))
+
+
+def _flows_of(sample: Sample, before: FlowNetwork, after: FlowNetwork, fit: str = "pad") -> list[np.ndarray]:
+    """Both networks' flow of a pair."""
+    return [np.asarray(Predictor(network, fit)(sample.image1, sample.image2)) for network in (before, after)]
+
+
+def _panel_of(sample: Sample, flows: Sequence[np.ndarray]) -> tuple[np.ndarray, str]:
+    """The `comparison` of a pair's flow before and after."""
     truth = sample.flow12
     scale = typical_speed(flows[1] if truth is None else truth)
     colours = [flow_to_colour(flow, scale) for flow in flows]

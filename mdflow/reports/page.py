@@ -20,7 +20,7 @@ body { max-width: 1040px; margin: 0 auto; padding: 40px 24px 80px; color: var(--
   font: 16px/1.55 system-ui, -apple-system, "Segoe UI", Roboto, sans-serif; }
 h1 { font-size: 30px; line-height: 1.2; margin: 0 0 8px; }
 h2 { font-size: 20px; margin: 44px 0 10px; }
-.lead { font-size: 18px; color: var(--pale); margin: 0 0 20px; }
+.lead { font-size: 18px; overflow-wrap: anywhere; margin: 0 0 20px; }
 .note { color: var(--pale); font-size: 14px; }
 pre { background: var(--shade); border: 1px solid var(--rule); border-radius: 8px; padding: 12px 16px;
   overflow-x: auto; font-size: 14px; }
@@ -35,6 +35,9 @@ svg .grid { stroke: var(--rule); }
 svg .level { stroke: var(--pale); stroke-dasharray: 5 4; }
 .legend span { margin-right: 18px; font-size: 14px; color: var(--pale); white-space: nowrap; }
 .legend i { display: inline-block; width: 12px; height: 12px; border-radius: 3px; margin-right: 6px; }
+details { border-top: 1px solid var(--rule); padding: 10px 0; overflow-x: auto; }
+details:first-of-type { margin-top: 36px; }
+summary { cursor: pointer; font-weight: 600; }
 figure { margin: 18px 0; }
 figure img { width: 100%; height: auto; border-radius: 6px; display: block; background: #fff; }
 figcaption { font-size: 14px; color: var(--pale); margin-top: 6px; }

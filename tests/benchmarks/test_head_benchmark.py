@@ -1,10 +1,11 @@
 """The benchmark of what the size, the head and the training gave."""
 
 import numpy as np
+import pytest
 from noisy import panning, written
 
 import mdflow
-from benchmarks import head, results
+from benchmarks import cameras, head, results
 from mdflow.networks.checkpoint import save_network
 from teachers import load
 
@@ -26,3 +27,27 @@ def test_the_headline_gives_each_samples_error_milliseconds_and_frame_size():
     titles, *rows = results.headline({"first": room, "second": drive})
     assert titles[1:] == ["room, 512×384", "dashcam, 640×360"]
     assert rows[-1][1:] == ["1.23 px in 20 ms", "1.23 px in 30 ms"]
+
+
+def test_finished_runs_of_any_name_are_recorded_by_their_cameras(tmp_path, monkeypatch, capsys):
+    run = results.read_records()["headline"]["figures"]["room_test"]
+    run["epe"] |= {"fastest": 7.77}
+    (tmp_path / "teacher.safetensors").touch()
+    recorded = {}
+    monkeypatch.setattr(head, "figures_of", lambda *_: run)
+    monkeypatch.setattr(head, "keep_pages", lambda: None)
+    monkeypatch.setattr(results, "record", recorded.__setitem__)
+    head.main([f"{tmp_path}=sets/highway/test", f"{tmp_path}=sets/mine", "--record", "cameras"])
+    titles, *rows = results.cameras(recorded["cameras"])
+    assert [row[0] for row in rows] == [results.CAMERAS["highway"], "mine"]
+    assert rows[0][titles.index("`fastest`")] == "7.77" and rows[0][-1].endswith(f"/{run['dis_ms']:.0f}")
+    with pytest.raises(SystemExit):
+        head.main([f"{tmp_path}=one/kitti/test", f"{tmp_path}=other/kitti/test", "--record", "cameras"])
+    assert "several for: kitti" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("video", ["clips", "learn"])
+def test_a_cameras_video_is_found(tmp_path, monkeypatch, video):
+    (tmp_path / video).mkdir()
+    monkeypatch.setattr(cameras, "_finish", lambda words, _: words)
+    assert tmp_path / video in cameras.trained("raft", tmp_path, 0, 5, tmp_path)

@@ -70,8 +70,8 @@ def is_curated(folder: Path) -> bool:
 
 
 def is_written_image(path: Path) -> bool:
-    """Whether an image is that of a run's report."""
-    return path.name == "before_after.png" and exists(path.with_name("report.html"))
+    """Whether an image is one of a run's report."""
+    return path.name in ("before_after.png", "completed.png") and exists(path.with_name("report.html"))
 
 
 def stems_in(folder: Path) -> set[str]:

@@ -37,7 +37,8 @@ def test_the_pictures_of_a_run_are_no_video(before, out):
     with RunFolder(Path(out)) as run:
         for step in range(3):
             run.picture("pretrain", step, SCENE)
-    write_image(run.path / "before_after.png", SCENE)
+    for name in ("before_after.png", "completed.png"):
+        write_image(run.path / name, SCENE)
     (run.path / "report.html").touch()
     write_sample(ForTraining(open_dataset(FRAMES), Division([], frozenset(), range(5), 5)), run.path / "curated")
     assert names() == before

@@ -1,0 +1,80 @@
+"""What the report of a training shows at once, and what it folds away."""
+
+import copy
+import re
+from types import SimpleNamespace
+
+import numpy as np
+import pytest
+
+from mdflow.data.io import write_image
+from mdflow.data.sample import Sample, _Pairs
+from mdflow.networks import create
+from mdflow.reports import _sections, _training
+from mdflow.reports._last_table import DIS, FAST, Learned
+from mdflow.workflows._run import NO_MOTION
+
+FIGURES = {
+    DIS: {"reference": 7.0},
+    FAST: {"reference": 6.0},
+    "teacher at the start": {"reference": 5.0},
+    "teacher at the start, with the shipped head": {"reference": 4.0, "deciding": 4.5},
+    "teacher": {"reference": 2.0, "deciding": 2.5},
+    "teacher, --option shrink=2": {"reference": 3.0},
+}
+
+
+@pytest.fixture(scope="module")
+def start():
+    return create("ladderflow").eval()
+
+
+@pytest.fixture
+def report(tmp_path, start):
+    def written(remarks=(), trained=True):
+        frame = np.random.default_rng(0).integers(0, 256, (64, 64, 3), np.uint8)
+        result, video = copy.deepcopy(start), {"your video": _Pairs([Sample("<pair>", frame, frame)])}
+        next(result.parameters()).data += 0.01 * trained
+        networks, examiner = {"teacher": Learned(start, result)}, lambda _: SimpleNamespace(score=9)
+        _training.write_report(tmp_path, "Training <it>.", remarks, networks, FIGURES, examiner, video, ())
+        return (tmp_path / "report.html").read_text(encoding="utf-8").partition("<body>")[2]
+
+    return written
+
+
+def test_a_sentence_a_picture_and_three_rows_come_before_all_that_is_folded(report):
+    shown, _, folded = report(["a <remark>"]).partition("<details>")
+    assert shown.index("Training gained:") < shown.index("<img") < shown.index("<table") and shown.count("<img") == 1
+    rows = re.findall(r"<td>([^<]*)</td><td>[^<]*</td><td>([^<]*)</td>", shown)
+    assert rows == [("OpenCV&#x27;s DIS", "7.000"), ("the start", "4.000"), ("the result", "2.000")]
+    assert all(words in folded for words in ("Training &lt;it&gt;.", "a &lt;remark&gt;", "--option shrink=2"))
+    assert "<pair>" not in shown + folded and "Completed" not in shown + folded
+
+
+def test_the_sentence_knows_how_the_run_has_ended(report, tmp_path):
+    assert "Nothing was gained" in report(trained=False)
+    (tmp_path / "checkpoints").mkdir()
+    (tmp_path / "checkpoints/refused_round1_student.safetensors").touch()
+    assert "Nothing was gained" in report(trained=False)
+    (tmp_path / "checkpoints/refused_round1_teacher.safetensors").touch()
+    assert "Training was taken back" in report(trained=False)
+    assert "Training gained nothing of use" in report([NO_MOTION])
+
+
+def test_completed_labels_stand_unfolded_below_the_rows(report, tmp_path):
+    write_image(tmp_path / "completed.png", np.zeros((20, 80, 3), np.uint8))
+    below = report().partition("<details>")[0].partition("</table>")[2]
+    assert "<h2>Completed pseudo-labels</h2>" in below and "<img" in below and "Orange comes from the ground" in below
+    (tmp_path / "completed.png").write_bytes(b"cut off")
+    assert "Completed" not in report()
+
+
+@pytest.mark.parametrize(("steps", "curves"), [(2, 0), (3, 1)])
+def test_no_curve_has_only_two_points(report, tmp_path, monkeypatch, steps, curves):
+    stages = {"round1_teacher": {step: {"labels": 1.0} for step in range(steps)}}
+    stages["round1_teacher/held-out"] = {steps: {"score": 8}}
+    (tmp_path / "metrics.jsonl").touch()
+    for module in (_sections, _training):
+        monkeypatch.setattr(module, "read_metrics", lambda _: stages)
+    page = report()
+    assert page.count("<polyline") == page.count("Training curves") == curves
