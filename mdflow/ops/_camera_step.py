@@ -72,8 +72,10 @@ def with_camera_motion(flow: Tensor, finer: int, gray1: Tensor, gray2: Tensor, u
     way, its = own - camera, like(enlarge(camera, 2), fine)
     apart, costs = length(way), mismatches(gray1, gray2, its, its + BETWEEN * (fine - its))
     signs, against = evidence(ramp(unchanged, *COPIED), slopes, apart, *costs)
-    share = trust * ramp(mean_of_like_cells(signs - against, way, halved(gray1)), *SUPPORT)
-    share = share * ramp(apart / (NEAR + texture), 1, 2) * (1 - dilated(ramp(against, *CLEAR)))
+    # A cell on a fault's outline has a mixed flow, and so no like cells: it goes with its neighbours.
+    share = trust * ramp(dilated(mean_of_like_cells(signs - against, way, halved(gray1))), *SUPPORT)
+    differs = ramp(apart / (NEAR + texture), 1, 2)
+    share = share * differs * (1 - dilated(differs * ramp(against, *CLEAR)))
     taken = like(enlarge(torch.cat([share * camera / cell, share], 1), 2 * finer), flow)
     return corrected(flow, taken[:, :2] - given * taken[:, 2:])
 

@@ -8,16 +8,17 @@ import torch
 from torch import Tensor
 
 import teachers
+from mdflow.kernels._sweeps import swept
 from mdflow.kernels._warp import Warp
 from mdflow.kernels.census import CensusDistance
 from mdflow.kernels.cosines import cosines
 from mdflow.kernels.listed_correlation import listed_correlation
-from mdflow.kernels.native import panel
+from mdflow.kernels.native import panel, without_kernels
 from mdflow.kernels.normalization import _InstanceNorm
 from mdflow.kernels.tiled_correlation import tiled_correlation
 from mdflow.kernels.windows import windows
 from mdflow.kernels.winograd import WinogradConvolution
-from mdflow.networks._solver import relaxed
+from mdflow.networks._solver import Sweeps, relaxed
 from mdflow.ops.correlation import backend
 
 MAPS = 2, 32, 6, 7
@@ -66,7 +67,9 @@ def test_a_kernel_has_second_derivatives(name: str) -> None:
 
 
 @pytest.mark.parametrize(("name", "options"), [("fastflownet", {"head": True}), ("raft_small", {"iterations": 2})])
-def test_a_penalty_through_a_frozen_network_is_that_of_float64(name: str, options: dict[str, object]) -> None:
+def test_a_penalty_through_a_frozen_network_is_that_of_autograd_in_float64(
+    name: str, options: dict[str, object], monkeypatch: pytest.MonkeyPatch
+) -> None:
     def of_penalty(network: torch.nn.Module, images: Tensor) -> Tensor:
         flow = network(*images.requires_grad_())[-1]
         (first,) = torch.autograd.grad(flow.square().mean(), images, create_graph=True)
@@ -78,6 +81,7 @@ def test_a_penalty_through_a_frozen_network_is_that_of_float64(name: str, option
     )
     scene = torch.nn.functional.interpolate(torch.rand(1, 3, 16, 16), (128, 131), mode="bicubic").clamp(0, 1)
     images = torch.stack([scene[..., 3:], scene[..., :-3]])
-    with backend("plain"):
+    with backend("plain"), without_kernels(), monkeypatch.context() as patched:
+        patched.setattr(Sweeps, "apply", swept)  # the last backward pass of our own
         wanted = of_penalty(copy.deepcopy(network).double(), images.double())
     assert (of_penalty(network, images) - wanted).norm() < 0.02 * wanted.norm()

@@ -263,23 +263,37 @@ class CameraStep {
         return result;
     }
 
+    // The largest of 3x3 cells, in both planes.
+    Grid dilated(const Grid &values) const
+    {
+        const Grid result = values.alike();
+        const Buffer<float> line(columns + 2);
+        float *__restrict most = &line[1];
+        for (int plane = 0; plane < 2; plane++)
+            for (int y = 0; y < rows; y++) {
+                const float *above = values.row(plane, std::max(y - 1, 0)), *own = values.row(plane, y),
+                            *under = values.row(plane, std::min(y + 1, rows - 1));
+                for (int x = 0; x < columns; x++) most[x] = larger_of(larger_of(above[x], own[x]), under[x]);
+                most[-1] = most[0], most[columns] = most[columns - 1];
+                float *__restrict to = result.row(plane, y);
+                for (int x = 0; x < columns; x++) to[x] = larger_of(larger_of(most[x - 1], most[x]), most[x + 1]);
+            }
+        return result;
+    }
+
     // The camera's flow times the share that it takes, and that share.
     Grid taken() const
     {
-        const Grid voted = votes(), result(3, rows, columns, way.cell);
-        const Buffer<float> line(columns + 2);
-        float *__restrict most = &line[1];
+        const Grid own = votes(), result(3, rows, columns, way.cell);
+        const float *apart = way[2], *texture = pattern[0];
+        float *differs = result[2], *against = own[1];
+        const Index count = way.cells();
+        for (Index i = 0; i < count; i++) differs[i] = ramp(apart[i] / (0.2f + texture[i]), 1, 2), against[i] *= differs[i];
+        const Grid voted = dilated(own);
         for (int y = 0; y < rows; y++) {
-            const float *above = voted.row(1, std::max(y - 1, 0)), *own = voted.row(1, y),
-                        *under = voted.row(1, std::min(y + 1, rows - 1));
-            for (int x = 0; x < columns; x++) most[x] = larger_of(larger_of(above[x], own[x]), under[x]);
-            most[-1] = most[columns] = 0;
-            const float *apart = way.row(2, y), *texture = pattern.row(0, y), *vote = voted.row(0, y), trust = this->trust;
+            const float *vote = voted.row(0, y), *clear = voted.row(1, y), trust = this->trust;
             float *__restrict share = result.row(2, y);
-            for (int x = 0; x < columns; x++)
-                share[x] = ramp(vote[x], 0.05f, 0.15f) * ramp(apart[x] / (0.2f + texture[x]), 1, 2);
-            for (int x = 0; x < columns; x++)
-                share[x] *= trust * (1 - larger_of(larger_of(most[x - 1], most[x]), most[x + 1]));
+            for (int x = 0; x < columns; x++) share[x] *= trust * ramp(vote[x], 0.05f, 0.15f) * (1 - clear[x]);
             for (int part = 0; part < 2; part++)
                 std::transform(share, share + columns, camera.row(part, y), result.row(part, y), std::multiplies<float>());
         }

@@ -7,8 +7,10 @@ import cv2
 import numpy as np
 import pytest
 import torch
+import torch.nn.functional as F
 
-from mdflow import Predictor
+from mdflow import DenseFlow, Predictor, read_flow, write_image
+from mdflow.commands import main
 from mdflow.inference._core.choice import exported_plan
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.refiner._stored import plan_in, released
@@ -17,6 +19,7 @@ from mdflow.inference.refiner.plans import PLANS, _CameraStep
 from mdflow.kernels.native import without_kernels
 from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import load_network, save_network
+from mdflow.ops import _camera_step
 from teachers import load
 
 needs_core = pytest.mark.skipif(not has_review(), reason="needs a compiler")
@@ -74,11 +77,63 @@ def test_a_sky_that_was_copied_in_place_moves_with_the_ground():
     assert error(after_step(*pan_with_hole()), constant(PAN), SKY) < 0.05
 
 
-def test_like_windows_that_were_matched_one_period_off_follow_the_camera():
+def test_like_windows_that_were_matched_one_period_off_follow_the_camera(monkeypatch):
     picture, flow, windows = texture(), constant(PAN), np.s_[100:220, 220:380]
     picture[80:240, 280:520] = 128 + 50 * np.outer(*(np.sin(np.arange(n) * np.pi / 12) for n in (160, 240)))
     flow[windows] = PAN - 24, 0
     assert error(after_step(*frames_of(picture), flow), constant(PAN), windows) < 0.1
+    monkeypatch.setattr(_camera_step, "RIDGE_LEVELS", (255, 256))  # without that sign nothing else mends them
+    assert error(after_step(*frames_of(picture), flow), constant(PAN), windows) > 23
+
+
+def with_sky(ground, sky, noise=1.0):
+    """Two frames with a sensor's noise, whose ground and sky move sideways by so many pixels; and their flow."""
+    flow, rng = constant(ground), np.random.default_rng(0)
+    flow[:HORIZON, :, 0] = sky
+    places = np.indices((HEIGHT, WIDTH), "f4")[::-1].transpose(1, 2, 0) + np.float32([100, 0])
+    views = (cv2.remap(landscape(), places - time * flow, None, cv2.INTER_CUBIC) for time in (0, 1))
+    noisy = ((view + rng.normal(0, noise, view.shape)).round().clip(0, 255).astype("u1") for view in views)
+    return *(np.dstack([view] * 3) for view in noisy), flow
+
+
+@pytest.mark.parametrize(
+    ("ground", "sky"),
+    [(PAN, 0), (PAN, PAN + 1.5), (0, 0.8), (0, 0.3)],
+    ids=["still clouds from a train", "clouds that drift in a pan", "before a fixed camera", "a third of a pixel"],
+)
+def test_faint_clouds_keep_their_own_motion(ground, sky):
+    one, two, flow = with_sky(ground, sky)
+    assert error(after_step(one, two, flow), flow) < 0.01
+
+
+def tensors_of(one, two, flow):
+    """The step's arguments, with the flow on cells of 4."""
+    images = [torch.from_numpy(image).permute(2, 0, 1)[None].float() for image in (one, two)]
+    grays = [F.avg_pool2d(image[:, :1], 4) for image in images]
+    cells = F.avg_pool2d(torch.from_numpy(flow).permute(2, 0, 1)[None], 4) / 4
+    return cells, *grays, _camera_step.unchanged_share(*images)
+
+
+@pytest.mark.parametrize("dtype", [torch.float16, torch.bfloat16])
+@pytest.mark.parametrize("size", [(0, 0), (8, 8), (4, 600), (200, 120)], ids=["blank", "dot", "line", "box"])
+def test_a_flat_scene_keeps_its_flow_in_16_bits(size, dtype):
+    (one, two), flow = frames_of(np.full((400, 1200), 200.0)), constant(0)
+    with_box(one, two, flow, (100, 240), size, (4, 0), 30)
+    cells, *seen = (each.to(dtype) for each in tensors_of(one, two, flow))
+    assert (_camera_step.with_camera_motion(cells, 1, *seen) - cells).abs().max() < 0.25  # of a cell, and so no NaN
+
+
+def test_one_nan_spoils_one_value():
+    cells, *seen = tensors_of(*pan_with_hole())
+    cells[0, 0, 70, 100] = torch.nan
+    assert _camera_step.with_camera_motion(cells, 1, *seen).isnan().sum() == 1
+
+
+def test_a_gradient_passes_where_the_step_acts():
+    cells, *seen = tensors_of(*pan_with_hole())
+    found = _camera_step.with_camera_motion(cells.requires_grad_(), 1, *seen)
+    assert (found - cells)[0, 0, :40].min() > 1
+    assert torch.equal(torch.autograd.grad(found.sum(), cells)[0], torch.ones_like(cells))
 
 
 @pytest.mark.parametrize(
@@ -107,12 +162,11 @@ def test_one_thing_before_a_blank_wall_is_not_taken_for_the_camera():
     assert np.array_equal(after_step(one, two, flow), flow)
 
 
-def test_a_fixed_camera_loses_guesses_on_a_blank_sky_although_a_third_of_its_texture_moves():
+def test_the_flow_of_a_fixed_camera_stays_as_it_is():
     (one, two), flow = frames_of(landscape(), 0), constant(0)
-    crowd = with_box(one, two, flow, (HORIZON + 8, 200), (170, 340), (4, 0), frames_of(texture(2))[0][:170, :340])
+    with_box(one, two, flow, (HORIZON + 8, 200), (170, 340), (4, 0), frames_of(texture(2))[0][:170, :340])
     flow[: HORIZON - 24] = 0.3, -0.6
-    found = after_step(one, two, flow)
-    assert np.abs(found[SKY]).mean() < 0.05 and error(found, flow, crowd) < 0.01
+    assert np.array_equal(after_step(one, two, flow), flow)
 
 
 @pytest.fixture(scope="module")
@@ -151,6 +205,41 @@ def test_a_new_head_has_no_hole_and_a_stored_one_keeps_its_flow(compressed, tmp_
         assert exported_plan(opened).version == version
         errors.append(error(flow, constant(PAN), SKY))
     assert errors[0] < 0.3 and errors[1] > 2
+
+
+@needs_core
+@pytest.mark.parametrize("has_head", [False, True], ids=["preset", "result"])
+def test_the_switch_leaves_the_hole_in_python_in_the_commands_and_in_the_library(has_head, compressed, tmp_path):
+    save_network(own := tmp_path / "own.safetensors", load("fastflownet", shrink=2, fine_iterations=0, head=True))
+    which, flags = (
+        ({"checkpoint": own}, ["--network", f"fastflownet={own}"])
+        if has_head
+        else ({"speed": "fast"}, ["--speed", "fast"])
+    )
+    frames = [tmp_path / f"{n}.png" for n in (0, 1)]
+    for path, frame in zip(frames, compressed, strict=True):
+        write_image(path, frame)
+
+    def run(*words):
+        assert not main(list(map(str, words)))
+
+    def predicted(*words):
+        run("predict", *frames, *words, "-o", tmp_path / "flows", "--overwrite")
+        return read_flow(next(tmp_path.glob("flows/**/*.flo")))[0]
+
+    off = Predictor(**which, camera_step=False)(*compressed)
+    assert error(off, constant(PAN), SKY) > 2 > 0.3 > error(Predictor(**which)(*compressed), constant(PAN), SKY)
+    run("export", *flags, "-o", tmp_path / "on.mdflow")
+    run("export", *flags, "--no-camera-step", "-o", tmp_path / "off.mdflow")
+    ways = [
+        predicted(*flags, "--no-camera-step"),
+        predicted("--checkpoint", tmp_path / "on.mdflow", "--no-camera-step"),
+        predicted("--checkpoint", tmp_path / "off.mdflow"),
+    ]
+    with without_kernels():
+        ways += [Predictor(**which, camera_step=False)(*compressed)] if has_head else []
+    ways += [] if has_head else [DenseFlow("fast", camera_step=False).calc(*compressed, None)]
+    assert all(error(one, off) < 0.01 for one in ways)
 
 
 def test_the_refiners_of_the_first_release_go_without_it():
