@@ -42,6 +42,7 @@ CLOSE = 0.9, 1.25  # ratios of two networks' errors, between which their flows o
 FEW = 4  # of more pairs than these, every second one judges pseudo-labels and a student, which is slow
 SHARPER = 1.25  # times the least photometric error on small moving things, from which a size is taken to lose them
 THINNED = np.s_[2::4, 2::4]  # the pixels of a flow that are kept in memory
+BESIDE_ROAD = 1.0  # pixels added to both errors of a completed pair, or a tenth beside the road would outweigh it
 REMEMBERED = 32  # sets of weights
 
 
@@ -216,7 +217,8 @@ class ByReference:
         """A pair's weighted error within a mask; with completed labels, the geometric mean of theirs and the rest's."""
         if not (self.completed and (added := self.completed[place].added()).any()):
             return mean_over(errors, mask, self.weights[place])
-        return geometric_mean([mean_over(errors, mask & ~added, self.weights[place]), errors[added].mean()])
+        both = mean_over(errors, mask & ~added, self.weights[place]), errors[added].mean()
+        return geometric_mean(np.add(both, BESIDE_ROAD)) - BESIDE_ROAD
 
     def moving(self, place: int) -> np.ndarray:
         """The mask of a pair's small things that move against their surroundings."""

@@ -73,7 +73,7 @@ class HeadStep(VariationalStep):
 class Head(nn.Module):
     """The steps, from coarse cells to fine ones, with 22,736 weights in all.
 
-    Stored heads keep their flow. Those of release 0.3.0 end with `held_still`, without the camera step. Those of
+    Stored heads keep their flow. Those of release 0.3.0 and of drives end with `held_still` alone. Those of
     release 0.2.0 get `still_limits` of zero: they have neither, and at full scale they follow the finest decoder, where
     later heads replace it.
     """
@@ -98,6 +98,16 @@ class Head(nn.Module):
     def follows_camera(self) -> bool:
         """Whether it is a head with the camera step, be that turned on or off."""
         return self.limits() is not None and self._seen_limits[1] < 0
+
+    def hold_less(self, factor: float) -> None:
+        """Leave out the camera step for good, and hold blank areas still only amid this `factor` of the usual motion.
+
+        A smooth road is blank too, and the edge of a bonnet is texture that stands still beside it.
+        """
+        if self.follows_camera():
+            limits = torch.tensor(STILL_LIMITS.values)
+            limits[-1] *= factor
+            self.load_state_dict(self.state_dict() | {"still_limits": limits})
 
     def is_new(self) -> bool:
         """Whether it has not learned yet."""

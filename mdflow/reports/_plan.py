@@ -121,7 +121,12 @@ def binning_line(binning: int, role: str) -> str:
 def choice_line(role: str, network: FlowNetwork, facts: Facts, material: Material) -> str:
     """The size that was chosen for a large video, its speed, and the settings for the most accurate one; else empty."""
     sizes = [one for one in facts.sizes.get(role, ()) if one.error]
-    if not sizes or math.prod(facts.frame) < LARGE or "shrink" in getattr(material.config, role).options:
+    if (
+        not sizes
+        or facts.travel
+        or math.prod(facts.frame) < LARGE
+        or "shrink" in getattr(material.config, role).options
+    ):
         return ""
     size = {"binning": binning_of(network), **size_of(network)}
     pair = material.frames.video[material.frames.usual.places[0]]

@@ -22,11 +22,13 @@ def decide(turns: Sequence[Turn], facts: Facts) -> list[Turn]:
         camera = (facts.camera or "turns") if turn.camera == "auto" else turn.camera
         # In heavy noise the pseudo-labels lose a fixed camera's small things, and higher rates would learn that.
         noisy = (facts.noise or 0) > NOISY and camera != "fixed" if turn.noisy == "auto" else turn.noisy
-        size = best_size(facts, turn.role) if turn.size == "auto" else turn.size
-        turn = turn.model_copy(update={"camera": camera, "noisy": noisy, "size": size})
+        turn = turn.model_copy(update={"camera": camera, "noisy": noisy})
         if (share := turn.row().get("share")) is not None:
             shares.append(share if turn.role == "student" else 1 - share)
-        decided.append(within_frames(turn.with_row(), facts) if CROP in turn.row() else turn.with_row())
+        has_crop, turn = CROP in turn.row(), turn.with_row()
+        if turn.size == "auto":
+            turn = turn.model_copy(update={"size": best_size(facts, turn.role, turn.seen_side)})
+        decided.append(within_frames(turn, facts) if has_crop else turn)
     return shared_out(decided, shares[0]) if shares else decided
 
 
@@ -37,9 +39,12 @@ def within_frames(turn: Turn, facts: Facts) -> Turn:
     return turn.changed({CROP: [max(min(high, height), 1), max(min(high * wide // min(high, height or 1), width), 1)]})
 
 
-def best_size(facts: Facts, role: str) -> Size:
+def best_size(facts: Facts, role: str, seen_side: int = 0) -> Size:
     """Below 720p the first of a role's sizes whose error is near the least; from there on the best trade for time."""
-    sizes = facts.sizes[role]
+    sizes, side = facts.sizes[role], min(facts.frame) / facts.binning
+    if seen_side:  # no scale has the road before training, so its errors do not tell which one can learn it
+        fitting = [one for one in sizes if side / (one.size.shrink or 1) <= seen_side] or sizes[:1]
+        return min(fitting, key=lambda one: one.size.shrink or 1).size
     errors, is_large = [one.error for one in sizes], math.prod(facts.frame) >= LARGE
     # A tenth of a pixel could be all of a fixed camera's small things. Only the errors of `binnings` guard those.
     if is_large and len(sizes) > 1 and (facts.camera != "fixed" or sizes[0] in facts.binnings):

@@ -18,7 +18,8 @@ from mdflow.data.batches import Batch, planes
 from mdflow.data.sample import Sample
 from mdflow.evaluation._reference import AGREED
 from mdflow.inference.predictor import Predictor, image_tensor
-from mdflow.networks._head import HEAD, trend_of
+from mdflow.networks._head import HEAD, Head, trend_of
+from mdflow.networks._sizes import size_of
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops._arrays import length, sampled
@@ -107,6 +108,12 @@ def head_loss(head: torch.nn.Module, batch: Batch) -> Tensor:
         return (_power(squares + 1e-3, EXPONENT / 2) * batch["weight"]).mean((1, 2, 3)) + FLOOR
 
     return ((error(flows[-1]) + EARLIER * error(flows[-2])) / error(start)).mean()
+
+
+def set_holding(network: FlowNetwork, factor: float) -> None:
+    """Give the network's head, if it has one, a turn's `held_still`."""
+    if factor < 1 and size_of(network).get("head"):
+        cast(Head, network.get_submodule(HEAD)).hold_less(factor)
 
 
 @contextmanager

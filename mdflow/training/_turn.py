@@ -89,14 +89,20 @@ class Turn(Settings):
     """Fewest steps in which the learning rate rises, unless `optimiser.warm_up` is 0."""
     size: OfNetwork[Literal["auto"] | Size] = Size()
     """FastFlowNet's options below; auto: they are chosen on the held-out pairs."""
+    seen_side: _OnlyOffline[OfWeights[NonNegativeInt]] = 0
+    """`size: auto` takes the largest input scale that shrinks the frames' shorter side to this; 0: errors decide."""
     head_rate: _OnlyOffline[OfNetwork[Weight]] = 0
     """Learning rate of FastFlowNet's refinement head; 0: the head does not learn."""
+    held_still: _OnlyOffline[OfWeights[Annotated[float, Field(gt=0, le=1)]]] = 1
+    """Factor on the motion amid which the head holds blank areas still. Below 1 the head loses its camera step."""
     one_decoder: OfNetwork[bool] = False
     """Whether all levels of FastFlowNet share one decoder. The weights must be untrained, or have learned that way."""
     plain: _OnlyOffline[Share] = 0
     """Share of the training samples that are plain crops, without augmentation."""
     lower_edge: _OnlyOffline[Share] = 0
     """Share of the plain crops that hold the frame's lower edge, where a road is fastest and a bonnet begins."""
+    faster: _OnlyOffline[Share] = 0
+    """Share of the plain crops in which the ground before a travelling camera is warped to pass faster."""
     enlarged: _OnlyOffline[OfNetwork[Share]] = 0
     """Share of the plain crops that have twice the scale, as FastFlowNet's fine iterations see them, if it has any."""
     copied_blocks: _OnlyOffline[OfWeights[Share]] = 0

@@ -43,7 +43,7 @@ from mdflow.training._checks import check_settings, require_inputs, with_fitting
 from mdflow.training._clock import Clock
 from mdflow.training._decide import decide
 from mdflow.training._facts import Facts, measure
-from mdflow.training._head import camera_example, learning_head
+from mdflow.training._head import camera_example, learning_head, set_holding
 from mdflow.training._material import Material, set_up, size_for
 from mdflow.training._new_head import add_new_head, views_of
 from mdflow.training._paper import paper_step
@@ -83,8 +83,8 @@ def _learn_offline(run: "_Run", turn: Turn, by: str, before: FlowNetwork) -> Non
     flow_of = RefinedFlow(run.networks[by], config.refiner, own_size=run.is_classical)
     label = partial(_label_and_mask, run, turn, flow_of, run.completion(turn, flow_of), before)
     with closing(run.window(turn, flow_of, before, label)) as window:
-        augmented, loss = partial(window.batches, turn, learner), partial(label_terms, turn, config, learner)
-        run.train(turn, before, loss, augmented)
+        augmented = partial(window.batches, turn, learner, travel=run.material.travel)
+        run.train(turn, before, partial(label_terms, turn, config, learner), augmented)
     run.note(turn, by, flow_of.refiner)
 
 
@@ -237,6 +237,7 @@ class _Run:
         saved = ranks.from_first([any(self.folder.path.glob(f"checkpoints/last_{one.stage}*")) for one in turns])
         for place, turn in enumerate(turns):
             set_size(self.networks[turn.role], turn.options())
+            set_holding(self.networks[turn.role], turn.held_still)
             was_left_out = not saved[place] and any(saved[place:])  # before the run was stopped
             may_end = turn.role == "teacher" and not any(saved[place + 1 :])
             if not was_left_out and not _take(self, turn) and may_end:

@@ -63,10 +63,14 @@ turns:
         videos:
           noisy: {noise_factor: 4}  # on clear video such rates raise the error
           travels:
+            seen_side: 400
+            held_still: 0.6
+            copied_blocks: 0
+            mask_copied: false
             plain: 0.75
             lower_edge: 0.5
+            faster: 0.5
             enlarged: 0
-            batch_size: 1
             encoder_factor: 2
             augment: {crop: [256, 448], flip_vertical: 0}
             optimiser: {learning_rate: 3.0e-4}
@@ -77,7 +81,7 @@ turns:
         plain: 0.25
         enlarged: 0.5
         gpu_batch_factor: 4
-        cpu: {batch_factor: 2, first_pairs: 12, pair_every: 32}
+        cpu: {batch_factor: 2, first_pairs: 12, pair_every: 32, videos: {travels: {batch_size: 1, pair_every: 64}}}
         cuda: {samples_per_pair: 64}
         settings: {augment: {crop: [256, 320]}, supervised: {exponent: 0.7, gamma: 0.9}}
     ladderflow:

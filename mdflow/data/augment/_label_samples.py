@@ -8,9 +8,11 @@ import numpy as np
 import torch
 
 from mdflow.config import AugmentConfig
+from mdflow.data._completion.travel import Travel
 from mdflow.data._label_cache import LabelCache
 from mdflow.data._large_frames import part_of
 from mdflow.data.augment._copied_blocks import with_copied_blocks
+from mdflow.data.augment._faster_ground import with_faster_ground
 from mdflow.data.augment._hard_views import HardViews
 from mdflow.data.augment._head_crops import Example, crop_of
 from mdflow.data.augment._plain_crops import SHIFT, enlarged_crop, plain_crop
@@ -41,6 +43,8 @@ class LabelSamples:
     copied_blocks: float = 0  # the share of the augmented views whose blank blocks stay in place
     fixed_camera: bool = False
     lower_edge: float = 0  # the share of the plain crops that hold the frame's lower edge
+    faster: float = 0  # the share of the plain crops in which the ground before the camera of `travel` passes faster
+    travel: Travel | None = None
 
     @property
     def flips(self) -> tuple[float, float]:
@@ -81,8 +85,10 @@ class LabelSamples:
         crop = plain_crop
         if rng.random() < self.enlarged:
             crop, shrink = (enlarged_crop, 1) if shrink == 1 else (plain_crop, shrink // 2)
-        if self.lower_edge and rng.random() < self.lower_edge:
-            pair = lower_part(pair, (shrink * (height + SHIFT), shrink * (width + SHIFT)), rng)
+        if self.faster and self.travel and self.travel.fits(pair.image1.shape) and rng.random() < self.faster:
+            pair = with_faster_ground(pair, self.travel, rng)
+        if self.lower_edge and rng.random() < self.lower_edge:  # with no room for a SHIFT, which would move a bonnet
+            pair = lower_part(pair, (shrink * height, shrink * width), rng)
         pair = shrunk_part(pair, (height + SHIFT, width + SHIFT), shrink, rng) if shrink > 1 else pair
         return crop(pair, self.augment.crop, rng, self.flips) | {"plain": torch.tensor(True)}
 

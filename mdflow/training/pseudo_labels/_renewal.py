@@ -12,6 +12,7 @@ from typing import cast
 import numpy as np
 
 from mdflow.config import DistillConfig
+from mdflow.data._completion.travel import Travel
 from mdflow.data._label_cache import LabelCache
 from mdflow.data.augment._label_samples import LabelSamples
 from mdflow.data.batches import Batch, _loaded
@@ -45,7 +46,7 @@ class Window:
         self.pool = ThreadPoolExecutor(max(self.threads, 1), "pseudo-labels")
         self.coming: dict[int, Future[None]] = {}
 
-    def batches(self, turn: Turn, learner: FlowNetwork, start: int) -> Iterator[Batch]:
+    def batches(self, turn: Turn, learner: FlowNetwork, start: int, travel: Travel | None = None) -> Iterator[Batch]:
         """The endless stream from step `start` on, at the sizes at which the learner will see the video."""
         shrink = size_of(learner).get("shrink", 1) if self.is_whole else 1
         enlarged = turn.enlarged if learner._skips_fine_iterations() else 0
@@ -54,7 +55,7 @@ class Window:
         cell = cast(FastFlowNet, learner)._head_cell() if for_head else None
         augment, seed, fixed = self.config.augment, self.config.seed, turn.camera == "fixed"
         samples = LabelSamples(self.cache, augment, seed, enlarged, by, for_head, cell, turn.copied_blocks, fixed)
-        samples.lower_edge = turn.lower_edge
+        samples.lower_edge, samples.faster, samples.travel = turn.lower_edge, turn.faster, travel
         return _loaded(samples, self.keys(turn, start), self.config.data.workers, AHEAD)
 
     def keys(self, turn: Turn, start: int) -> Iterator[list[tuple[int, int, bool]]]:
