@@ -120,6 +120,8 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         done.remarks += [line for role in learned for line in lost_head(role, learned[role], validation)]
         if folder.writes and done.completed:
             write_image(folder.path / "completed.png", completed_picture(done.completed))
+        elif folder.writes and not material.travel:  # an overwritten run's
+            (folder.path / "completed.png").unlink(missing_ok=True)
         remarks = [*done.lines, *done.remarks]
         held_out, examples = validation or material.division.pairs, list(done.examples.items())
         _run.conclude(folder, config, lead, remarks, learned, held_out, request.judges, examples, binning)

@@ -72,10 +72,13 @@ def agreeing(steps: Sequence[tuple[Step, Place | None]]) -> tuple[Place, list[St
 
 
 def has_depth(step: Step, heading: Place) -> bool:
-    """Whether the corners come nearer at different rates."""
-    rates = np.abs(step.turned(heading)[1]) / (length(step.places - heading) + 1e-9)
-    far, near = np.quantile(rates, [0.25, 0.85])
-    return bool(near > DEPTHS * far)
+    """Whether the corners come nearer at different rates, and that is much of their motion.
+
+    A pan through another lens than the assumed one also leaves some motion along the rays.
+    """
+    along = np.abs(step.turned(heading)[1])
+    far, near = np.quantile(along / (length(step.places - heading) + 1e-9), [0.25, 0.85])
+    return bool(near > DEPTHS * far and 2 * along.mean() > length(step.flows).mean())
 
 
 def advance(step: Step, heading: Place) -> Motion | None:

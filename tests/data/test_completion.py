@@ -1,0 +1,148 @@
+"""Pseudo-labels that the whole video completes, held against the exact flow of the sample dashcam."""
+
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+
+import cv2
+import numpy as np
+import pytest
+
+import mdflow
+from mdflow.data._completion.frame_before import hidden_flow
+from mdflow.data._completion.labels import Completion, Source, with_completed
+from mdflow.data._completion.travel import Travel, travel_of
+from mdflow.data.augment._faster_ground import with_faster_ground
+from mdflow.data.sample import Sample, spread
+from mdflow.evaluation._label_quality import both_ways
+from mdflow.ops._arrays import length, pixel_grid, sampled, stays_inside
+
+DATA = Path(__file__).parents[2] / "data"
+HEADING = -500 * np.tan(np.radians(1.2)) / 640, 500 * np.tan(np.radians(1)) / 640  # by the pose in drive.py
+
+
+@pytest.fixture(scope="module")
+def pairs():
+    return spread(mdflow.open_dataset(DATA / "drive.mp4"), 12)
+
+
+@pytest.fixture(scope="module")
+def travel(pairs):
+    return travel_of(pairs)
+
+
+@pytest.fixture(scope="module")
+def truths():
+    return spread(mdflow.open_dataset(DATA / "drive_test"), 3)
+
+
+def completed(travel, image1, image2):
+    """The preset's flow, and its completed labels of both directions."""
+    way = partial(both_ways, mdflow.Predictor(speed="balanced"))
+    flow12, flow21 = way(image1, image2)
+    return flow12, *Completion(travel, way)(Sample("", image1, image2, flow12, flow21=flow21))
+
+
+def test_a_drive_has_its_heading_and_its_bonnet(travel, truths):
+    assert travel.heading == pytest.approx(HEADING, abs=0.015)
+    bonnet, found = length(truths[0].flow12) == 0, travel.on_bonnet((360, 640))
+    assert (bonnet & found).sum() > 0.85 * (bonnet | found)[200:].sum()  # its upper rim reflects the road's gray
+
+
+def test_a_camera_that_looks_back_travels_too(travel, pairs):
+    backwards = travel_of(Sample("", one.image2, one.image1) for one in pairs)
+    assert backwards.heading == pytest.approx(travel.heading, abs=0.01)
+
+
+def test_a_hand_held_camera_does_not_travel():
+    assert travel_of(spread(mdflow.open_dataset(DATA / "room.mp4"), 24)) is None
+
+
+@pytest.mark.parametrize("matrix", [[[1.03, 0, -9.6], [0, 1.03, -5.4]], [[1, 0, 6], [0, 1, 0]], [[1, 0, 0], [0, 1, 0]]])
+def test_a_zoom_a_pan_and_a_fixed_camera_over_a_road_do_not_travel(pairs, matrix):
+    moved = (cv2.warpAffine(one.image1, np.array(matrix, float), (640, 360)) for one in pairs)
+    assert travel_of(Sample("", one.image1, two) for one, two in zip(pairs, moved, strict=True)) is None
+
+
+def test_the_ground_gets_its_flow_and_nothing_else_is_spoilt(travel, truths):
+    for pair in truths:
+        own, labels, _ = completed(travel, pair.image1, pair.image2)
+        before, after = length(own - pair.flow12), length(labels.flow - pair.flow12)
+        ground = labels.source == Source.GROUND
+        assert ground.mean() > 0.1 and after[ground].mean() < 0.4 * before[ground].mean()
+        assert (after > before + 3)[labels.source != Source.NONE].mean() < 0.03  # the vehicles have more
+        assert np.array_equal(labels.flow[labels.own()], own[labels.own()])
+        assert not labels.flow[labels.source == Source.BONNET].any()
+
+
+def test_the_backward_labels_lead_back(travel, truths):
+    _, forth, back = completed(travel, truths[1].image1, truths[1].image2)
+    both = (forth.source == Source.GROUND) & stays_inside(forth.flow)
+    both &= sampled(back.source, forth.flow, cv2.INTER_NEAREST) == Source.GROUND
+    assert both.mean() > 0.05
+    assert np.median(length(forth.flow + sampled(back.flow, forth.flow))[both]) < 0.5
+
+
+def test_a_car_that_stands_keeps_its_labels(travel, truths):
+    noise = np.random.default_rng(0).integers(-2, 3, (2, 360, 640, 3))
+    _, forth, back = completed(travel, *(truths[0].image1 + noise).clip(0, 255).astype(np.uint8))
+    assert forth.own().all() and back.own().all()
+
+
+def test_frames_of_another_camera_keep_their_labels(travel, truths):
+    assert completed(travel, truths[0].image1[:, :400].copy(), truths[0].image2[:, :400].copy())[1].own().all()
+
+
+def test_added_labels_are_valid_but_not_visible(travel, truths):
+    own, forth, back = completed(travel, truths[0].image1, truths[0].image2)
+    pair = with_completed(Sample("", truths[0].image1, truths[0].image2, own), forth, back)
+    assert np.array_equal(pair.valid1 & ~pair.visible1, forth.added())
+    assert np.array_equal(~pair.valid2, back.source == Source.NONE)
+
+
+def rigid(advance):
+    """The flow of a camera that advances by so many metres into a valley."""
+    rays = pixel_grid((120, 200)) - np.array([100, 50], np.float32)
+    depth = 1 / (0.02 + np.abs(rays[..., :1]) / 900 + rays[..., 1:].clip(0) / 400 + np.sin(rays[..., :1] / 9) / 90)
+    return (rays * advance / (depth - advance)).astype(np.float32)
+
+
+def test_the_frame_before_labels_what_leaves_the_frame_although_the_speed_changes():
+    before, true = rigid(-0.5), rigid(0.7)
+    inside = stays_inside(true)
+    guess, taken = hidden_flow(before, stays_inside(before), true * inside[..., None], inside)
+    assert taken[~inside].all() and taken[inside].mean() < 0.02
+    assert length(guess - true)[~inside].mean() < 0.03 * length(true)[~inside].mean()
+
+
+def test_the_frame_before_labels_nothing_if_it_does_not_foretell_the_rest():
+    before, true = rigid(-0.5), rigid(0.7) + 4 * np.sin(pixel_grid((120, 200))[..., ::-1] / 7)
+    assert not hidden_flow(before, stays_inside(before), true, stays_inside(true))[1].any()
+
+
+@pytest.mark.parametrize("sign", [1, -1], ids=["ahead", "looking back"])
+def test_faster_ground_warps_back_and_spares_sky_and_bonnet(sign):
+    texture = cv2.resize(np.random.default_rng(0).integers(0, 255, (15, 25, 3), np.uint8), (200, 120))
+    travel = Travel((0, -0.05), 200 / 120, (0.1,))
+    bonnet = travel.on_bonnet((120, 200))
+    flow = sign * rigid(0.1) * ~bonnet[..., None]
+    pair = Sample("", sampled(texture, flow), texture, flow, flow21=-flow)
+    faster = with_faster_ground(pair, travel, np.random.default_rng(0))
+    road = stays_inside(faster.flow12) & (pixel_grid((120, 200))[..., 1] + faster.flow12[..., 1].clip(0) < 104)
+    road[:60] = False
+    assert cv2.absdiff(sampled(faster.image2, faster.flow12), faster.image1)[road].mean() < 3
+    assert (sign * faster.flow12)[road, 1].mean() > 3 * (sign * flow)[road, 1].mean() and faster.flow21 is None
+    for part in bonnet, np.s_[:48]:
+        assert np.allclose(faster.flow12[part], flow[part], atol=1e-3)
+        assert np.array_equal(faster.image2[part], texture[part]) and np.array_equal(
+            faster.image1[part], pair.image1[part]
+        )
+
+
+def test_faster_ground_moves_the_masks_with_the_frame():
+    image, known = np.zeros((120, 200, 3), np.uint8), np.ones((120, 200), bool)
+    image[80:90], known[80:90] = 255, False
+    pair = Sample("", image, image, rigid(-0.1), known)
+    faster = with_faster_ground(replace(pair, visible1=known), Travel((0, -0.05), 200 / 120), np.random.default_rng(0))
+    assert faster.image1[~faster.valid1].min() > 100 and not np.array_equal(faster.valid1, known)
+    assert np.array_equal(faster.visible1, faster.valid1)

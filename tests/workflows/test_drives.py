@@ -1,0 +1,67 @@
+"""A run on the sample dashcam finds the travelling camera, and learns its road."""
+
+from pathlib import Path
+
+import mdflow_core
+import numpy as np
+import pytest
+import yaml
+
+import mdflow
+from mdflow.commands import main
+from mdflow.ops._arrays import length
+from mdflow.training._decide import decide
+from mdflow.training._facts import Facts
+from mdflow.workflows._planning import planned
+from mdflow.workflows._request import Request
+from teachers import load
+
+DATA = Path(__file__).parents[2] / "data"
+BRIEF = ["student_steps=0", "score_pairs=1", "teacher_turn.first_pairs=3", "data.workers=0"]
+
+
+def distill(out, steps, *settings):
+    mdflow.distill(DATA / "drive.mp4", out, steps=steps, student="ladderflow", settings=[*BRIEF, *settings])
+    return yaml.safe_load(Path(out, "plan.yaml").read_text())
+
+
+@pytest.mark.parametrize(
+    ("frame", "binning", "shrink"), [((360, 640), 1, 1), ((375, 1242), 1, 1), ((720, 1280), 1, 2), ((1080, 1920), 2, 2)]
+)
+def test_a_drives_input_scale_follows_from_its_frames(frame, binning, shrink):
+    sizes = [{"size": {"shrink": by}, "error": 1 / by, "work": 1 / by**2} for by in (4, 2, 1)]
+    facts = Facts(frame=frame, binning=binning, camera="travels", sizes={"teacher": sizes})
+    turn = decide(planned(Request({"device": "cpu"}))[1], facts)[1]
+    assert turn.size.shrink == shrink and turn.values()["augment.flip_vertical"] == 0
+
+
+@pytest.mark.slow
+def test_training_mends_the_road_also_in_the_c_library(tmp_path, capsys):
+    plan = distill(run := tmp_path / "run", 80, "teacher.options.shrink=2")
+    assert plan["facts"]["camera"] == "travels" and "The camera travels" in capsys.readouterr().out
+    assert (run / "completed.png").exists() and "Completed pseudo-labels" in (run / "report.html").read_text()
+    assert not load("fastflownet", run / "teacher.safetensors").refinement.follows_camera()
+    assert main(["export", "--network", f"fastflownet={run}/teacher.safetensors", "-o", f"{run}/mine.mdflow"]) == 0
+    core, preset = mdflow_core.DenseFlow(weights=f"{run}/mine.mdflow"), mdflow.Predictor(speed="balanced")
+    errors = [
+        [
+            length(flow - pair.flow12).mean()
+            for flow in (preset(*images), core.calc(*(one[..., ::-1] for one in images), None))
+        ]
+        for pair in mdflow.open_dataset(DATA / "drive_test")
+        for images in [(pair.image1, pair.image2)]
+    ]
+    before, after = np.mean(errors, 0)
+    assert after < 0.7 * before
+
+
+@pytest.mark.slow
+def test_one_setting_turns_it_off_and_no_earlier_picture_stays(tmp_path, capsys):
+    distill(run := tmp_path / "run", 1, "augment.crop=64x64")
+    assert (run / "completed.png").exists()
+    capsys.readouterr()
+    settings = [*BRIEF, "augment.crop=64x64", "complete_labels=false"]
+    mdflow.distill(DATA / "drive.mp4", run, steps=1, student="ladderflow", settings=settings, overwrite=True)
+    plan = yaml.safe_load((run / "plan.yaml").read_text())
+    assert plan["facts"]["camera"] == "turns" and plan["turns"][0]["faster"] == 0
+    assert "The camera travels" not in capsys.readouterr().out and not (run / "completed.png").exists()
