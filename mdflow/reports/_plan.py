@@ -171,7 +171,6 @@ def method_lines(turn: Turn, config: DistillConfig) -> list[str]:
     masks = ["are not occluded"] * mask.occlusion
     masks += [] if mask.quantile is None else [f"are among the best {100 * mask.quantile:g} % by census distance"]
     masks += [] if mask.threshold is None else [f"have a census distance up to {mask.threshold:g}"]
-    masks += ["do not stand still on blank blocks while the texture moves"] * (turn.mask_copied and config.offline)
     if turn.photometric and not config.offline:
         masks = ["are not occluded according to the learner's own flow"]
     losses = [f"distance from the pseudo-labels (exponent {config.supervised.exponent:g})"]

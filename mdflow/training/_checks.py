@@ -103,6 +103,10 @@ def check_turns(
 ) -> Iterator[str]:
     """Check every turn and give the warnings. A run that `has_begun` goes on as it is, so errors only warn it."""
     yield from () if run.offline else unread_in_paper(turns, recipe)
+    for turn in turns:
+        if keys := [f"{turn.role}_turn.{key}" for key in _only_in("removed", Turn) if getattr(turn, key)]:
+            verb = "have" if len(keys) > 1 else "has"
+            yield f"{', '.join(keys)} {verb} no effect: what gained less than 2 % was removed in version 0.5.0."
     for role, network in networks.items():
         try:
             if role not in recipe:  # it only labels frames, which are padded to its stride

@@ -34,9 +34,12 @@ def decide(turns: Sequence[Turn], facts: Facts) -> list[Turn]:
 
 def within_frames(turn: Turn, facts: Facts) -> Turn:
     """The turn with its crop cut to the frames as its network sees them. Low frames give a wider one."""
-    height, width = (side // (facts.binning * turn.options().get("shrink", 1)) for side in facts.frame)
-    high, wide = turn.values()[CROP]
-    return turn.changed({CROP: [max(min(high, height), 1), max(min(high * wide // min(high, height or 1), width), 1)]})
+    shrink, (high, wide) = turn.options().get("shrink", 1), turn.values()[CROP]
+    height, width = (max(side // (facts.binning * shrink), 1) for side in facts.frame)
+    wide = min(high * wide // min(high, height), width)
+    if shrink == 2:  # A coarse level of odd width is pooled otherwise, and a road learned without that has holes.
+        wide -= (wide - 32 * math.ceil(width / 32)) % 64
+    return turn.changed({CROP: [min(high, height), max(wide, 1)]})
 
 
 def best_size(facts: Facts, role: str, seen_side: int = 0) -> Size:

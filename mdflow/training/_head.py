@@ -16,13 +16,11 @@ from mdflow.data.augment._head_crops import Example
 from mdflow.data.augment._small_objects import with_small_objects
 from mdflow.data.batches import Batch, planes
 from mdflow.data.sample import Sample
-from mdflow.evaluation._reference import AGREED
-from mdflow.inference.predictor import Predictor, image_tensor
+from mdflow.inference.predictor import image_tensor
 from mdflow.networks._head import HEAD, Head, trend_of
 from mdflow.networks._sizes import size_of
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
-from mdflow.ops._arrays import length, sampled
 from mdflow.ops._motion_weights import motion_weights
 from mdflow.ops.geometry import enlarge
 from mdflow.ops.losses import _power
@@ -48,8 +46,8 @@ def example_of(network: FlowNetwork, pair: Sample, weight: np.ndarray) -> Exampl
     return Example(start[0].permute(1, 2, 0).contiguous().cpu().numpy(), flow12, weights, *images)
 
 
-def camera_example(network: FlowNetwork, pair: Sample, blends: bool, fixed: bool, rng: np.random.Generator) -> Example:
-    """What the head of a network learns from a pair of the user's video; with `blends`, labels that are `improved`.
+def camera_example(network: FlowNetwork, pair: Sample, fixed: bool, rng: np.random.Generator) -> Example:
+    """What the head of a network learns from a pair of the user's video.
 
     What moves against its surroundings counts more. A `fixed` camera's pair also gets small objects with exact flow,
     since pseudo-labels blur the real ones. Where labels were completed, the pair's `visible1` is false.
@@ -57,9 +55,6 @@ def camera_example(network: FlowNetwork, pair: Sample, blends: bool, fixed: bool
     assert pair.flow12 is not None  # it is labelled
     flow = np.where(pair.known1[..., None], pair.flow12, np.float32(0))
     own, labels = pair.visible1, pair.flow12
-    if blends:
-        blended = improved(pair, flow, np.asarray(Predictor(network)(pair.image1, pair.image2)))
-        flow = blended if own is None else np.where(own[..., None], blended, flow)
     pair = Sample(pair.name, pair.image1, pair.image2, flow, pair.known1)
     if fixed:
         pair, _ = with_small_objects(pair, pair.known1.size // PIXELS_PER_OBJECT, rng)
@@ -79,21 +74,6 @@ def as_if_learned(example: Example, labels: np.ndarray, added: np.ndarray) -> Ex
     share = (2 * blurred[..., 2:]).clip(max=1)
     flow = planes(share * blurred[..., :2] + (1 - share) * example.start[..., :2])[None]
     return example._replace(start=torch.cat([flow, trend_of(flow, cell)], 1)[0].permute(1, 2, 0).contiguous().numpy())
-
-
-def improved(pair: Sample, labels: np.ndarray, own: np.ndarray) -> np.ndarray:
-    """Pseudo-labels (H,W,2) that do not undo what the head's `own` flow has right.
-
-    On smooth scenes the head is as good as the pseudo-labels, and the mean of both is better. Where they disagree, the
-    flow that matches the frames better is taken. Neither holds in noisy video, where the head's flow follows the noise.
-    """
-
-    def mismatch(flow: np.ndarray) -> np.ndarray:
-        apart = cv2.absdiff(pair.image1, sampled(pair.image2, flow))
-        return cv2.blur(cv2.transform(apart.astype(np.float32), np.ones((1, 3))), (5, 5))
-
-    better = np.where((2 * mismatch(own) < mismatch(labels))[..., None], own, labels)
-    return np.where((length(labels - own) < AGREED)[..., None], (labels + own) / 2, better)
 
 
 def head_loss(head: torch.nn.Module, batch: Batch) -> Tensor:

@@ -29,6 +29,7 @@ Camera = Literal["fixed", "turns", "travels"]
 _Type = TypeVar("_Type")
 OfNetwork = Annotated[_Type, "network"]
 OfWeights = Annotated[_Type, "network", "weights"]
+Removed = Annotated[_Type, "network", "weights", "removed"]  # stored plans and programs still give such values
 
 
 class Size(Settings):
@@ -83,8 +84,6 @@ class Turn(Settings):
     """The values that the turn takes with a `camera`, or if it is `noisy`. A value that you give replaces them."""
     noise_factor: _OnlyOffline[OfWeights[Positive]] = 1
     """Factor on the encoder's and the head's rates in noisy video. Giving the turn any rate but 0 resets it to 1."""
-    least_gain: _OnlyOffline[OfWeights[Weight]] = 0
-    """Pixels by which validation's figure must fall, or else the old and the new weights are averaged."""
     warm_up_steps: Count = 1
     """Fewest steps in which the learning rate rises, unless `optimiser.warm_up` is 0."""
     size: OfNetwork[Literal["auto"] | Size] = Size()
@@ -105,10 +104,6 @@ class Turn(Settings):
     """Share of the plain crops in which the ground before a travelling camera is warped to pass faster."""
     enlarged: _OnlyOffline[OfNetwork[Share]] = 0
     """Share of the plain crops that have twice the scale, as FastFlowNet's fine iterations see them, if it has any."""
-    copied_blocks: _OnlyOffline[OfWeights[Share]] = 0
-    """Share of the augmented samples in which blank blocks stay in place, as a codec leaves them."""
-    mask_copied: _OnlyOffline[OfWeights[bool]] = False
-    """Whether pseudo-labels are dropped that stand still on such blocks while the texture moves."""
     halved: _OnlyOffline[bool] = False
     """Whether plain crops come from frames at the reduced scale at which the network makes pseudo-labels."""
     photometric: bool = False
@@ -127,6 +122,12 @@ class Turn(Settings):
     """Steps between newly labelled pairs, after the first pairs."""
     settings: dict[str, Any]
     """The turn's batch size, augmentation, mask, losses and optimiser, with the learning rate that applies."""
+    least_gain: Removed[Weight] = 0
+    """It has no effect. Validation judges a gain by its share of the error alone."""
+    copied_blocks: Removed[Share] = 0
+    """It has no effect. The camera step mends the blocks that a codec has copied."""
+    mask_copied: Removed[bool] = False
+    """It has no effect, for the same reason."""
 
     @property
     def round(self) -> int:

@@ -22,7 +22,6 @@ from mdflow.config import _CLASSICAL, _FROM_TEACHER, DistillConfig
 from mdflow.data._completion.labels import Completed, Completion, with_completed
 from mdflow.data._division import AS_IT_IS, is_same
 from mdflow.data._label_cache import LabelCache
-from mdflow.data.augment._copied_blocks import without_copied_labels
 from mdflow.data.augment._label_samples import packed
 from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset, Sample
@@ -94,7 +93,6 @@ def _label_and_mask(
     """The pair at a place of the video, with pseudo-labels where they are reliable, or the whole video gives them."""
     config, labeller = turn.config(run.config), run.material.labeller
     pair = labeller.unmasked(flow_of, place, size_of(before).get("shrink", 1), config.augment.crop, bool(completion))
-    pair = without_copied_labels(pair) if turn.mask_copied and not labeller.files else pair
     if completion:
         forth, back = labeller.completed(flow_of, place, pair, completion)
         run.completed.append((pair, forth))
@@ -106,8 +104,7 @@ def _label_and_mask(
         views = views_of(network, reliable, config.augment, rng) if run.is_classical else []
         # In noisy video the unmasked pseudo-labels have blotches, which a fast head learns to repeat.
         is_masked = run.is_classical or turn.noisy
-        blends = not (is_masked or labeller.files)
-        example = camera_example(network, reliable if is_masked else pair, blends, turn.camera == "fixed", rng)
+        example = camera_example(network, reliable if is_masked else pair, turn.camera == "fixed", rng)
         run.cache(turn).write(f"{place}.head", packed([example, *views]))
     return reliable
 

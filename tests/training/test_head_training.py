@@ -42,7 +42,7 @@ def crops(example, count, rng):
 def test_a_crop_warps_back_and_starts_near_its_labels(network, size, monkeypatch):
     monkeypatch.setattr("mdflow.data.augment._head_crops.NOISY", 0)
     rng = np.random.default_rng(0)
-    batch = crops(camera_example(network, pan(9, size), False, False, rng), 8, rng)
+    batch = crops(camera_example(network, pan(9, size), False, rng), 8, rng)
     counted = (batch["weight"] * inside_frame(batch["flow12"]))[:, 0] > 0
     assert batch["image1"].shape[2:] == CROP and batch["weight"][0].sum() <= size[0] * size[1]
     assert (warp(batch["image2"], batch["flow12"]) - batch["image1"]).abs().sum(1)[counted].median() < 1e-3
@@ -50,14 +50,14 @@ def test_a_crop_warps_back_and_starts_near_its_labels(network, size, monkeypatch
 
 
 def test_only_a_fixed_cameras_pair_gets_small_objects_and_they_count_more(network):
-    moving, fixed = (camera_example(network, pan(step), False, step == 0, np.random.default_rng(0)) for step in (3, 0))
+    moving, fixed = (camera_example(network, pan(step), step == 0, np.random.default_rng(0)) for step in (3, 0))
     assert (moving.flow12[:250, :330] == (-3, 0)).all() and moving.weight.max() == 1
     objects = fixed.flow12.any(2)
     assert 0.005 < objects.mean() < 0.3 and fixed.weight[objects].mean() > 3
 
 
 def test_a_moving_camera_gets_no_small_objects_where_it_rests(network):
-    example = camera_example(network, pair := pan(0), False, False, np.random.default_rng(0))
+    example = camera_example(network, pair := pan(0), False, np.random.default_rng(0))
     assert np.array_equal(example.image1[:250, :330], pair.image1)
 
 
@@ -66,7 +66,7 @@ def test_the_network_itself_pays_more_for_a_walker_only_before_a_fixed_camera(ne
     pair, cache = replace(pan(camera, (128, 192)), valid1=np.ones((128, 192), bool)), LabelCache(tmp_path)
     pair.flow12[60:80, 90:100, 1], pair.valid1[60:64] = 2, False
     cache[0] = pair
-    cache.write("0.head", camera_example(network, pair, False, False, np.random.default_rng(0))._asdict())
+    cache.write("0.head", camera_example(network, pair, False, np.random.default_rng(0))._asdict())
     sample = LabelSamples(cache, AugmentConfig(crop=(128, 192)), 0, for_head=True, fixed_camera=camera == 0)[0, 0, True]
     assert torch.equal(sample["weight"], torch.where(sample["flow12"][1:] != 0, weight, 1.0) * sample["valid1"])
 
@@ -77,18 +77,16 @@ def test_the_network_itself_pays_more_for_a_walker_only_before_a_fixed_camera(ne
     assert own > plain if weight > 1 else own == plain  # the frames show no walker, so the network misses it
 
 
-def test_pseudo_labels_do_not_undo_what_the_head_has_right(network):
-    def learned(told, are_estimated):
-        return -np.median(camera_example(network, pan(3, told=told), are_estimated, False, None).flow12[:250, :330, 0])
-
-    assert [learned(told, True) for told in (3.6, 8)] == pytest.approx([3.3, 3], abs=0.05)
-    assert [learned(told, False) for told in (3.6, 8)] == pytest.approx([3.6, 8])
+@pytest.mark.parametrize("told", [3.6, 8])
+def test_the_head_learns_the_pseudo_labels_as_they_are(network, told):
+    example = camera_example(network, pan(3, told=told), False, None)
+    assert -np.median(example.flow12[:250, :330, 0]) == pytest.approx(told)
 
 
 def test_a_spoiled_head_learns_and_is_frozen_afterwards(network):
     rng, pair = np.random.default_rng(0), pan(3)
     noisy = [cv2.add(one, rng.integers(0, 30, one.shape, np.uint8)) for one in (pair.image1, pair.image2)]
-    example = camera_example(network, Sample("", *noisy, pair.flow12), False, False, rng)
+    example = camera_example(network, Sample("", *noisy, pair.flow12), False, rng)
     for step in network.refinement.steps:
         step.last.bias[5:7] -= 3  # it hardly smooths now
     held_out = crops(example, 4, rng)

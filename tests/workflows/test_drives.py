@@ -65,3 +65,11 @@ def test_one_setting_turns_it_off_and_no_earlier_picture_stays(tmp_path, capsys)
     plan = yaml.safe_load((run / "plan.yaml").read_text())
     assert plan["facts"]["camera"] == "turns" and plan["turns"][0]["faster"] == 0
     assert "The camera travels" not in capsys.readouterr().out and not (run / "completed.png").exists()
+
+
+@pytest.mark.parametrize(
+    ("frame", "crop"), [((540, 960), [270, 480]), ((720, 1280), [320, 576]), ((480, 854), [240, 384])]
+)
+def test_a_crops_coarse_levels_are_odd_in_width_where_the_frames_are(frame, crop):
+    facts = Facts(frame=frame, camera="travels", sizes={"teacher": [{"size": {"shrink": 2}}]})
+    assert decide(planned(Request({"device": "cpu"}))[1], facts)[1].values()["augment.crop"] == crop

@@ -16,7 +16,7 @@ from mdflow.data._division import AS_IT_IS
 from mdflow.data.sample import Sample, _Pairs
 from mdflow.evaluation._video import noise_of
 from mdflow.networks.checkpoint import digest, read_network
-from mdflow.training import _head, distill
+from mdflow.training import distill
 from mdflow.training._decide import NOISY, decide
 from mdflow.training._facts import Facts, measure
 from mdflow.training._material import set_up
@@ -108,13 +108,12 @@ def test_a_run_measures_the_noise_and_its_plan_repeats_it(noise, step, factor, t
     written(tmp_path / "clip", panning(3, step=step, noise=noise, size=(100, 150)))
     with (
         patch.object(distill, "_with_rates", wraps=distill._with_rates) as rates,
-        patch.object(_head, "improved", wraps=_head.improved) as blended,
         patch.object(distill, "camera_example", wraps=distill.camera_example) as examples,
     ):
         mdflow.distill("clip", "run", steps=2, student="ladderflow", settings=SMALL)
     assert rates.call_args.args[2] == pytest.approx({"encoder": 4 * factor, "head": factor * 1e-3 / 1.5e-4})
     stored = yaml.safe_load(Path("run/plan.yaml").read_text())["turns"][0]["noisy"]
-    assert stored is (factor > 1) is ("counts as noisy" in capsys.readouterr().out) is not blended.called
+    assert stored is (factor > 1) is ("counts as noisy" in capsys.readouterr().out)
     known = examples.call_args.args[1].known1.mean()  # the confidence mask drops at least a tenth
     assert 0 < known <= 0.9 if stored else known > 0.9
     assert main(["distill", "--config", "run/plan.yaml", "-o", "again"]) == 0

@@ -86,7 +86,7 @@ def test_a_new_head_learns_masked_labels_and_augmented_views(tmp_path):
     pair = replace(pair, flow12=np.where(kept[..., None], (-2, 0), 999).astype(np.float32), valid1=kept)
     cache = LabelCache(tmp_path)
     views = views_of(network, pair, AugmentConfig(), rng := np.random.default_rng(0))
-    cache.write("0.head", packed([camera_example(network, pair, False, False, rng), *views]))
+    cache.write("0.head", packed([camera_example(network, pair, False, rng), *views]))
     own, *views = unpacked(cache.read("0.head"))
     assert np.array_equal(own.weight[..., 0] > 0, kept) and len({one.image1.tobytes() for one in views}) == 3
     assert all(0 < np.abs(one.flow12 * one.weight).max() < 500 for one in views)

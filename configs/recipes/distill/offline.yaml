@@ -62,21 +62,16 @@ turns:
         noisy: auto
         videos:
           noisy: {noise_factor: 4}  # on clear video such rates raise the error
-          travels:
+          travels:  # wide crops that hold the lower edge and the horizon; the decoders have to learn the road
             seen_side: 400
-            held_still: 0.6
-            copied_blocks: 0
-            mask_copied: false
+            held_still: 0.65
             plain: 0.75
             lower_edge: 0.5
             faster: 0.5
             enlarged: 0
             encoder_factor: 2
-            augment: {crop: [256, 448], flip_vertical: 0}
+            augment: {crop: [320, 576], flip_vertical: 0}
             optimiser: {learning_rate: 3.0e-4}
-        least_gain: 0.05  # with less, it has only learned the errors that the pseudo-labels share with the reference
-        copied_blocks: 0.5
-        mask_copied: true
         head_rate: 1.0e-3
         plain: 0.25
         enlarged: 0.5

@@ -11,7 +11,6 @@ from mdflow.config import AugmentConfig
 from mdflow.data._completion.travel import Travel
 from mdflow.data._label_cache import LabelCache
 from mdflow.data._large_frames import part_of
-from mdflow.data.augment._copied_blocks import with_copied_blocks
 from mdflow.data.augment._faster_ground import with_faster_ground
 from mdflow.data.augment._hard_views import HardViews
 from mdflow.data.augment._head_crops import Example, crop_of
@@ -40,7 +39,6 @@ class LabelSamples:
     shrink: int | None = 1
     for_head: bool = False  # whether a sample also has a "weight", and the head's crop by keys with FOR_HEAD
     head_cell: int | None = None  # the pixels a side of the cells from which the head starts; none: as stored
-    copied_blocks: float = 0  # the share of the augmented views whose blank blocks stay in place
     fixed_camera: bool = False
     lower_edge: float = 0  # the share of the plain crops that hold the frame's lower edge
     faster: float = 0  # the share of the plain crops in which the ground before the camera of `travel` passes faster
@@ -79,8 +77,6 @@ class LabelSamples:
             largest = max(2 * height, VIEWED[0]), max(2 * width, VIEWED[1])
             self.views.dataset = _Pairs([shrunk_part(pair, largest, max(shrink // 2, 1), rng)])
             view = self.views[number]
-            if rng.random() < self.copied_blocks:
-                view["image2"] = with_copied_blocks(view["image1"], view["image2"], rng)
             return view | {"visible1": view["valid1"], "plain": torch.tensor(False)}
         crop = plain_crop
         if rng.random() < self.enlarged:

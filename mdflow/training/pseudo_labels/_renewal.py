@@ -54,7 +54,7 @@ class Window:
         for_head = turn.trains_head(learner)
         cell = cast(FastFlowNet, learner)._head_cell() if for_head else None
         augment, seed, fixed = self.config.augment, self.config.seed, turn.camera == "fixed"
-        samples = LabelSamples(self.cache, augment, seed, enlarged, by, for_head, cell, turn.copied_blocks, fixed)
+        samples = LabelSamples(self.cache, augment, seed, enlarged, by, for_head, cell, fixed)
         samples.lower_edge, samples.faster, samples.travel = turn.lower_edge, turn.faster, travel
         return _loaded(samples, self.keys(turn, start), self.config.data.workers, AHEAD)
 
