@@ -424,7 +424,7 @@ class QuantizeConfig(RunConfig):
 
 
 class PretrainConfig(RunConfig):
-    """`mdflow pretrain`: training without labels, later also against the network's own flow on unchanged frames."""
+    """`mdflow pretrain`: training without labels; with `self_weight` also against the network's own flow."""
 
     network: NetworkConfig = NetworkConfig()
     loss: UnsupervisedConfig = UnsupervisedConfig()

@@ -38,7 +38,7 @@ class Size(Settings):
     shrink: Literal[1, 2, 4] | None = None
     """The input scale: the network sees the frames shrunk by this factor."""
     fine_iterations: NonNegativeInt | None = None
-    """Number of iterations at the finest level."""
+    """Number of extra passes on frames that are enlarged to twice their size."""
     head: bool | None = None
     """Whether the network has a refinement head."""
     binning: Literal[1, 2, 4, 8] | None = None

@@ -96,7 +96,17 @@ turns:
             supervised: {exponent: 0.7, gamma: 0.7}
             optimiser: {learning_rate: 2.0e-3, orthogonal: false, soap: true}
       # An update block that learns a weaker network's labels gets worse. Four iterations give twice the steps.
-      trained: {frozen_update: true, cpu: {iterations: 4}}
+      trained:
+        frozen_update: true
+        cpu: {iterations: 4}
+        videos:
+          travels:  # but only that block can learn a road, which the frames do not show
+            frozen_update: false
+            plain: 0.75
+            lower_edge: 0.5
+            pair_every: 8
+            augment: {flip_vertical: 0}
+            optimiser: {learning_rate: 3.0e-4}
     raft_small:
       new:  # the matching loss gains little alone; with the other values it nearly halves the error after 150 steps
         matching: 1.0
