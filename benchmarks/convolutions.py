@@ -34,7 +34,7 @@ def main() -> None:
     arguments = parser.parse_args()
     prepare(arguments)
     if panel() is None:
-        raise InputError("There are no kernels for this processor, or no compiler; see docs/speed.md.")
+        raise InputError("There are no kernels for this processor, or no compiler; see docs/networks.md.")
     print(machine())
     for what, inputs, outputs, kernel, groups, maps in LAYERS:
         layer = Convolution(inputs, outputs, kernel, padding=tuple(side // 2 for side in kernel), groups=groups)

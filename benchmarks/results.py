@@ -1,4 +1,4 @@
-"""Write the tables and the curves of README.md and docs/ablation.md from results.yaml.
+"""Write the tables and the curves of README.md, docs/results.md and benchmarks/README.md from results.yaml.
 
     python -m benchmarks.results
 
@@ -22,8 +22,8 @@ Figures = dict[str, Any]
 Rows = Iterator[list[str]]
 
 ROOT = Path(__file__).parents[1]
-RECORDS, CURVES = Path(__file__).with_suffix(".yaml"), ROOT / "docs" / "three_stages.png"
-PAGES = ROOT / "README.md", ROOT / "docs" / "ablation.md"
+RECORDS, CURVES = Path(__file__).with_suffix(".yaml"), ROOT / "benchmarks" / "three_stages.png"
+PAGES = ROOT / "README.md", ROOT / "docs" / "results.md", ROOT / "benchmarks" / "README.md"
 MARKED = re.compile(r"(<!-- benchmarks.results: (\w+) -->\n\n)(?:\|.*\n)+(?:\nMeasured at .*\n)?")
 HEADLINE = {  # by the names of benchmarks.head
     "DIS": "OpenCV's DIS (medium)",

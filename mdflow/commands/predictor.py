@@ -90,7 +90,7 @@ def _add_camera_step_argument(parser: argparse.ArgumentParser) -> None:
         dest="camera_step",
         action="store_false",
         default=argparse.SUPPRESS,  # as that of --background
-        help="leave out the step that gives a pan's motion to a compressed sky and to like windows, see docs/review.md",
+        help="leave out the step that gives a pan's motion to a compressed sky and to repeating patterns",
     )
 
 

@@ -47,7 +47,7 @@ class Preset(NamedTuple):
         return alone.describe() + (refiner or "")
 
 
-# What each costs and how far off it is: python -m benchmarks.frontier, docs/speed.md.
+# What each costs and how far off it is: python -m benchmarks.frontier, docs/presets.md.
 CORE_PRESETS = {
     "fastest": Preset("ladderflow", {}, "eighth", 1),
     "fast": Preset("ladderflow", {}, "quarter", 1),

@@ -68,13 +68,13 @@ class Predictor:
         size: (height, width) for the fit "resize"; by default the nearest multiples of the stride.
         compile: run the network through torch.compile.
         device: where the network is moved to; by default it stays.
-        precision: "float32", or "bfloat16" for the convolutions (docs/speed.md).
+        precision: "float32", or "bfloat16" for the convolutions (docs/networks.md).
         speed: the preset, "fastest", "fast", "balanced" or "best". It settles what the other arguments leave open.
         refine: add a plain variational refinement; 2 does more. In a preset, False or a number replaces the refiner.
-        review: add the refiner (docs/review.md), or leave it out. A preset has it behind LadderFlow and FastFlowNet.
+        review: add the refiner (docs/presets.md), or leave it out. A preset has it behind LadderFlow and FastFlowNet.
         checkpoint: a file of weights, such as a result of `distill`. With a preset also a folder of `mdflow adapt`.
         background: whether the refiner holds a blank background "still", or leaves it "moving" with the things on it.
-        camera_step: False leaves out the camera step of presets and heads (docs/review.md); so does `self.network`.
+        camera_step: False leaves out the camera step of presets and heads (docs/presets.md); so does `self.network`.
 
     A preset takes LadderFlow; with `fit`, `size` or `compile`, or without the refiner, it takes FastFlowNet. Weights of
     the checkpoint that go unused are a warning, and so are frames too small for the network's binning. A network that

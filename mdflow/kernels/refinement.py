@@ -7,7 +7,7 @@ from mdflow.errors import InputError
 from mdflow.kernels._core import available, call
 from mdflow.kernels.native import EITHER
 
-# Chosen on the mean error of all labelled sets at hand, relative to that of DIS (docs/speed.md).
+# Chosen on the mean error of all labelled sets at hand, relative to that of DIS (docs/presets.md).
 SMOOTHNESS = 1.2  # of a step of the flow from pixel to pixel, against a gradient that changes along the flow
 SOFTNESS = 0.02  # pixels: smaller steps of the flow count by their square, larger ones by their length
 EDGE = 10.0  # gray levels: where the image has a larger step, so may the flow

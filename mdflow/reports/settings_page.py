@@ -53,11 +53,17 @@ general defaults. This page shows `pretrain` with `scratch` and `fastflownet`, a
 [The device](training.md#what-follows-from-the-device) decides `batch_size`, `data.workers` and `pairs`.
 `distill --dry-run` prints [the values of each turn](training.md#the-plan).
 """
+_EARLIER = """## `adapt --network`
+
+[`AdaptConfig`](../mdflow/config.py) explains the settings of
+[this earlier method](adapt.md#fine-tuning-a-network-alone): {keys}.
+"""
 _TURN = """## A turn
 
 These are the keys of a turn in `plan.yaml`. `student_turn.KEY` and `teacher_turn.KEY` set all but {fixed}.
 The [recipe](../configs/recipes/distill) gives their values; the default holds where it has none.
 Only the recipe `offline` reads {offline}.
+{removed} no longer have an effect, and give a warning.
 """
 _COMMON = {
     "data.sources": ("--data", "to learn from your video"),
@@ -90,7 +96,10 @@ def settings_page() -> str:
     """The page as Markdown: what every training has, then each verb's own, then the groups in their order."""
     places = groups()
     sections = [_common(), _RECIPES, section("Every training", RunConfig)]
-    sections += [section(f"`{verb}`", kind, own_defaults(kind)) for verb, kind in VERBS.items()]
+    sections += [
+        section(f"`{verb}`", kind, own_defaults(kind)) for verb, kind in VERBS.items() if kind is not AdaptConfig
+    ]
+    sections.append(_EARLIER.format(keys=_keys(_own_keys(AdaptConfig))))
     sections += [section(heading(found), kind, above=common_key(found)) for kind, found in places.items()]
     return "\n".join([OPENING, *sections, _turn()])
 
@@ -103,17 +112,22 @@ def _common() -> str:
 
 def _turn() -> str:
     """The section on the values of a distillation's turn."""
-    rows = []
+    rows, removed = [], config._only_in("removed", Turn)
     for above, kind in (("", Turn), ("size.", Size)):
         schema = kind.model_json_schema()["properties"]
-        for name, meaning in meanings_of(kind).items():
+        for name, meaning in (one for one in meanings_of(kind).items() if one[0] not in removed):
             field = kind.model_fields[name]
             is_plain = not (field.is_required() or field.default_factory or isinstance(field.default, Size))
             default = shown(field.default) if is_plain else ""
             rows.append(f"| `{above}{name}` | {default} | {_takes(schema[name])} | {cell(meaning)} |")
     fixed, offline = (key for key in Turn.model_fields if key in FIXED), config._only_in("offline", Turn)
-    lead = _TURN.format(fixed=_keys(fixed), offline=_keys(offline))
+    lead = _TURN.format(fixed=_keys(fixed), offline=_keys(offline), removed=_keys(removed))
     return "\n".join([lead, "| key | default | takes | |", "|---|---|---|---|", *rows, ""])
+
+
+def _own_keys(kind: type[RunConfig]) -> list[str]:
+    """A command's settings that are no groups, and that not every training has."""
+    return [name for name in kind.model_fields if name not in RunConfig.model_fields and not is_group(kind, name)]
 
 
 def _keys(keys: Iterable[str]) -> str:

@@ -40,7 +40,7 @@ def has_matrix_unit() -> bool:
 def fastest_precision(device: torch.device) -> str:
     """The name of the precision in which the device computes fastest.
 
-    On processors that have bfloat16 without a matrix unit the kernels of float32 are ahead of it (docs/speed.md).
+    On processors that have bfloat16 without a matrix unit the kernels of float32 are ahead of it (docs/networks.md).
     """
     fast = has_bfloat16(device) and (device.type != "cpu" or has_matrix_unit())
     return "bfloat16" if fast else "float32"

@@ -93,7 +93,7 @@ SCENES = {
 @pytest.mark.parametrize("scene", SCENES)
 def test_a_preset_finds_the_motion_of_the_scene(scene, speed, request):
     if (scene, speed) == ("fence", "fast"):
-        request.applymarker(pytest.mark.xfail(strict=True, raises=AssertionError, reason="docs/review.md, Limits"))
+        request.applymarker(pytest.mark.xfail(strict=True, raises=AssertionError, reason="docs/presets.md, Limits"))
     pair, truth, where = SCENES[scene]()
     predict = Predictor(speed=speed)
     flow = predict(*pair)
