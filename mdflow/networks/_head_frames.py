@@ -51,7 +51,8 @@ class TensorFrames:
 
     def with_camera_motion(self, flow: Tensor, cell: int) -> Tensor:
         """A flow (B,2,h,w) on such cells after the camera step."""
-        return with_camera_motion(flow, CELL // cell, *self.grays(CELL).chunk(2), unchanged_share(*self.at(1).chunk(2)))
+        gray1, gray2 = self.grays(CELL).chunk(2)
+        return with_camera_motion(flow, CELL // cell, gray1, gray2, unchanged_share(*self.at(1).chunk(2)))
 
     def evidence(self, cell: int, flow: Tensor, trend: Tensor) -> Tensor:
         """What a step on such cells sees, (42,B,h,w)."""

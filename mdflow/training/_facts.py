@@ -61,9 +61,11 @@ def measure(material: Material, validation: ByReference | None, open_sizes: Mapp
             found["picture"] = rows.start, columns.start, *shape[:2]
     if validation:
         found["noise"] = float(np.median([noise_of(one) for one in validation.references]))
-    if pairs := validation.references if validation else with_dis_flow(material.division.pairs):
+    if material.travel:
+        found["camera"] = "travels"
+    elif pairs := validation.references if validation else with_dis_flow(material.division.pairs):
         found["camera"] = "fixed" if is_fixed_camera(pairs, [np.asarray(one.flow12) for one in pairs]) else "turns"
-    return ranks.from_first(Facts(**found | ({"camera": "travels"} if material.travel else {})))
+    return ranks.from_first(Facts(**found))
 
 
 def binnings(material: Material) -> list[Candidate]:

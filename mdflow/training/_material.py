@@ -10,7 +10,7 @@ from pathlib import Path
 
 from mdflow.config import _CLASSICAL, DataConfig, DistillConfig, RunConfig
 from mdflow.data._completion.travel import Travel
-from mdflow.data._division import AS_IT_IS, Division, ForTraining, divide, read_division, sources_of
+from mdflow.data._division import AS_IT_IS, Binning, Division, ForTraining, divide, read_division, sources_of
 from mdflow.data._frame_sizes import FrameSizes
 from mdflow.data._label_cache import HEAD_BYTES, PIXEL_BYTES, room_at
 from mdflow.data.sample import Dataset
@@ -116,7 +116,7 @@ def set_up(
         found = read_division(resumed / DIVISION, video)
     elif ranks.number() == 0:
         has_begun = resumed is not None and begun(resumed)  # in a release that stored no split
-        way = binning or (1 if has_begun or size != AS_IT_IS else chooser)
+        way: Binning = binning or (1 if has_begun or size != AS_IT_IS else chooser)
         if getattr(config, "complete_labels", False) and not (has_begun or getattr(config, "label_folder", None)):
             travel, way = with_travel(frames, way, size)
         found = divide(video, config.score_pairs, size, other, way, previous=travel is not None)

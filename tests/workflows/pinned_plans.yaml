@@ -7,13 +7,10 @@ adapt:
     .optimiser.soap: true
     .supervised.exponent: 0.4
     .supervised.gamma: 0.55
-    copied_blocks: 0.0
     encoder_factor: 1.0
     enlarged: 0.0
     first_pairs: 24
     head_rate: 0.0
-    least_gain: 0.0
-    mask_copied: false
     network: ladderflow
     noisy: false
     pair_every: 16
@@ -24,8 +21,8 @@ adapt:
     size.fine_iterations: null
     size.head: null
     size.shrink: null
-  round2_teacher: {.batch_size: 1, copied_blocks: 0.0, encoder_factor: 1.0, least_gain: 0.0, mask_copied: false, noisy: false,
-    pair_every: 16, rate_share: 0.03, shift: 5000, size.fine_iterations: null, size.head: null, size.shrink: null}
+  round2_teacher: {.batch_size: 1, encoder_factor: 1.0, noisy: false, pair_every: 16, rate_share: 0.03, shift: 5000, size.fine_iterations: null,
+    size.head: null, size.shrink: null}
 batch_size=2 optimiser.learning_rate=5e-3:
   round1_student: {.batch_size: 2, .optimiser.learning_rate: 0.0005}
   round1_teacher: {.optimiser.learning_rate: 0.00075}
@@ -67,14 +64,17 @@ rounds=1:
     copied_blocks: 0.0
     encoder_factor: 1.0
     enlarged: 0.0
+    faster: 0.0
     first_pairs: 4
     frozen_norm: true
     frozen_update: false
     halved: true
     head_rate: 0.0
+    held_still: 1.0
     iterations: null
     labels: teacher
     least_gain: 0.0
+    lower_edge: 0.0
     mask_copied: false
     matching: 0.0
     network: raft_small
@@ -86,6 +86,7 @@ rounds=1:
     plain: 0.5
     rate_share: 0.1
     role: student
+    seen_side: 0
     share: 0.12
     shift: 2000
     size.fine_iterations: null
@@ -139,18 +140,21 @@ rounds=1:
     .supervised.unit: 1.0
     .unsupervised: 0.5
     camera: auto
-    copied_blocks: 0.5
+    copied_blocks: 0.0
     encoder_factor: 4.0
     enlarged: 0.5
+    faster: 0.0
     first_pairs: 12
     frozen_norm: true
     frozen_update: false
     halved: false
     head_rate: 0.001
+    held_still: 1.0
     iterations: null
     labels: student
-    least_gain: 0.05
-    mask_copied: true
+    least_gain: 0.0
+    lower_edge: 0.0
+    mask_copied: false
     matching: 0.0
     network: fastflownet
     noise_factor: 1.0
@@ -161,12 +165,25 @@ rounds=1:
     plain: 0.25
     rate_share: 0.15
     role: teacher
+    seen_side: 0
     share: 1.0
     shift: 3000
     size: auto
     start: shipped
     steps: 1000
     videos.noisy.noise_factor: 4
+    videos.travels.augment.crop: [320, 576]
+    videos.travels.augment.flip_vertical: 0
+    videos.travels.batch_size: 1
+    videos.travels.encoder_factor: 2
+    videos.travels.enlarged: 0
+    videos.travels.faster: 0.5
+    videos.travels.held_still: 0.65
+    videos.travels.lower_edge: 0.5
+    videos.travels.optimiser.learning_rate: 0.0003
+    videos.travels.pair_every: 64
+    videos.travels.plain: 0.75
+    videos.travels.seen_side: 400
     warm_up_steps: 4
 student.name=lightflow:
   round1_student: {network: lightflow}
@@ -175,12 +192,18 @@ student.name=pwcnet:
   round1_student: {.optimiser.learning_rate: 3.0e-05, network: pwcnet, noisy: auto, rate_share: 0.03, videos.noisy.noise_factor: 10}
   round1_teacher: {}
 student.name=raft minutes=10:
-  round1_student: {frozen_update: true, iterations: 4, network: raft, steps: null}
+  round1_student: {frozen_update: true, iterations: 4, network: raft, steps: null, videos.travels.augment.flip_vertical: 0,
+    videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.optimiser.learning_rate: 0.0003, videos.travels.pair_every: 8,
+    videos.travels.plain: 0.75}
   round1_teacher: {steps: null}
 student.name=raft minutes=10 rounds=2:
-  round1_student: {frozen_update: true, iterations: 4, network: raft, share: 0.06, steps: null}
+  round1_student: {frozen_update: true, iterations: 4, network: raft, share: 0.06, steps: null, videos.travels.augment.flip_vertical: 0,
+    videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.optimiser.learning_rate: 0.0003, videos.travels.pair_every: 8,
+    videos.travels.plain: 0.75}
   round1_teacher: {share: 0.46808510638297873, steps: null}
-  round2_student: {frozen_update: true, iterations: 4, network: raft, shift: 4000, steps: null}
+  round2_student: {frozen_update: true, iterations: 4, network: raft, shift: 4000, steps: null, videos.travels.augment.flip_vertical: 0,
+    videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.optimiser.learning_rate: 0.0003, videos.travels.pair_every: 8,
+    videos.travels.plain: 0.75}
   round2_teacher: {shift: 5000, steps: null}
 student.name=raft offline=false:
   round1_student:
@@ -247,13 +270,10 @@ student.name=raft offline=false:
     .supervised.exponent: 1.0
     .supervised.gamma: 0.8
     .unsupervised: 1.0
-    copied_blocks: 0.0
     encoder_factor: 1.0
     enlarged: 0.0
     first_pairs: 24
     head_rate: 0.0
-    least_gain: 0.0
-    mask_copied: false
     noisy: false
     pair_every: 16
     plain: 0.0
@@ -262,7 +282,9 @@ student.name=raft offline=false:
     size.head: null
     size.shrink: null
 student.name=raft student.init=published:
-  round1_student: {frozen_update: true, iterations: 4, network: raft, start: published}
+  round1_student: {frozen_update: true, iterations: 4, network: raft, start: published, videos.travels.augment.flip_vertical: 0,
+    videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.optimiser.learning_rate: 0.0003, videos.travels.pair_every: 8,
+    videos.travels.plain: 0.75}
   round1_teacher: {}
 student.name=raft student.init=untrained:
   round1_student: {.optimiser.learning_rate: 0.002, .optimiser.orthogonal: false, .optimiser.soap: true, .supervised.exponent: 0.7,
@@ -277,13 +299,10 @@ teacher.init=untrained:
     .optimiser.orthogonal: false
     .optimiser.soap: true
     .supervised.gamma: 0.7
-    copied_blocks: 0.0
     encoder_factor: 1.0
     enlarged: 0.33
     frozen_norm: false
     head_rate: 0.0
-    least_gain: 0.0
-    mask_copied: false
     noisy: false
     one_decoder: true
     plain: 0.5
@@ -299,13 +318,10 @@ teacher.name=ladderflow:
     .optimiser.soap: true
     .supervised.exponent: 0.4
     .supervised.gamma: 0.55
-    copied_blocks: 0.0
     encoder_factor: 1.0
     enlarged: 0.0
     first_pairs: 24
     head_rate: 0.0
-    least_gain: 0.0
-    mask_copied: false
     network: ladderflow
     noisy: false
     pair_every: 16
@@ -323,14 +339,11 @@ teacher.name=ladderflow teacher.init=untrained student.init=teacher:
     .optimiser.soap: true
     .supervised.exponent: 0.4
     .supervised.gamma: 0.55
-    copied_blocks: 0.0
     encoder_factor: 1.0
     enlarged: 0.0
     first_pairs: 24
     frozen_norm: false
     head_rate: 0.0
-    least_gain: 0.0
-    mask_copied: false
     network: ladderflow
     noisy: false
     pair_every: 16

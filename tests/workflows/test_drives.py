@@ -2,7 +2,6 @@
 
 from pathlib import Path
 
-import mdflow_core
 import numpy as np
 import pytest
 import yaml
@@ -42,16 +41,12 @@ def test_training_mends_the_road_also_in_the_c_library(tmp_path, capsys):
     assert (run / "completed.png").exists() and "Completed pseudo-labels" in (run / "report.html").read_text()
     assert not load("fastflownet", run / "teacher.safetensors").refinement.follows_camera()
     assert main(["export", "--network", f"fastflownet={run}/teacher.safetensors", "-o", f"{run}/mine.mdflow"]) == 0
-    core, preset = mdflow_core.DenseFlow(weights=f"{run}/mine.mdflow"), mdflow.Predictor(speed="balanced")
-    errors = [
-        [
-            length(flow - pair.flow12).mean()
-            for flow in (preset(*images), core.calc(*(one[..., ::-1] for one in images), None))
-        ]
-        for pair in mdflow.open_dataset(DATA / "drive_test")
-        for images in [(pair.image1, pair.image2)]
-    ]
-    before, after = np.mean(errors, 0)
+    core, preset = mdflow.Predictor(checkpoint=run / "mine.mdflow"), mdflow.Predictor(speed="balanced")
+    assert "C library" in core.describe()
+    pairs = list(mdflow.open_dataset(DATA / "drive_test"))
+    before, after = (
+        np.mean([length(way(one.image1, one.image2) - one.flow12) for one in pairs]) for way in (preset, core)
+    )
     assert after < 0.7 * before
 
 

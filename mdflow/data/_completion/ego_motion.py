@@ -118,7 +118,7 @@ class Step:
         essential = cv2.findEssentialMat(*ends, LENS, cv2.USAC_ACCURATE, 0.99, TOLERANCE, 200)[0]
         if essential is None:
             return None
-        x, y, z = cv2.decomposeEssentialMat(essential[:3])[2].ravel()
+        x, y, z = map(float, cv2.decomposeEssentialMat(essential[:3])[2].ravel())
         return (FOCAL * x / z, FOCAL * y / z) if z else None
 
     def turned(self, heading: Place) -> tuple[Motion, np.ndarray, np.ndarray]:

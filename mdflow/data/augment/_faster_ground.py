@@ -18,8 +18,7 @@ def with_faster_ground(pair: Sample, travel: Travel, rng: np.random.Generator) -
 
     The warp is that of a plane below the horizon. The labels follow it exactly, and the bonnet stays in place.
     """
-    assert pair.flow12 is not None  # it is labelled
-    shape = pair.image1.shape[:2]
+    flow, shape = np.asarray(pair.flow12), pair.image1.shape[:2]
     rays = (places_of(shape) - np.array(travel.heading, np.float32)) * shape[1]
     ground = (rays[..., 1] > 0) & ~travel.on_bonnet(shape)
     rate = ground * np.float32(rng.uniform(0, FASTEST) / max(rays[-1, 0, 1], 1))
@@ -28,7 +27,7 @@ def with_faster_ground(pair: Sample, travel: Travel, rng: np.random.Generator) -
     def nearer(array: np.ndarray, interpolation: int = cv2.INTER_NEAREST) -> np.ndarray:
         return cv2.remap(array, sources[..., 0], sources[..., 1], interpolation, borderMode=cv2.BORDER_REPLICATE)
 
-    pair, flow = replace(pair, flow21=None, valid2=None, visible2=None), pair.flow12
+    pair = replace(pair, flow21=None, valid2=None, visible2=None)
     if flow[::8, ::8, 1][(ground & pair.known1)[::8, ::8]].sum() >= 0:  # the ground comes nearer
         ends = rays + flow
         flow = ends / (1 - rate * ends[..., 1].clip(0)).clip(NEAREST)[..., None] - rays

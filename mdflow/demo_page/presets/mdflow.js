@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 1dd8e745eb31386f8ab09451d11da37eaa7ed559d3fd017b3ace087c08f542de
+// Sources: 8463ee6a4c4a90afe753d48b4e07bb7ebd0c14cc09f6c7029d8372cb1c134337
