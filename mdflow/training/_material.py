@@ -119,7 +119,7 @@ def set_up(
         way: Binning = binning or (1 if has_begun or size != AS_IT_IS else chooser)
         if getattr(config, "complete_labels", False) and not (has_begun or getattr(config, "label_folder", None)):
             travel, way = with_travel(frames, way, size)
-        found = divide(video, config.score_pairs, size, other, way, previous=travel is not None)
+        found = divide(video, config.score_pairs, size, other, way, travel is not None)
         found = chooser.on_usual_pairs(found) if other is None else found
     _release_pages()  # of the whole frames
     division, tried, travel = ranks.from_first((found, chooser.tried, travel))

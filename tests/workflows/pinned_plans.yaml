@@ -173,12 +173,11 @@ rounds=1:
     steps: 1000
     videos.noisy.noise_factor: 4
     videos.travels.augment.crop: [320, 576]
-    videos.travels.augment.flip_vertical: 0
+    videos.travels.augment.flip_vertical: 0.0
     videos.travels.batch_size: 1
     videos.travels.encoder_factor: 2
-    videos.travels.enlarged: 0
     videos.travels.faster: 0.5
-    videos.travels.held_still: 0.65
+    videos.travels.held_still: 0.75
     videos.travels.lower_edge: 0.5
     videos.travels.optimiser.learning_rate: 0.0003
     videos.travels.pair_every: 64
@@ -192,16 +191,16 @@ student.name=pwcnet:
   round1_student: {.optimiser.learning_rate: 3.0e-05, network: pwcnet, noisy: auto, rate_share: 0.03, videos.noisy.noise_factor: 10}
   round1_teacher: {}
 student.name=raft minutes=10:
-  round1_student: {frozen_update: true, iterations: 4, network: raft, steps: null, videos.travels.augment.flip_vertical: 0,
+  round1_student: {frozen_update: true, iterations: 4, network: raft, steps: null, videos.travels.augment.flip_vertical: 0.0,
     videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.optimiser.learning_rate: 0.0003, videos.travels.pair_every: 8,
     videos.travels.plain: 0.75}
   round1_teacher: {steps: null}
 student.name=raft minutes=10 rounds=2:
-  round1_student: {frozen_update: true, iterations: 4, network: raft, share: 0.06, steps: null, videos.travels.augment.flip_vertical: 0,
+  round1_student: {frozen_update: true, iterations: 4, network: raft, share: 0.06, steps: null, videos.travels.augment.flip_vertical: 0.0,
     videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.optimiser.learning_rate: 0.0003, videos.travels.pair_every: 8,
     videos.travels.plain: 0.75}
   round1_teacher: {share: 0.46808510638297873, steps: null}
-  round2_student: {frozen_update: true, iterations: 4, network: raft, shift: 4000, steps: null, videos.travels.augment.flip_vertical: 0,
+  round2_student: {frozen_update: true, iterations: 4, network: raft, shift: 4000, steps: null, videos.travels.augment.flip_vertical: 0.0,
     videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.optimiser.learning_rate: 0.0003, videos.travels.pair_every: 8,
     videos.travels.plain: 0.75}
   round2_teacher: {shift: 5000, steps: null}
@@ -282,7 +281,7 @@ student.name=raft offline=false:
     size.head: null
     size.shrink: null
 student.name=raft student.init=published:
-  round1_student: {frozen_update: true, iterations: 4, network: raft, start: published, videos.travels.augment.flip_vertical: 0,
+  round1_student: {frozen_update: true, iterations: 4, network: raft, start: published, videos.travels.augment.flip_vertical: 0.0,
     videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.optimiser.learning_rate: 0.0003, videos.travels.pair_every: 8,
     videos.travels.plain: 0.75}
   round1_teacher: {}

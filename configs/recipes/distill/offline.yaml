@@ -68,9 +68,8 @@ turns:
             plain: 0.75
             lower_edge: 0.5
             faster: 0.5
-            enlarged: 0
             encoder_factor: 2
-            augment: {crop: [320, 576], flip_vertical: 0}
+            augment: {crop: [320, 576], flip_vertical: 0.0}
             optimiser: {learning_rate: 3.0e-4}
         head_rate: 1.0e-3
         plain: 0.25
@@ -105,7 +104,7 @@ turns:
             plain: 0.75
             lower_edge: 0.5
             pair_every: 8
-            augment: {flip_vertical: 0}
+            augment: {flip_vertical: 0.0}
             optimiser: {learning_rate: 3.0e-4}
     raft_small:
       new:  # the matching loss gains little alone; with the other values it nearly halves the error after 150 steps
