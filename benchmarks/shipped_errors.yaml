@@ -1,16 +1,16 @@
 # Written by benchmarks/shipped_errors.py.
 balanced:
   epe:
-    chairs: 1.3038
+    chairs: 1.3037
     eth3d: 0.8366
     kitti2015: 2.2423
     kitti_stereo: 1.3161
-    middlebury: 0.1299
+    middlebury: 0.1298
     middlebury2014: 5.8434
-    oxford: 1.2517
+    oxford: 1.3616
     piv: 0.1305
-    room_test: 0.3602
-    sintel_alley_1: 0.1303
+    room_test: 0.3842
+    sintel_alley_1: 0.1307
     sintel_clean: 1.632
     sintel_final: 15.9995
   sha256:
@@ -18,18 +18,18 @@ balanced:
     mdflow/inference/weights/balanced.safetensors: d153a6bb00903d26dd070f4d4803652bcc2f0a857102d8f08e077dda9296d8bc
 best:
   epe:
-    chairs: 1.2466
+    chairs: 1.2448
     eth3d: 0.7384
     kitti2015: 2.4123
     kitti_stereo: 1.3052
-    middlebury: 0.1163
+    middlebury: 0.1162
     middlebury2014: 6.04
-    oxford: 1.5316
+    oxford: 1.6262
     piv: 0.1189
-    room_test: 0.3497
+    room_test: 0.3704
     sintel_alley_1: 0.1162
     sintel_clean: 1.4003
-    sintel_final: 16.566
+    sintel_final: 16.5752
   sha256:
     mdflow/inference/weights/0.1/ladderflow.safetensors: d29a98b0357092307c70639d78e51c38dbb50f329906bf1e62111f4d4c0e47af
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
@@ -50,16 +50,16 @@ dis:
   sha256: {}
 fast:
   epe:
-    chairs: 1.6548
+    chairs: 1.6551
     eth3d: 0.8677
     kitti2015: 3.1937
     kitti_stereo: 1.3928
-    middlebury: 0.1616
+    middlebury: 0.1614
     middlebury2014: 5.891
-    oxford: 1.6025
+    oxford: 1.6329
     piv: 0.1405
-    room_test: 0.4452
-    sintel_alley_1: 0.1565
+    room_test: 0.4674
+    sintel_alley_1: 0.1567
     sintel_clean: 3.1085
     sintel_final: 17.8243
   sha256:
@@ -67,15 +67,15 @@ fast:
     mdflow/inference/weights/fast.safetensors: e6636eb005d639291d4cc5d64c8977fc99a7ba0d3a061ee27957f37fa1c05acd
 fastest:
   epe:
-    chairs: 2.203
+    chairs: 2.2072
     eth3d: 0.9804
     kitti2015: 6.7563
     kitti_stereo: 1.5219
-    middlebury: 0.2731
+    middlebury: 0.2729
     middlebury2014: 9.2874
-    oxford: 1.5132
+    oxford: 1.6561
     piv: 0.3208
-    room_test: 0.4534
+    room_test: 0.4728
     sintel_alley_1: 0.2634
     sintel_clean: 4.2934
     sintel_final: 18.553

@@ -46,8 +46,8 @@ class Material:
     size: tuple[int, int]
     frames: FrameSizes
     tried: dict[Scale, float] = field(default_factory=dict)  # the sizes by whose errors the binning was chosen
-    travel: Travel | None = None
     is_rebinned: bool = False  # whether the binning is another than that of a network's starting weights
+    travel: Travel | None = None
 
     @cached_property
     def labeller(self) -> Labeller:
@@ -124,7 +124,7 @@ def set_up(
     _release_pages()  # of the whole frames
     division, tried, travel = ranks.from_first((found, chooser.tried, travel))
     assert division is not None
-    return Material(config, ForTraining(video, division), division, size, frames, tried, travel)
+    return Material(config, ForTraining(video, division), division, size, frames, tried, travel=travel)
 
 
 def is_synthetic(video: Dataset) -> bool:

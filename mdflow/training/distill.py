@@ -21,6 +21,7 @@ from mdflow import _AlsoAWorkflow
 from mdflow.config import _CLASSICAL, _FROM_TEACHER, DistillConfig
 from mdflow.data._completion.labels import Completed, Completion, with_completed
 from mdflow.data._division import AS_IT_IS, is_same
+from mdflow.data._frame_sizes import FrameSizes
 from mdflow.data._label_cache import LabelCache
 from mdflow.data.augment._label_samples import packed
 from mdflow.data.batches import Batch, batches
@@ -82,8 +83,8 @@ def _learn_offline(run: "_Run", turn: Turn, by: str, before: FlowNetwork) -> Non
     flow_of = RefinedFlow(run.networks[by], config.refiner, own_size=run.is_classical)
     label = partial(_label_and_mask, run, turn, flow_of, run.completion(turn, flow_of), before)
     with closing(run.window(turn, flow_of, before, label)) as window:
-        augmented = partial(window.batches, turn, learner, travel=run.material.travel)
-        run.train(turn, before, partial(label_terms, turn, config, learner), augmented)
+        augmented, loss = partial(window.batches, turn, learner), partial(label_terms, turn, config, learner)
+        run.train(turn, before, loss, augmented)
     run.note(turn, by, flow_of.refiner)
 
 
@@ -168,7 +169,8 @@ def run(
     require_inputs(turns, networks, dataset)
     size = size_for(config, networks.values(), turns)
     material = set_up(config, dataset, held_out if is_other else None, folder.path, size, binning)
-    material.video = material.video if config.offline else dataset
+    if not config.offline:  # its batches are all that is read of the caller's video
+        material.video, material.frames = dataset, FrameSizes(held_out)
     clock = clock or (Clock(config.minutes, folder) if config.minutes else None)
     done = _Run(config, networks, material, folder, clock, validation)
     with material.binned_for(networks, turns := with_fitting_weights(turns, networks, config)):
@@ -321,9 +323,8 @@ class _Run:
         """The pairs of a turn, which go on behind those of the turns before."""
         config, labeller, cache = turn.config(self.config), self.material.labeller, self.cache(turn)
         config = self.material.within_disk(turn, config, before, cache.folder.parent)
-
-        is_whole = labeller.is_whole(flow_of)
-        return Window(config, cache, lambda number: labeller.place_of(self.labelled + number), label, is_whole)
+        is_whole, travel = labeller.is_whole(flow_of), self.material.travel
+        return Window(config, cache, lambda number: labeller.place_of(self.labelled + number), label, is_whole, travel)
 
     def train(self, turn: Turn, before: FlowNetwork, step: Step, stream: Callable[[int], Iterator[Batch]]) -> None:
         """Take the steps of a turn, from its checkpoint if it has one."""

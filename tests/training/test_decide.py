@@ -31,7 +31,7 @@ def recipe_with_rows(tmp_path, monkeypatch):
     monkeypatch.setattr("mdflow.config._installed", lambda _: (offline, paper))
 
 
-def facts(camera="turns", noise=0.02, frame=(480, 640), errors=(0.15, 0.102, 0.1)):
+def facts(camera="turns", noise=0.02, frame=(480, 1280), errors=(0.15, 0.102, 0.1)):
     sizes = [
         {"size": {"shrink": by}, "error": one, "work": 1 / by**2} for by, one in zip((4, 2, 1), errors, strict=True)
     ]

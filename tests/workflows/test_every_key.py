@@ -97,7 +97,7 @@ def other_value(key, value, rng):
         return value + rng.randint(1, 3)
     if isinstance(value, float):
         return float(f"{(value or 1) * rng.uniform(0.3, 0.9):.3g}")
-    return rng.choice([one for one in OTHERS[key] if one != value])
+    return rng.choice([one for one in OTHERS[key.removeprefix("videos.travels.")] if one != value])
 
 
 def keys_of(plan):

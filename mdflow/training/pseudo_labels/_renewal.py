@@ -39,14 +39,15 @@ class Window:
         place_of: Callable[[int], int],
         label: Callable[[int], Sample],
         is_whole: bool = True,
+        travel: Travel | None = None,
     ) -> None:
         self.config, self.cache, self.place_of, self.label = config, cache, place_of, label
-        self.is_whole = is_whole  # whether pairs have the video's own size
+        self.travel, self.is_whole = travel, is_whole  # whether pairs have the video's own size
         self.threads = 0 if config.device.lower().startswith("mps") else config.data.workers
         self.pool = ThreadPoolExecutor(max(self.threads, 1), "pseudo-labels")
         self.coming: dict[int, Future[None]] = {}
 
-    def batches(self, turn: Turn, learner: FlowNetwork, start: int, travel: Travel | None = None) -> Iterator[Batch]:
+    def batches(self, turn: Turn, learner: FlowNetwork, start: int) -> Iterator[Batch]:
         """The endless stream from step `start` on, at the sizes at which the learner will see the video."""
         shrink = size_of(learner).get("shrink", 1) if self.is_whole else 1
         enlarged = turn.enlarged if learner._skips_fine_iterations() else 0
@@ -55,7 +56,7 @@ class Window:
         cell = cast(FastFlowNet, learner)._head_cell() if for_head else None
         augment, seed, fixed = self.config.augment, self.config.seed, turn.camera == "fixed"
         samples = LabelSamples(self.cache, augment, seed, enlarged, by, for_head, cell, fixed)
-        samples.lower_edge, samples.faster, samples.travel = turn.lower_edge, turn.faster, travel
+        samples.lower_edge, samples.faster, samples.travel = turn.lower_edge, turn.faster, self.travel
         return _loaded(samples, self.keys(turn, start), self.config.data.workers, AHEAD)
 
     def keys(self, turn: Turn, start: int) -> Iterator[list[tuple[int, int, bool]]]:
