@@ -18,7 +18,7 @@ INTEGERS_TOO = (
 )
 BOOLEANS_TOO = (
     "And|Cast|Concat|Constant|ConstantOfShape|Expand|Gather|GatherElements|Identity|Reshape|Shape|Slice|Split|Squeeze|"
-    "ScatterND|Transpose|Unsqueeze"
+    "ScatterND|Transpose|Unsqueeze|Where"
 )
 ATTRIBUTES = {
     ("Resize", "antialias"): [0],

@@ -17,7 +17,7 @@ SHARED_SETS = {
     "FlyingChairs": ("chairs", 5, 5),
     "Sintel": ("sintel", 1, 1),
     "Rendered": ("sintel", 32, 32),
-    "frames": ("frames", 18, 0),
+    "frames": ("frames", 9, 0),
 }
 
 
