@@ -1,6 +1,6 @@
 """The README's animation."""
 
-import importlib
+import runpy
 from pathlib import Path
 
 import numpy as np
@@ -10,11 +10,11 @@ from mdflow.data.sample import Sample
 
 
 def test_the_flows_of_the_animation_have_titles_and_one_colour_scale(tmp_path, monkeypatch):
-    monkeypatch.syspath_prepend(Path(__file__).parents[2] / "scripts" / "sample_camera")
-    pictures = importlib.import_module("pictures")
+    monkeypatch.syspath_prepend(folder := Path(__file__).parents[2] / "scripts" / "sample_camera")
+    animate = runpy.run_path(str(folder / "pictures.py"))["animate"]  # the tests have a module of that name too
     pairs = [Sample("pair", *np.full((2, 120, 200, 3), gray, np.uint8)) for gray in (50, 100)]
     flows = {"slow": np.full((120, 200, 2), (3, 0), np.float32), "fast": np.full((120, 200, 2), (30, 0), np.float32)}
-    pictures.animate(pairs, {name: lambda *_, flow=flow: flow for name, flow in flows.items()}, tmp_path / "flow.gif")
+    animate(pairs, {name: lambda *_, flow=flow: flow for name, flow in flows.items()}, tmp_path / "flow.gif")
     with Image.open(tmp_path / "flow.gif") as animation:
         assert animation.n_frames == 2
         panels = np.array_split(np.asarray(animation.convert("RGB")), 3, axis=1)
