@@ -1,6 +1,8 @@
 """The camera step: what it mends, what it must leave alone, and the core against the tensor operations."""
 
+import sys
 from contextlib import nullcontext
+from pathlib import Path
 
 import av
 import cv2
@@ -16,6 +18,7 @@ from mdflow.inference.predictor import image_tensor
 from mdflow.inference.refiner._stored import plan_in, released
 from mdflow.inference.refiner.pipeline import Grid, Review, reviewed
 from mdflow.inference.refiner.plans import PLANS, _CameraStep
+from mdflow.kernels._core import library
 from mdflow.kernels.native import without_kernels
 from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import load_network, save_network
@@ -209,7 +212,9 @@ def test_a_new_head_has_no_hole_and_a_stored_one_keeps_its_flow(compressed, tmp_
 
 @needs_core
 @pytest.mark.parametrize("has_head", [False, True], ids=["preset", "result"])
-def test_the_switch_leaves_the_hole_in_python_in_the_commands_and_in_the_library(has_head, compressed, tmp_path):
+def test_the_switch_leaves_the_hole_in_python_in_the_commands_and_in_the_library(
+    has_head, compressed, tmp_path, monkeypatch
+):
     save_network(own := tmp_path / "own.safetensors", load("fastflownet", shrink=2, fine_iterations=0, head=True))
     which, flags = (
         ({"checkpoint": own}, ["--network", f"fastflownet={own}"])
@@ -236,6 +241,10 @@ def test_the_switch_leaves_the_hole_in_python_in_the_commands_and_in_the_library
         predicted("--checkpoint", tmp_path / "on.mdflow", "--no-camera-step"),
         predicted("--checkpoint", tmp_path / "off.mdflow"),
     ]
+    monkeypatch.syspath_prepend(Path(__file__).parents[3] / "core" / "python")
+    monkeypatch.setattr("mdflow_core._library", library)
+    binding = sys.modules["mdflow_core"].DenseFlow(weights=tmp_path / "on.mdflow", camera_step=False)
+    ways.append(binding.calc(*compressed, None))
     with without_kernels():
         ways += [Predictor(**which, camera_step=False)(*compressed)] if has_head else []
     ways += [] if has_head else [DenseFlow("fast", camera_step=False).calc(*compressed, None)]
