@@ -84,6 +84,8 @@ class Turn(Settings):
     """The values that the turn takes with a `camera`, or if it is `noisy`. A value that you give replaces them."""
     noise_factor: _OnlyOffline[OfWeights[Positive]] = 1
     """Factor on the encoder's and the head's rates in noisy video. Giving the turn any rate but 0 resets it to 1."""
+    least_gain: _OnlyOffline[OfWeights[Weight]] = 0
+    """By how much the column `validation` must fall, or else the old and the new weights are averaged."""
     warm_up_steps: Count = 1
     """Fewest steps in which the learning rate rises, unless `optimiser.warm_up` is 0."""
     size: OfNetwork[Literal["auto"] | Size] = Size()
@@ -122,8 +124,6 @@ class Turn(Settings):
     """Steps between newly labelled pairs, after the first pairs."""
     settings: dict[str, Any]
     """The turn's batch size, augmentation, mask, losses and optimiser, with the learning rate that applies."""
-    least_gain: Removed[Weight] = 0
-    """It has no effect. Validation judges a gain by its share of the error alone."""
     copied_blocks: Removed[Share] = 0
     """It has no effect. The camera step mends the blocks that a codec has copied."""
     mask_copied: Removed[bool] = False

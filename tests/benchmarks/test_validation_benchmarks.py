@@ -24,6 +24,7 @@ def camera(tmp_path, monkeypatch):
 def test_the_rollback_benchmark_follows_the_thresholds_of_distill(camera, monkeypatch, capsys):
     written(Path("clip"), panning(3, noise=3))
     settings = ["augment.crop=64x64", "batch_size=1", "score_pairs=1", "data.workers=0", "student_steps=0"]
+    settings += ["teacher_turn.least_gain=0"]  # the third threshold, which is the plan's
     mdflow.distill("clip", "run", steps=1, student="ladderflow", settings=settings)
     spoilt = load("fastflownet")
     spoilt.decoder2.conv7.bias.data += 0.1

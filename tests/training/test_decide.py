@@ -154,7 +154,7 @@ def test_a_typed_rate_names_the_factors_that_it_turns_off(capsys):
     assert "--set teacher_turn.encoder_factor=4 keeps it" in said and "noise_factor" not in said
 
 
-@pytest.mark.parametrize("setting", ["least_gain=0.05", "copied_blocks=0.5", "mask_copied=true"])
+@pytest.mark.parametrize("setting", ["copied_blocks=0.5", "mask_copied=true"])
 def test_a_removed_setting_gives_one_warning(setting, capsys):
     decided(facts(), f"teacher_turn.{setting}")
     (line,) = capsys.readouterr().err.splitlines()

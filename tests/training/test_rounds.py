@@ -149,7 +149,7 @@ def test_a_classical_validation_that_only_reports_says_when_it_finds_no_gain(end
     assert errors[0] == end and ("no clear gain" in remarks) == (end >= 4)
 
 
-@pytest.mark.parametrize("least", [0, 0.05])
-def test_a_clear_gain_is_kept_however_few_pixels_it_has(least):
+@pytest.mark.parametrize(("least", "kept"), [(0, 0.16), (0.03, 0.16), (0.05, 0.18)])
+def test_a_gain_of_too_few_pixels_is_averaged_however_large_its_share(least, kept):
     errors, _, remarks = run(0.2, 0.2, [0.16], student_steps=0, teacher_turn={"least_gain": least})
-    assert errors[0] == pytest.approx(0.16) and "keeps the mean" not in remarks
+    assert errors[0] == pytest.approx(kept) and ("keeps the mean" in remarks) == (least == 0.05)

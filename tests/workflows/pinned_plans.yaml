@@ -11,6 +11,7 @@ adapt:
     enlarged: 0.0
     first_pairs: 24
     head_rate: 0.0
+    least_gain: 0.0
     network: ladderflow
     noisy: false
     pair_every: 16
@@ -21,8 +22,8 @@ adapt:
     size.fine_iterations: null
     size.head: null
     size.shrink: null
-  round2_teacher: {.batch_size: 1, encoder_factor: 1.0, noisy: false, pair_every: 16, rate_share: 0.03, shift: 5000, size.fine_iterations: null,
-    size.head: null, size.shrink: null}
+  round2_teacher: {.batch_size: 1, encoder_factor: 1.0, least_gain: 0.0, noisy: false, pair_every: 16, rate_share: 0.03, shift: 5000,
+    size.fine_iterations: null, size.head: null, size.shrink: null}
 batch_size=2 optimiser.learning_rate=5e-3:
   round1_student: {.batch_size: 2, .optimiser.learning_rate: 0.0005}
   round1_teacher: {.optimiser.learning_rate: 0.00075}
@@ -152,7 +153,7 @@ rounds=1:
     held_still: 1.0
     iterations: null
     labels: student
-    least_gain: 0.0
+    least_gain: 0.05
     lower_edge: 0.0
     mask_copied: false
     matching: 0.0
@@ -273,6 +274,7 @@ student.name=raft offline=false:
     enlarged: 0.0
     first_pairs: 24
     head_rate: 0.0
+    least_gain: 0.0
     noisy: false
     pair_every: 16
     plain: 0.0
@@ -302,6 +304,7 @@ teacher.init=untrained:
     enlarged: 0.33
     frozen_norm: false
     head_rate: 0.0
+    least_gain: 0.0
     noisy: false
     one_decoder: true
     plain: 0.5
@@ -321,6 +324,7 @@ teacher.name=ladderflow:
     enlarged: 0.0
     first_pairs: 24
     head_rate: 0.0
+    least_gain: 0.0
     network: ladderflow
     noisy: false
     pair_every: 16
@@ -343,6 +347,7 @@ teacher.name=ladderflow teacher.init=untrained student.init=teacher:
     first_pairs: 24
     frozen_norm: false
     head_rate: 0.0
+    least_gain: 0.0
     network: ladderflow
     noisy: false
     pair_every: 16

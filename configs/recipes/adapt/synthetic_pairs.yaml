@@ -25,4 +25,4 @@ turns:
   # The presets' network never sees frames as they are.
   round1_teacher: {network: ladderflow, rate_share: 0.06, plain: 0, photometric: false}
   round2_teacher: {network: fastflownet, rate_share: 0.03, first_pairs: 12, pair_every: 16,
-    encoder_factor: 1, noisy: false}
+    encoder_factor: 1, noisy: false, least_gain: 0}

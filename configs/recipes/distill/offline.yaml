@@ -71,6 +71,7 @@ turns:
             encoder_factor: 2
             augment: {crop: [320, 576], flip_vertical: 0.0}
             optimiser: {learning_rate: 3.0e-4}
+        least_gain: 0.05  # with less, it has only learned the errors that the pseudo-labels share with the reference
         head_rate: 1.0e-3
         plain: 0.25
         enlarged: 0.5
