@@ -1,224 +1,284 @@
 # The manual's results. After a change, run: python -m benchmarks.results
 headline:
-  commit: 32191b4
-  machine: Intel(R) Xeon(R) Processor @ 2.00GHz, 2 cores; torch 2.13.0+cpu, 1 threads
+  commit: 505593b
+  machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
     room_test:
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
       test: room_test
       frame: [384, 512]
-      epe: {DIS: 0.7719, fastest: 0.4534, fast: 0.4452, balanced: 0.3602, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.3811,
-        trained: 0.3743}
+      epe: {DIS: 0.7719, fastest: 0.4728, fast: 0.4674, balanced: 0.3842, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.3931,
+        trained: 0.3958}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.279, 0.191, 0.445]
-        fast: [0.714, 0.5, 1.019]
-        balanced: [1.821, 1.277, 2.636]
-        shipped: [10.152, 6.935, 17.71]
-        at the chosen size: [2.862, 1.939, 4.468]
-        with the head: [1.51, 0.972, 2.193]
-        trained: [1.48, 0.965, 2.172]
-      dis_ms: 45
+        fastest: [0.279, 0.27, 0.284]
+        fast: [0.738, 0.724, 0.811]
+        balanced: [1.874, 1.754, 1.942]
+        shipped: [12.124, 11.681, 17.991]
+        at the chosen size: [3.283, 3.178, 3.569]
+        with the head: [1.693, 1.607, 1.77]
+        trained: [1.687, 1.606, 1.743]
+      dis_ms: 23.3
+    drive_test:
+      size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
+      test: drive_test
+      frame: [360, 640]
+      epe: {DIS: 6.5767, fastest: 7.199, fast: 7.0604, balanced: 6.9568, shipped: 6.5514, at the chosen size: 6.579, with the head: 6.5664,
+        trained: 2.8794}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        fastest: [0.262, 0.258, 0.278]
+        fast: [0.725, 0.714, 0.884]
+        balanced: [1.937, 1.894, 2.052]
+        shipped: [12.439, 12.223, 15.725]
+        at the chosen size: [3.307, 3.242, 3.786]
+        with the head: [1.718, 1.677, 1.986]
+        trained: [1.721, 1.665, 1.915]
+      dis_ms: 27.9
 cameras:
-  commit: 32191b4
-  machine: Intel(R) Xeon(R) Processor @ 2.00GHz, 2 cores; torch 2.13.0+cpu, 1 threads
+  commit: 505593b
+  machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
-    light_rain:
+    highway:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      epe: {DIS: 1.785, fastest: 0.5945, fast: 0.6657, balanced: 0.5757, shipped: 0.9443, at the chosen size: 0.997, with the head: 0.6278,
-        trained: 0.5681}
+      test: test
+      frame: [540, 960]
+      epe: {DIS: 16.0568, fastest: 20.0254, fast: 18.6028, balanced: 18.5815, shipped: 15.9759, at the chosen size: 14.6602,
+        with the head: 15.4632, trained: 1.9012}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.287, 0.268, 0.37]
-        fast: [0.716, 0.684, 0.887]
-        balanced: [1.889, 1.609, 2.129]
-        shipped: [10.202, 8.704, 13.007]
-        at the chosen size: [1.377, 1.038, 2.088]
-        with the head: [0.928, 0.715, 1.047]
-        trained: [0.92, 0.618, 1.329]
-      dis_ms: 44
-    rain:
+        fastest: [0.241, 0.24, 0.327]
+        fast: [0.736, 0.727, 0.81]
+        balanced: [1.975, 1.955, 2.107]
+        shipped: [12.375, 12.202, 16.239]
+        at the chosen size: [1.1, 1.054, 1.168]
+        with the head: [0.965, 0.95, 0.997]
+        trained: [0.961, 0.933, 1.034]
+      dis_ms: 62.7
+    drive:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      epe: {DIS: 3.8876, fastest: 1.8515, fast: 2.4692, balanced: 1.7145, shipped: 2.7826, at the chosen size: 3.0575, with the head: 2.7309,
-        trained: 1.0105}
+      test: test
+      frame: [720, 1280]
+      epe: {DIS: 16.6179, fastest: 17.028, fast: 16.9795, balanced: 17.028, shipped: 16.567, at the chosen size: 16.7898,
+        with the head: 16.7943, trained: 4.0504}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.277, 0.245, 0.293]
-        fast: [0.735, 0.693, 0.756]
-        balanced: [2.019, 1.906, 2.15]
-        shipped: [10.237, 9.448, 13.948]
-        at the chosen size: [1.323, 1.134, 1.519]
-        with the head: [0.931, 0.875, 1.004]
-        trained: [0.949, 0.831, 1.062]
-      dis_ms: 44
-    night:
-      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      epe: {DIS: 1.3894, fastest: 0.7466, fast: 0.824, balanced: 0.6937, shipped: 1.2018, at the chosen size: 1.0884, with the head: 0.8301,
-        trained: 0.7178}
+        fastest: [0.245, 0.241, 0.251]
+        fast: [0.775, 0.76, 0.78]
+        balanced: [2.079, 2.046, 2.098]
+        shipped: [14.078, 13.767, 16.172]
+        at the chosen size: [1.136, 1.107, 1.164]
+        with the head: [1.04, 1.0, 1.072]
+        trained: [1.04, 1.017, 1.064]
+      dis_ms: 105.5
+    kitti_drive:
+      size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [370, 1226]
+      epe: {DIS: 16.0771, fastest: 13.5129, fast: 5.2861, balanced: 4.219, shipped: 4.591, at the chosen size: 5.0143, with the head: 5.0727,
+        trained: 2.9327}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.291, 0.269, 0.328]
-        fast: [0.723, 0.686, 0.875]
-        balanced: [1.869, 1.646, 2.585]
-        shipped: [10.243, 8.075, 11.444]
-        at the chosen size: [1.346, 0.958, 2.192]
-        with the head: [0.908, 0.614, 1.44]
-        trained: [0.897, 0.611, 1.501]
-      dis_ms: 44
-    snow:
-      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      epe: {DIS: 1.0692, fastest: 0.4223, fast: 0.5359, balanced: 0.4548, shipped: 0.537, at the chosen size: 0.7395, with the head: 0.5334,
-        trained: 0.4205}
-      time:
-        DIS: [1.0, 1.0, 1.0]
-        fastest: [0.31, 0.304, 0.313]
-        fast: [0.774, 0.762, 0.788]
-        balanced: [1.947, 1.912, 2.038]
-        shipped: [10.923, 10.732, 13.515]
-        at the chosen size: [1.311, 1.295, 1.33]
-        with the head: [0.924, 0.912, 0.948]
-        trained: [0.929, 0.921, 0.945]
-      dis_ms: 51
+        fastest: [0.249, 0.246, 0.251]
+        fast: [0.758, 0.747, 0.763]
+        balanced: [2.169, 2.138, 2.195]
+        shipped: [12.427, 12.362, 12.594]
+        at the chosen size: [3.27, 3.231, 3.372]
+        with the head: [1.756, 1.718, 1.817]
+        trained: [1.773, 1.747, 1.823]
+      dis_ms: 55.8
     kitti:
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [370, 1226]
       epe: {DIS: 4.4847, fastest: 4.4359, fast: 3.8004, balanced: 3.1241, shipped: 3.0906, at the chosen size: 3.2937, with the head: 3.1847,
-        trained: 2.9977}
+        trained: 2.8356}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.26, 0.255, 0.276]
-        fast: [0.728, 0.699, 0.776]
-        balanced: [2.134, 2.043, 2.248]
-        shipped: [9.864, 9.501, 13.046]
-        at the chosen size: [2.658, 2.49, 2.824]
-        with the head: [1.454, 1.384, 1.551]
-        trained: [1.454, 1.386, 1.65]
-      dis_ms: 105
+        fastest: [0.248, 0.245, 0.257]
+        fast: [0.736, 0.719, 0.764]
+        balanced: [2.066, 2.044, 2.191]
+        shipped: [11.834, 11.593, 12.472]
+        at the chosen size: [3.108, 3.064, 3.666]
+        with the head: [1.687, 1.63, 1.775]
+        trained: [1.682, 1.615, 1.763]
+      dis_ms: 59.2
+    light_rain:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [384, 512]
+      epe: {DIS: 1.785, fastest: 0.6299, fast: 0.7988, balanced: 0.6336, shipped: 0.9443, at the chosen size: 0.997, with the head: 0.6872,
+        trained: 0.595}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        fastest: [0.273, 0.272, 0.281]
+        fast: [0.75, 0.746, 0.754]
+        balanced: [1.919, 1.816, 2.062]
+        shipped: [12.062, 11.91, 12.209]
+        at the chosen size: [1.376, 1.356, 1.425]
+        with the head: [1.032, 1.021, 1.039]
+        trained: [1.017, 1.005, 1.037]
+      dis_ms: 23.8
+    rain:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [384, 512]
+      epe: {DIS: 3.8876, fastest: 1.8565, fast: 2.4692, balanced: 1.7164, shipped: 2.7826, at the chosen size: 3.0575, with the head: 2.7317,
+        trained: 0.9101}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        fastest: [0.268, 0.266, 0.281]
+        fast: [0.751, 0.741, 0.919]
+        balanced: [2.144, 2.074, 2.313]
+        shipped: [12.313, 11.891, 12.443]
+        at the chosen size: [1.396, 1.343, 1.703]
+        with the head: [1.05, 1.031, 1.054]
+        trained: [1.034, 1.007, 1.296]
+      dis_ms: 23.6
+    night:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [384, 512]
+      epe: {DIS: 1.3889, fastest: 0.7532, fast: 0.8633, balanced: 0.7013, shipped: 1.2017, at the chosen size: 1.0884, with the head: 0.8488,
+        trained: 0.7302}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        fastest: [0.278, 0.207, 0.32]
+        fast: [0.767, 0.568, 0.81]
+        balanced: [1.909, 1.409, 2.091]
+        shipped: [12.434, 9.276, 12.788]
+        at the chosen size: [1.414, 1.026, 1.428]
+        with the head: [1.081, 0.798, 1.251]
+        trained: [1.048, 0.799, 1.058]
+      dis_ms: 23.1
+    snow:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [416, 560]
+      epe: {DIS: 1.0692, fastest: 0.4223, fast: 0.5359, balanced: 0.4548, shipped: 0.537, at the chosen size: 0.7395, with the head: 0.5334,
+        trained: 0.3647}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        fastest: [0.284, 0.28, 0.293]
+        fast: [0.776, 0.761, 1.014]
+        balanced: [1.982, 1.931, 1.996]
+        shipped: [13.505, 13.43, 13.694]
+        at the chosen size: [1.386, 1.339, 1.394]
+        with the head: [1.087, 1.059, 1.234]
+        trained: [1.06, 1.033, 1.079]
+      dis_ms: 27.3
     icl:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      epe: {DIS: 1.2117, fastest: 0.3237, fast: 0.3938, balanced: 0.4165, shipped: 0.8601, at the chosen size: 0.4823, with the head: 0.1759,
-        trained: 0.1759}
+      test: test
+      frame: [480, 640]
+      epe: {DIS: 1.2117, fastest: 0.4315, fast: 0.5452, balanced: 0.5709, shipped: 0.8601, at the chosen size: 0.4823, with the head: 0.286,
+        trained: 0.2419}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.29, 0.288, 0.292]
-        fast: [0.716, 0.692, 0.726]
-        balanced: [1.787, 1.724, 1.824]
-        shipped: [10.769, 10.451, 10.978]
-        at the chosen size: [1.131, 1.114, 1.211]
-        with the head: [0.882, 0.872, 0.939]
-        trained: [0.89, 0.875, 0.922]
-      dis_ms: 64
+        fastest: [0.268, 0.23, 0.269]
+        fast: [0.741, 0.642, 0.847]
+        balanced: [1.833, 1.59, 1.953]
+        shipped: [13.366, 11.62, 13.476]
+        at the chosen size: [1.253, 1.064, 1.469]
+        with the head: [1.045, 0.915, 1.072]
+        trained: [1.037, 0.91, 1.054]
+      dis_ms: 35.2
     tartanair:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [480, 640]
       epe: {DIS: 9.6501, fastest: 5.2669, fast: 5.1365, balanced: 9.0499, shipped: 11.2117, at the chosen size: 5.1781, with the head: 4.5624,
-        trained: 3.0006}
+        trained: 3.2039}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.312, 0.287, 0.377]
-        fast: [0.758, 0.726, 0.825]
-        balanced: [2.083, 1.948, 2.217]
-        shipped: [10.321, 10.282, 10.73]
-        at the chosen size: [1.125, 1.105, 1.145]
-        with the head: [0.864, 0.845, 0.892]
-        trained: [0.856, 0.837, 0.887]
-      dis_ms: 66
+        fastest: [0.293, 0.267, 0.339]
+        fast: [0.79, 0.765, 0.833]
+        balanced: [2.145, 1.96, 2.386]
+        shipped: [13.049, 12.351, 13.278]
+        at the chosen size: [1.225, 1.142, 1.297]
+        with the head: [1.031, 0.958, 1.211]
+        trained: [1.022, 0.943, 1.141]
+      dis_ms: 36.0
     fixed:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      epe: {DIS: 0.6731, fastest: 1.3314, fast: 0.831, balanced: 0.6595, shipped: 0.7503, at the chosen size: 1.8989, with the head: 0.2831,
-        trained: 0.2663}
+      test: test
+      frame: [448, 640]
+      epe: {DIS: 0.6731, fastest: 1.3312, fast: 0.8302, balanced: 0.6595, shipped: 0.7503, at the chosen size: 1.8989, with the head: 0.2834,
+        trained: 0.2717}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.282, 0.277, 0.289]
-        fast: [0.708, 0.696, 0.725]
-        balanced: [1.827, 1.788, 1.901]
-        shipped: [9.84, 9.59, 10.1]
-        at the chosen size: [1.2, 1.124, 1.277]
-        with the head: [0.891, 0.865, 1.042]
-        trained: [0.891, 0.867, 0.977]
-      dis_ms: 62
-    sintel:
-      size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
-      epe: {DIS: 17.779, fastest: 13.7998, fast: 12.919, balanced: 11.2104, shipped: 15.0005, at the chosen size: 15.033,
-        with the head: 14.6637, trained: 14.6637}
-      time:
-        DIS: [1.0, 1.0, 1.0]
-        fastest: [0.265, 0.247, 0.292]
-        fast: [0.742, 0.71, 0.752]
-        balanced: [2.108, 1.982, 2.207]
-        shipped: [10.021, 9.435, 11.609]
-        at the chosen size: [2.705, 2.555, 2.933]
-        with the head: [1.498, 1.406, 1.659]
-        trained: [1.48, 1.402, 1.61]
-      dis_ms: 98
+        fastest: [0.248, 0.218, 0.251]
+        fast: [0.706, 0.627, 0.717]
+        balanced: [1.839, 1.609, 1.98]
+        shipped: [12.036, 10.567, 12.307]
+        at the chosen size: [1.21, 1.174, 1.255]
+        with the head: [1.009, 0.884, 1.025]
+        trained: [0.985, 0.873, 1.114]
+      dis_ms: 33.7
     tum:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      epe: {DIS: 0.764, fastest: 0.3931, fast: 0.4116, balanced: 0.3564, shipped: 0.6193, at the chosen size: 0.5404, with the head: 0.3597,
-        trained: 0.354}
+      test: test
+      frame: [480, 640]
+      epe: {DIS: 0.764, fastest: 0.4046, fast: 0.4419, balanced: 0.3709, shipped: 0.6193, at the chosen size: 0.5404, with the head: 0.3706,
+        trained: 0.3725}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.282, 0.267, 0.286]
-        fast: [0.719, 0.688, 0.738]
-        balanced: [1.79, 1.732, 1.939]
-        shipped: [10.457, 9.844, 10.778]
-        at the chosen size: [1.198, 1.153, 1.255]
-        with the head: [0.88, 0.836, 0.914]
-        trained: [0.883, 0.841, 0.922]
-      dis_ms: 69
+        fastest: [0.259, 0.244, 0.271]
+        fast: [0.736, 0.703, 0.756]
+        balanced: [1.8, 1.721, 1.904]
+        shipped: [12.652, 11.855, 13.154]
+        at the chosen size: [1.19, 1.12, 1.212]
+        with the head: [1.008, 0.944, 1.128]
+        trained: [0.991, 0.932, 1.088]
+      dis_ms: 36.9
     sky:
-      size: {shrink: 4, fine_iterations: 0, head: true, binning: 2}
-      epe: {DIS: 3.8221, fastest: 0.2026, fast: 0.1872, balanced: 0.1762, shipped: 7.2603, at the chosen size: 1.3704, with the head: 0.2511,
-        trained: 0.2457}
+      size: {shrink: 4, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [1080, 1920]
+      epe: {DIS: 3.8221, fastest: 0.2724, fast: 0.2541, balanced: 0.2276, shipped: 7.2603, at the chosen size: 2.1425, with the head: 0.2128,
+        trained: 0.1917}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.234, 0.183, 0.241]
-        fast: [0.733, 0.552, 0.78]
-        balanced: [1.983, 1.518, 2.052]
-        shipped: [10.273, 7.85, 12.09]
-        at the chosen size: [0.478, 0.396, 0.607]
-        with the head: [0.157, 0.127, 0.204]
-        trained: [0.156, 0.126, 0.185]
-      dis_ms: 494
+        fastest: [0.235, 0.233, 0.24]
+        fast: [0.704, 0.7, 0.72]
+        balanced: [1.904, 1.855, 1.958]
+        shipped: [12.629, 12.086, 13.325]
+        at the chosen size: [0.517, 0.485, 0.538]
+        with the head: [0.478, 0.455, 0.501]
+        trained: [0.477, 0.447, 0.494]
+      dis_ms: 249.1
     facade:
-      size: {shrink: 4, fine_iterations: 0, head: true, binning: 2}
-      epe: {DIS: 1.8937, fastest: 0.225, fast: 0.2107, balanced: 0.1853, shipped: 1.4802, at the chosen size: 4.0424, with the head: 0.3772,
-        trained: 0.3831}
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [1920, 1080]
+      epe: {DIS: 1.8937, fastest: 0.2466, fast: 0.2282, balanced: 0.2013, shipped: 1.4802, at the chosen size: 2.3691, with the head: 0.2471,
+        trained: 0.2225}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.226, 0.176, 0.237]
-        fast: [0.626, 0.5, 0.657]
-        balanced: [1.793, 1.591, 1.852]
-        shipped: [8.904, 8.239, 9.669]
-        at the chosen size: [0.461, 0.337, 0.553]
-        with the head: [0.15, 0.122, 0.168]
-        trained: [0.151, 0.143, 0.17]
-      dis_ms: 777
-    tum_1080p:
-      size: {shrink: 4, fine_iterations: 0, head: true, binning: 2}
-      epe: {DIS: 3.3869, fastest: 1.2406, fast: 1.3742, balanced: 1.509, shipped: 6.2761, at the chosen size: 2.1428, with the head: 1.1835,
-        trained: 1.1943}
-      time:
-        DIS: [1.0, 1.0, 1.0]
-        fastest: [0.222, 0.197, 0.28]
-        fast: [0.704, 0.602, 0.881]
-        balanced: [1.818, 1.565, 2.563]
-        shipped: [9.572, 6.963, 12.516]
-        at the chosen size: [0.452, 0.285, 0.697]
-        with the head: [0.15, 0.09, 0.233]
-        trained: [0.144, 0.09, 0.233]
-      dis_ms: 618
+        fastest: [0.226, 0.224, 0.229]
+        fast: [0.68, 0.67, 0.686]
+        balanced: [1.788, 1.762, 1.838]
+        shipped: [11.99, 11.707, 12.655]
+        at the chosen size: [1.231, 1.178, 1.383]
+        with the head: [1.183, 1.106, 1.286]
+        trained: [1.171, 1.113, 1.248]
+      dis_ms: 258.0
     tum_4k:
       size: {shrink: 4, fine_iterations: 0, head: true, binning: 4}
-      epe: {DIS: 8.2852, fastest: 2.8295, fast: 3.9669, balanced: 7.8445, shipped: 53.1476, at the chosen size: 4.2978, with the head: 2.4199,
-        trained: 2.3676}
+      test: test
+      frame: [2160, 3840]
+      epe: {DIS: 8.283, fastest: 3.6993, fast: 4.5976, balanced: 8.3818, shipped: 53.1485, at the chosen size: 4.2978, with the head: 2.5421,
+        trained: 2.4704}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.254, 0.229, 0.321]
-        fast: [0.875, 0.813, 1.061]
-        balanced: [2.599, 2.461, 2.848]
-        shipped: [3.213, 2.768, 4.508]
-        at the chosen size: [0.335, 0.298, 0.419]
-        with the head: [0.069, 0.061, 0.074]
-        trained: [0.07, 0.061, 0.089]
-      dis_ms: 2083
+        fastest: [0.223, 0.209, 0.233]
+        fast: [0.712, 0.668, 0.762]
+        balanced: [2.242, 2.017, 2.492]
+        shipped: [3.785, 3.458, 3.995]
+        at the chosen size: [0.31, 0.284, 0.334]
+        with the head: [0.078, 0.072, 0.082]
+        trained: [0.08, 0.074, 0.085]
+      dis_ms: 1058.2
 demo:
   commit: 8ee5e94
   machine: AMD EPYC, 2 cores
