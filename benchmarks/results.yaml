@@ -280,9 +280,9 @@ cameras:
         trained: [0.08, 0.074, 0.085]
       dis_ms: 1058.2
 demo:
-  commit: 8ee5e94
+  commit: ecdee25
   machine: AMD EPYC, 2 cores
-  figures: {zero flow: 7.923, after pretrain: 0.813, after distill: 0.427, DIS: 0.772}
+  figures: {zero flow: 7.923, after pretrain: 0.789, after distill: 0.426, DIS: 0.772}
 label_free:
   commit: c61bece
   machine: Intel Xeon at 2 GHz, 2 cores
