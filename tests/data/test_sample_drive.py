@@ -6,6 +6,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 import pytest
+from warped import residual
 
 import mdflow
 
@@ -18,12 +19,6 @@ ROAD = np.s_[270:316, 300:]  # between the rail and the bonnet, and beside all t
 @pytest.fixture(scope="module")
 def pairs():
     return list(mdflow.open_dataset(DATA / "drive_test"))
-
-
-def residual(pair, flow):
-    """Gray levels (H,W) between frame 1 and the warped frame 2; blurred, since interpolation alone lowers noise."""
-    difference = pair.image1 - mdflow.warp(pair.image2.astype(np.float32), flow)
-    return abs(cv2.GaussianBlur(difference.mean(2), (5, 5), 1))
 
 
 def well_visible(pair):

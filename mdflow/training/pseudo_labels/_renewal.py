@@ -42,7 +42,8 @@ class Window:
         travel: Travel | None = None,
     ) -> None:
         self.config, self.cache, self.place_of, self.label = config, cache, place_of, label
-        self.travel, self.is_whole = travel, is_whole  # whether pairs have the video's own size
+        self.travel = travel
+        self.is_whole = is_whole  # whether pairs have the video's own size
         self.threads = 0 if config.device.lower().startswith("mps") else config.data.workers
         self.pool = ThreadPoolExecutor(max(self.threads, 1), "pseudo-labels")
         self.coming: dict[int, Future[None]] = {}
