@@ -15,15 +15,14 @@ from pathlib import Path
 
 import cv2
 
+from mdflow._labels.cache import LabelCache
+from mdflow._labels.sources import RefinedFlow, with_flow
 from mdflow.config import DataConfig, DistillConfig
 from mdflow.data import open_dataset
-from mdflow.data._label_cache import LabelCache
 from mdflow.data.sample import Sample, spread
-from mdflow.evaluation._label_quality import RefinedFlow
 from mdflow.networks import create
 from mdflow.reports.tables import text_table
 from mdflow.training._plan import plan_of
-from mdflow.training.pseudo_labels._offline import labelled
 from mdflow.training.pseudo_labels._renewal import Window
 
 STEP = 0.02  # seconds
@@ -68,7 +67,7 @@ def main() -> None:
     cv2.setNumThreads(1)  # as in a worker
     video = open_dataset(arguments.data)
     flow_of = RefinedFlow(create("dis"), refiner=False)
-    labels, rows = [labelled(pair, flow_of, (512, 640)) for pair in spread(video, PAIRS)], []
+    labels, rows = [with_flow(pair, flow_of, (512, 640)) for pair in spread(video, PAIRS)], []
     for workers in arguments.workers:
         config = DistillConfig(steps=arguments.steps, batch_size=arguments.batch_size, data=DataConfig(workers=workers))
         with tempfile.TemporaryDirectory() as folder:

@@ -11,6 +11,7 @@ from collections.abc import Mapping
 import numpy as np
 import torch
 
+from mdflow._labels.confidence import reliable_mask
 from mdflow.commands.training import HELD_OUT_SEED
 from mdflow.config import ConfidenceConfig
 from mdflow.data import open_datasets
@@ -19,7 +20,6 @@ from mdflow.evaluation.metrics import endpoint_error
 from mdflow.inference.predictor import image_tensor
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import text_table
-from mdflow.training.pseudo_labels.confidence import reliable_mask
 from mdflow.training.pseudo_labels.imitation import pseudo_labels
 from teachers import load
 

@@ -19,7 +19,6 @@ import argparse
 import copy
 import tempfile
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -29,6 +28,9 @@ from scipy.stats import spearmanr
 
 from benchmarks.shares import error, from_frames, pairs_at
 from mdflow import Predictor
+from mdflow._labels.labels import BACKWARD, FORWARD, LabelledPair
+from mdflow._labels.mask import masked
+from mdflow._labels.sources import RefinedFlow
 from mdflow.adaptation._distilling import Distiller
 from mdflow.adaptation._plan import turns_of
 from mdflow.adaptation._result import CLEARLY
@@ -38,7 +40,7 @@ from mdflow.data import open_dataset
 from mdflow.data._division import read_division
 from mdflow.data.sample import Sample, _Pairs
 from mdflow.evaluation._by_reference import ByReference
-from mdflow.evaluation._label_quality import RefinedFlow, is_clearly_worse
+from mdflow.evaluation._reference import is_clearly_worse
 from mdflow.evaluation._validation import digest_of
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.evaluation.examine import Examiner
@@ -51,7 +53,6 @@ from mdflow.reports.tables import text_table
 from mdflow.system.settings import build, read_yaml
 from mdflow.training._turn import Turn
 from mdflow.training._verdict import settle
-from mdflow.training.pseudo_labels._offline import masked
 from mdflow.training.runs._planned import stored_turns
 from mdflow.training.runs._resuming import DIVISION
 from mdflow.training.runs.folder import RunFolder
@@ -121,10 +122,13 @@ def rows(camera: Path, students: Sequence[str]) -> Iterator[list[str]]:
         yield [camera.name, name, verdict, f"{its:.2f}", f"{true_error(network, pairs):.2f}"]
 
 
-def spoilt(factor: float, shift: float, *arguments: Any) -> Sample:
+def spoilt(factor: float, shift: float, *arguments: Any) -> LabelledPair:
     """A masked pair whose flow is wrong."""
     pair = masked(*arguments)
-    return replace(pair, flow12=factor * pair.flow12 + shift, flow21=factor * pair.flow21 - shift)
+    for direction, added in (FORWARD, shift), (BACKWARD, -shift):
+        labels = pair.labels[direction]
+        pair = pair.with_labels(direction, labels._replace(flow=factor * labels.flow + added))
+    return pair
 
 
 def verdicts(camera: Path, seed: int) -> Iterator[tuple[str, str, float, bool]]:
@@ -137,7 +141,7 @@ def verdicts(camera: Path, seed: int) -> Iterator[tuple[str, str, float, bool]]:
         with (
             tempfile.TemporaryDirectory() as out,
             RunFolder(Path(out)) as folder,
-            patch("mdflow.training.pseudo_labels._offline.masked", partial(spoilt, *wrong)),
+            patch("mdflow._labels.stages.masked", partial(spoilt, *wrong)),
         ):
             distiller = Distiller(config, video, folder, None)
             turn = next(one.turn for one in turns_of(config) if one.turn)

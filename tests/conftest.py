@@ -51,11 +51,12 @@ SLOW = (  # files and folders whose tests train, export, start processes or comp
 NOT_SLOW = ("commands/test_command_line.py", "networks/test_upsampling.py", "networks/test_raft_update.py")  # of those
 QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, except tests that are marked slow there
     ".": "config docs fast_paths opencv",
+    "_labels": "completion confidence label_stages",
     "adaptation": "synthetic_pairs video_windows",
     "applications": "interpolate interpolated_video points warp",
     "benchmarks": "result_tables shipped_errors",
     "commands": "command_line predict_command",
-    "data": "completion division flow_files held_out io mixture parts previous sample sample_camera sample_drive",
+    "data": "division flow_files held_out io mixture parts previous sample sample_camera sample_drive",
     "data/augment": "*",
     "data/curation": "small_things",
     "data/datasets": "*",
@@ -80,7 +81,6 @@ QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, exc
     "system": "cuda on_windows paths processor stopping",
     "teachers": "load",
     "training": "augment clock rounds unsupervised",
-    "training/pseudo_labels": "confidence",
     "training/runs": "folder",
     "workflows": "*",
 }

@@ -11,6 +11,7 @@ import torch.nn.functional as F
 
 import mdflow
 import teachers
+from mdflow._labels.confidence import image_quantile
 from mdflow.inference.compiled import compiled
 from mdflow.inference.outputs.results import VideoFile
 from mdflow.inference.outputs.visualize import flow_to_colour
@@ -18,7 +19,6 @@ from mdflow.inference.predictor import image_tensor
 from mdflow.networks.convolution import Convolution
 from mdflow.ops.geometry import enlarge, resize_flow
 from mdflow.ops.losses import robust
-from mdflow.training.pseudo_labels.confidence import image_quantile
 from mdflow.training.unsupervised import reduced
 
 RECORDERS = {

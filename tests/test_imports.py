@@ -19,7 +19,7 @@ FLOORS = [
     {"ops"},
     {"networks", "data"},
     {"inference"},
-    {"applications", "teachers"},
+    {"_labels", "applications", "teachers"},
     {"deployment"},
     {"evaluation", "opencv"},
     {"training"},

@@ -11,8 +11,9 @@ from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.networks.network import FlowNetwork
 from mdflow.training._clock import Clock
 from mdflow.training._material import set_up
+from mdflow.training._run import Run
 from mdflow.training._turn import Turn
-from mdflow.training.distill import _Run
+from mdflow.training.distill import _follow
 from mdflow.training.runs.folder import RunFolder
 from teachers import load
 
@@ -46,6 +47,7 @@ class Distiller:
     def taught(self, start: FlowNetwork, source: FlowNetwork, turn: Turn) -> FlowNetwork:
         """A copy of LadderFlow or FastFlowNet that has learned the pseudo-labels of a source."""
         networks = {"student": source, "teacher": copy.deepcopy(start).requires_grad_(True)}
-        run = _Run(distillation(self.config, turn.network), networks, self.material, self.folder, self.clock)
-        self.lines += run.follow([turn]).lines
+        run = Run(distillation(self.config, turn.network), networks, self.material, self.folder, self.clock)
+        _follow(run, [turn])
+        self.lines += run.lines
         return networks["teacher"]

@@ -137,7 +137,7 @@ def adapt_presets(request: Request, config: _AdaptPresetsConfig) -> Adaptation:
             on_cpu = config.model_copy(update={"device": "cpu", "precision": "float32"})
             distiller = Distiller(on_cpu, video, folder, clock)
             store_plan(folder, RECIPE, plan, distiller.division)
-            write_sample(distiller.material.labeller.video, request.out / "curated")
+            write_sample(distiller.material.order.video, request.out / "curated")
             candidates = learn(run := Turns(presets, windows, distiller), plan, plain)
         print(*distiller.lines, sep="\n")
         make_folder(request.out / SPEEDS)

@@ -2,6 +2,7 @@
 
 import zlib
 from dataclasses import replace
+from typing import Any
 
 import cv2
 import numpy as np
@@ -69,4 +70,5 @@ def windowed(pair: Sample, window: tuple[int, int]) -> Sample:
 def part_of(pair: Sample, top: int, left: int, height: int, width: int) -> Sample:
     """A rectangle of all of a pair's maps."""
     maps = {name: one for name, one in vars(replace(pair, fine12=None)).items() if isinstance(one, np.ndarray)}
-    return Sample(pair.name, **{name: np.ascontiguousarray(maps[name][top:, left:][:height, :width]) for name in maps})
+    parts: dict[str, Any] = {name: np.ascontiguousarray(maps[name][top:, left:][:height, :width]) for name in maps}
+    return replace(pair, fine12=None, **parts)

@@ -18,7 +18,7 @@ from mdflow.data._by_runs import RunReader, places_by_run, regrouped
 from mdflow.data.datasets.videos import NEIGHBOURS
 from mdflow.data.order import RUNS_AT_ONCE, groups, runs_of
 from mdflow.data.previous import WithPrevious, before
-from mdflow.data.sample import Dataset, Sample
+from mdflow.data.sample import Dataset, Sample, _Completed
 from mdflow.errors import InputError
 from mdflow.system import ranks
 from mdflow.system._spawning import ByFile, can_spawn, in_one_piece, spawning, taken_apart
@@ -157,7 +157,8 @@ def with_flows(pair: Sample, kind: type) -> Sample:
 
 def reverse(pair: Sample) -> Sample:
     """The pair played backwards; what is known of one frame only is left out."""
-    return Sample(
+    added = {"added1": pair.added2, "added2": pair.added1} if isinstance(pair, _Completed) else {}
+    return (_Completed if added else Sample)(
         name=pair.name,
         image1=pair.image2,
         image2=pair.image1,
@@ -167,6 +168,7 @@ def reverse(pair: Sample) -> Sample:
         flow21=pair.flow12,
         valid2=pair.valid1,
         visible2=pair.visible1,
+        **added,
     )
 
 

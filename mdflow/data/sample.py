@@ -65,6 +65,19 @@ class Sample:
         return known if self.valid1 is None else known & self.valid1
 
 
+@dataclass(frozen=True)
+class _Completed(Sample):
+    """A pair with pseudo-labels. `added1` and `added2` mark the valid ones that do not come from its own two frames."""
+
+    added1: np.ndarray | None = None
+    added2: np.ndarray | None = None
+
+
+def _added_in(pair: Sample) -> np.ndarray:
+    """The mask (H,W) of the labels of frame 1 that do not come from the pair's own two frames."""
+    return pair.added1 if isinstance(pair, _Completed) else np.zeros(pair.image1.shape[:2], bool)
+
+
 class Dataset(Protocol):
     """A map-style dataset of pairs, in a fixed order."""
 

@@ -17,15 +17,15 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from mdflow.data._completion.labels import Completed, Completion
-from mdflow.data._completion.travel import Travel
+from mdflow._labels.labels import FORWARD, LabelledPair, Labels, Stage
+from mdflow._labels.scale import FITS, labelling_shrink
+from mdflow._labels.sources import RefinedFlow, both_ways
+from mdflow._labels.stages import through
 from mdflow.data._large_frames import WHOLE
-from mdflow.data.augment._label_samples import labelling_shrink
 from mdflow.data.sample import Sample
 from mdflow.evaluation import _reference
 from mdflow.evaluation._five_frames import FlowOf
-from mdflow.evaluation._label_quality import FITS, RefinedFlow, both_ways, is_clearly_worse
-from mdflow.evaluation._reference import VIEWS, finite, flow_in_view, geometric_mean, mean_distance, ratio_of
+from mdflow.evaluation._reference import finite, geometric_mean, is_clearly_worse, mean_distance, ratio_of
 from mdflow.evaluation._validation import digest_of, predictor_of
 from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
@@ -62,6 +62,7 @@ class ByReference:
 
     `labeller` is the first of `labellers` whose pseudo-labels are not clearly worse than the others' or the flow of
     `balanced`. If there is none, the reference has the shipped FastFlowNet's pseudo-labels.
+    `stages` complete the reference as they complete pseudo-labels.
     `adapt` gives its present `balanced` as `adapted`. Since it judges the presets, their flows must stay out of the
     reference, which is then made of that preset's flow in other views, and of the labeller's pseudo-labels.
     """
@@ -72,7 +73,7 @@ class ByReference:
         labellers: Iterable[FlowNetwork] = (),
         refiner: bool = True,
         adapted: AtSpeed | None = None,
-        travel: Travel | None = None,
+        stages: Sequence[Stage] = (),
     ) -> None:
         self.pairs, self.refiner = pairs, refiner
         self.preset = predictor_of(adapted) if adapted else self.estimator()
@@ -82,7 +83,7 @@ class ByReference:
         self.times: dict[tuple[str, str], float] = {}
 
         balanced, visible = zip(*ranks._divided(partial(with_visible, self.preset), pairs), strict=True)
-        self.completed = ranks._divided(partial(completed, self.preset, travel), pairs) if travel else []
+        self.completed = ranks._divided(partial(completed, self.preset, stages), pairs) if stages else []
         labels = {one: self.flows(RefinedFlow(one, refiner)) for one in labellers}
         self.label_errors = {digest_of(one): mean_distance(labels[one][self.few], self.views) for one in labels}
         least = min(*self.label_errors.values(), mean_distance(balanced[self.few], self.views)) if labels else 0
@@ -171,7 +172,8 @@ class ByReference:
         flows, flow_of = self.measured(network).flows, predictor_of(network)
 
         def on(place: int) -> float:
-            apart = length(flow_in_view(flow_of, self.pairs[place], VIEWS[0])[THINNED] - flows[place])
+            mirrored = _reference.flow_in_view(flow_of, self.pairs[place], _reference.VIEWS[0])
+            apart = length(mirrored[THINNED] - flows[place])
             return mean_over(apart, self.references[place].known1[THINNED], self.weights[place][THINNED])
 
         if ranks.any_of((digest := digest_of(network)) not in self.mirrored):
@@ -255,10 +257,12 @@ def with_visible(preset: Predictor, pair: Sample) -> tuple[np.ndarray, np.ndarra
     return np.asarray(both.flow12), np.asarray(both.visible1)
 
 
-def completed(preset: Predictor, travel: Travel, pair: Sample) -> Completed:
-    """A preset's flow of a pair that may have the frame before, completed."""
+def completed(preset: Predictor, stages: Sequence[Stage], pair: Sample) -> Labels:
+    """A preset's flow of a pair that may have the frame before, after the stages."""
     flow12, flow21 = both_ways(preset, pair.image1, pair.image2)
-    return next(Completion(travel, partial(both_ways, preset))(replace(pair, flow12=flow12, flow21=flow21)))
+    estimated = Sample(pair.name, pair.image1, pair.image2, flow12, flow21=flow21, image0=pair.image0)
+    labelled = LabelledPair.of(estimated, both_ways=partial(both_ways, preset))
+    return through(stages, replace(labelled, labels={FORWARD: labelled.labels[FORWARD]})).labels[FORWARD]
 
 
 def mean_over(errors: np.ndarray, mask: np.ndarray, weights: np.ndarray) -> float:

@@ -6,7 +6,7 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
-from mdflow.data._completion.labels import Completed
+from mdflow._labels.labels import Labels
 from mdflow.data.sample import Sample
 from mdflow.evaluation._five_frames import FlowOf
 from mdflow.ops._arrays import length, stays_inside
@@ -17,6 +17,7 @@ VIEWS = (1.0, -1, -1), (0.75, -1, 1), (0.75, 1, -1), (0.5, 1, 1), (0.5, -1, -1)
 SMALLEST = 192  # pixels a side, below which no view is shrunk
 AGREED, AGREED_SHARE = 1.0, 0.05  # pixels, plus this share of the median's length, within which an estimate agrees
 OUTLIER = 3.0  # pixels from the median, as in KITTI's Fl
+CLEARLY, MARGIN = 1.5, 0.02  # labels are clearly worse than others with so many times their error, plus these pixels
 FLOOR = 0.05  # pixels added to an error, so that a pair which is nearly exact does not decide a geometric mean
 
 
@@ -51,14 +52,14 @@ def reliable(reference: Sample, visible: np.ndarray, flows: Sequence[np.ndarray]
     return found if found.any() else reference.known1
 
 
-def with_added(reference: Sample, whole: Completed) -> Sample:
+def with_added(reference: Sample, whole: Labels) -> Sample:
     """The reference with the labels that the whole video has added, and without those that it doubts."""
     assert reference.flow12 is not None
     added, valid = whole.added(), only_own(reference, whole).known1
     return replace(reference, flow12=np.where(added[..., None], whole.flow, reference.flow12), valid1=valid | added)
 
 
-def only_own(reference: Sample, whole: Completed) -> Sample:
+def only_own(reference: Sample, whole: Labels) -> Sample:
     """The reference, valid only where the video neither replaces nor doubts the pair's flow, if that leaves any."""
     valid = reference.known1 & whole.own()
     return replace(reference, valid1=valid) if valid.any() else reference
@@ -107,3 +108,8 @@ def geometric_mean(errors: Sequence[float] | np.ndarray) -> float:
 def finite(error: float) -> float:
     """The error, or infinity in place of NaN, so that broken weights lose every comparison."""
     return float(error) if np.isfinite(error) else np.inf
+
+
+def is_clearly_worse(error: float, other: float) -> bool:
+    """Whether pseudo-labels with this estimated error in pixels are refused beside those with the other."""
+    return error > CLEARLY * other + MARGIN

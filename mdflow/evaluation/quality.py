@@ -3,12 +3,12 @@
 import torch
 from torch import Tensor
 
+from mdflow.ops._unexplained import CENSUS_RADIUS, unexplained
 from mdflow.ops.directions import BothDirections
 from mdflow.ops.geometry import inside_frame, warp
-from mdflow.ops.losses import _census_of_grays, gray255, inside_border
+from mdflow.ops.losses import inside_border
 from mdflow.ops.occlusion import forward_backward
 
-CENSUS_RADIUS = 3
 CENSUS_OF_UNRELATED = 28.0
 """Mean census distance of real frames displaced by 50 px: what a pixel costs that nothing explains."""
 CUT = 8  # of a frame, one such part is cut off at each side
@@ -41,11 +41,6 @@ def label_free_scores(image1: Tensor, image2: Tensor, flow12: Tensor, flow21: Te
         "score": _mean_over(cost, complete),
     }
     return {name: float(value) for name, value in scores.items()}
-
-
-def unexplained(image1: Tensor, image2: Tensor, flow12: Tensor) -> Tensor:
-    """The census distance (B,1,H,W), 7×7, that each pixel of image1 (B,3,H,W) keeps from where its flow leads."""
-    return _census_of_grays(gray255(image1), warp(gray255(image2), flow12, padding="border"), CENSUS_RADIUS)
 
 
 def middle(planes: Tensor) -> Tensor:

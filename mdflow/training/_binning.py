@@ -4,8 +4,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from mdflow.config import DistillConfig, PretrainConfig
-from mdflow.data._completion.travel import Travel, travel_of
-from mdflow.data._division import AS_IT_IS, Binning, Division, checksums
+from mdflow.data._division import Division, checksums
 from mdflow.data._frame_sizes import FrameSizes, Shape
 from mdflow.data._large_frames import WIDE_WINDOW, binned, stays_whole, windowed
 from mdflow.data.sample import Sample, _Pairs
@@ -51,20 +50,9 @@ class Chooser:
         )
 
 
-def with_travel(frames: FrameSizes, binning: Binning, size: tuple[int, int]) -> tuple[Travel | None, Binning]:
-    """How the camera travels, and the binning. The ground is fitted to whole frames, so these must not be large."""
-    if not (travel := travel_of(frames.with_motion())):
-        return None, binning
-    least = next((one for one in _BINNINGS if stays_whole(frames.pixels / one**2)), _BINNINGS[-1])
-    if callable(binning):
-        return travel, least
-    if binning < least and size == AS_IT_IS:
-        _warn_once(
-            f"the camera travels, but pseudo-labels are completed only on frames of up to 720p, so the road may read "
-            f"as standing; give --set teacher.options.binning={least}."
-        )
-        return None, binning
-    return travel, binning
+def for_whole_frames(frames: FrameSizes) -> int:
+    """The least binning at which frames are labelled whole, as the ground before a travelling camera needs them."""
+    return next((one for one in _BINNINGS if stays_whole(frames.pixels / one**2)), _BINNINGS[-1])
 
 
 def mixed_sizes(usual: Shape, others: Sequence[Shape]) -> str:

@@ -6,8 +6,8 @@ from typing import Any
 import numpy as np
 from pydantic import Field
 
+from mdflow._labels.travel import Travel
 from mdflow.config import DistillConfig
-from mdflow.data._completion.travel import Travel
 from mdflow.data._division import AS_IT_IS
 from mdflow.data._picture import picture_of
 from mdflow.evaluation._by_reference import ByReference
@@ -41,7 +41,7 @@ class Facts(Settings):
     camera: Camera | None = None
     """Whether the camera is fixed or travels over the ground; any other one turns."""
     travel: Travel | None = None
-    """Of a camera that travels, its heading and its bonnet. It is looked for only with `complete_labels`."""
+    """Of a camera that travels, its focus of expansion and its bonnet. It is looked for only with `complete_labels`."""
     binning: int = 1
     """The binning at which the run works."""
     binnings: tuple[Candidate, ...] = ()
@@ -50,10 +50,15 @@ class Facts(Settings):
     """For each role whose size is open, its network's sizes at that binning, the preferred one first."""
 
 
-def measure(material: Material, validation: ByReference | None, open_sizes: Mapping[str, FlowNetwork]) -> Facts:
+def measure(
+    material: Material,
+    validation: ByReference | None,
+    open_sizes: Mapping[str, FlowNetwork],
+    travel: Travel | None = None,
+) -> Facts:
     """Look at the video; all ranks do so together. `open_sizes`: the networks whose size is to be chosen, by role."""
     found: dict[str, Any] = {"frame": material.frames.usual.shape, "binnings": binnings(material)}
-    found |= {"travel": material.travel, "binning": material.division.binning}
+    found |= {"travel": travel, "binning": material.division.binning}
     found["sizes"] = {role: candidates(material, validation, role, network) for role, network in open_sizes.items()}
     if pair := next(material.frames.with_motion(), None):
         rows, columns = part = picture_of(pair)
@@ -61,7 +66,7 @@ def measure(material: Material, validation: ByReference | None, open_sizes: Mapp
             found["picture"] = rows.start, columns.start, *shape[:2]
     if validation:
         found["noise"] = float(np.median([noise_of(one) for one in validation.references]))
-    if material.travel:
+    if travel:
         found["camera"] = "travels"
     elif pairs := validation.references if validation else with_dis_flow(material.division.pairs):
         found["camera"] = "fixed" if is_fixed_camera(pairs, [np.asarray(one.flow12) for one in pairs]) else "turns"

@@ -15,7 +15,7 @@ from torch import Tensor
 from mdflow.data.augment._head_crops import Example
 from mdflow.data.augment._small_objects import with_small_objects
 from mdflow.data.batches import Batch, planes
-from mdflow.data.sample import Sample
+from mdflow.data.sample import Sample, _added_in
 from mdflow.inference.predictor import image_tensor
 from mdflow.networks._head import HEAD, Head, trend_of
 from mdflow.networks._sizes import size_of
@@ -50,16 +50,16 @@ def camera_example(network: FlowNetwork, pair: Sample, fixed: bool, rng: np.rand
     """What the head of a network learns from a pair of the user's video.
 
     What moves against its surroundings counts more. A `fixed` camera's pair also gets small objects with exact flow,
-    since pseudo-labels blur the real ones. Where labels were completed, the pair's `visible1` is false.
+    since pseudo-labels blur the real ones.
     """
     assert pair.flow12 is not None  # it is labelled
     flow = np.where(pair.known1[..., None], pair.flow12, np.float32(0))
-    own, labels = pair.visible1, pair.flow12
+    added, labels = _added_in(pair), pair.flow12
     pair = Sample(pair.name, pair.image1, pair.image2, flow, pair.known1)
     if fixed:
         pair, _ = with_small_objects(pair, pair.known1.size // PIXELS_PER_OBJECT, rng)
     example = example_of(network, pair, motion_weights(np.asarray(pair.flow12)))
-    return example if own is None else as_if_learned(example, labels, pair.known1 & ~own)
+    return as_if_learned(example, labels, added) if added.any() else example
 
 
 def as_if_learned(example: Example, labels: np.ndarray, added: np.ndarray) -> Example:

@@ -1,18 +1,19 @@
-"""What a training without labels makes of its video: the split, the pseudo-labels' source, and validation."""
+"""What a training without labels makes of its video: the split, the order of its pairs, and validation."""
 
 import logging
 import math
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 
+from mdflow._labels.cache import HEAD_BYTES, PIXEL_BYTES, room_at
+from mdflow._labels.labels import Stage
+from mdflow._labels.order import PairOrder
 from mdflow.config import _CLASSICAL, DataConfig, DistillConfig, RunConfig
-from mdflow.data._completion.travel import Travel
 from mdflow.data._division import AS_IT_IS, Binning, Division, ForTraining, divide, read_division, sources_of
 from mdflow.data._frame_sizes import FrameSizes
-from mdflow.data._label_cache import HEAD_BYTES, PIXEL_BYTES, room_at
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.evaluation._binning import Scale
@@ -23,11 +24,10 @@ from mdflow.networks._sizes import binning_of, on_binned_video, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.memory import _release_pages
-from mdflow.training._binning import Chooser, with_travel
+from mdflow.training._binning import Chooser, for_whole_frames
 from mdflow.training._new_head import VIEW, VIEWS
 from mdflow.training._turn import Turn
 from mdflow.training.devices import pick_device
-from mdflow.training.pseudo_labels._offline import Labeller
 from mdflow.training.pseudo_labels._renewal import AHEAD
 from mdflow.training.runs._resuming import DIVISION
 from mdflow.training.runs.folder import begun
@@ -47,18 +47,17 @@ class Material:
     frames: FrameSizes
     tried: dict[Scale, float] = field(default_factory=dict)  # the sizes by whose errors the binning was chosen
     is_rebinned: bool = False  # whether the binning is another than that of a network's starting weights
-    travel: Travel | None = None
 
     @cached_property
-    def labeller(self) -> Labeller:
-        """Of a distillation."""
+    def order(self) -> PairOrder:
+        """The order in which a distillation labels the pairs."""
         assert isinstance(self.config, DistillConfig) and isinstance(self.video, ForTraining)
-        return Labeller(self.video, self.config, self.size)
+        return PairOrder(self.video, self.config)
 
-    def validation(self, labellers: Iterable[FlowNetwork] = ()) -> ByReference:
-        """On the held-out pairs, with these networks' pseudo-labels as they are now."""
+    def validation(self, labellers: Iterable[FlowNetwork] = (), stages: Sequence[Stage] = ()) -> ByReference:
+        """On the held-out pairs, with these networks' pseudo-labels as they are now; `stages` complete the flow."""
         kind = ByClassicalReference if getattr(self.config, "reference_flow", True) == _CLASSICAL else ByReference
-        return kind(self.division.pairs, labellers, getattr(self.config, "refiner", True), travel=self.travel)
+        return kind(self.division.pairs, labellers, getattr(self.config, "refiner", True), stages=stages)
 
     def binned_for(self, networks: Mapping[str, FlowNetwork], turns: Iterable[Turn]) -> AbstractContextManager[None]:
         """`on_binned_video` of a distillation's networks. On whole frames, one that only labels keeps its binning."""
@@ -105,26 +104,27 @@ def set_up(
     resumed: Path | None,
     size: tuple[int, int],
     binning: int | None = 1,
+    travels: bool = False,
 ) -> Material:
     """With the split that the `resumed` run has stored, or else a new one, for which a `binning` of None is chosen.
 
-    `other` video validates, if there is any.
+    `other` video validates, if there is any. If the camera `travels`, frames are binned until they can be labelled
+    whole, and held-out pairs have the frame before.
     """
-    found, travel, frames = None, None, FrameSizes(other if other is not None and is_synthetic(video) else video)
+    found, frames = None, FrameSizes(other if other is not None and is_synthetic(video) else video)
     chooser = Chooser(getattr(config, "reference_flow", True) == _CLASSICAL, frames)
     if ranks.number() == 0 and resumed and (resumed / DIVISION).exists():
         found = read_division(resumed / DIVISION, video)
     elif ranks.number() == 0:
         has_begun = resumed is not None and begun(resumed)  # in a release that stored no split
         way: Binning = binning or (1 if has_begun or size != AS_IT_IS else chooser)
-        if getattr(config, "complete_labels", False) and not (has_begun or getattr(config, "label_folder", None)):
-            travel, way = with_travel(frames, way, size)
-        found = divide(video, config.score_pairs, size, other, way, travel is not None)
+        way = for_whole_frames(frames) if travels and way is chooser else way
+        found = divide(video, config.score_pairs, size, other, way, travels)
         found = chooser.on_usual_pairs(found) if other is None else found
     _release_pages()  # of the whole frames
-    division, tried, travel = ranks.from_first((found, chooser.tried, travel))
+    division, tried = ranks.from_first((found, chooser.tried))
     assert division is not None
-    return Material(config, ForTraining(video, division), division, size, frames, tried, travel=travel)
+    return Material(config, ForTraining(video, division), division, size, frames, tried)
 
 
 def is_synthetic(video: Dataset) -> bool:

@@ -12,10 +12,10 @@ import numpy as np
 import torch
 from torch.utils.data import default_collate
 
+from mdflow._labels.samples import shrunk_part
 from mdflow.config import AugmentConfig
 from mdflow.data.augment._hard_views import HardViews
 from mdflow.data.augment._head_crops import Example, crop_of
-from mdflow.data.augment._label_samples import shrunk_part
 from mdflow.data.augment.copy_paste import outlines_of
 from mdflow.data.sample import Sample, _Pairs
 from mdflow.networks._head import HEAD, Head

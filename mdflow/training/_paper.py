@@ -5,6 +5,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
+from mdflow._labels.confidence import reliable_mask
 from mdflow.config import DistillConfig, _only_in
 from mdflow.data.batches import Batch
 from mdflow.networks._modes import fewer_iterations
@@ -13,7 +14,6 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.ops.occlusion import visible_inside
 from mdflow.training._turn import Turn
 from mdflow.training.pretrain import cut_coloured, cut_crops
-from mdflow.training.pseudo_labels.confidence import reliable_mask
 from mdflow.training.pseudo_labels.imitation import imitation_loss, pseudo_labels
 from mdflow.training.pseudo_labels.multi_frame import hidden_labels
 from mdflow.training.pseudo_labels.uncertainty import sureness

@@ -11,6 +11,7 @@ from torch import Tensor
 
 from mdflow import _AlsoAWorkflow
 from mdflow.config import AugmentConfig, PretrainConfig, _recipe
+from mdflow.data._spread import Spread
 from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset
 from mdflow.evaluation._validation import examiner_of
@@ -22,7 +23,6 @@ from mdflow.ops.geometry import inside_frame, resize_flow
 from mdflow.ops.losses import endpoint_error, masked_mean
 from mdflow.ops.occlusion import visible_inside
 from mdflow.training._clock import UNKNOWN, Clock
-from mdflow.training._spread import Spread
 from mdflow.training.augment import Window, draw_window
 from mdflow.training.devices import _training_modes, pick_device
 from mdflow.training.loop import train

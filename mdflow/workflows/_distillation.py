@@ -19,7 +19,9 @@ from mdflow.training._binning import binning_of_turns
 from mdflow.training._checks import require_inputs
 from mdflow.training._material import size_for
 from mdflow.training._plan import is_outmatched, recipe_of
+from mdflow.training._run import Run
 from mdflow.training._start import open_training_data, origin_of
+from mdflow.training._travel import travel_for
 from mdflow.training._turn import Turn
 from mdflow.training.devices import _advice_on_memory, _training_modes
 from mdflow.training.runs._resuming import ended_without_plan
@@ -88,9 +90,11 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         keep_one_file_open(dataset)
     require_inputs(turns, networks, dataset)
     size = size_for(config, networks.values(), turns)
-    material = _run.material_of(config, dataset, request, size, binning_of_turns(config, networks, turns))
+    binning = binning_of_turns(config, networks, turns)
+    travel = travel_for(config, dataset, config.out if request.goes_on(config) else None, size, binning)
+    material = _run.material_of(config, dataset, request, size, binning, travels=bool(travel))
     binning = material.division.binning
-    material.labeller.place_of(0)  # flow files are refused before an earlier run is replaced
+    material.order.index_of(0)  # flow files are refused before an earlier run is replaced
     steps = {role: sum(turn.steps or 0 for turn in turns if turn.role == role) for role in networks}
     with open_run(asked, request.resume, request.overwrite) as folder, _advice_on_memory(config), ExitStack() as stack:
         lead = _run.announce(folder, config, [(getattr(config, role), steps[role]) for role in networks])
@@ -100,8 +104,8 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         work = {turn.role: (networks[turn.role], turn.config(config), steps[turn.role]) for turn in turns}
         _run.say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
         _run.say_data(dataset, material)
-        done = distill._Run(config, networks, material, folder)
-        wanted, turns = turns, tuple(done.begin(turns, bool(config.reference_flow)))
+        done = Run(config, networks, material, folder)
+        wanted, turns = turns, tuple(done.begin(turns, bool(config.reference_flow), travel))
         validation, learned = done.validation, dict[str, Learned]()
         for role, network in networks.items():
             own = [turn for turn in turns if turn.role == role]
@@ -113,14 +117,14 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         _run.say(plan_lines(turns, config))
         done.clock = _run.clock_of(config, folder, began, validation, learned)
         try:
-            done.follow(turns)
+            distill._follow(done, turns)
         finally:
             _run.list_left_out(folder, dataset)
         _run.write_results(folder, networks, request)
         done.remarks += [line for role in learned for line in lost_head(role, learned[role], validation)]
         if folder.writes and done.completed:
             write_image(folder.path / "completed.png", completed_picture(done.completed))
-        elif folder.writes and not material.travel:  # an overwritten run's
+        elif folder.writes and not travel:  # an overwritten run's
             (folder.path / "completed.png").unlink(missing_ok=True)
         remarks = [*done.lines, *done.remarks]
         held_out, examples = validation or material.division.pairs, list(done.examples.items())

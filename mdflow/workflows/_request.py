@@ -7,8 +7,8 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+from mdflow._labels.cache import MOST_BYTES, room_at
 from mdflow.config import _FROM_TEACHER, DistillConfig, PretrainConfig, RunConfig, _only_in
-from mdflow.data._label_cache import MOST_BYTES, room_at
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.networks.network import FlowNetwork

@@ -184,17 +184,23 @@ def write_results(folder: RunFolder, networks: Mapping[str, FlowNetwork], reques
 
 
 def material_of(
-    config: RunConfig, dataset: Dataset, request: Request, size: tuple[int, int], binning: int | None = 1
+    config: RunConfig,
+    dataset: Dataset,
+    request: Request,
+    size: tuple[int, int],
+    binning: int | None = 1,
+    travels: bool = False,
 ) -> Material:
     """The split of a run's data, or that which it has stored."""
     is_other = config.data.held_out or all(source.name == "synthetic" for source, _ in sources_of(dataset))
     other = open_held_out(config, AS_IT_IS) if is_other else None
     resumed = config.out if request.goes_on(config) else None
     if size != AS_IT_IS or "score_pairs" in request.typed() or not getattr(config, "minutes", None):
-        return set_up(config, dataset, other, resumed, size, binning)
+        return set_up(config, dataset, other, resumed, size, binning, travels)
     pixels = FrameSizes(other or dataset).pixels
     count = affordable(config, WHOLE if (is_large := pixels >= LARGE) else pixels, is_large)
-    material = set_up(config.model_copy(update={"score_pairs": count}), dataset, other, resumed, size, binning)
+    few = config.model_copy(update={"score_pairs": count})
+    material = set_up(few, dataset, other, resumed, size, binning, travels)
     if is_large and not resumed:  # only now is it known how many pixels the binning leaves
         pairs = material.division.pairs
         # Each counts twice, since reading it and choosing the binning have taken as long as validation will.

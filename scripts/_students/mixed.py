@@ -10,6 +10,8 @@ from torch.utils.data import default_collate
 
 from _students import Stage
 from _students.pairs import batches
+from mdflow._labels.labels import LabelledPair
+from mdflow._labels.mask import masked
 from mdflow.config import ConfidenceConfig
 from mdflow.data.augment._hard_views import HardViews
 from mdflow.data.augment._plain_crops import plain_crop
@@ -19,7 +21,6 @@ from mdflow.data.sample import Sample, _Pairs
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
 from mdflow.training.devices import to_device
-from mdflow.training.pseudo_labels._offline import masked
 
 CPU = torch.device("cpu")
 PLAIN = 0.25  # share of the video's samples that are not augmented
@@ -39,7 +40,7 @@ def labelled_pairs(stage: Stage, rng: np.random.Generator) -> Iterator[Sample]:
         pair = _covering(Sample("", video[first], video[first + gap]), size)
         both = preset.both(pair.image1, pair.image2)
         pair = Sample("", pair.image1, pair.image2, np.asarray(both.flow12), flow21=np.asarray(both.flow21))
-        yield masked(pair, ConfidenceConfig(), CPU)
+        yield masked(ConfidenceConfig(), CPU, LabelledPair.of(pair)).sample()
 
 
 def video_samples(stage: Stage) -> Iterator[Batch]:

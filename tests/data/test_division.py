@@ -4,13 +4,13 @@ import numpy as np
 import pytest
 from noisy import panning, swirling
 
+from mdflow._labels.order import PairOrder
 from mdflow.config import DistillConfig
 from mdflow.data._division import ForTraining, divide, read_division
 from mdflow.data.mixture import Mixture
 from mdflow.data.sample import Sample
 from mdflow.data.tolerant import Tolerant
 from mdflow.errors import InputError
-from mdflow.training.pseudo_labels._offline import Labeller
 
 SIZE = 48, 64
 
@@ -54,8 +54,8 @@ def test_no_rank_learns_a_validated_frame_whatever_the_sources_and_after_clips_w
         monkeypatch.setattr("mdflow.system.ranks.count", lambda count=count: count)
         for rank in range(count):
             monkeypatch.setattr("mdflow.system.ranks.number", lambda rank=rank: rank)
-            labeller = Labeller(ForTraining(now, stored), DistillConfig(renew=True))
-            learned |= frames_of(labeller.video[labeller.place_of(number)] for number in range(len(now)))
+            order = PairOrder(ForTraining(now, stored), DistillConfig(renew=True))
+            learned |= frames_of(order.video[order.index_of(number)] for number in range(len(now)))
         assert learned.isdisjoint(frames_of(division.pairs))
         assert len(learned) > 0.6 * len(frames_of(now[place] for place in range(len(now))))
 

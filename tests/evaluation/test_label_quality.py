@@ -4,8 +4,7 @@ import numpy as np
 import pytest
 from toy import Pairs
 
-from mdflow.evaluation._label_quality import is_clearly_worse
-from mdflow.evaluation._reference import mean_distance, with_labels
+from mdflow.evaluation._reference import is_clearly_worse, mean_distance, with_labels
 from mdflow.ops._arrays import stays_inside
 
 PAIR = Pairs()[0]

@@ -9,10 +9,10 @@ import torch
 from noisy import panning
 from torch.utils.data import default_collate
 
+from mdflow._labels.cache import LabelCache
+from mdflow._labels.samples import LabelSamples
 from mdflow.config import AugmentConfig, DistillConfig, OptimiserConfig
-from mdflow.data._label_cache import LabelCache
 from mdflow.data.augment._head_crops import CROP, crop_of
-from mdflow.data.augment._label_samples import LabelSamples
 from mdflow.data.sample import Sample
 from mdflow.ops.geometry import enlarge, inside_frame, warp
 from mdflow.training._head import camera_example, head_loss, learning_head

@@ -9,7 +9,8 @@ from toy import Translation
 from mdflow.config import DistillConfig
 from mdflow.evaluation._by_reference import finite
 from mdflow.training._plan import plan_of
-from mdflow.training.distill import _Run
+from mdflow.training._run import Run
+from mdflow.training.distill import _follow
 from mdflow.training.runs.folder import Onlooker
 
 TEACHER, STUDENT = "teacher", "student"
@@ -29,9 +30,12 @@ def run(teacher, student, ends, /, judge=validation, **settings):
     """The errors of both afterwards, each turn with the error that it began with, and the remarks."""
     networks, turns, ends = {TEACHER: Translation(teacher), STUDENT: Translation(student)}, [], iter(ends)
 
-    class Pretended(_Run):
+    class Pretended(Run):
+        def source(self, *_, **__):
+            return None
+
         def window(self, *_):
-            return SimpleNamespace(batches=list, close=list)
+            return SimpleNamespace(batches=dict, close=list)
 
         def train(self, turn, *_):
             turns.append((SimpleNamespace(stage=turn.stage, share=turn.share), error(networks[turn.role])))
@@ -41,9 +45,8 @@ def run(teacher, student, ends, /, judge=validation, **settings):
             turns[-1][0].labelled_by = by
 
     config = DistillConfig(**{"offline": True, "never_worse": True} | settings)
-    done = Pretended(config, networks, SimpleNamespace(video=None), Onlooker(Path("none")), None, judge).follow(
-        plan_of(config, [])
-    )
+    done = Pretended(config, networks, SimpleNamespace(video=None), Onlooker(Path("none")), None, judge)
+    _follow(done, plan_of(config, []))
     return [error(network) for network in networks.values()], turns, " ".join(done.remarks)
 
 

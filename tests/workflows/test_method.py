@@ -8,17 +8,18 @@ import pytest
 import torch
 from noisy import panning, written
 
+from mdflow._labels import stages
+from mdflow._labels.labels import LabelledPair
 from mdflow.commands import main
 from mdflow.data.augment import _affine, colour
 from mdflow.training import distill
-from mdflow.training.pseudo_labels import _offline
 from mdflow.training.runs.history import read_metrics
 from teachers import load
 
 
 def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_path, monkeypatch, capsys):
     clip, run = written(tmp_path / "clip", panning(10, step=8, noise=2)), tmp_path / "run"
-    labels, steps, outputs, masked, terms_of = [], [], {}, _offline.masked, distill.label_terms
+    labels, steps, outputs, masked, terms_of = [], [], {}, stages.masked, distill.label_terms
 
     def mask(*arguments):
         labels.append(masked(*arguments))
@@ -33,7 +34,7 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
         assert torch.allclose(terms_of(turn, config, network, spoilt)["supervised"], terms["supervised"])
         return terms
 
-    monkeypatch.setattr(distill, "masked", mask)
+    monkeypatch.setattr(stages, "masked", mask)
     monkeypatch.setattr(distill, "label_terms", step)
     compose, flags = colour.albumentations.Compose, "--size 64x64 --set data.frame=64x64 --set score_pairs=1 --steps 4"
     with (
@@ -57,7 +58,7 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
     moved = {key for key, value in load("raft").state_dict().items() if not torch.equal(value, steps[3][2][key])}
     assert {key.partition(".")[0] for key in moved} == {"features", "context", "upsampling"}  # not the update block
     assert labels
-    for pair in labels:  # what leaves the frame is dropped, and a tenth of the rest
+    for pair in map(LabelledPair.sample, labels):  # what leaves the frame is dropped, and a tenth of the rest
         assert not pair.valid1[:, :7].any() and 0.85 < pair.valid1[3:-3, 12:-3].mean() < 0.99
         assert np.median(pair.flow12, (0, 1)) == pytest.approx([-8, 0], abs=0.2)
     views = 2 + 6  # two of the student's four samples, and six of the teacher's eight

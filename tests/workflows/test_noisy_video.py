@@ -16,7 +16,7 @@ from mdflow.data._division import AS_IT_IS
 from mdflow.data.sample import Sample, _Pairs
 from mdflow.evaluation._video import noise_of
 from mdflow.networks.checkpoint import digest, read_network
-from mdflow.training import distill
+from mdflow.training import _run
 from mdflow.training._decide import NOISY, decide
 from mdflow.training._facts import Facts, measure
 from mdflow.training._material import set_up
@@ -107,8 +107,8 @@ def test_a_run_measures_the_noise_and_its_plan_repeats_it(noise, step, factor, t
     monkeypatch.chdir(tmp_path)
     written(tmp_path / "clip", panning(3, step=step, noise=noise, size=(100, 150)))
     with (
-        patch.object(distill, "_with_rates", wraps=distill._with_rates) as rates,
-        patch.object(distill, "camera_example", wraps=distill.camera_example) as examples,
+        patch.object(_run, "_with_rates", wraps=_run._with_rates) as rates,
+        patch.object(_run, "camera_example", wraps=_run.camera_example) as examples,
     ):
         mdflow.distill("clip", "run", steps=2, student="ladderflow", settings=SMALL)
     assert rates.call_args.args[2] == pytest.approx({"encoder": 4 * factor, "head": factor * 1e-3 / 1.5e-4})

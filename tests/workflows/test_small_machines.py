@@ -9,10 +9,10 @@ import pytest
 import torch
 from films import write_moving
 
+from mdflow._labels.cache import LabelCache
 from mdflow.commands import main
 from mdflow.config import DistillConfig
 from mdflow.data._division import AS_IT_IS, Division
-from mdflow.data._label_cache import LabelCache
 from mdflow.data.sample import Sample
 from mdflow.training import loop
 from mdflow.training._head import example_of

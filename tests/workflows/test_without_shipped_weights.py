@@ -14,9 +14,9 @@ import torch
 from noisy import panning, written
 from toy import Translation
 
+from mdflow._labels.cache import LabelCache
+from mdflow._labels.samples import packed, unpacked
 from mdflow.config import AugmentConfig, DistillConfig
-from mdflow.data._label_cache import LabelCache
-from mdflow.data.augment._label_samples import packed, unpacked
 from mdflow.data.augment.copy_paste import outlines_of
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError

@@ -3,7 +3,7 @@
 import numpy as np
 
 from mdflow.data.batches import Batch, cut, either_way, planes
-from mdflow.data.sample import Sample
+from mdflow.data.sample import Sample, _added_in
 from mdflow.ops.geometry import enlarge
 from mdflow.ops.losses import labels_at
 
@@ -16,7 +16,7 @@ def plain_crop(
 ) -> Batch:
     """A part of `size` (height, width) of a labelled pair, in whole pixels; smaller frames are enlarged.
 
-    Its "visible1" marks the labels that the pair itself shows, which are all unless the video has completed them.
+    Its "own1" marks the labels that come from the pair's own two frames, which are all unless they were completed.
     """
     pair = either_way(pair, rng)
     room = (np.array(pair.image1.shape[:2]) - size).clip(0, SHIFT)
@@ -31,7 +31,7 @@ def plain_crop(
     flow = (part(pair.flow12, first) + (first - second)[::-1]) * (across, down)
     parts = {"image1": part(pair.image1, first), "image2": part(pair.image2, second)}
     parts |= {"flow12": flow.astype(np.float32), "valid1": part(pair.known1, first)[..., None]}
-    parts["visible1"] = parts["valid1"] if pair.visible1 is None else part(pair.visible1, first)[..., None]
+    parts["own1"] = parts["valid1"] & ~part(_added_in(pair), first)[..., None]
     return {name: planes(array) for name, array in parts.items()}
 
 
@@ -43,5 +43,5 @@ def enlarged_crop(
     valid = small["valid1"][None].float()
     flow, share = labels_at(size, small["flow12"][None].nan_to_num(), valid)
     images = {name: enlarge(small[name][None].float(), 2)[0].round().byte() for name in ("image1", "image2")}
-    added = enlarge((valid - small["visible1"][None].float()), 2)[0] > 0
-    return images | {"flow12": flow[0], "valid1": share[0] > 0.5, "visible1": (share[0] > 0.5) & ~added}
+    added = enlarge((valid - small["own1"][None].float()), 2)[0] > 0
+    return images | {"flow12": flow[0], "valid1": share[0] > 0.5, "own1": (share[0] > 0.5) & ~added}

@@ -4,7 +4,7 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from mdflow.data._completion import frame_before
+from mdflow._labels import frame_before
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import coordinate_grid
 from mdflow.ops.occlusion import visible_inside

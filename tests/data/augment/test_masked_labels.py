@@ -10,10 +10,10 @@ import numpy as np
 import pytest
 import torch
 
+from mdflow._labels.samples import LabelSamples
 from mdflow.config import AugmentConfig
 from mdflow.data.augment import _hard_views, copy_paste
 from mdflow.data.augment._hard_views import HardViews
-from mdflow.data.augment._label_samples import LabelSamples
 from mdflow.data.augment._plain_crops import enlarged_crop, plain_crop
 from mdflow.data.augment.camera_motion import filmed
 from mdflow.data.batches import cut, label_planes, planes

@@ -1,5 +1,6 @@
 import pickle
 from dataclasses import replace
+from functools import partial
 from itertools import islice
 
 import numpy as np
@@ -9,25 +10,28 @@ from pretended_gpu import pretended_gpus
 from toy import Pairs, Translation
 
 from mdflow import write_flow
+from mdflow._labels.cache import LabelCache
+from mdflow._labels.labels import LabelledPair
+from mdflow._labels.mask import masked
+from mdflow._labels.order import PairOrder
+from mdflow._labels.sources import FromNetwork, RefinedFlow, from_files
 from mdflow.config import DistillConfig
-from mdflow.data._division import Division, ForTraining
-from mdflow.data._label_cache import LabelCache
+from mdflow.data._division import AS_IT_IS, Division, ForTraining
 from mdflow.training._plan import plan_of
-from mdflow.training.pseudo_labels._offline import Labeller, RefinedFlow, label_terms, masked
+from mdflow.training.pseudo_labels._offline import label_terms
 from mdflow.training.pseudo_labels._renewal import Window
 
 CONFIG = DistillConfig(offline=True, batch_size=1, data={"frame": (64, 64), "workers": 0}, augment={"crop": (32, 32)})
+mask = partial(masked, CONFIG.confidence, torch.device("cpu"))
 
 
 def labels(video, network, count, refiner=False, start=0, **settings):
     whole = Division([], frozenset(), range(len(video)), len(video))
-    labeller, flow_of = (
-        Labeller(ForTraining(video, whole), CONFIG.model_copy(update=settings)),
-        RefinedFlow(network, refiner),
-    )
-    places = [labeller.place_of(number) for number in range(start, start + count)]
-    found = {place: labeller(flow_of, CONFIG.confidence, place) for place in set(places)}
-    return [found[place] for place in places]
+    order = PairOrder(ForTraining(video, whole), CONFIG.model_copy(update=settings))
+    source = partial(from_files, order.files, AS_IT_IS) if order.files else FromNetwork(RefinedFlow(network, refiner))
+    indices = [order.index_of(number) for number in range(start, start + count)]
+    found = {index: mask(source(order.own_video(), index)).sample() for index in set(indices)}
+    return [found[index] for index in indices]
 
 
 @pytest.mark.parametrize(("refiner", "guess"), [(False, (2.4, 0.3)), (True, (-5, 4))])
@@ -85,7 +89,7 @@ def test_a_gpu_labels_as_a_cpu_does():
 def test_without_a_backward_flow_the_mask_drops_what_does_not_fit_or_is_unknown():
     pair = replace(Pairs()[0], flow21=None, valid1=np.ones((64, 64), bool))
     pair.flow12[20:30, 20:30], pair.valid1[40:45] = 9, False
-    valid = masked(pair, CONFIG.confidence, torch.device("cpu")).valid1
+    valid = mask(LabelledPair.of(pair)).sample().valid1
     assert valid.mean() > 0.6 and not valid[20:30, 20:30].any() and not valid[40:45].any()
 
 

@@ -8,8 +8,8 @@ import pytest
 import torch
 from toy import Pairs
 
+from mdflow._labels.cache import LabelCache
 from mdflow.config import DistillConfig
-from mdflow.data._label_cache import LabelCache
 from mdflow.data.augment._plain_crops import enlarged_crop, plain_crop
 from mdflow.data.sample import Sample
 from mdflow.networks import create

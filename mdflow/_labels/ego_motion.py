@@ -1,6 +1,6 @@
 """How a camera that travels over flat ground has turned and advanced between two frames.
 
-Places are counted from the middle of the frame, in frame widths, so that they hold at every size of the video.
+Coordinates are counted from the middle of the frame, in frame widths, so that they hold at every size of the video.
 """
 
 from collections.abc import Sequence
@@ -10,10 +10,10 @@ from functools import cached_property, lru_cache
 import cv2
 import numpy as np
 
-from mdflow.data._completion.fitting import robust_solution
+from mdflow._labels.fitting import robust_solution
 from mdflow.ops._arrays import length, pixel_grid, sampled
 
-Place = tuple[float, float]
+Point = tuple[float, float]
 
 PIXELS = 640 * 360  # at most, of the frames in which corners are tracked; frames are compared on cells of 2×2 of them
 FOCAL = 0.7  # frame widths. Cameras on vehicles have 0.5 to 1, and an error only tilts the fitted ground a little.
@@ -35,14 +35,14 @@ class Frame:
         self.gray = cv2.resize(gray, (2 * width, 2 * height), interpolation=cv2.INTER_AREA)
         self.cells = cv2.resize(gray.astype(np.float32), (width, height), interpolation=cv2.INTER_AREA)
 
-    def shows(self, place: Place) -> bool:
-        """Whether a place lies well within the frame."""
+    def shows(self, point: Point) -> bool:
+        """Whether a point lies well within the frame."""
         height, width = self.cells.shape
-        return abs(place[0]) < 0.4 and abs(place[1]) < 0.4 * height / width
+        return abs(point[0]) < 0.4 and abs(point[1]) < 0.4 * height / width
 
-    def slopes(self, heading: Place) -> np.ndarray:
-        """Each cell's slopes (2,h,w) in gray levels, along its ray from the heading and across it."""
-        rays = places_of(self.cells.shape) - np.array(heading, np.float32)
+    def slopes(self, focus: Point) -> np.ndarray:
+        """Each cell's slopes (2,h,w) in gray levels, along its ray from the focus of expansion and across it."""
+        rays = coordinates_of(self.cells.shape) - np.array(focus, np.float32)
         x, y = cv2.split(rays / (length(rays)[..., None] + 1e-9))
         across, down = cv2.Sobel(self.cells, -1, 1, 0) / 8, cv2.Sobel(self.cells, -1, 0, 1) / 8
         return np.array([across * x + down * y, across * y - down * x])
@@ -54,51 +54,55 @@ class Frame:
 
 
 @lru_cache(maxsize=4)
-def places_of(shape: tuple[int, ...]) -> np.ndarray:
-    """The place (H,W,2) of each pixel of a frame; read-only."""
-    places = (pixel_grid(shape) - (np.array(shape[::-1], np.float32) - 1) / 2) / shape[1]
-    places.flags.writeable = False
-    return np.asarray(places)
+def coordinates_of(shape: tuple[int, ...]) -> np.ndarray:
+    """The coordinates (H,W,2) of each pixel of a frame; read-only."""
+    points = (pixel_grid(shape) - (np.array(shape[::-1], np.float32) - 1) / 2) / shape[1]
+    points.flags.writeable = False
+    return np.asarray(points)
 
 
 @dataclass(frozen=True)
 class Motion:
-    """A turn, and an advance towards the `heading`, through which the horizon goes with the slope `tilt`.
+    """A rotation, and an advance towards the `focus` of expansion, through which the horizon goes with slope `tilt`.
 
     `speed`: the share of its distance by which the ground comes nearer, one frame width below the horizon.
     """
 
-    heading: Place
-    turn: tuple[float, ...] = (0, 0, 0)  # a rotation vector
+    focus: Point
+    rotation: tuple[float, ...] = (0, 0, 0)  # a rotation vector
     speed: float = 0
     tilt: float = 0
 
     @cached_property
     def horizon(self) -> np.ndarray:
-        """The line (3,) whose product with (x, y, 1) is a place's depth below the horizon."""
-        return np.array([-self.tilt, 1, self.tilt * self.heading[0] - self.heading[1]])
+        """The line (3,) whose product with (x, y, 1) is a point's depth below the horizon."""
+        return np.array([-self.tilt, 1, self.tilt * self.focus[0] - self.focus[1]])
 
     def below(self, shape: tuple[int, ...]) -> np.ndarray:
         """How far each pixel (H,W) lies below the horizon."""
-        return np.asarray(cv2.transform(places_of(shape), self.horizon[None]))
+        return np.asarray(cv2.transform(coordinates_of(shape), self.horizon[None]))
+
+    def homography(self) -> np.ndarray:
+        """The ground plane's homography (3,3) to the next frame. A vehicle in a bend advances along the chord."""
+        half = LENS @ cv2.Rodrigues(np.array(self.rotation, float) / 2)[0] @ np.linalg.inv(LENS)
+        return np.asarray(half @ (np.eye(3) - self.speed * np.outer([*self.focus, 1], self.horizon)) @ half)
 
     def flow(self, shape: tuple[int, ...], backwards: bool = False) -> np.ndarray:
-        """The ground's flow (H,W,2) in pixels of such a frame. A vehicle in a bend advances along the chord."""
-        half = LENS @ cv2.Rodrigues(np.array(self.turn, float) / 2)[0] @ np.linalg.inv(LENS)
-        homography = half @ (np.eye(3) - self.speed * np.outer([*self.heading, 1], self.horizon)) @ half
-        moved = cv2.perspectiveTransform(places_of(shape), np.linalg.inv(homography) if backwards else homography)
-        return np.asarray((moved - places_of(shape)) * shape[1])
+        """The ground's flow (H,W,2) in pixels of such a frame."""
+        homography = np.linalg.inv(self.homography()) if backwards else self.homography()
+        moved = cv2.perspectiveTransform(coordinates_of(shape), homography)
+        return np.asarray((moved - coordinates_of(shape)) * shape[1])
 
 
-class Step:
-    """Two frames, and the corners that move between them: their `places` halfway (N,2), and their `flows` (N,2).
+class Tracks:
+    """Two frames, and the corners that move between them: their `points` halfway (N,2), and their `flows` (N,2).
 
     `stands`: whether most corners stay where they are.
     """
 
     def __init__(self, one: Frame, two: Frame) -> None:
         self.one, self.two, self.stands = one, two, True
-        self.places = self.flows = np.zeros((0, 2))
+        self.points = self.flows = np.zeros((0, 2))
         if (start := cv2.goodFeaturesToTrack(one.gray, CORNERS, 0.003, 6)) is None:
             return
         end = cv2.calcOpticalFlowPyrLK(one.gray, two.gray, start, start.copy(), winSize=(13, 13), maxLevel=4)[0]
@@ -107,30 +111,30 @@ class Step:
         # Corners that stand still are on the bonnet or the windscreen, or a codec has copied them.
         moves = length(end - start) > TOLERANCE * width
         kept, self.stands = moves & (length(back - start) < 0.3), bool(moves.mean() < 0.5)
-        self.places = ((start + end)[kept] - (width - 1, height - 1)) / 2 / width
+        self.points = ((start + end)[kept] - (width - 1, height - 1)) / 2 / width
         self.flows = (end - start)[kept] / width
 
-    def heading(self) -> Place | None:
-        """The place that the camera moves towards or away from, as far as this step alone tells."""
-        if len(self.places) < FEWEST:
+    def focus(self) -> Point | None:
+        """The focus of expansion, or of contraction, as far as these two frames alone tell."""
+        if len(self.points) < FEWEST:
             return None
-        ends = self.places - self.flows / 2, self.places + self.flows / 2
+        ends = self.points - self.flows / 2, self.points + self.flows / 2
         essential = cv2.findEssentialMat(*ends, LENS, cv2.USAC_ACCURATE, 0.99, TOLERANCE, 200)[0]
         if essential is None:
             return None
         x, y, z = map(float, cv2.decomposeEssentialMat(essential[:3])[2].ravel())
         return (FOCAL * x / z, FOCAL * y / z) if z else None
 
-    def turned(self, heading: Place) -> tuple[Motion, np.ndarray, np.ndarray]:
-        """The turn after which the corners move along the rays from a heading; their flows along and across these."""
-        (x, y), rays = self.places.T, self.places - heading
+    def derotated(self, focus: Point) -> tuple[Motion, np.ndarray, np.ndarray]:
+        """The rotation after which the corners move along the rays from a focus; their flows along and across these."""
+        (x, y), rays = self.points.T, self.points - focus
         rays = rays / (length(rays)[:, None] + 1e-9)
         normals = rays[:, ::-1] * (-1, 1)
         by_axis = np.array([[-x * y / FOCAL, FOCAL + x * x / FOCAL, -y], [-FOCAL - y * y / FOCAL, x * y / FOCAL, x]])
         terms, across = np.einsum("nc,ckn->nk", normals, by_axis), (self.flows * normals).sum(1)
-        turn = robust_solution(terms[:, None], across[:, None], TOLERANCE)
-        left = self.flows - np.einsum("ckn,k->nc", by_axis, turn)
-        return Motion(heading, tuple(turn)), (left * rays).sum(1), (left * normals).sum(1)
+        rotation = robust_solution(terms[:, None], across[:, None], TOLERANCE)
+        left = self.flows - np.einsum("ckn,k->nc", by_axis, rotation)
+        return Motion(focus, tuple(rotation)), (left * rays).sum(1), (left * normals).sum(1)
 
     def explained(self, motion: Motion, unmoved: np.ndarray) -> np.ndarray:
         """For each cell the gray levels of change that the ground's motion explains, beside its `unmoved` mismatch.
@@ -144,22 +148,22 @@ class Step:
     def unmoved(self, motion: Motion) -> np.ndarray:
         """The mismatch of those cells if the camera only turned, or did not move at all."""
         near, far = (self.two, self.one) if motion.speed > 0 else (self.one, self.two)
-        turn = replace(motion, speed=0).flow(near.cells.shape, backwards=motion.speed > 0)
-        return np.asarray(np.minimum(near.mismatch(far, turn), near.mismatch(far, 0 * turn)))
+        rotation = replace(motion, speed=0).flow(near.cells.shape, backwards=motion.speed > 0)
+        return np.asarray(np.minimum(near.mismatch(far, rotation), near.mismatch(far, 0 * rotation)))
 
 
-def with_speed(steps: Sequence[Step], motions: Sequence[Motion]) -> tuple[list[Motion], float]:
-    """The motions of steps in a row with the one speed that explains most of the lanes' change; and how much that is.
+def with_speed(pairs: Sequence[Tracks], motions: Sequence[Motion]) -> tuple[list[Motion], float]:
+    """The motions of pairs in a row with the one speed that explains most of the lanes' change; and how much that is.
 
-    A single step may show nothing but blank asphalt, or match the wrong dash of a line. The given speeds have the sign.
+    A single pair may show nothing but blank asphalt, or match the wrong dash of a line. The given speeds have the sign.
     """
-    shape, level = steps[0].one.cells.shape, motions[0]
-    below, unmoved = level.below(shape), [step.unmoved(one) for step, one in zip(steps, motions, strict=True)]
-    lanes = (np.abs(places_of(shape)[..., 0] - level.heading[0]) < LANES * below) & (below > 0.1 * below.max())
+    shape, level = pairs[0].one.cells.shape, motions[0]
+    below, unmoved = level.below(shape), [tracks.unmoved(one) for tracks, one in zip(pairs, motions, strict=True)]
+    lanes = (np.abs(coordinates_of(shape)[..., 0] - level.focus[0]) < LANES * below) & (below > 0.1 * below.max())
 
     def gain(values: tuple[float, float]) -> float:
         tried = (replace(motion, speed=values[0], tilt=values[1]) for motion in motions)
-        return float(np.mean([each[lanes].mean() for each in map(Step.explained, steps, tried, unmoved)]))
+        return float(np.mean([each[lanes].mean() for each in map(Tracks.explained, pairs, tried, unmoved)]))
 
     speed, tilt = max(((level.speed * advance / below.max(), 0.0) for advance in ADVANCES), key=gain)
     speed, tilt = max(((speed * times, tilt) for times in FINER), key=gain)

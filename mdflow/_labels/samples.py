@@ -7,11 +7,11 @@ from functools import cached_property
 import numpy as np
 import torch
 
+from mdflow._labels.cache import LabelCache
+from mdflow._labels.faster_ground import FasterGround
+from mdflow._labels.scale import labelling_shrink
 from mdflow.config import AugmentConfig
-from mdflow.data._completion.travel import Travel
-from mdflow.data._label_cache import LabelCache
 from mdflow.data._large_frames import part_of
-from mdflow.data.augment._faster_ground import with_faster_ground
 from mdflow.data.augment._hard_views import HardViews
 from mdflow.data.augment._head_crops import Example, crop_of
 from mdflow.data.augment._plain_crops import SHIFT, enlarged_crop, plain_crop
@@ -20,8 +20,6 @@ from mdflow.data.sample import Sample, _Pairs
 from mdflow.ops._motion_weights import motion_weights
 
 FOR_HEAD = "head/"
-HALVED_FROM = 352  # pixels of the shorter side, from which a network sees half of the size before the refiner
-HALVED_WIDE = 256, 480  # the same of both sides of a wide frame, such as 1080p binned by 4
 VIEWED = 720, 1280  # the part of a larger frame that an augmented view is of; from more it would alias
 
 
@@ -41,8 +39,7 @@ class LabelSamples:
     head_cell: int | None = None  # the pixels a side of the cells from which the head starts; none: as stored
     fixed_camera: bool = False
     lower_edge: float = 0  # the share of the plain crops that hold the frame's lower edge
-    faster: float = 0  # the share of the plain crops in which the ground before the camera of `travel` passes faster
-    travel: Travel | None = None
+    faster: FasterGround | None = None  # for plain crops
 
     @property
     def flips(self) -> tuple[float, float]:
@@ -57,13 +54,13 @@ class LabelSamples:
         )
 
     def __getitem__(self, key: tuple[int, int, bool]) -> Batch:
-        """The sample of a number, from the pair at a place, plain or not."""
-        number, place, is_plain = key
-        pair = self.pairs[place]
+        """The sample of a number, from the pair at an index, plain or not."""
+        number, index, is_plain = key
+        pair = self.pairs[index]
         sample = self.for_network(number, pair, is_plain)
         if not self.for_head:
             return sample
-        examples = unpacked(self.pairs.read(f"{place}.head"))
+        examples = unpacked(self.pairs.read(f"{index}.head"))
         example = examples[number % len(examples)].on_cells(self.head_cell)
         crop = crop_of(example, np.random.default_rng([self.seed, number, 2]))
         sample["weight"] = weights_of(sample, self.fixed_camera)
@@ -77,12 +74,11 @@ class LabelSamples:
             largest = max(2 * height, VIEWED[0]), max(2 * width, VIEWED[1])
             self.views.dataset = _Pairs([shrunk_part(pair, largest, max(shrink // 2, 1), rng)])
             view = self.views[number]
-            return view | {"visible1": view["valid1"], "plain": torch.tensor(False)}
+            return view | {"own1": view["valid1"], "plain": torch.tensor(False)}
         crop = plain_crop
         if rng.random() < self.enlarged:
             crop, shrink = (enlarged_crop, 1) if shrink == 1 else (plain_crop, shrink // 2)
-        if self.faster and self.travel and self.travel.fits(pair.image1.shape) and rng.random() < self.faster:
-            pair = with_faster_ground(pair, self.travel, rng)
+        pair = self.faster(pair, rng) if self.faster else pair
         if self.lower_edge and rng.random() < self.lower_edge:  # with no room for a SHIFT, which would move a bonnet
             pair = lower_part(pair, (shrink * height, shrink * width), rng)
         pair = shrunk_part(pair, (height + SHIFT, width + SHIFT), shrink, rng) if shrink > 1 else pair
@@ -91,13 +87,13 @@ class LabelSamples:
 
 def packed(examples: Sequence[Example]) -> dict[str, np.ndarray]:
     """A pair's examples for the head as the arrays of one file; all but the first have a number behind their names."""
-    return {f"{name}{place or ''}": part for place, one in enumerate(examples) for name, part in one._asdict().items()}
+    return {f"{name}{index or ''}": part for index, one in enumerate(examples) for name, part in one._asdict().items()}
 
 
 def unpacked(arrays: Mapping[str, np.ndarray]) -> list[Example]:
     """The opposite of `packed`."""
-    places = range(len(arrays) // len(Example._fields))
-    return [Example(*(arrays[f"{name}{place or ''}"] for name in Example._fields)) for place in places]
+    indices = range(len(arrays) // len(Example._fields))
+    return [Example(*(arrays[f"{name}{index or ''}"] for name in Example._fields)) for index in indices]
 
 
 def weights_of(sample: Batch, fixed_camera: bool) -> torch.Tensor:
@@ -122,11 +118,3 @@ def lower_part(pair: Sample, size: tuple[int, int], rng: np.random.Generator) ->
     """A part of at most `size` (height, width) at the pair's lower edge; half of the time it holds a corner."""
     below, beside = (np.array(pair.image1.shape[:2]) - size).clip(0)
     return part_of(pair, below, int(np.clip(rng.uniform(-0.5, 1.5), 0, 1) * beside), *size)
-
-
-def labelling_shrink(image: np.ndarray) -> int:
-    """By how much such a frame is shrunk for a network that labels it; the refiner then adds the detail."""
-    side, longer = sorted(image.shape[:2])
-    if side < HALVED_FROM:
-        return 2 if side >= HALVED_WIDE[0] and longer >= HALVED_WIDE[1] else 1
-    return 2 if side < 2.5 * HALVED_FROM else 4

@@ -10,11 +10,11 @@ from typing import Any
 
 import numpy as np
 
-from mdflow.data.sample import Sample
+from mdflow.data.sample import Sample, _Completed
 from mdflow.errors import InputError
 from mdflow.system.storage import write_whole, writing
 
-PARTS = "flow12", "flow21", "image1", "image2", "valid1", "valid2", "visible1", "visible2"  # floats first, to align
+PARTS = "flow12", "flow21", "image1", "image2", "valid1", "valid2", "added1", "added2"  # floats first, to align
 PIXEL_BYTES = 24  # of all parts but the last two, which only completed labels have
 HEAD_BYTES = 19  # for each pixel, of the head's file: 18 for frames, flow and weight, and at most 1 for its start
 MOST_BYTES = 16 << 30  # of a cache by default
@@ -29,21 +29,24 @@ def room_at(path: Path) -> int:
 
 @dataclass(frozen=True)
 class LabelCache:
-    """The pairs in a folder, by their places in a video. What a refinement head learns of a pair lies beside it."""
+    """The pairs in a folder, by their indices in a video. What a refinement head learns of a pair lies beside it."""
 
     folder: Path
 
-    def __contains__(self, place: int) -> bool:
-        return (self.folder / f"{place}.pair").exists()
+    def __contains__(self, index: int) -> bool:
+        return (self.folder / f"{index}.pair").exists()
 
-    def __setitem__(self, place: int, pair: Sample) -> None:
-        self.write(f"{place}.pair", {name: one for name in PARTS if (one := getattr(pair, name)) is not None})
+    def __setitem__(self, index: int, pair: Sample) -> None:
+        self.write(f"{index}.pair", {name: one for name in PARTS if (one := getattr(pair, name, None)) is not None})
 
-    def __getitem__(self, place: int) -> Sample:
-        return Sample(str(place), **self.read(f"{place}.pair"))
+    def __getitem__(self, index: int) -> Sample:
+        parts = self.read(f"{index}.pair")
+        for frame in "12" if "visible1" in parts else "":  # release 0.5.0 marked the pair's own labels instead
+            parts[f"added{frame}"] = parts[f"valid{frame}"] & ~parts.pop(f"visible{frame}")
+        return (_Completed if "added1" in parts else Sample)(str(index), **parts)
 
     def write(self, name: str, parts: Mapping[str, np.ndarray]) -> None:
-        """Store arrays in one file, whose name is a place with a suffix."""
+        """Store arrays in one file, whose name is an index with a suffix."""
         kind = np.dtype([(key, one.dtype, one.shape) for key, one in parts.items()])
         np.save(content := io.BytesIO(), np.array([tuple(parts.values())], kind))
         with writing(self.folder):
@@ -58,9 +61,9 @@ class LabelCache:
             raise InputError(f"The pseudo-labels in '{self.folder}' are damaged; remove them, and resume.") from error
         return {key: record[key][0] for key in record.dtype.names or ()}
 
-    def keep_only(self, places: Container[int]) -> None:
+    def keep_only(self, indices: Container[int]) -> None:
         """Remove the other pairs; on Windows, one that is still mapped goes the next time."""
         for file in (*self.folder.glob("[0-9]*.pair"), *self.folder.glob("[0-9]*.head")):
-            if int(file.stem) not in places:
+            if int(file.stem) not in indices:
                 with suppress(OSError):
                     file.unlink()

@@ -1,7 +1,7 @@
 from toy import Pairs
 
+from mdflow.data._spread import Spread
 from mdflow.system import ranks
-from mdflow.training._spread import Spread
 
 
 def test_ranks_share_the_pairs_and_each_has_one(monkeypatch):

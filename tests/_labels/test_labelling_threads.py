@@ -6,6 +6,8 @@ from concurrent.futures import ThreadPoolExecutor
 import numpy as np
 from toy import Pairs, Translation
 
+from mdflow._labels.order import PairOrder
+from mdflow._labels.sources import FromNetwork, RefinedFlow
 from mdflow.config import DistillConfig
 from mdflow.data import open_datasets
 from mdflow.data._division import Division, ForTraining
@@ -13,7 +15,6 @@ from mdflow.data._for_threads import for_thread
 from mdflow.data.decoding.video import Video
 from mdflow.data.tolerant import Tolerant
 from mdflow.inference.outputs.results import VideoFile
-from mdflow.training.pseudo_labels import _offline
 
 
 def test_two_threads_decode_at_once_each_by_its_own_decoder(tmp_path, monkeypatch):
@@ -31,12 +32,10 @@ def test_two_threads_decode_at_once_each_by_its_own_decoder(tmp_path, monkeypatc
         return decode(self, number)
 
     monkeypatch.setattr(Video, "frame", frame)
-    for step in ("labelled", "masked"):
-        monkeypatch.setattr(_offline, step, lambda pair, *_, **__: pair)
-    config, flow_of = DistillConfig(), _offline.RefinedFlow(Translation(0, 0), False)
-    labeller = _offline.Labeller(ForTraining(video, Division([], frozenset(), range(9), 9, screened=False)), config)
+    order = PairOrder(ForTraining(video, Division([], frozenset(), range(9), 9, screened=False)), DistillConfig())
+    source = FromNetwork(RefinedFlow(Translation(0, 0), False))
     with ThreadPoolExecutor(2) as pool:
-        found = list(pool.map(lambda place: labeller(flow_of, config.confidence, place).image2, range(8)))
+        found = list(pool.map(lambda index: source(order.own_video(), index).images[2], range(8)))
     assert np.array_equal(found, expected) and len(decoders) == 2
 
 

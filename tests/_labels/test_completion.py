@@ -1,20 +1,22 @@
 """Pseudo-labels that the whole video completes, held against the exact flow of the sample dashcam."""
 
-from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
 import cv2
 import numpy as np
 import pytest
+import torch
 
 import mdflow
-from mdflow.data._completion.frame_before import hidden_flow
-from mdflow.data._completion.labels import Completion, Source, with_completed
-from mdflow.data._completion.travel import Travel, travel_of
-from mdflow.data.augment._faster_ground import with_faster_ground
-from mdflow.data.sample import Sample, spread
-from mdflow.evaluation._label_quality import both_ways
+from mdflow._labels.faster_ground import with_faster_ground
+from mdflow._labels.frame_before import hidden_flow
+from mdflow._labels.labels import BACKWARD, FORWARD, LabelledPair, Origin
+from mdflow._labels.sources import both_ways
+from mdflow._labels.stages import stages_of, through
+from mdflow._labels.travel import Travel, travel_of
+from mdflow.config import DistillConfig
+from mdflow.data.sample import Sample, _Completed, spread
 from mdflow.ops._arrays import length, pixel_grid, sampled, stays_inside
 
 DATA = Path(__file__).parents[2] / "data"
@@ -36,11 +38,18 @@ def truths():
     return spread(mdflow.open_dataset(DATA / "drive_test"), 3)
 
 
-def completed(travel, image1, image2):
-    """The preset's flow, and its completed labels of both directions."""
+def completed_pair(travel, image1, image2):
+    """The pair with the preset's flow, after the stages before the mask."""
     way = partial(both_ways, mdflow.Predictor(speed="balanced"))
     flow12, flow21 = way(image1, image2)
-    return flow12, *Completion(travel, way)(Sample("", image1, image2, flow12, flow21=flow21))
+    *stages, _ = stages_of(DistillConfig(complete_labels=True), "travels", travel, torch.device("cpu"))
+    return through(stages, LabelledPair.of(Sample("", image1, image2, flow12, flow21=flow21), both_ways=way))
+
+
+def completed(travel, image1, image2):
+    """The preset's flow, and its completed labels of both directions."""
+    pair = completed_pair(travel, image1, image2)
+    return pair.flows[FORWARD], pair.labels[FORWARD], pair.labels[BACKWARD]
 
 
 def test_a_drive_has_its_heading_and_its_bonnet(travel, truths):
@@ -68,17 +77,17 @@ def test_the_ground_gets_its_flow_and_nothing_else_is_spoilt(travel, truths):
     for pair in truths:
         own, labels, _ = completed(travel, pair.image1, pair.image2)
         before, after = length(own - pair.flow12), length(labels.flow - pair.flow12)
-        ground = labels.source == Source.GROUND
+        ground = labels.origin == Origin.GROUND
         assert ground.mean() > 0.1 and after[ground].mean() < 0.4 * before[ground].mean()
-        assert (after > before + 3)[labels.source != Source.NONE].mean() < 0.03  # the vehicles have more
+        assert (after > before + 3)[labels.origin != Origin.NONE].mean() < 0.03  # the vehicles have more
         assert np.array_equal(labels.flow[labels.own()], own[labels.own()])
-        assert not labels.flow[labels.source == Source.BONNET].any()
+        assert not labels.flow[labels.origin == Origin.CAMERA].any()
 
 
 def test_the_backward_labels_lead_back(travel, truths):
     _, forth, back = completed(travel, truths[1].image1, truths[1].image2)
-    both = (forth.source == Source.GROUND) & stays_inside(forth.flow)
-    both &= sampled(back.source, forth.flow, cv2.INTER_NEAREST) == Source.GROUND
+    both = (forth.origin == Origin.GROUND) & stays_inside(forth.flow)
+    both &= sampled(back.origin, forth.flow, cv2.INTER_NEAREST) == Origin.GROUND
     assert both.mean() > 0.05
     assert np.median(length(forth.flow + sampled(back.flow, forth.flow))[both]) < 0.5
 
@@ -93,11 +102,12 @@ def test_frames_of_another_camera_keep_their_labels(travel, truths):
     assert completed(travel, truths[0].image1[:, :400].copy(), truths[0].image2[:, :400].copy())[1].own().all()
 
 
-def test_added_labels_are_valid_but_not_visible(travel, truths):
-    own, forth, back = completed(travel, truths[0].image1, truths[0].image2)
-    pair = with_completed(Sample("", truths[0].image1, truths[0].image2, own), forth, back)
-    assert np.array_equal(pair.valid1 & ~pair.visible1, forth.added())
-    assert np.array_equal(~pair.valid2, back.source == Source.NONE)
+def test_added_labels_are_valid_and_marked_and_say_nothing_of_occlusion(travel, truths):
+    labelled = completed_pair(travel, truths[0].image1, truths[0].image2)
+    pair, origins = labelled.sample(), [labels.origin for labels in labelled.labels.values()]
+    assert np.array_equal(pair.added1, np.isin(origins[0], [Origin.FRAME_BEFORE, Origin.GROUND, Origin.CAMERA]))
+    assert pair.added1.any() and pair.valid1[pair.added1].all() and pair.visible1 is pair.visible2 is None
+    assert np.array_equal(~pair.valid2, origins[1] == Origin.NONE)
 
 
 def rigid(advance):
@@ -142,7 +152,7 @@ def test_faster_ground_warps_back_and_spares_sky_and_bonnet(sign):
 def test_faster_ground_moves_the_masks_with_the_frame():
     image, known = np.zeros((120, 200, 3), np.uint8), np.ones((120, 200), bool)
     image[80:90], known[80:90] = 255, False
-    pair = Sample("", image, image, rigid(-0.1), known)
-    faster = with_faster_ground(replace(pair, visible1=known), Travel((0, -0.05), 200 / 120), np.random.default_rng(0))
+    pair = _Completed("", image, image, rigid(-0.1), known, added1=known)
+    faster = with_faster_ground(pair, Travel((0, -0.05), 200 / 120), np.random.default_rng(0))
     assert faster.image1[~faster.valid1].min() > 100 and not np.array_equal(faster.valid1, known)
-    assert np.array_equal(faster.visible1, faster.valid1)
+    assert np.array_equal(faster.added1, faster.valid1)

@@ -1,0 +1,67 @@
+"""Which pair of a video is labelled next, and how several threads read it."""
+
+import threading
+from collections.abc import Iterator, Sequence
+from contextlib import nullcontext
+from copy import copy
+from itertools import chain, islice
+
+import torch
+
+from mdflow.config import DistillConfig
+from mdflow.data._division import ForTraining
+from mdflow.data._flow_files import FlowFiles
+from mdflow.data._for_threads import for_thread
+from mdflow.data._spread import own_places
+from mdflow.errors import InputError
+from mdflow.system import ranks
+
+
+class PairOrder:
+    """Goes round the training pairs of a video, in an order that is spread over it.
+
+    Of several ranks each labels its share of the pairs, and learns from that. Without config.renew the round has only
+    config.pairs of them. With config.label_folder it has only those with `files`.
+    """
+
+    def __init__(self, video: ForTraining, config: DistillConfig) -> None:
+        self.files = files = FlowFiles(config.label_folder) if config.label_folder else None
+        self.video, self.reading, self.local = video, threading.Lock(), threading.local()
+        if not config.data.workers:  # no other thread reads, and a second decoder would keep its own frames
+            self.local.video = video
+        most = len(video.places) if config.renew or files else config.pairs
+        own = [video.places[index] for index in own_places(len(video.places), most)]
+        share = None if config.renew else -(-config.pairs // ranks.count())
+        self.unseen = islice(self.with_files(files, own), share) if files else iter(own)
+        self.indices: list[int] = []
+
+    def with_files(self, files: FlowFiles, own: Sequence[int]) -> Iterator[int]:
+        """The indices of the pairs that have a file; if none of this rank's has, those of the others."""
+        files.check(self.video.video)
+        for indices in (own, self.video.places):
+            found = (one for one in indices if (pair := self.video.own(one)) and files.file_of(pair.name, False))
+            if (first := next(found, None)) is not None:
+                return chain([first], found)
+        raise InputError(
+            f"No flow file in '{files.folder}' fits a pair that is not held out; give more, each named as its pair's "
+            "first frame, or validate on other video by --set 'data.held_out=[PATH]'."
+        )
+
+    def index_of(self, number: int) -> int:
+        """The index in the video of the pair that comes after so many others."""
+        with self.reading if self.files else nullcontext():
+            self.indices += islice(self.unseen, max(number + 1 - len(self.indices), 0))
+        return self.indices[number % len(self.indices)]
+
+    def own_video(self) -> ForTraining:
+        """The video with this thread's decoders: reaching a pair can take longer than a GPU needs to label it."""
+        if not hasattr(self.local, "video"):
+            self.local.video = copy(self.video)
+            self.local.video.video = for_thread(self.video.video, self.reading)
+        video: ForTraining = self.local.video
+        return video
+
+    def different(self, taken: int) -> int:
+        """How many different pairs all ranks have had, when each has taken so many."""
+        own = len(set(map(self.index_of, range(taken))))
+        return min(round(float(ranks.mean(torch.tensor(float(own)))) * ranks.count()), len(self.video.places))
