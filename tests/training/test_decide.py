@@ -19,14 +19,15 @@ from mdflow.training.runs.folder import open_run
 from mdflow.workflows._planning import planned
 from mdflow.workflows._request import Request
 
-ROW = {"plain": 0.8, "rate_share": 0.3, "augment": {"crop": [192, 576], "flip_vertical": 0.0}}
-
 
 @pytest.fixture(autouse=True)
-def recipe_with_rows(tmp_path, monkeypatch):
+def in_a_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
+
+
+@pytest.fixture
+def row_with_a_share(monkeypatch):
     offline, paper = copy.deepcopy(_installed("distill"))
-    offline["turns"]["networks"]["fastflownet"]["trained"]["videos"]["travels"] = ROW
     offline["turns"]["roles"]["student"]["trained"]["videos"] = {"travels": {"share": 0.05}}
     monkeypatch.setattr("mdflow.config._installed", lambda _: (offline, paper))
 
@@ -80,13 +81,13 @@ def test_only_a_large_video_of_a_moving_camera_trades_error_for_time(frame, came
     ("camera", "settings", "expected"),
     [
         ("turns", "", (0.25, [256, 320], 1.5e-4)),
-        ("travels", "", (0.8, [192, 576], 3e-4)),
+        ("travels", "", (0.75, [240, 576], 3e-4)),
         ("travels", "teacher_turn.camera=turns", (0.25, [256, 320], 1.5e-4)),
         ("travels", "augment.crop=256x320 teacher_turn.plain=0.25", (0.25, [256, 320], 3e-4)),
-        ("travels", "optimiser.learning_rate=2e-3", (0.8, [192, 576], 6e-4)),
-        ("travels", "teacher_turn.optimiser.learning_rate=1e-5", (0.8, [192, 576], 1e-5)),
-        ("travels", "teacher_turn.rate_share=0.15", (0.8, [192, 576], 1.5e-4)),
-        ("travels", "teacher_turn.videos.travels.plain=1", (1, [192, 576], 3e-4)),
+        ("travels", "optimiser.learning_rate=2e-3", (0.75, [240, 576], 6e-4)),
+        ("travels", "teacher_turn.optimiser.learning_rate=1e-5", (0.75, [240, 576], 1e-5)),
+        ("travels", "teacher_turn.rate_share=0.15", (0.75, [240, 576], 1.5e-4)),
+        ("travels", "teacher_turn.videos.travels.plain=1", (1, [240, 576], 3e-4)),
     ],
 )
 def test_a_row_applies_to_its_kind_of_video_unless_typed_and_the_runs_files_repeat_it(
@@ -102,6 +103,11 @@ def test_a_row_applies_to_its_kind_of_video_unless_typed_and_the_runs_files_repe
     assert decided(facts("fixed", 0.5), file=run / "plan.yaml") == turns
 
 
+@pytest.mark.parametrize(("typed", "rate"), [("", 3e-4), ("optimiser.learning_rate=0.0015", 4.5e-4)])
+def test_on_a_drive_both_rates_follow_the_typed_one(typed, rate):
+    assert [turn.values()[RATE] for turn in decided(facts("travels"), f"student.name=raft {typed}")] == [rate, rate]
+
+
 def test_a_stored_row_gives_no_warning_and_undoes_neither_a_flag_nor_an_edit(capsys):
     run, _ = stored(found := facts("travels"))
     assert decided(found, "augment.crop=64x64", run / "config.yaml")[1].values()[CROP] == [64, 64]
@@ -115,7 +121,7 @@ def test_a_stored_row_gives_no_warning_and_undoes_neither_a_flag_nor_an_edit(cap
     ("settings", "parts"),
     [("", [0.05, 0.95]), ("rounds=2", [0.025, 0.475] * 2), ("teacher_turn.share=0.7", [0.3, 0.7])],
 )
-def test_a_rows_share_is_that_of_a_round(settings, parts):
+def test_a_rows_share_is_that_of_a_round(settings, parts, row_with_a_share):
     shares = [turn.share for turn in decided(facts("travels"), f"minutes=5 {settings}")]
     assert [one * math.prod(1 - past for past in shares[:place]) for place, one in enumerate(shares)] == pytest.approx(
         parts

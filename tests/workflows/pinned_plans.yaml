@@ -180,9 +180,9 @@ rounds=1:
     videos.travels.faster: 0.5
     videos.travels.held_still: 0.75
     videos.travels.lower_edge: 0.5
-    videos.travels.optimiser.learning_rate: 0.0003
     videos.travels.pair_every: 64
     videos.travels.plain: 0.75
+    videos.travels.rate_share: 0.3
     videos.travels.seen_side: 400
     warm_up_steps: 4
 student.name=lightflow:
@@ -193,17 +193,17 @@ student.name=pwcnet:
   round1_teacher: {}
 student.name=raft minutes=10:
   round1_student: {frozen_update: true, iterations: 4, network: raft, steps: null, videos.travels.augment.flip_vertical: 0.0,
-    videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.optimiser.learning_rate: 0.0003, videos.travels.pair_every: 8,
-    videos.travels.plain: 0.75}
+    videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.pair_every: 8, videos.travels.plain: 0.75,
+    videos.travels.rate_share: 0.3}
   round1_teacher: {steps: null}
 student.name=raft minutes=10 rounds=2:
   round1_student: {frozen_update: true, iterations: 4, network: raft, share: 0.06, steps: null, videos.travels.augment.flip_vertical: 0.0,
-    videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.optimiser.learning_rate: 0.0003, videos.travels.pair_every: 8,
-    videos.travels.plain: 0.75}
+    videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.pair_every: 8, videos.travels.plain: 0.75,
+    videos.travels.rate_share: 0.3}
   round1_teacher: {share: 0.46808510638297873, steps: null}
   round2_student: {frozen_update: true, iterations: 4, network: raft, shift: 4000, steps: null, videos.travels.augment.flip_vertical: 0.0,
-    videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.optimiser.learning_rate: 0.0003, videos.travels.pair_every: 8,
-    videos.travels.plain: 0.75}
+    videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.pair_every: 8, videos.travels.plain: 0.75,
+    videos.travels.rate_share: 0.3}
   round2_teacher: {shift: 5000, steps: null}
 student.name=raft offline=false:
   round1_student:
@@ -284,8 +284,8 @@ student.name=raft offline=false:
     size.shrink: null
 student.name=raft student.init=published:
   round1_student: {frozen_update: true, iterations: 4, network: raft, start: published, videos.travels.augment.flip_vertical: 0.0,
-    videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.optimiser.learning_rate: 0.0003, videos.travels.pair_every: 8,
-    videos.travels.plain: 0.75}
+    videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.pair_every: 8, videos.travels.plain: 0.75,
+    videos.travels.rate_share: 0.3}
   round1_teacher: {}
 student.name=raft student.init=untrained:
   round1_student: {.optimiser.learning_rate: 0.002, .optimiser.orthogonal: false, .optimiser.soap: true, .supervised.exponent: 0.7,

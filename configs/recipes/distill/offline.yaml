@@ -70,7 +70,7 @@ turns:
             faster: 0.5
             encoder_factor: 2
             augment: {crop: [320, 576], flip_vertical: 0.0}
-            optimiser: {learning_rate: 3.0e-4}
+            rate_share: 0.3
         least_gain: 0.05  # with less, it has only learned the errors that the pseudo-labels share with the reference
         head_rate: 1.0e-3
         plain: 0.25
@@ -106,7 +106,7 @@ turns:
             lower_edge: 0.5
             pair_every: 8
             augment: {flip_vertical: 0.0}
-            optimiser: {learning_rate: 3.0e-4}
+            rate_share: 0.3
     raft_small:
       new:  # the matching loss gains little alone; with the other values it nearly halves the error after 150 steps
         matching: 1.0
