@@ -100,6 +100,13 @@ def test_from_nothing_by_the_clock_with_a_table_and_a_report(call, tmp_path, cap
     assert same(teacher.state_dict(), load_file(run / "teacher.safetensors"))
 
 
+def test_the_report_has_a_chart_of_the_score_and_one_of_the_loss(call, tmp_path, monkeypatch):
+    monkeypatch.setattr("mdflow.training.loop.LOG_EVERY", 1)
+    assert call("distill", *LADDER, "--steps", 4, "--set", "student_steps=0", "--set", "score_every=1") == 0
+    page = (tmp_path / "distill" / "report.html").read_text(encoding="utf-8")
+    assert page.count("<svg") == page.count("<polyline") == 2
+
+
 @pytest.mark.slow
 def test_by_the_clock_each_core_takes_a_pair_and_one_of_them_speaks(call, tmp_path, monkeypatch, capfd):
     monkeypatch.setattr("mdflow.system._local_ranks.usable", lambda: 2)
