@@ -8,6 +8,7 @@ from mdflow.evaluation._validation import digest_of
 from mdflow.networks._mixing import mixed_weights
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
+from mdflow.training._head import set_holding
 from mdflow.training._turn import Turn
 from mdflow.training.runs._kept import keep, was_refused
 from mdflow.training.runs.folder import RunFolder
@@ -38,11 +39,9 @@ def settle(
     chosen, what, advice = learner, "", ""
     new, old = compared(learner, before)
     if ratio_of(new, old) >= GAIN or max(old - new, 0) < turn.least_gain:
-        chosen, what = (
-            copy.deepcopy(learner),
-            "keeps the mean of the old and the new weights, since validation found no clear gain",
-        )
-        chosen.load_state_dict(mixed_weights(before.state_dict(), learner.state_dict(), 0.5))
+        what = "keeps the mean of the old and the new weights, since validation found no clear gain"
+        set_holding(chosen := copy.deepcopy(before), turn.held_still)  # the head's limits have no meaningful mean
+        chosen.load_state_dict(mixed_weights(chosen.state_dict(), learner.state_dict(), 0.5))
         if ratio_of(*compared(chosen, before)) >= LOSS:
             chosen, what = before, "taken back, since validation found no gain"
             advice = " Train for longer, or on more varied video." if turn.photometric else ""

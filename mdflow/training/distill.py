@@ -43,7 +43,6 @@ def _follow(run: Run, turns: Sequence[Turn]) -> None:
     saved = ranks.from_first([any(run.folder.path.glob(f"checkpoints/last_{one.stage}*")) for one in turns])
     for index, turn in enumerate(turns):
         set_size(run.networks[turn.role], turn.options())
-        set_holding(run.networks[turn.role], turn.held_still)
         was_left_out = not saved[index] and any(saved[index:])  # before the run was stopped
         may_end = turn.role == "teacher" and not any(saved[index + 1 :])
         if not was_left_out and not _take(run, turn) and may_end:
@@ -59,6 +58,7 @@ def _take(run: Run, turn: Turn) -> bool:
     earlier = kept(run.folder, turn.stage, turn.role, learner) if run.decides else None
     if run.shares_weights and (turn.role == "student" or run.is_ahead(source, learner)):
         learner.load_state_dict(source.state_dict())
+    set_holding(learner, turn.held_still)
     (_learn_offline if run.config.offline else _learn_as_in_paper)(run, turn, by, before)
     return _validate(run, turn, before, earlier)
 

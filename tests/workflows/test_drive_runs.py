@@ -1,10 +1,12 @@
 """Runs of a step or two on the sample dashcam: what a drive changes before and after its training."""
 
+import copy
 from pathlib import Path
 
 import cv2
 import numpy as np
 import pytest
+import torch
 import yaml
 from noisy import written
 
@@ -13,6 +15,8 @@ from mdflow._labels.labels import FORWARD, Origin
 from mdflow.commands import main
 from mdflow.data.decoding.video import Video
 from mdflow.training import distill
+from mdflow.training._run import Run
+from teachers import load
 
 DRIVE = Path(__file__).parents[2] / "data" / "drive.mp4"
 BRIEF = "--set student_steps=0 --set score_pairs=1 --set data.workers=0 --size 64x64 -o run"
@@ -62,3 +66,25 @@ def test_a_large_drive_is_binned_until_its_frames_are_labelled_whole(monkeypatch
     monkeypatch.setattr("mdflow.training._material.Material.validation", lambda *_: None)
     facts = run("--steps 1")["facts"]
     assert (facts["camera"], facts["binning"]) == ("travels", 2)
+
+
+@pytest.mark.parametrize("start", ["--student ladderflow", "--student fastflownet --student-init teacher"])
+@pytest.mark.parametrize("ratios", [[0.5], [1, 1], [2, 2]], ids=["kept", "averaged", "taken back"])
+def test_a_turn_that_is_taken_back_leaves_the_start_and_any_other_holds_less_still(start, ratios, monkeypatch):
+    clip((128, 72), 4)
+    figures, starts, take = iter(ratios), [], distill._take
+    monkeypatch.setattr(Run, "train", lambda *_: None)
+    monkeypatch.setattr(Run, "compared", lambda *_: (next(figures, 1), 1))
+    monkeypatch.setattr(Run, "is_ahead", lambda *_: True)
+    monkeypatch.setattr(distill, "_take", lambda *given: starts.append(head_of(given[0])) or take(*given))
+    size = "--set teacher.options.head=true --set teacher.options.shrink=1"
+    run(f"--steps 1 {start} {size} --set teacher_turn.held_still=0.75")
+    head = load("fastflownet", "run/teacher.safetensors").refinement
+    if ratios[0] > 1:
+        assert head.follows_camera() and all(map(torch.equal, head.state_dict().values(), starts[0].values()))
+    else:
+        assert head.still_limits[-1].tolist() == [0.75 * 0.125, 0.75 * 0.375]
+
+
+def head_of(run):
+    return copy.deepcopy(run.networks["teacher"].refinement.state_dict())
