@@ -74,10 +74,15 @@ def binning_for(config: PretrainConfig | DistillConfig, role: str, network: Flow
     return None if is_open and config.reference_flow and size_of(network) and not is_typed else binning_of(network)
 
 
+def binning_role(networks: Mapping[str, FlowNetwork], turns: Sequence[Turn]) -> str | None:
+    """The role whose option `binning` holds for a run; None if the network that learns last has no such option."""
+    return turns[-1].role if turns and size_of(networks[turns[-1].role]) else None
+
+
 def binning_of_turns(config: DistillConfig, networks: Mapping[str, FlowNetwork], turns: Sequence[Turn]) -> int | None:
     """That of the network which learns last. Flow files may have detail that the frames lack, so they choose none."""
-    if not turns or not size_of(network := networks[turns[-1].role]):
+    if not (role := binning_role(networks, turns)):
         return 1
     if isinstance(size := turns[-1].size, Size) and size.binning:
         return size.binning
-    return binning_for(config, turns[-1].role, network, size == "auto" and not config.label_folder)
+    return binning_for(config, role, networks[role], size == "auto" and not config.label_folder)

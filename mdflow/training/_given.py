@@ -13,7 +13,7 @@ from mdflow.data.sample import Dataset
 from mdflow.evaluation._by_reference import ByReference
 from mdflow.networks._own import as_flow_network
 from mdflow.networks._sizes import binning_of
-from mdflow.training._binning import binning_of_turns
+from mdflow.training._binning import binning_of_turns, binning_role
 from mdflow.training._checks import check_settings, require_inputs, with_fitting_weights
 from mdflow.training._clock import Clock
 from mdflow.training._material import set_up, size_for
@@ -55,7 +55,7 @@ def begun(
         binning = binning_of(networks[turns[-1].role])
     require_inputs(turns, networks, dataset)
     size = size_for(config, networks.values(), turns)
-    travel = travel_for(config, dataset, folder.path, size, binning)
+    travel = travel_for(config, dataset, folder.path, size, binning, binning_role(networks, turns))
     material = set_up(config, dataset, held_out if is_other else None, folder.path, size, binning, bool(travel))
     if not config.offline:  # its batches are all that is read of the caller's video
         material.video, material.frames = dataset, FrameSizes(held_out)

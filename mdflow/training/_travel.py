@@ -14,11 +14,17 @@ from mdflow.training.runs._planned import stored_facts
 
 
 def travel_for(
-    config: DistillConfig, video: Dataset, resumed: Path | None, size: tuple[int, int], binning: int | None
+    config: DistillConfig,
+    video: Dataset,
+    resumed: Path | None,
+    size: tuple[int, int],
+    binning: int | None,
+    role: str | None,
 ) -> Travel | None:
     """The travel that the `resumed` run has stored, or else the video's; all ranks ask together.
 
-    There is none if frames that are labelled at `size` stay too large at a given `binning`.
+    There is none if frames that are labelled at `size` stay too large at a given `binning`, which is an option of
+    the network of a `role`, if any has it.
     """
     if resumed and (stored := stored_facts(resumed)):
         return stored.travel
@@ -26,9 +32,10 @@ def travel_for(
     if ranks.number() == 0 and config.complete_labels and not config.label_folder:
         travel = travel_of(frames.with_motion())
     if travel and size == AS_IT_IS and binning and binning < (least := for_whole_frames(frames)):
+        advice = f"give --set {role}.options.binning={least}" if role else "scale the video down, or train FastFlowNet"
         _warn_once(
-            f"the camera travels, but pseudo-labels are completed only on frames of up to 720p, so the road may read "
-            f"as standing; give --set teacher.options.binning={least}."
+            "the camera travels, but pseudo-labels are completed only on frames of up to 720p, so the road may read "
+            f"as standing; {advice}."
         )
         travel = None
     return ranks.from_first(travel)

@@ -15,7 +15,7 @@ from mdflow.reports._last_table import Learned, table_of, true_errors
 from mdflow.reports._plan import facts_lines, lost_head, plan_lines
 from mdflow.system import ranks
 from mdflow.training import distill
-from mdflow.training._binning import binning_of_turns
+from mdflow.training._binning import binning_of_turns, binning_role
 from mdflow.training._checks import require_inputs
 from mdflow.training._material import size_for
 from mdflow.training._plan import is_outmatched, recipe_of
@@ -90,8 +90,8 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         keep_one_file_open(dataset)
     require_inputs(turns, networks, dataset)
     size = size_for(config, networks.values(), turns)
-    binning = binning_of_turns(config, networks, turns)
-    travel = travel_for(config, dataset, config.out if request.goes_on(config) else None, size, binning)
+    binning, binned = binning_of_turns(config, networks, turns), binning_role(networks, turns)
+    travel = travel_for(config, dataset, config.out if request.goes_on(config) else None, size, binning, binned)
     material = _run.material_of(config, dataset, request, size, binning, travels=bool(travel))
     binning = material.division.binning
     material.order.index_of(0)  # flow files are refused before an earlier run is replaced
@@ -103,7 +103,7 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         stack.enter_context(material.binned_for(networks, turns))
         work = {turn.role: (networks[turn.role], turn.config(config), steps[turn.role]) for turn in turns}
         _run.say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
-        _run.say_data(dataset, material)
+        _run.say_data(dataset, material, binned or "teacher")
         done = Run(config, networks, material, folder)
         wanted, turns = turns, tuple(done.begin(turns, bool(config.reference_flow), travel))
         validation, learned = done.validation, dict[str, Learned]()

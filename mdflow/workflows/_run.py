@@ -208,11 +208,11 @@ def material_of(
     return material
 
 
-def say_data(dataset: Dataset, material: Material | None = None) -> None:
-    """Say what is read, and if nothing of it can be held out."""
+def say_data(dataset: Dataset, material: Material | None = None, role: str = "network") -> None:
+    """Say what is read, how it is binned for the network of a `role`, and if nothing of it can be held out."""
     say("\n".join(what_is_read(dataset)))
     if material and material.division.binning > 1:
-        say(binning_line(material.division.binning, "teacher" if hasattr(material.config, "teacher") else "network"))
+        say(binning_line(material.division.binning, role))
     if material and not material.division.frames and not material.config.data.held_out:
         say("The video is too short to hold pairs out, so validation sees pairs that are trained on.")
 

@@ -20,6 +20,7 @@ from teachers import load
 
 DRIVE = Path(__file__).parents[2] / "data" / "drive.mp4"
 BRIEF = "--set student_steps=0 --set score_pairs=1 --set data.workers=0 --size 64x64 -o run"
+STUDENT_ALONE = "--teacher ladderflow --student fastflownet --set student_steps=1 --set teacher_steps=0"
 
 
 @pytest.fixture(autouse=True)
@@ -88,3 +89,19 @@ def test_a_turn_that_is_taken_back_leaves_the_start_and_any_other_holds_less_sti
 
 def head_of(run):
     return copy.deepcopy(run.networks["teacher"].refinement.state_dict())
+
+
+@pytest.mark.parametrize(
+    ("flags", "advice"),
+    [
+        ("--set teacher.options.binning=1", "give --set teacher.options.binning=2."),
+        ("--teacher ladderflow", "scale the video down, or train FastFlowNet."),
+        (f"{STUDENT_ALONE} --set student.options.binning=1", "give --set student.options.binning=2."),
+        (f"{STUDENT_ALONE} --set student.options.binning=2", "--set student.options.binning=1 keeps whole frames"),
+    ],
+)
+def test_advice_on_binning_names_a_network_that_has_the_option(flags, advice, monkeypatch, capsys, caplog):
+    clip((1920, 1080), 3)
+    monkeypatch.setattr(distill, "_take", lambda *_: False)
+    run(f"--steps 1 --set reference_flow=false {flags}")
+    assert advice in "".join(capsys.readouterr()) + caplog.text
