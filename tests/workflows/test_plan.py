@@ -15,6 +15,7 @@ from mdflow.networks.checkpoint import save_network
 from mdflow.system.settings import dump
 from mdflow.training._plan import recipe_of
 from mdflow.training.runs._planned import beside_turns, resumed_turns, store_plan
+from mdflow.training.runs._resuming import PLAN_COPY
 from mdflow.training.runs.folder import RunFolder
 from mdflow.workflows import _planning
 from mdflow.workflows._request import Request
@@ -170,7 +171,8 @@ def test_only_a_new_raft_has_the_matching_loss_and_not_in_an_older_run(name, tmp
     new = f"student.name={name} student.init=untrained"
     assert [turn.matching for turn in (*planned(new)[1], *planned(f"student.name={name}")[1])] == [1, 0, 0, 0]
     assert not planned(file=stored(new, tmp_path, lambda plan: plan["turns"][0].pop("matching")))[1][0].matching
-    (tmp_path / "plan.yaml").unlink()
+    for file in "plan.yaml", PLAN_COPY:
+        (tmp_path / file).unlink()
     (tmp_path / "checkpoints").mkdir(exist_ok=True)
     (tmp_path / "checkpoints" / "last_round1_student").touch()
     assert not resumed_turns(tmp_path, planned(new)[1])[0].matching

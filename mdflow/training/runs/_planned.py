@@ -16,7 +16,7 @@ from mdflow.system.storage import write_whole
 from mdflow.training._facts import Facts
 from mdflow.training._plan import OTHER
 from mdflow.training._turn import SCHEDULE, Turn, beside_roles
-from mdflow.training.runs._resuming import DIVISION, MEMORY, PLAN
+from mdflow.training.runs._resuming import DIVISION, MEMORY, PLAN, PLAN_COPY
 from mdflow.training.runs._upgrade import RECIPES, NewerFormat, begun_without_plan, read_record, read_turns
 from mdflow.training.runs.folder import RunFolder, flat
 
@@ -37,7 +37,7 @@ def store_plan(
     run: dict[str, Any] | None = None,
     facts: Facts | None = None,
 ) -> None:
-    """Write plan.yaml, and the held-out pairs that it names. `run`: the settings that no turn has."""
+    """Write plan.yaml, its copy, and the held-out pairs that it names. `run`: the settings that no turn has."""
     if folder.writes:
         division.save(folder.path / DIVISION)
         split = {"pairs": division.length, "training": len(division.training), "file": DIVISION}
@@ -45,7 +45,8 @@ def store_plan(
         plan: dict[str, object] = {"format": _FORMAT, "mdflow": __version__, "recipe": recipe, "split": split}
         plan |= {"facts": facts.model_dump(exclude_defaults=True)} if facts else {}
         plan |= {"turns": [turn.model_dump(mode="json") for turn in turns]} | ({"settings": run} if run else {})
-        write_whole(folder.path / PLAN, (NOTE * bool(run) + _as_yaml(plan, flow_style=None)).encode())
+        for name in PLAN, PLAN_COPY:
+            write_whole(folder.path / name, (NOTE * bool(run) + _as_yaml(plan, flow_style=None)).encode())
 
 
 def beside_turns(settings: dict[str, Any], turns: Sequence[Turn]) -> dict[str, Any]:
@@ -112,18 +113,23 @@ def stored_settings(run: RunConfig) -> dict[str, Any]:
 
 
 def from_stored_plan(run: Path, read: Callable[[Path], Found]) -> Found | None:
-    """What the first rank reads in a run's plan.yaml; None if the run has none, InputError if it is damaged."""
+    """What the first rank reads in a run's plan.yaml, or else in its copy; None if the run has neither.
+
+    InputError if the file is damaged.
+    """
+    files = [file for file in (run / PLAN, run / PLAN_COPY) if ranks.number() == 0 and file.exists()]
     try:
-        return ranks.from_first(read(run / PLAN) if ranks.number() == 0 and (run / PLAN).exists() else None)
+        return ranks.from_first(read(files[0]) if files else None)
     except NewerFormat:
         raise
     except (KeyError, TypeError, ValueError, AttributeError) as error:
-        raise InputError(f"'{run / PLAN}' is damaged; remove it, and resume again.") from error
+        advice = "remove it, and resume again" if len(files) > 1 else "mend it, or start over with --overwrite"
+        raise InputError(f"'{files[0] if files else run / PLAN}' is damaged; {advice}.") from error
 
 
 def stored_turns(run: Path, kind: type[AnyTurn]) -> list[AnyTurn]:
     """The turns in a run's plan.yaml, each with all of its settings; none if the run has no plan."""
-    return from_stored_plan(run, lambda file: [kind(**one) for one in read_turns(file)]) or []
+    return from_stored_plan(run, lambda file: [kind(**one) for one in read_turns(file, run)]) or []
 
 
 def stored_facts(run: Path) -> Facts | None:

@@ -19,6 +19,7 @@ from mdflow.training.runs.history import read_metrics
 
 CLOCK, FINGERPRINTS = "checkpoints/clock.json", ".fingerprints.json"
 PLAN, DIVISION, LABELS = "plan.yaml", "checkpoints/start_held_out.npz", "label_cache"
+PLAN_COPY = "checkpoints/start_plan.yaml"  # stands in for a plan.yaml that was damaged and removed
 MACHINE = ("out", "device", "data.workers", "checkpoint_every")
 CACHE = "pairs", "renew"  # of a distillation
 MEMORY = "batch_size", "augment.crop"  # may be lowered, for a GPU whose memory has run out

@@ -99,11 +99,11 @@ def upgraded_plan(plan: dict[str, Any], file: Path) -> dict[str, Any]:
     return {"format": _FORMAT, RECIPES: recipes} | plan
 
 
-def read_turns(file: Path) -> list[dict[str, Any]]:
-    """The turns in the plan.yaml of a run that is resumed, each with all the settings that it reads today."""
+def read_turns(file: Path, folder: Path) -> list[dict[str, Any]]:
+    """The turns in the plan of a run `folder` that is resumed, each with all the settings that it reads today."""
     is_numbered(plan := read_yaml(file), file)
     usual = flat(DistillConfig().model_dump(mode="json"))
-    run = usual | flat(read_record(file.parent))
+    run = usual | flat(read_record(folder))
 
     def complete(turn: dict[str, Any], values: dict[str, Any]) -> dict[str, Any]:
         keys = [key for key in usual if is_per_turn(key, plan.get("recipe") != "paper")]
