@@ -1,6 +1,6 @@
 """How a distillation begins whose networks and data sets a program has given."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
 
@@ -43,9 +43,9 @@ def begun(
     given = {role: {"name": one.description()["network"], "init": GIVEN} for role, one in networks.items()}
     is_good = partial(is_trained, may_open_shipped=config.reference_flow is True)
     trained = [role for role, one in networks.items() if (is_good(one) if config.offline else one._fine_tuned)]
-    turns: Sequence[Turn] = resumed_turns(
-        folder.path, plan_of(DistillConfig.model_validate(config.model_dump() | given), trained)
-    )
+    fresh = plan_of(DistillConfig.model_validate(config.model_dump() | given), trained)
+    by_role = {turn.role: turn for turn in fresh}
+    turns = [turn.with_edits_kept(by_role.get(turn.role, turn)) for turn in resumed_turns(folder.path, fresh)]
     # The paper's recipe learns from all that its caller gives it.
     is_other = (
         not config.offline or config.data.held_out or dataset.name == "synthetic" or not is_same(dataset, held_out)

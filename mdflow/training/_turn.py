@@ -160,6 +160,16 @@ class Turn(Settings):
         """The turn with those values. They leave `videos`, so that they do not undo an edit of the stored plan."""
         return self.given(self.row())
 
+    def with_edits_kept(self, recipe: "Turn") -> "Turn":
+        """A stored turn whose `videos` spare the values in which it differs from the `recipe`'s turn.
+
+        A stored turn has taken its rows, so one applies only if `camera` or `noisy` was changed since.
+        """
+        if not (self.row() or "auto" in (self.camera, self.noisy)):
+            return self
+        edited = self.differences(recipe).keys()
+        return self.given({}, [*edited, "rate_share"] if RATE in edited and self.row() else edited)
+
     def fitted(self, network: FlowNetwork) -> "Turn":
         """The turn with its crop rounded down to the stride that a FastFlowNet has at the turn's size."""
         stride = self.without_head(network).stride if size_of(network) else 1

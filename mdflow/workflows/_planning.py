@@ -53,6 +53,8 @@ def checked(asked: _entrance.Asked, config: DistillConfig, wanted: list[Turn], r
     request = asked.request
     starts, goes_on = resolved(config, request), request.goes_on(config)
     turns = lowered(resumed_turns(config.out, wanted), config) if goes_on else wanted
+    if goes_on or asked.stored:
+        turns = [turn.with_edits_kept(recipe.get(turn.role, turn)) for turn in turns]
     networks = networks_of(starts, request, download=False)
     turns = with_fitting_weights(turns, networks, starts)
     # A config file may list settings that nobody chose, and a plan lists those of the other recipe too.

@@ -41,3 +41,15 @@ def test_without_a_copy_nobody_is_told_to_remove_the_plan(capsys):
     PLAN.write_text("turns: 3")
     Path("run", PLAN_COPY).unlink()
     assert distill("--resume --steps 2") == 2 and "is damaged; mend it, or start over" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(("flags", "out"), [(f"--config {PLAN}", "again"), ("--resume", "run")])
+def test_an_edited_kind_of_video_brings_its_values_but_for_those_that_were_edited_too(flags, out):
+    plan = yaml.safe_load(PLAN.read_text())
+    plan["turns"][-1] |= {"noisy": True, "noise_factor": 2, "camera": "travels", "plain": 0.1}
+    plan["turns"][-1]["settings"]["optimiser"]["learning_rate"] = 1e-5
+    PLAN.write_text(yaml.safe_dump(plan))
+    assert distill(flags, out) == 0
+    turn = last_turn(out)
+    assert (turn["noise_factor"], turn["plain"], turn["settings"]["optimiser"]["learning_rate"]) == (2, 0.1, 1e-5)
+    assert turn["lower_edge"] == 0.5
