@@ -21,7 +21,8 @@ LONG_STEPS, LONG_MINUTES = 10_000, 120  # of a GPU: a tenth of the steps of RAFT
 def plan_of(config: DistillConfig, trained: Collection[str]) -> tuple[Turn, ...]:
     """The turns of a config that gives every setting. `trained`: the roles whose weights are only fine-tuned."""
     values = flat(config.model_dump(mode="json"))
-    return turns_of(config, [recipe_turn(config, role, role in trained, values) for role in steps_of(config)], values)
+    recipe = [recipe_turn(config, role, role in trained, values, values) for role in steps_of(config)]
+    return turns_of(config, recipe, values)
 
 
 def turns_of(
@@ -35,8 +36,13 @@ def turns_of(
     return tuple(turn.trimmed() for turn in (stored(turns) if stored else turns))
 
 
-def recipe_turn(config: DistillConfig, role: str, trained: bool, defaults: Mapping[str, Any]) -> Turn:
-    """A role's first turn as the recipe has it. Its settings are the `defaults`, by keys such as "augment.crop"."""
+def recipe_turn(
+    config: DistillConfig, role: str, trained: bool, defaults: Mapping[str, Any], typed: Mapping[str, Any]
+) -> Turn:
+    """A role's first turn as the recipe has it. Its settings are the `defaults`, by keys such as "augment.crop".
+
+    Of the `typed` settings only the batch size counts here, by which the steps between new pairs go.
+    """
     row, own = row_of(config, role, trained), getattr(config, role)
     learns_own = role == "teacher" and config.offline and is_outmatched(config)
     row |= {"labels": "files" if config.label_folder else role if learns_own else OTHER[role], "role": role}
@@ -46,9 +52,10 @@ def recipe_turn(config: DistillConfig, role: str, trained: bool, defaults: Mappi
     if is_new(config, role):  # the head would learn to mend the flow of random weights
         row.pop("head_rate", None)
     row.setdefault("frozen_norm", not (is_new(config, role) or is_code(own.name) or start_of(own) == GIVEN))
-    if "samples_per_pair" in row:
-        row["pair_every"] = max(row["samples_per_pair"] * ranks.count() // defaults["batch_size"], 1)
     turn = _validated(Turn, {key: value for key, value in row.items() if key in Turn.model_fields})
+    if "samples_per_pair" in row:
+        batch_size = turn.steered(typed).values()["batch_size"]
+        turn = turn.changed({"pair_every": max(row["samples_per_pair"] * ranks.count() // batch_size, 1)})
     return turn.at_rate(defaults[RATE])
 
 

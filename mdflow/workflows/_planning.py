@@ -45,7 +45,8 @@ def from_recipe(asked: _entrance.Asked) -> tuple[DistillConfig, dict[str, Turn],
     config = _entrance.without_unused(request.config(DistillConfig, nested(last | shared)), request)
     check_settings(config)
     starts = resolved(config, request)
-    return config, {role: recipe_turn(starts, role, role in trained, defaults[role]) for role in steps_of(starts)}, last
+    turns = {role: recipe_turn(starts, role, role in trained, defaults[role], asked.typed) for role in steps_of(starts)}
+    return config, turns, last
 
 
 def checked(asked: _entrance.Asked, config: DistillConfig, wanted: list[Turn], recipe: dict[str, Turn]) -> list[Turn]:

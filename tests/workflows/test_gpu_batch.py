@@ -55,3 +55,17 @@ def test_a_larger_batch_sees_new_pairs_as_often(memory: int, monkeypatch: pytest
     monkeypatch.setattr("mdflow.workflows._request._shareable_bytes", lambda: memory)
     turns = [planned(Request({"device": device}))[1][1] for device in ("cpu", "cuda")]
     assert [turn.pair_every * turn.settings["batch_size"] for turn in turns] == [64, 64]
+
+
+@pytest.mark.parametrize(
+    ("settings", "steps"),
+    [
+        ("batch_size=2", 32),
+        ("batch_size=64", 1),
+        ("batch_size=2 teacher_turn.batch_size=8", 8),
+        ("batch_size=2 teacher_turn.pair_every=5", 5),
+    ],
+)
+def test_a_typed_batch_gets_a_new_pair_after_64_samples(settings: str, steps: int, tmp_path: Path) -> None:
+    run = begin(Request({"out": tmp_path / "run", "device": "cuda"}, overrides=settings.split()))
+    assert [planned(request)[1][1].pair_every for request in requests(run).values()] == [steps] * 3
