@@ -175,11 +175,20 @@ def sources_of(video: Dataset) -> list[tuple[Dataset, range]]:
     return [(one, range(end - share, end)) for one, share, end in zip(sources, shares, accumulate(shares), strict=True)]
 
 
+def filmed_sources(video: Dataset) -> list[tuple[Dataset, range]]:
+    """The sources that are not synthetic scenes, or else all."""
+    sources = sources_of(video)
+    return [one for one in sources if not has_synthetic_scenes(one[0])] or sources
+
+
+def has_synthetic_scenes(source: Dataset) -> bool:
+    """Whether a source is the synthetic set. A program may give a plain list of pairs, which has no name."""
+    return getattr(source, "name", None) == "synthetic"
+
+
 def split_sources(video: Dataset) -> tuple[list[int], list[int]]:
     """The places to learn from and the held-out ones. Synthetic scenes beside a video are only learned from."""
-    sources = sources_of(video)
-    filmed = [one for one in sources if one[0].name != "synthetic"] or sources
-    longest = sorted(filmed, key=lambda one: -len(one[0]))[:SOURCES]
+    longest = sorted(filmed_sources(video), key=lambda one: -len(one[0]))[:SOURCES]
     training, held_out = np.ones(len(video), bool), []
     for source, places in longest:
 

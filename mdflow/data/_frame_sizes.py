@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from mdflow.data._division import TRIES, sources_of
+from mdflow.data._division import TRIES, filmed_sources, has_synthetic_scenes
 from mdflow.data._screening import has_flow
 from mdflow.data.datasets.files import FileDataset
 from mdflow.data.datasets.videos import Videos
@@ -40,11 +40,9 @@ class FrameSizes:
     @cached_property
     def clips(self) -> list[Clip]:
         """From the smallest frames to the largest. Synthetic scenes beside a video do not count."""
-        sources = sources_of(self.video)
-        filmed = [one for one in sources if one[0].name != "synthetic"] or sources
         weights = {
             places[own.start : own.stop]: len(own) * len(places) / len(source)
-            for source, places in filmed
+            for source, places in filmed_sources(self.video)
             for own in clips_of(source)
         }
         if len(weights) > CLIPS:
@@ -90,4 +88,5 @@ def clips_of(source: Dataset) -> list[range]:
     if isinstance(source, FileDataset):
         folders = groupby(pair.image1.parent for pair in source.pairs)
         return stretches(np.cumsum([len(list(pairs)) for _, pairs in folders]))
-    return stretches(np.array([len(source)]), math.ceil(len(source) / (1 if source.name == "synthetic" else PARTS)))
+    parts = 1 if has_synthetic_scenes(source) else PARTS
+    return stretches(np.array([len(source)]), math.ceil(len(source) / parts))
