@@ -19,9 +19,9 @@ def hidden_labels(
 ) -> tuple[Tensor, Tensor]:
     """(flow (B,2,H,W), weight (B,1,H,W)): labels of image1's pixels that image2 hides and image0 shows.
 
-    A frozen network's flow to the frame before foretells that to the frame after, in images of a rigid scene; others
-    get no labels. flow12, visible12 (B,1,H,W): its flow to the frame after, and where that is visible; known0 (B,)
-    bool: whether image0 is a frame.
+    A frozen network's flow to the frame before foretells that to the frame after, by geometry in images of a rigid
+    scene, and by `foretell` in the others. flow12, visible12 (B,1,H,W): its flow to the frame after, and where that is
+    visible; known0 (B,) bool: whether image0 is a frame.
     """
     flow10, flow01 = pseudo_labels(network, image1, image0)
     visible10 = visible_inside(flow10, flow01) * known0.view(-1, 1, 1, 1)
@@ -34,7 +34,9 @@ def hidden_labels(
     flows, taken = (
         torch.from_numpy(np.stack(one)).to(flow12.device, torch.float32) for one in zip(*found, strict=True)
     )
-    return flows.permute(0, 3, 1, 2), taken[:, None] * (1 - visible12)
+    both, is_rigid = visible10 * visible12, taken.amax((1, 2)).view(-1, 1, 1, 1) > 0
+    flows = torch.where(is_rigid, flows.permute(0, 3, 1, 2), foretell(flow10, flow12, both))
+    return flows, (1 - visible12) * visible10 * (both.mean((1, 2, 3), keepdim=True) >= ENOUGH)
 
 
 @torch.no_grad()

@@ -70,3 +70,13 @@ def test_each_image_needs_enough_of_its_own():
     visible[0, ..., 4:], visible[1, ..., 32:] = 0, 0
     _, weight = hidden_labels(Translation(-3, 0), image, image, flow12, visible, torch.tensor([True, True]))
     assert not weight[0].any() and weight[1].any()
+
+
+def test_a_scene_that_is_not_rigid_gets_the_labels_of_the_linear_map():
+    rows, columns = torch.meshgrid(*map(torch.arange, SIZE), indexing="ij")
+    flow12 = constant_flow(3, 0, *SIZE) + 2 * torch.stack([(rows / 4).sin(), (columns / 2).cos()])
+    image, visible = texture(*SIZE, seed=1), torch.ones(1, 1, *SIZE)
+    visible[..., 20:30] = 0
+    flow, weight = hidden_labels(Translation(-3, 0), image, image, flow12, visible, torch.tensor([True]))
+    assert torch.equal(weight, 1 - visible)
+    assert torch.allclose(flow[..., 20:30].mean((2, 3)), torch.tensor([3.0, 0]), atol=0.3)
