@@ -7,6 +7,7 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.sample import Sample
+from mdflow.data.scenes._drives.dashcam import Drive
 from mdflow.data.scenes._featureless import featureless
 from mdflow.data.scenes.hardness import hard_textures, with_shadows
 from mdflow.data.scenes.recording import compress, expose, open_shutter
@@ -31,6 +32,7 @@ class Synthetic:
     compressed. still: the share of scenes where nothing shows a motion: nothing moves at all, or things move before a
     blank ground, whose flow is zero. textures: a folder of the user's own images to take half of the textures from.
     featureless: the share of moving scenes that are cartoons, have blank things and skies, or lie in haze.
+    drives: the share of scenes that are a dashcam's drives, to which only `size`, `frames` and the textures apply.
     Pairs are the consecutive frames of each sequence, `frames` − 1 of them a sequence.
     """
 
@@ -48,6 +50,7 @@ class Synthetic:
     texture_count: int = 96
     still: float = 0.0
     featureless: float = 0.0
+    drives: float = 0.0
 
     name = "synthetic"
 
@@ -103,6 +106,9 @@ class Synthetic:
         if not 0 <= index < len(self):
             raise IndexError(index)
         sequence, time = divmod(index, self.frames - 1)
+        name = f"{self.seed}/{sequence:06d}/{time:04d}"
+        if (rng := np.random.default_rng([self.seed, sequence, 8])).random() < self.drives:
+            return Drive(rng, self.bank, self.size, self.frames).sample(name, time)
         layers = self.layers(sequence)
         view1, view2 = view(layers, time, *self.size), view(layers, time + 1, *self.size)
         flow12, flow21 = flow_to(layers, view1, time + 1), flow_to(layers, view2, time)
@@ -110,7 +116,7 @@ class Synthetic:
         known12, known21 = np.isfinite(flow12[..., 0]), np.isfinite(flow21[..., 0])
         visible1, visible2 = visible_in(view1, flow12, view2), visible_in(view2, flow21, view1)
         return Sample(
-            name=f"{self.seed}/{sequence:06d}/{time:04d}",
+            name=name,
             image1=image1,
             image2=image2,
             flow12=np.where(known12[..., None], flow12, 0),
