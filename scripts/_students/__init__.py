@@ -1,4 +1,4 @@
-"""Short ways to trained weights of the students and of FastFlowNet's head: their settings, without torch."""
+"""Short ways to trained weights of the students, of FastFlowNet's head and for roads: their settings, without torch."""
 
 from pathlib import Path
 
@@ -10,7 +10,8 @@ from mdflow.system.settings import Settings
 
 # Functions of (network, stage) in the module of that name.
 METHODS = {
-    "raft": ("solve_encoders", "train_features", "solve_update", "train_update", "train_whole"),
+    "raft": ("solve_encoders", "train_features", "solve_update", "train_update", "train_whole", "train_roads"),
+    "fastflownet": ("train_roads", "train_road_head"),
     "deqflow": ("train_update",),
     "pwcnet": ("solve", "train_levels"),
     "lightflow": ("initialize", "train_levels"),
@@ -27,11 +28,15 @@ class Stage(Settings):
     get pseudo-labels. hard, regular, filmed, featureless: shares of the synthetic scenes, as in `Synthetic`; vignetted:
     of those with dark corners.
     For train_whole, synthetic: the share of the batches; processes: so many share the minutes, each with its own batch.
+    For roads, drives: the folder in which all stages keep the rendered drives, and RAFT's stages the output for
+    the parts of a drive; known: the number of drives that earlier stages have rendered.
     For LightFlow, noise: the share of textures that are smooth noise; fixed_statistics: of its BatchNorms.
     """
 
     textures: Path = Path("textures")
     videos: tuple[Path, ...] = ()
+    drives: Path = Path("drives")
+    known: int = Field(default=0, ge=0)
     seed: int = 0
     minutes: float = Field(default=1, gt=0)
     learning_rate: float = Field(default=1e-4, gt=0)

@@ -8,16 +8,20 @@ from functools import partial
 from typing import Any
 
 import torch
+import torch.nn.functional as F
+from safetensors.torch import load_file, save_file
 from torch import Tensor
 
 from _students import Stage
 from _students.descent import Losses, descend, distance, soap, unexplained
+from _students.drives import Drives, flow_loss
 from _students.layers import embed, fit
 from _students.mixed import mixed_batches
 from _students.pairs import batches
 from _students.raft_encoders import measure_statistics, solve_blocks
 from _students.raft_update import HIDDEN, WIDE, solve_grus, solve_motion
 from mdflow.data.batches import Batch
+from mdflow.networks._parts import PartsHead
 from mdflow.networks.raft import FACTOR, Refinement
 from mdflow.system import ranks
 from mdflow.system._local_ranks import run_on
@@ -26,6 +30,8 @@ from teachers import load
 CONTEXT = [*range(HIDDEN), *range(WIDE, WIDE + 64)]  # where the small context encoder's outputs lie
 UNROLLED = 2  # iterations with a gradient
 FIRST, LATER, SKIPPED = 2, 2, 6  # of the whole network: so many learn, and between them up to so many only run
+ROAD_SKIPPED = 4  # the same on drives, behind one iteration that learns
+ROAD_PIXELS, ROAD_CROP = (45_000, 90_000), 64_000  # of a drive's frames, and the most of a sample
 
 
 def teacher() -> Any:
@@ -137,3 +143,39 @@ def whole_losses(network: Any, batch: Batch) -> Losses:
         if has_gradient:
             errors.append(distance(network.upsampling(flow, hidden), batch["flow12"], valid=batch["valid1"]))
     return {"first": torch.stack(errors[:FIRST]).mean() / 2, "later": torch.stack(errors[FIRST:]).mean()}
+
+
+def train_roads(network: Any, stage: Stage) -> None:
+    """All but the matching features on small frames of rendered drives, together with the output for their parts."""
+    parts, file = PartsHead(), stage.drives / "parts.safetensors"
+    if file.exists():
+        parts.load_state_dict(load_file(file))
+    drives, others = Drives(stage, reuse=6), batches(stage, 1, synthetic=0.7)
+    network.requires_grad_(False)
+
+    def losses() -> Losses:
+        is_drive = drives.rng.random() >= stage.synthetic
+        return road_losses(network, parts, drives.batch(ROAD_PIXELS, ROAD_CROP, FACTOR) if is_drive else next(others))
+
+    descend(losses, [soap(network.context, network.update, network.upsampling, parts)], stage)
+    save_file(parts.state_dict(), file)
+
+
+def road_losses(network: Any, parts: PartsHead, batch: Batch) -> Losses:
+    """The errors of the first iteration and of two later ones, and the last one's cross entropy of the parts."""
+    (features1, image1), (features2, _) = network.encode_pair(batch["image1"], batch["image2"])
+    learns = [True] + [False] * int(torch.randint(ROAD_SKIPPED + 1, ())) + [True] * LATER
+    hidden, context = network.context(image1).chunk(2, 1)
+    refine = Refinement(network, features1, features2, context.relu(), "fastest", len(learns))
+    hidden, flow, errors = hidden.tanh(), torch.zeros_like(features1[:, :2]), []
+    for number, has_gradient in enumerate(learns, 1):
+        with torch.set_grad_enabled(has_gradient):
+            hidden, increment = refine(hidden, flow.detach())
+            flow = flow.detach() + increment
+        if has_gradient:
+            errors.append(flow_loss(network.upsampling(flow, hidden) if number == len(learns) else flow, batch))
+    entropy = 0 * flow.sum()
+    if "parts" in batch:
+        scores = parts(hidden, context)
+        entropy = F.cross_entropy(F.interpolate(scores, image1.shape[2:], mode="bilinear"), batch["parts"][:, 0].long())
+    return {"earlier": torch.stack(errors[:-1]).mean(), "last": errors[-1], "parts": 2 * entropy}
