@@ -68,6 +68,7 @@ Seed = Annotated[int, Field(ge=0, lt=2**32)]
 
 # Words for weights to start from, where else a file is named.
 UNTRAINED, SHIPPED, AUTO = "untrained", "shipped", "auto"
+_ROADS = "roads"  # the shipped weights for drives
 _FROM_TEACHER = "teacher"
 _CLASSICAL = "classical"  # as `reference_flow`
 _Reference = Annotated[Literal["classical"] | bool, WrapValidator(_one_error)]
@@ -102,6 +103,8 @@ class SyntheticConfig(Settings):
     """Number of textures that the scenes share."""
     still: Share = 0.0
     """Share of the scenes with zero flow, in which nothing visible moves."""
+    drives: Share = 0.0
+    """Share of the scenes that are a dashcam's drives, with speeds and a codec of their own."""
 
 
 class DataConfig(Settings):
@@ -483,6 +486,8 @@ class DistillConfig(RunConfig):
     """Whether pseudo-labels may go through the refiner, which learned from synthetic truth; false: a plain step."""
     complete_labels: _OnlyOffline[bool] = False
     """Whether the ground plane and the frame before complete the pseudo-labels of a camera that travels."""
+    road_weights: _OnlyOffline[bool] = False
+    """Whether FastFlowNet and RAFT start from the weights `roads` if the camera travels, unless `init` is given."""
     label_folder: Path | None = None
     """Folder of flow files, named as the frames, that are the pseudo-labels in place of a network's flow."""
     student_turn: dict[str, Any] = Field(default_factory=dict)
@@ -498,6 +503,11 @@ class DistillConfig(RunConfig):
         """The steps of a round in which the student learns, and the teacher."""
         student, teacher = (self.steps if own is None else own for own in (self.student_steps, self.teacher_steps))
         return student, teacher
+
+    @property
+    def _may_see_roads(self) -> bool:
+        """Whether the shipped RAFT may look for the ground: not in a run that otherwise opens no shipped weights."""
+        return self.reference_flow != _CLASSICAL and bool(self.refiner or self.reference_flow)
 
     @property
     def _may_add_head(self) -> bool:

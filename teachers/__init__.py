@@ -4,7 +4,7 @@ import logging
 from pathlib import Path
 from types import ModuleType
 
-from mdflow.config import SHIPPED
+from mdflow.config import _ROADS, SHIPPED
 from mdflow.errors import InputError, hint
 from mdflow.networks import NETWORKS, create, options_of
 from mdflow.networks._own import is_code, refuse_own
@@ -48,6 +48,7 @@ RELEASES: dict[str, Release] = {
 }
 KNOWN = [*dict.fromkeys([*NETWORKS, *RELEASES])]
 WEIGHTS = Path(__file__).parent / "weights"
+_KNOW_ROADS = "fastflownet", "raft"
 _HARMLESS = "iterations", "fine_training", "correlation", "uncertainty", "border", "head"  # how such options end
 _HARMLESS_SOLVING = "solver", "tolerance", "relative", "gradient", "gradient_steps", "damping", "corrections"
 _PUBLISHERS = {"torchvision": _torchvision, "ptlflow": _ptlflow}
@@ -57,19 +58,24 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     """The network `name` with weights, in evaluation mode.
 
     `checkpoint` is a released file as it was published (.pth, .pt) or one of mdflow's (.safetensors);
-    without it, or with "shipped", the weights that come with mdflow are taken. "published" or "published:kitti"
-    downloads the authors' once (docs/networks.md). `options` are the constructor's keywords and replace those of the
-    release or file. Raises InputError for an unknown name and for weights that cannot be had or do not fit.
+    without it, or with "shipped", the weights that come with mdflow are taken, and with "roads" those for drives.
+    "published" or "published:kitti" downloads the authors' once (docs/networks.md). `options` are the constructor's
+    keywords and replace those of the release or file.
+    Raises InputError for an unknown name and for weights that cannot be had or do not fit.
 
     `torchvision:NAME` and `ptlflow:NAME` download their publisher's weights, which `checkpoint` may choose by name.
     `file.py:callable` and `package.module:callable` run that code: never pass a name that a stranger chose.
     """
     name = known_name(name)
+    knows_roads = _means_roads(checkpoint)
     if is_published := _published.is_asked_for(checkpoint):
         weights = _published_weights(name, str(checkpoint))
         checkpoint = weights.fetch() if weights else None
     elif str(checkpoint) == SHIPPED and not Path(SHIPPED).is_file():
         checkpoint = None
+    elif knows_roads:
+        checkpoint = _road_weights(name)
+        options = ({"seen_side": 0} if options.keys() & {"shrink", "binning"} else {}) | options
     if checkpoint is not None and not _is_published(name):
         require_file(Path(checkpoint))
     benchmarks = _benchmarks_in(Path(checkpoint).stem) if checkpoint and _is_published(name) else ()
@@ -84,8 +90,23 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     else:
         network = load_release(name, Path(checkpoint), options)
     network._trained_on = network._trained_on or benchmarks
-    network._fine_tuned = is_published or (_says_fine_tuned(Path(checkpoint)) if checkpoint else has_shipped(name))
+    is_trained = _says_fine_tuned(Path(checkpoint)) if checkpoint else has_shipped(name)
+    network._fine_tuned = is_published or knows_roads or is_trained
     return network.eval()
+
+
+def _means_roads(checkpoint: str | Path | None) -> bool:
+    """Whether a checkpoint names the shipped weights for drives, and no file of the user's."""
+    return str(checkpoint) == _ROADS and not Path(_ROADS).is_file()
+
+
+def _road_weights(name: str) -> Path:
+    """The file of a network's weights for drives; InputError if it has none."""
+    if name not in _KNOW_ROADS:
+        raise InputError(
+            f"mdflow ships no weights '{_ROADS}' for '{name}'; choose the network {' or '.join(_KNOW_ROADS)}."
+        )
+    return WEIGHTS / f"{name}_{_ROADS}.safetensors"
 
 
 def untrained(name: str, **options: object) -> FlowNetwork:

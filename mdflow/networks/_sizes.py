@@ -88,6 +88,12 @@ def set_size(network: FlowNetwork, size: Size) -> None:
         cast(FastFlowNet, network)._set_head(bool(size_of(network)["head"]))
 
 
+def keep_size(network: FlowNetwork) -> None:
+    """Stop a FastFlowNet's size from following the frames, since a training chooses one size and learns at it."""
+    if size_of(network) and getattr(network, "seen_side", 0):
+        set_size(network, {"seen_side": 0})
+
+
 def at_size(network: FlowNetwork, size: Size) -> FlowNetwork:
     """The network at another size, for evaluation. Both share their weights."""
     if not size_of(network) or all(getattr(network, name) == value for name, value in size.items()):

@@ -1,5 +1,6 @@
 """FastFlowNet (Kong, Shen & Yang, ICRA 2021): the light network that mdflow deploys."""
 
+import copy
 import math
 import warnings
 from collections.abc import Iterator
@@ -36,7 +37,7 @@ from mdflow.networks.network import Features, FlowNetwork
 from mdflow.networks.upsampling import BORDERS
 from mdflow.ops._tracing import without_autocast
 from mdflow.ops.correlation import LocalCorrelation
-from mdflow.ops.geometry import _resized, enlarge, resize_flow, warp
+from mdflow.ops.geometry import _is_any_size, _resized, enlarge, resize_flow, warp
 
 RADIUS = 4
 FINEST, COARSEST = 2, 6  # pyramid levels, at 1/4 and 1/64 of the image
@@ -91,7 +92,8 @@ class FastFlowNet(FlowNetwork):
     loaded, and a FastFlowNet without a head passes over a head's weights. At full scale and without fine iterations the
     head replaces the finest decoder. `binning`: in evaluation, each so many pixels a side are averaged into one before
     all of this, the head included; the last flow still has the frames' size. `stride` grows with it. Frames that fit
-    only the stride without binning are first stretched to fit.
+    only the stride without binning are first stretched to fit. `seen_side`: in evaluation, and without a `shrink` or
+    `binning`, both follow the frames, which are halved until their shorter side has at most so many pixels; 0: never.
     """
 
     stride = 64
@@ -100,7 +102,7 @@ class FastFlowNet(FlowNetwork):
     windowed = True
     _strides: ClassVar[dict[int, int]] = {1: 64, 2: 32, 4: 64}  # so the coarse levels of shrunk frames may be odd
     activate_costs, preprocessing = True, "centred"  # of a module that was pickled before it had these options
-    shrink, border, head, binning = 1, "constant", False, 1
+    shrink, border, head, binning, seen_side = 1, "constant", False, 1, 0
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {
         "coarse": tuple(f"{part}{level}" for part in ("decoder", "rconv", "up") for level in (4, 5, 6)),
         "features": ("pconv", "decoder3", "rconv3", "up3"),
@@ -122,6 +124,7 @@ class FastFlowNet(FlowNetwork):
         border: str = "constant",
         head: bool = False,
         binning: int = 1,
+        seen_side: int = 0,
     ) -> None:
         super().__init__()
         check_choice("border", border, BORDERS)
@@ -129,6 +132,9 @@ class FastFlowNet(FlowNetwork):
             raise InputError(f"FastFlowNet needs a shrink of 1, 2 or 4, got {shrink}.")
         if binning not in _BINNINGS:
             raise InputError(f"FastFlowNet needs a binning of 1, 2, 4 or 8, got {binning}.")
+        if seen_side < 0 or seen_side % self.stride:
+            raise InputError(f"FastFlowNet needs a seen_side of 0 or a multiple of {self.stride}, got {seen_side}.")
+        self.seen_side = seen_side
         self.shrink, self.binning, self.stride, self.border = shrink, binning, self._strides[shrink] * binning, border
         check_choice("preprocessing", preprocessing, ("centred", "bgr"))
         if min(coarse_passes or 0, fine_iterations, finest_iterations) < 0:
@@ -192,6 +198,31 @@ class FastFlowNet(FlowNetwork):
         for key in [] if self.head else keys:
             del state_dict[key]
         super()._load_from_state_dict(state_dict, prefix, *more, **named)
+
+    def _follows_frames(self) -> bool:
+        """Whether `seen_side` sets its shrink and its binning."""
+        return self.seen_side > 0 and self.shrink == self.binning == 1
+
+    def _for_frames(self, image: Tensor) -> "FastFlowNet":
+        """The network at the size that `seen_side` gives such frames; both share their weights.
+
+        A file that is exported for frames of any size sees them whole.
+        """
+        if self.training or not self._follows_frames() or image.dim() != 4 or _is_any_size(image):
+            return self
+        size = _size_for(min(map(int, image.shape[2:])), self.seen_side)
+        vars(sized := copy.copy(self)).update(size, seen_side=0, stride=self._strides[size["shrink"]] * size["binning"])
+        return sized
+
+    def forward(self, image1: Tensor, image2: Tensor, last_only: bool = False) -> list[Tensor]:
+        """Flows from image1 to image2, the last at full resolution; `last_only`: a list of that one."""
+        return FlowNetwork.forward(self._for_frames(image1), image1, image2, last_only)
+
+    def both_directions(
+        self, image1: Tensor, image2: Tensor, last_only: bool = False
+    ) -> tuple[list[Tensor], list[Tensor]]:
+        """Flows of both temporal directions (flows12, flows21), each image encoded once."""
+        return FlowNetwork.both_directions(self._for_frames(image1), image1, image2, last_only)
 
     def encode(self, image1: Tensor, image2: Tensor) -> tuple[Features, Features]:
         """Feature maps of levels 2 to 6.
@@ -334,6 +365,8 @@ class FastFlowNet(FlowNetwork):
 
     def sketch(self, image1: Tensor, image2: Tensor) -> Tensor:
         """The flow at 1/8, in half of the time; where fine iterations are asked for, theirs. The head does not run."""
+        if (sized := self._for_frames(image1)) is not self:
+            return sized.sketch(image1, image2)
         (pyramids1, enlarged1), (pyramids2, enlarged2) = map(self.by_frame_size, self.encode_pair(image1, image2))
         if self.fine_stages():
             *_, (_, flow) = self.decode_passes(pyramids1, pyramids2)
@@ -406,6 +439,12 @@ class FastFlowNet(FlowNetwork):
             cost = activated_cost(cost)
         decoder = getattr(self, f"decoder{level}")
         return decoder(joined(cost, chained(feature1, getattr(self, f"rconv{level}")), start)).float()
+
+
+def _size_for(shorter_side: int, seen_side: int) -> dict[str, int]:
+    """The `shrink` and `binning` at which the network sees at most `seen_side` pixels of a frame's shorter side."""
+    binning = next((one for one in _BINNINGS if shorter_side <= 2 * one * seen_side), _BINNINGS[-1])
+    return {"shrink": 1 if shorter_side <= seen_side else 2, "binning": binning}
 
 
 def _was_stretched(features: Features) -> bool:

@@ -22,7 +22,7 @@ from mdflow.networks.raft_correlation import CORRELATIONS, LEVELS, open_correlat
 from mdflow.networks.raft_encoder import BottleneckBlock, ResidualEncoder
 from mdflow.networks.raft_update import MotionEncoder, UpdateBlock
 from mdflow.networks.upsampling import BORDERS, UPSAMPLING, BilinearUpsampling, ConvexUpsampling
-from mdflow.ops.geometry import _is_recorded, coordinate_grid, resize_flow
+from mdflow.ops.geometry import _is_any_size, _is_recorded, _resized, coordinate_grid, resize_flow
 
 FACTOR = 8  # its maps are at 1/8 of the image
 PREPROCESSING = ("symmetric", "centred")
@@ -89,13 +89,15 @@ class RAFT(FlowNetwork):
     does so with features of several levels. `fine_iterations`: as many more on the frames enlarged to twice the size,
     from the flow so far (0 as published): small motion becomes as exact as at 1/4 of the frame; `finest_iterations`:
     then at four times. Frames whose enlarged ones had more than 8 million pixels go without; so does training, unless
-    `fine_training`: these iterations take four and sixteen times the work of the others.
+    `fine_training`: these iterations take four and sixteen times the work of the others. `seen_side`: in evaluation,
+    frames are binned until their shorter side has at most so many pixels; 0: never.
     """
 
     stride = FACTOR
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {"encoder": ("features", "context")}
     _needs_float32 = True
     _matches_all_pairs = True
+    seen_side = 0  # of a module that was pickled before it had this option
 
     def __init__(
         self,
@@ -114,6 +116,7 @@ class RAFT(FlowNetwork):
         fine_iterations: int = 0,
         finest_iterations: int = 0,
         fine_training: bool = False,
+        seen_side: int = 0,
     ) -> None:
         super().__init__()
         check_choice("size", size, SIZES)
@@ -125,7 +128,9 @@ class RAFT(FlowNetwork):
                 "iterations must be 1 or more, and fine, finest and coarse ones 0 or more, got "
                 f"{iterations} and {', '.join(map(str, others))}."
             )
-        parts = SIZES[size]
+        if seen_side and seen_side < 8 * FACTOR:
+            raise InputError(f"RAFT needs a seen_side of 0, or of {8 * FACTOR} pixels or more, got {seen_side}.")
+        parts, self.seen_side = SIZES[size], seen_side
         upsampling = upsampling or parts.upsampling
         check_choice("upsampling", upsampling, UPSAMPLING)
         check_choice("border", border, BORDERS)
@@ -155,8 +160,14 @@ class RAFT(FlowNetwork):
     def encode(self, image1: Tensor, image2: Tensor) -> tuple[Features, Features]:
         """Each image's matching features and the image itself, for each of the stages.
 
-        `estimate` makes the context of the image, because one direction needs that of one image only.
+        `estimate` makes the context of the image, because one direction needs that of one image only. If the images
+        were binned for `seen_side`, a map without channels comes last, which has their own size.
         """
+        own_size = []
+        if (binning := self._binning_for(image1)) > 1:
+            own_size = [(image1.new_empty(image1.shape[0], 0, *image1.shape[2:]),) * 2]
+            size = [FACTOR * round(int(side) / binning / FACTOR) for side in image1.shape[2:]]
+            image1, image2 = (_resized(F.avg_pool2d(one, binning), size, antialias=False) for one in (image1, image2))
         if self.preprocessing == "centred":
             image1, image2 = subtract_mean(image1, image2)
         else:
@@ -168,7 +179,14 @@ class RAFT(FlowNetwork):
             if self.normalize:
                 matched1, matched2 = normalize_features(matched1, matched2)
             pairs += [(matched1, matched2), images.chunk(2)]
+        pairs += own_size
         return [pair[0] for pair in pairs], [pair[1] for pair in pairs]
+
+    def _binning_for(self, image: Tensor) -> int:
+        """The pixels a side that `seen_side` averages into one; 1 in a file that is exported for any size."""
+        if self.training or not self.seen_side or _is_any_size(image):
+            return 1
+        return -(-min(map(int, image.shape[2:])) // self.seen_side)
 
     def estimate(self, features1: Features, features2: Features) -> list[Tensor]:
         """A full-resolution flow after each iteration."""
@@ -192,7 +210,7 @@ class RAFT(FlowNetwork):
     def full_size(self, features1: Features) -> torch.Size:
         """Height and width of the images as they were given."""
         own = [size for size, _ in self.stages()].index(1)
-        return features1[2 * own + 1].shape[-2:]
+        return features1[-1 if len(features1) % 2 else 2 * own + 1].shape[-2:]
 
     def upsampled(self, flow: Tensor, hidden: Tensor, size: tuple[int, int]) -> Tensor:
         """The flow of an iteration at the size of the images, or of the maps of the next ones."""
@@ -218,12 +236,18 @@ class RAFT(FlowNetwork):
         self, flow: Tensor | None, features1: Features, features2: Features, iterations: int
     ) -> Iterator[tuple[Tensor, Tensor]]:
         """Flow and hidden state after each of the iterations from `flow` or none, all at the features' size."""
+        yield from self._refine_with(self.context(features1[1]), flow, features1, features2, iterations)
+
+    def _refine_with(
+        self, encoded: Tensor, flow: Tensor | None, features1: Features, features2: Features, iterations: int
+    ) -> Iterator[tuple[Tensor, Tensor]]:
+        """`refine` from what the context encoder has made of the first image."""
         if flow is None:
             # In float32 also under autocast: half precision would round 10 px to 0.04 px.
             flow = torch.zeros_like(features1[0][:, :2], dtype=torch.float32)
             if torch.compiler.is_exporting():  # cv2.dnn cannot convolve a constant
                 flow = 0 * features1[0][:, :2]
-        hidden, context = self.context(features1[1]).tensor_split([self.hidden], dim=1)
+        hidden, context = encoded.tensor_split([self.hidden], dim=1)
         refine = Refinement(self, features1[0], features2[0], F.relu(context), self.correlation, iterations)
         hidden = torch.tanh(hidden)
         for _ in range(iterations):

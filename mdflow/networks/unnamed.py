@@ -22,6 +22,7 @@ RAFT = {
     "fine_iterations": 0,
     "finest_iterations": 0,
     "fine_training": False,
+    "seen_side": 0,
 }
 DEQFLOW = {
     "size": "base",
@@ -53,6 +54,7 @@ UNNAMED: dict[str, dict[str, object]] = {
         "border": "constant",
         "head": False,
         "binning": 1,
+        "seen_side": 0,
     },
     "raft": RAFT,
     "raft_small": RAFT | {"size": "small", "context_norm": "none"},
