@@ -16,9 +16,11 @@ Predict = Callable[[np.ndarray, np.ndarray], np.ndarray]
 _shipped = cache(Predictor)  # loading takes as long as a flow; a checkpoint may change, so it is read each time
 
 
-def open_predictor(speed: str, checkpoint: Path | str | None) -> Predict:
+def open_predictor(speed: str, checkpoint: Path | str | None, camera_step: bool = True) -> Predict:
     """The flow of two arrays by a preset."""
-    return cast(Predict, _shipped(speed=speed) if checkpoint is None else Predictor(speed=speed, checkpoint=checkpoint))
+    if checkpoint is None:
+        return cast(Predict, _shipped(speed=speed, camera_step=camera_step))
+    return cast(Predict, Predictor(speed=speed, checkpoint=checkpoint, camera_step=camera_step))
 
 
 def checked_frame(image: object, name: str, first: np.ndarray | None = None) -> np.ndarray:

@@ -6,6 +6,9 @@ from collections.abc import Iterator
 import numpy as np
 from tqdm import tqdm
 
+from mdflow.applications._inputs import Predict, open_predictor
+from mdflow.commands._binned import BY_WEIGHTS, announce
+from mdflow.commands.predictor import _add_camera_step_argument, _takes_camera_step
 from mdflow.data.reading.footage import Footage
 from mdflow.inference.presets import PRESETS
 
@@ -15,7 +18,15 @@ def add_common_arguments(parser: argparse.ArgumentParser, speed: str) -> None:
     parser.add_argument("inputs", nargs="+", metavar="INPUT", help="a video, a folder of frames, or images")
     parser.add_argument("--speed", choices=PRESETS, default=speed, help=f"the preset of the flow (default {speed})")
     parser.add_argument("--checkpoint", metavar="PATH", help="your own weights: a file, or a folder of mdflow adapt")
+    _add_camera_step_argument(parser)
     parser.add_argument("--overwrite", action="store_true", help="replace earlier results")
+
+
+def predictor_of(arguments: argparse.Namespace) -> Predict:
+    """The predictor that the common flags ask for; its binning is announced."""
+    predict = open_predictor(arguments.speed, arguments.checkpoint, _takes_camera_step(arguments))
+    announce(predict, BY_WEIGHTS)
+    return predict
 
 
 def numbered_frames(footage: Footage) -> Iterator[tuple[int, np.ndarray]]:

@@ -9,12 +9,10 @@ import av
 import numpy as np
 
 from mdflow.applications._encoding import write_video
-from mdflow.applications._inputs import open_predictor
 from mdflow.applications._interpolate import SPEED
 from mdflow.applications._source import Source
 from mdflow.applications._videos import frame_rate, whole_file
-from mdflow.commands._applications import add_common_arguments, numbered_frames
-from mdflow.commands._binned import BY_WEIGHTS, announce
+from mdflow.commands._applications import add_common_arguments, numbered_frames, predictor_of
 from mdflow.commands.outputs import FRAMES_PER_SECOND
 from mdflow.commands.predictor import require_new_file
 from mdflow.data.decoding.stacks import Stack
@@ -81,7 +79,7 @@ def _write(arguments: argparse.Namespace, footage: Footage, seconds: np.ndarray,
     rate = (arguments.factor * frame_rate(seconds) if arguments.fps is None else arguments.fps).limit_denominator(1001)
     if not _LOWEST <= rate <= _HIGHEST:
         raise InputError(f"{float(rate):g} frames a second are out of range; expected {_LOWEST} to {_HIGHEST}.")
-    announce(predict := open_predictor(arguments.speed, arguments.checkpoint), BY_WEIGHTS)
+    predict = predictor_of(arguments)
     require_new_file(out, arguments.overwrite)
     frames = numbered_frames(footage)
     try:

@@ -7,13 +7,11 @@ from pathlib import Path
 import numpy as np
 from tqdm import tqdm
 
-from mdflow.applications._inputs import open_predictor
 from mdflow.applications._points import Given, read_points
 from mdflow.applications._queries import checked_queries, grid_points
 from mdflow.applications._track import SPEED, Numbered, both_ways
 from mdflow.applications._trails import write_names, write_tracks
-from mdflow.commands._applications import add_common_arguments, numbered_frames
-from mdflow.commands._binned import BY_WEIGHTS, announce
+from mdflow.commands._applications import add_common_arguments, numbered_frames, predictor_of
 from mdflow.commands.outputs import FRAMES_PER_SECOND
 from mdflow.commands.predictor import require_new_file
 from mdflow.data.reading.footage import Footage, open_footage
@@ -51,7 +49,7 @@ def run(arguments: argparse.Namespace) -> None:
     queries.require_inside(first)
     for number in np.unique(queries.frames).tolist():  # other frames may be unreadable, these may not
         footage._check_sizes((0, number), first, footage.frames[number])
-    announce(predict := open_predictor(arguments.speed, arguments.checkpoint), BY_WEIGHTS)
+    predict = predictor_of(arguments)
     table, video, legend = (arguments.out / name for name in ("tracks.csv", "tracks.mp4", "track_names.csv"))
     for path in (table, video):
         require_new_file(path, arguments.overwrite)
