@@ -182,7 +182,8 @@ void check_fastflownet(const std::vector<Step> &steps)
     for (size_t i = 1; i < steps.size(); i++) {
         const Step &step = steps[i];
         const int cell_before = i == 1 ? 8 : steps[i - 1].cell;
-        if (step.kind == CAMERA_STEP && i + 1 == steps.size() && cell_before == 2 && step.cell == 4) break;
+        if (step.kind == CAMERA_STEP && i + 1 == steps.size() && cell_before == 2 && (step.cell == 2 || step.cell == 4))
+            break;
         require(step.planar || (step.kind == STILL && cell_before == 2), "a head has a step that it cannot take");
         require(step.cell >= 2 && step.cell <= cell_before, "a head's cells do not go from 8 pixels down to 2");
     }
@@ -192,6 +193,7 @@ void check_fastflownet(const std::vector<Step> &steps)
 void hold_still_before_camera(std::vector<Step> &steps)
 {
     if (steps.back().kind != CAMERA_STEP) return;
+    if (steps[0].options.binning > 1) steps.back().cell = 2;  // BINNED_CELL of mdflow/ops/_camera_step.py
     Step still{};
     still.kind = STILL, still.cell = 2, still.weights = {0.3f, 0.8f, 0.05f, 0.25f, 0.06f, 0.12f, 0.125f, 0.375f};
     steps.insert(steps.end() - 1, still);

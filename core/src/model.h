@@ -13,6 +13,7 @@
 //     then any planar SETTLE steps on cells of 8 to 2, the coarsest first; then perhaps STILL, whose array has its limits
 // From version 5 on, a preset may have a CAMERA_STEP, whose cell is that on which it compares the frames. A head may end
 // with one, on cells of 4, in place of STILL: it is read as a STILL with fixed limits, and then the camera step.
+// Behind a binning that step compares the frames on cells of 2, which a plan for frames that come binned names itself.
 
 #pragma once
 

@@ -114,9 +114,9 @@ STEP step_settle_evidence(const uint32_t *image1, const uint32_t *image2, const 
     });
 }
 
-// The flow lies on cells of up to 4 pixels of the images (height, width, 4).
+// The flow lies on cells of up to `compared` pixels of the images (height, width, 4).
 STEP step_camera(const uint8_t *image1, const uint8_t *image2, const float *flow, float *result, int height, int width,
-                 int cell, int threads)
+                 int cell, int compared, int threads)
 {
     return on(threads, [&] {
         const size_t stride = 4 * size_t(width);
@@ -124,7 +124,7 @@ STEP step_camera(const uint8_t *image1, const uint8_t *image2, const float *flow
         Frame two(mdflow_image{image2, width, height, stride, MDFLOW_RGBA});
         const Grid start(2, height / cell, width / cell, cell);
         std::copy_n(flow, 2 * start.cells(), start[0]);
-        std::copy_n(CameraStep::of(start, one, two, 4)[0], 2 * start.cells(), result);
+        std::copy_n(CameraStep::of(start, one, two, compared)[0], 2 * start.cells(), result);
     });
 }
 

@@ -19,7 +19,7 @@ from torch import Tensor, nn
 from mdflow.kernels.settling import CLUES
 from mdflow.networks._head_frames import KernelFrames, TensorFrames, frames_for
 from mdflow.networks._variational import VariationalStep
-from mdflow.ops._camera_step import corrected
+from mdflow.ops._camera_step import CELL, corrected
 from mdflow.ops._fixed import Fixed
 from mdflow.ops._tracing import without_autocast
 from mdflow.ops.geometry import _is_readable, enlarge, resize_flow
@@ -130,13 +130,21 @@ class Head(nn.Module):
         self.limits()  # a tracer could not read them
 
     def forward(
-        self, image1: Tensor, image2: Tensor, flow: Tensor, trend: Tensor, cell: int, whole: bool = False
+        self,
+        image1: Tensor,
+        image2: Tensor,
+        flow: Tensor,
+        trend: Tensor,
+        cell: int,
+        whole: bool = False,
+        compared: int = CELL,
     ) -> list[Tensor]:
         """The flow after each step, in pixels of its own grid.
 
         The images are (B,3,H,W) in [0,1]. The given flow and its `trend_of` lie on cells of `cell` pixels a side; steps
         on coarser cells than these are left out. A gradient reaches the flow, but not the images. If the images are
-        `whole` frames and no crops, the last flow is `held_still` and takes the camera step.
+        `whole` frames and no crops, the last flow is `held_still` and takes the camera step, which compares the
+        frames on cells of `compared` pixels.
         """
         flows = []
         with without_autocast(flow.device.type):
@@ -149,7 +157,7 @@ class Head(nn.Module):
                     flows.append(flow := step.take(frames, flow, trend))
             if whole and flows and self.follows_camera():
                 flow = corrected(flow, held_still(flow, grays_of(frames), STILL_LIMITS.like(flow)) - flow)
-                flows[-1] = frames.with_camera_motion(flow, cell) if self._camera_step else flow
+                flows[-1] = frames.with_camera_motion(flow, cell, compared) if self._camera_step else flow
             elif whole and flows and (limits := self.limits()) is not None:
                 flows[-1] = held_still(flow, grays_of(frames), limits)
         return flows

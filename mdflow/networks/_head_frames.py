@@ -49,10 +49,10 @@ class TensorFrames:
         """The gray levels (2B,1,h,w) of both batches on such cells."""
         return gray(self.at(cell).flatten(2)).floor().unflatten(2, self.at(cell).shape[2:])
 
-    def with_camera_motion(self, flow: Tensor, cell: int) -> Tensor:
-        """A flow (B,2,h,w) on such cells after the camera step."""
-        gray1, gray2 = self.grays(CELL).chunk(2)
-        return with_camera_motion(flow, CELL // cell, gray1, gray2, unchanged_share(*self.at(1).chunk(2)))
+    def with_camera_motion(self, flow: Tensor, cell: int, compared: int = CELL) -> Tensor:
+        """A flow (B,2,h,w) on such cells after a camera step that compares the frames on cells of `compared` pixels."""
+        (gray1, gray2), (image1, image2) = self.grays(compared).chunk(2), self.at(1).chunk(2)
+        return with_camera_motion(flow, compared // cell, gray1, gray2, unchanged_share(image1, image2, compared))
 
     def evidence(self, cell: int, flow: Tensor, trend: Tensor) -> Tensor:
         """What a step on such cells sees, (42,B,h,w)."""
@@ -73,16 +73,16 @@ class KernelFrames:
             self.pairs[cell] = [list(map(halved, pair)) for pair in self.at(cell // 2)]
         return self.pairs[cell]
 
-    def with_camera_motion(self, flow: Tensor, cell: int) -> Tensor:
-        """A flow (B,2,h,w) on such cells after the camera step."""
+    def with_camera_motion(self, flow: Tensor, cell: int, compared: int = CELL) -> Tensor:
+        """A flow (B,2,h,w) on such cells after a camera step that compares the frames on cells of `compared` pixels."""
         result = torch.empty(flow.shape, dtype=flow.dtype)
         for pair, own, found in zip(self.at(1), flow.detach().contiguous(), result, strict=True):
             height, width = pair[0].shape[:2]
-            if cell > CELL or own.shape != (2, height / cell, width / cell) or own.dtype != torch.float32:
+            if cell > compared or own.shape != (2, height / cell, width / cell) or own.dtype != torch.float32:
                 raise ValueError(
-                    f"Expected a float32 flow on the frames' cells of up to {CELL} pixels, got {own.shape}."
+                    f"Expected a float32 flow on the frames' cells of up to {compared} pixels, got {own.shape}."
                 )
-            _core.call("camera", [*map(torch.from_numpy, pair), own, found], (height, width, cell))
+            _core.call("camera", [*map(torch.from_numpy, pair), own, found], (height, width, cell, compared))
         return corrected(flow, result - flow)
 
     def overlays(self, cell: int, flow: Tensor, trend: Tensor) -> list[Overlay]:

@@ -35,6 +35,7 @@ from mdflow.networks.layers import (
 )
 from mdflow.networks.network import Features, FlowNetwork
 from mdflow.networks.upsampling import BORDERS
+from mdflow.ops._camera_step import BINNED_CELL, CELL
 from mdflow.ops._tracing import without_autocast
 from mdflow.ops.correlation import LocalCorrelation
 from mdflow.ops.geometry import _is_any_size, _resized, enlarge, resize_flow, warp
@@ -268,6 +269,10 @@ class FastFlowNet(FlowNetwork):
         is_old = cast(Head, self.get_submodule(HEAD)).limits() is None
         return 2**FINEST * max(self.shrink, 1 if is_old else 2)
 
+    def _camera_cell(self) -> int:
+        """The cell on which the camera step compares frames. In a run on binned video `options` has the binning."""
+        return BINNED_CELL if max(self.binning, getattr(self, "options", {}).get("binning", 1)) > 1 else CELL
+
     def _head_replaces_decoder(self) -> bool:
         return self._runs_head() and self.shrink == 1 and self._head_cell() == 2 ** (FINEST + 1)
 
@@ -343,7 +348,8 @@ class FastFlowNet(FlowNetwork):
             (height, width), features1, features2 = features1[-1].shape[-2:], features1[:-1], features2[:-1]
         last = flows[-1]
         if self._runs_head():
-            steps = self.get_submodule(HEAD)(features1[-1], features2[-1], last, trend_of(last, cell), cell, whole=True)
+            given = features1[-1], features2[-1], last, trend_of(last, cell), cell
+            steps = self.get_submodule(HEAD)(*given, whole=True, compared=self._camera_cell())
             flows += steps[-2:-1] if self._head_replaces_decoder() else []
             last = [last, *steps][-1]
             if self._head_replaces_decoder() and torch.is_grad_enabled():

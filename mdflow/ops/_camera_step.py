@@ -1,10 +1,11 @@
 """The camera step: a flow takes the motion of a moving camera where the frames show one of two faults.
 
 A codec copies blank blocks in place, so the sky of a pan seems to stand still. Like windows match one period off.
-Everywhere else, and before a fixed camera, the flow stays as it is. core/src/pipeline/camera_step.h computes the same.
+Everywhere else the flow stays as it is. So it does before a fixed camera, unless most of the texture moves alike and
+reaches across the frame, as a train does: that looks like a pan. core/src/pipeline/camera_step.h computes the same.
 
 Stored heads and refiners take this step, so its numbers change only to correct a wrong result. The frames are compared
-on cells of 4 pixels, and all else lies on cells of 8; with larger cells it is as if the frames were binned. Lengths are
+on cells of 4 pixels, and all else lies on cells of 8; with other cells it is as if the frames were resized. Lengths are
 |dx| + |dy| in pixels. A pair of numbers is a ramp: it counts from the first on, and fully from the second. No branch
 depends on a size or a value, so that the step can be exported.
 """
@@ -21,6 +22,7 @@ from mdflow.ops._fixed import Fixed, Mix
 from mdflow.ops.geometry import _is_exporting, coordinate_grid, enlarge, target_points, warp
 
 CELL = 4
+BINNED_CELL = 2  # in pixels of binned frames, where cells of 4 would blur like windows into one another
 FEWEST = 8  # such cells a side: smaller frames go without the step
 TINY = 2**-14  # the least normal number of float16
 LARGEST = 2**14  # a larger correction is the overflow of a fit without a solution
@@ -42,6 +44,9 @@ EXTENT = 0.1, 0.2  # the variance of that texture's places, of -1 to 1: one thin
 deformation, TURN = Mix([[0, 0, 0, 0, 0.3, 0.3, 1, 1]]), (0.6, 0.3)
 
 COPIED = 0.5, 0.8  # the share of a cell's pixels that are the same in both frames, which a sensor's noise prevents
+# In a pan some row or column has no copied cell. Cars or parcels that move alike leave still ground in every one.
+GAPS = 0.08, 0.02  # the copied share of the line that has the least
+MIDDLE = 0.75  # the part of a line that counts, since a video may have black bars
 BLANK = 3.5  # a codec does not overlook steeper slopes, in gray levels: if they stay in place, they do stand still
 BETWEEN = 0.4  # this share of the way to a match that is one to four periods off is no match itself
 RIDGE, RIDGE_LEVELS = 1.5, (0.5, 1)  # the mismatch there exceeds so many times the camera's by so many gray levels
@@ -71,7 +76,8 @@ def with_camera_motion(flow: Tensor, finer: int, gray1: Tensor, gray2: Tensor, u
     camera, trust = fitted_camera(own, texture)
     way, its = own - camera, like(enlarge(camera, 2), fine)
     apart, costs = length(way), mismatches(gray1, gray2, its, its + BETWEEN * (fine - its))
-    signs, against = evidence(ramp(unchanged, *COPIED), slopes, apart, *costs)
+    signs, against = evidence(copied := ramp(unchanged, *COPIED), slopes, apart, *costs)
+    trust = trust * ramp(least_in_a_line(copied), *GAPS)
     # A cell on a fault's outline has a mixed flow, and so no like cells: it goes with its neighbours.
     share = trust * ramp(dilated(mean_of_like_cells(signs - against, way, halved(gray1))), *SUPPORT)
     differs = ramp(apart / (NEAR + texture), 1, 2)
@@ -89,13 +95,13 @@ def corrected(flow: Tensor, change: Tensor) -> Tensor:
     return flow + torch.where(change.abs() < LARGEST, change, 0).detach()
 
 
-def unchanged_share(image1: Tensor, image2: Tensor) -> Tensor:
-    """On cells of 8 pixels, the share (B,1,h,w) of those that two images (B,3,H,W) of whole numbers have in common.
+def unchanged_share(image1: Tensor, image2: Tensor, cell: int = CELL) -> Tensor:
+    """In each 2×2 cells, the share (B,1,h,w) of the pixels that two images (B,3,H,W) of whole numbers have in common.
 
-    Every fourth row is compared.
+    A cell has so many pixels a side, and its first row is compared.
     """
-    changed = (image1[:, :, ::CELL] - image2[:, :, ::CELL]).abs().sum(1, keepdim=True).clamp(max=1)
-    return 1 - F.avg_pool2d(changed, (2, 2 * CELL), ceil_mode=True)
+    changed = (image1[:, :, ::cell] - image2[:, :, ::cell]).abs().sum(1, keepdim=True).clamp(max=1)
+    return 1 - F.avg_pool2d(changed, (2, 2 * cell), ceil_mode=True)
 
 
 def evidence(copied: Tensor, slopes: Tensor, apart: Tensor, its: Tensor, between: Tensor) -> tuple[Tensor, Tensor]:
@@ -108,6 +114,17 @@ def evidence(copied: Tensor, slopes: Tensor, apart: Tensor, its: Tensor, between
     signs = copied * (1 - slopes / BLANK).clamp(min=-1) + ramp(between - RIDGE * its, *RIDGE_LEVELS)
     excused = (INTERPOLATION * slopes).clamp(max=MOST_INTERPOLATION) * (apart / (2 * CELL)).clamp(max=1) * (1 - copied)
     return signs, (its - excused).clamp(0, MOST_MISMATCH).square()
+
+
+def least_in_a_line(shares: Tensor) -> Tensor:
+    """The least mean (B,1,1,1) of shares (B,1,h,w) along the MIDDLE of a row or of a column."""
+    places = places_in(shares.expand(-1, 2, -1, -1))
+    last = places.amax((2, 3), keepdim=True)
+    across, down = ((2 * places - last).abs() < MIDDLE * (last + 1)).type_as(shares).chunk(2, 1)
+    rows, columns = (
+        (shares * part).mean(axis, True) / part.mean(axis, True) for part, axis in ((across, 3), (down, 2))
+    )
+    return least(rows).minimum(least(columns))
 
 
 def fitted_camera(flow: Tensor, texture: Tensor) -> tuple[Tensor, Tensor]:
@@ -156,14 +173,28 @@ def fitted_factors(flow: Tensor, texture: Tensor, terms: Tensor) -> Tensor:
 def mismatches(gray1: Tensor, gray2: Tensor, *flows: Tensor) -> tuple[Tensor, ...]:
     """For each flow on cells of 4, how much the frames differ along it, apart from their light; on cells of 8.
 
-    Where any of the flows leaves the frame, none has a mismatch.
+    In the frame's padding, and where any of the flows leaves the frame, none has a mismatch.
     """
     places = places_in(flows[0])
     behind = places - places.amax((2, 3), keepdim=True)
-    beyond = torch.cat([(behind + flow / CELL).maximum(-places - flow / CELL) for flow in flows], 1)
-    changes = gray1 - torch.cat([warp(gray2, flow / CELL, "border") for flow in flows], 1)
+    margin = padding_of(gray1, places.minimum(-1 - behind))
+    moves = [flow / CELL for flow in flows]
+    beyond = torch.cat([margin + (behind + move).maximum(-places - move) for move in (0 * moves[0], *moves)], 1)
+    changes = gray1 - torch.cat([warp(gray2, move, "border") for move in moves], 1)
     changes = changes - F.avg_pool2d(with_margin(changes, 2), 5, 1)
     return halved(changes.abs() * (1 - beyond.amax(1, keepdim=True)).clamp(0, 1)).chunk(len(flows), 1)
+
+
+def padding_of(gray: Tensor, inwards: Tensor) -> Tensor:
+    """How many columns and rows (B,2,1,1) at both ends of gray levels (B,1,h,w) repeat the frame's edge.
+
+    Frames come padded to a network's stride, and the padding does not move with the camera. `inwards` (1,2,h,w) is
+    how far the step to the next column and row is from the nearer end. Blur hides two cells of any padding.
+    """
+    padded = with_margin(gray, 1)
+    repeats = torch.cat([shifted(padded, 1, 0), shifted(padded, 0, 1)], 1) == gray
+    repeated = least(torch.where(repeats, LARGEST, inwards))
+    return repeated + 2 * repeated.clamp(max=1)
 
 
 def mean_of_like_cells(values: Tensor, way: Tensor, gray: Tensor) -> Tensor:
@@ -210,6 +241,11 @@ def length(flow: Tensor) -> Tensor:
 def mean(maps: Tensor) -> Tensor:
     """Over all cells, (B,C,1,1)."""
     return maps.mean((2, 3), keepdim=True)
+
+
+def least(maps: Tensor) -> Tensor:
+    """Of all cells, (B,C,1,1); by a maximum, which exported files have anyway."""
+    return -(-maps).amax((2, 3), keepdim=True)
 
 
 def halved(maps: Tensor) -> Tensor:

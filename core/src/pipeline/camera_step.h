@@ -16,13 +16,14 @@ class CameraStep {
     // For u and v, each term as a signed place, from 1 on, in (1, x, y, xx, xy, yy).
     static constexpr int MODEL[TERMS][2] = {{1, 0}, {0, 1}, {2, 3}, {-3, 2}, {4, 5}, {5, 6}, {2, -3}, {3, 2}};
 
-    const Picture &one, &two;  // with 4x4 pixels for each cell that is compared
+    const Picture &one, &two;  // with 4x4 pixels for each cell that is compared, or 2x2 if it has no more
     const float *const gray1, *const gray2;
     const Grid fine, coarse = coarser(fine);  // the flow on the cells that are compared, and on those that are decided
     const int rows = coarse.rows, columns = coarse.columns;
     const Grid pattern = texture_slopes_and_gray();
     double factors[TERMS] = {};
     Grid camera, way;  // way: from the camera's flow to the own one, and its length
+    Grid copies;       // only where there is trust
     float trust;
 
     static INLINED float ramp(float value, float none, float full) { return within((value - none) / (full - none), 0, 1); }
@@ -140,22 +141,52 @@ class CameraStep {
         trust = ramp(speed, 0.5f, 1) * ramp(agreed, 0.6f, 0.75f) * ramp(extent, 0.1f, 0.2f) * turns;
     }
 
-    // How surely a codec has copied each cell in place, by every fourth row.
-    Grid copied() const
+    // How surely a codec has copied each cell in place, by two rows of its `side` x `side` pixels.
+    template <int side> Grid copied() const
     {
         return Grid(1, rows, columns, way.cell).filled(16, [&](int, int y, float *__restrict to) {
-            const int lower = 8 * y + 4 < one.height ? 8 * y + 4 : 8 * y, width = one.width;
-            const uint32_t *a = one.row(8 * y), *b = two.row(8 * y), *c = one.row(lower), *d = two.row(lower);
-            const Buffer<int> line(8 * columns);
+            const int lower = side * y + side / 2 < one.height ? side * y + side / 2 : side * y, width = one.width;
+            const uint32_t *a = one.row(side * y), *b = two.row(side * y), *c = one.row(lower), *d = two.row(lower);
+            const Buffer<int> line(side * columns);
             int *__restrict same = line.get();
             for (int x = 0; x < width; x++) same[x] = !((a[x] ^ b[x]) & 0xffffff) + !((c[x] ^ d[x]) & 0xffffff);
-            std::fill(same + width, same + 8 * columns, 0);
+            std::fill(same + width, same + side * columns, 0);
             for (int x = 0; x < columns; x++) {
                 int sum = 0;
-                for (int i = 0; i < 8; i++) sum += same[8 * x + i];
-                to[x] = ramp(0.5f * sum / std::min(8, width - 8 * x), 0.5f, 0.8f);
+                for (int i = 0; i < side; i++) sum += same[side * x + i];
+                to[x] = ramp(0.5f * sum / std::min(side, width - side * x), 0.5f, 0.8f);
             }
         });
+    }
+
+    // The least mean of a plane along the middle three quarters of a row or of a column.
+    float least_in_a_line(const Grid &shares) const
+    {
+        const int left = (columns + 4) / 8, top = (rows + 4) / 8;
+        const Buffer<float> sums(columns);
+        std::fill_n(sums.get(), columns, 0);
+        float least = 1;
+        for (int y = 0; y < rows; y++) {
+            const float *row = shares.row(0, y);
+            float sum = 0;
+            for (int x = left; x < columns - left; x++) sum += row[x];
+            least = std::min(least, sum / (columns - 2 * left));
+            if (y >= top && y < rows - top) std::transform(row, row + columns, sums.get(), sums.get(), std::plus<float>());
+        }
+        return std::min(least, *std::min_element(sums.get(), sums.get() + columns) / (rows - 2 * top));
+    }
+
+    // How many of `count` lines at both ends repeat the frame's edge; those of gray1 lie `across` apart.
+    int padding(int count, Index across, int length, Index along) const
+    {
+        const auto repeats = [&](int line) {
+            for (Index i = 0, at = line * across; i < length; i++, at += along)
+                if (gray1[at] != gray1[at + across]) return false;
+            return true;
+        };
+        int repeated = 0;
+        while (2 * repeated < count && repeats(repeated) && repeats(count - 2 - repeated)) repeated++;
+        return repeated ? repeated + 2 : 0;
     }
 
     // Along the camera's flow, and on the way from there to the own one.
@@ -179,16 +210,18 @@ class CameraStep {
             to[0] = to[1] = to[2], to[width + 3] = to[width + 2] = to[width + 1];
         });
         const Grid result = fine.alike();
+        const int left = padding(width, 1, height, width), top = padding(height, width, width, 1);
         in_bands(height, 8 * width, [&](int first, int last) {
             const Buffer<float> lines(2 * width + 4);
             float *__restrict seen = lines.get(), *__restrict sums = lines.get() + width;
             for (int y = first; y < last; y++) {
-                std::fill_n(seen, width, 1);
+                for (int x = 0; x < width; x++) seen[x] = y >= top && y < height - top && x >= left && x < width - left;
                 for (const Grid &flow : flows) {
                     const float *u = flow.row(0, y), *v = flow.row(1, y);
                     for (int x = 0; x < width; x++) {
-                        const float across = std::min(x + u[x] + 1, width - (x + u[x]));
-                        seen[x] = within(std::min(across, std::min(y + v[x] + 1, height - (y + v[x]))), 0, seen[x]);
+                        const float across = std::min(x + u[x] + 1, width - (x + u[x])) - left;
+                        const float down = std::min(y + v[x] + 1, height - (y + v[x])) - top;
+                        seen[x] = within(std::min(across, down), 0, seen[x]);
                     }
                 }
                 for (int plane = 0; plane < 2; plane++) {
@@ -246,7 +279,7 @@ class CameraStep {
     // For each cell, the mean vote of like cells for the camera, and how clearly the cell itself speaks against it.
     Grid votes() const
     {
-        const Grid costs = mismatches(), copies = copied(), result = coarse.alike();
+        const Grid costs = mismatches(), result = coarse.alike();
         const float *its = costs[0], *between = costs[1], *apart = way[2], *slopes = pattern[1], *copy = copies[0];
         float *__restrict vote = result[0], *__restrict clear = result[1];
         const Index count = way.cells();
@@ -301,13 +334,16 @@ class CameraStep {
     }
 
     CameraStep(Frame &first, Frame &second, const Grid &fine)
-        : one(first.pixels(fine.cell / 2)),
-          two(second.pixels(fine.cell / 2)),
+        : one(first.pixels(std::max(fine.cell / 2, 2))),
+          two(second.pixels(std::max(fine.cell / 2, 2))),
           gray1(first.gray(fine.cell)),
           gray2(second.gray(fine.cell)),
           fine(fine)
     {
         fit(), judge();
+        if (!(trust > 0)) return;
+        copies = fine.cell > 2 ? copied<8>() : copied<4>();
+        trust *= ramp(least_in_a_line(copies), 0.08f, 0.02f);
     }
 
   public:

@@ -20,6 +20,8 @@ def fastflownet_plan(network: FastFlowNet) -> Plan:
     options = options_of(network)
     head: Any = network.get_submodule(HEAD) if network.head else None
     follows_camera = network.head and head.follows_camera() and head._camera_step
+    # The core takes the finer cells by itself behind a binning, and earlier libraries read only those of 4.
+    compared = CELL if network.binning > 1 else network._camera_cell()
 
     def steps(version: int) -> Iterator[PackedStep]:
         settings = wholes(*(options if version >= WITH_BINNING else options[:-1]))
@@ -28,7 +30,7 @@ def fastflownet_plan(network: FastFlowNet) -> Plan:
             for step in head.steps:
                 yield PackedStep(SETTLE, step.shape.cell, step.packed(), wholes(*step.shape[1:], True))
             if follows_camera:
-                yield PackedStep(CAMERA_STEP, CELL, None)
+                yield PackedStep(CAMERA_STEP, compared, None)
             elif head.follows_camera():
                 yield PackedStep(STILL, 2, np.array(STILL_LIMITS.values, np.float32).ravel())
             elif head.limits() is not None:
@@ -36,7 +38,7 @@ def fastflownet_plan(network: FastFlowNet) -> Plan:
 
     tensors, settings = (
         [*network.parameters(), *network.buffers()],
-        (network.shrink, network.head, options, follows_camera),
+        (network.shrink, network.head, options, follows_camera, compared),
     )
     version = WITH_CAMERA_STEP if follows_camera else WITH_BINNING if network.binning > 1 else FIRST
     return Plan(version, steps, tensors, settings)

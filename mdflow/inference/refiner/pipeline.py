@@ -165,8 +165,9 @@ class Review:
         own = min(self.flow.cell, cell)
         flow, (gray1, gray2) = self.on(own, self.flow), (torch.from_numpy(one)[None, None] for one in self.grays(cell))
         if min(gray1.shape[2:]) >= _camera_step.FEWEST:
-            images = (torch.from_numpy(one).permute(2, 0, 1)[None, :3].float() for one in self.pixels(cell // 2))
-            seen = gray1, gray2, _camera_step.unchanged_share(*images)
+            pixels = self.pixels(max(cell // 2, 2))
+            one, two = (torch.from_numpy(image).permute(2, 0, 1)[None, :3].float() for image in pixels)
+            seen = gray1, gray2, _camera_step.unchanged_share(one, two, min(cell, _camera_step.CELL))
             flow = _camera_step.with_camera_motion(torch.from_numpy(flow)[None], cell // own, *seen)[0].numpy()
         return Grid(flow, own)
 

@@ -11,7 +11,7 @@ import pytest
 import torch
 import torch.nn.functional as F
 
-from mdflow import DenseFlow, Predictor, read_flow, write_image
+from mdflow import DenseFlow, Predictor, interpolate, read_flow, track, write_image
 from mdflow.commands import main
 from mdflow.inference._core.choice import exported_plan
 from mdflow.inference.predictor import image_tensor
@@ -21,6 +21,8 @@ from mdflow.inference.refiner.plans import PLANS, _CameraStep
 from mdflow.kernels._core import library
 from mdflow.kernels.native import without_kernels
 from mdflow.kernels.review import has_review
+from mdflow.networks._head_frames import KernelFrames, TensorFrames
+from mdflow.networks._sizes import on_binned_video
 from mdflow.networks.checkpoint import load_network, save_network
 from mdflow.ops import _camera_step
 from teachers import load
@@ -87,6 +89,63 @@ def test_like_windows_that_were_matched_one_period_off_follow_the_camera(monkeyp
     assert error(after_step(*frames_of(picture), flow), constant(PAN), windows) < 0.1
     monkeypatch.setattr(_camera_step, "RIDGE_LEVELS", (255, 256))  # without that sign nothing else mends them
     assert error(after_step(*frames_of(picture), flow), constant(PAN), windows) > 23
+
+
+def after_step_of_head(form, one, two, flow, compared=4):
+    """The flow on cells of 2 pixels, in pixels."""
+    cells = F.avg_pool2d(torch.from_numpy(flow).permute(2, 0, 1)[None], 2) / 2
+    frames = form(image_tensor(one), image_tensor(two))
+    return 2 * frames.with_camera_motion(cells, 2, compared)[0].permute(1, 2, 0).numpy()
+
+
+both_forms = pytest.mark.parametrize("form", [TensorFrames, pytest.param(KernelFrames, marks=needs_core)])
+
+
+def with_stripes(period):
+    """A wall of upright stripes amid texture, with the left edge of `frames_of` in it."""
+    picture = texture()
+    picture[96:240, :420] = 128 + 12 * np.sin(np.arange(420) * 2 * np.pi / period)
+    return picture
+
+
+@both_forms
+def test_stripes_that_reach_into_the_padding_follow_the_camera(form):
+    flow, stripes = constant(PAN), np.s_[52:116, :4]
+    flow[96:240, :160] = PAN - 24, 0
+    one, two, flow = (np.pad(each, ((0, 0), (32, 32), (0, 0)), "edge") for each in (*frames_of(with_stripes(24)), flow))
+    assert error(after_step_of_head(form, one, two, flow)[:, 16:], np.float32([PAN, 0]), stripes) < 0.1
+
+
+@both_forms
+def test_stripes_that_binning_has_made_narrow_are_mended_on_finer_cells(form):
+    flow, stripes = constant(PAN), np.s_[52:116, 20:140]
+    flow[96:240, 24:300] = PAN - 10, 0
+    found = (after_step_of_head(form, *frames_of(with_stripes(10)), flow, cell) for cell in (2, 4))
+    finer, usual = (error(one, np.float32([PAN, 0]), stripes) for one in found)
+    assert finer < 0.1 and usual > 5
+
+
+@needs_core
+@pytest.mark.filterwarnings("ignore:A binning of 2")
+def test_a_binned_network_takes_the_finer_cells_in_the_core_in_pytorch_and_in_a_run(monkeypatch):
+    picture, stripes = texture(), np.s_[96:192, 160:540]
+    picture[64:224, 200:700] = 128 + 12 * np.sin(np.arange(500) * np.pi / 11)
+    pair = frames_of(picture, 20)
+    network = load("fastflownet", shrink=2, fine_iterations=0, head=True, binning=2)
+
+    def by_pytorch(images):
+        return Predictor(network)(*map(image_tensor, images))[0].permute(1, 2, 0).numpy()
+
+    flows = [Predictor(network)(*pair), by_pytorch(pair)]
+    with without_kernels():
+        flows.append(by_pytorch(pair))
+    with on_binned_video([network], 2):  # a run validates what its result will compute
+        predictor, halves = Predictor(network), [cv2.resize(one, None, fx=0.5, fy=0.5) for one in pair]
+        in_run = predictor._core(predictor._plan(), halves, ["flow"])[0], by_pytorch(halves)
+        flows += [2 * cv2.resize(one, None, fx=2, fy=2) for one in in_run]
+    monkeypatch.setattr("mdflow.networks.fastflownet.BINNED_CELL", 4)
+    *finer, usual = (error(one, constant(20), stripes) for one in (*flows, by_pytorch(pair)))
+    assert max(finer) < 0.7 * usual
 
 
 def with_sky(ground, sky, noise=1.0):
@@ -172,6 +231,25 @@ def test_the_flow_of_a_fixed_camera_stays_as_it_is():
     assert np.array_equal(after_step(one, two, flow), flow)
 
 
+@both_forms
+@pytest.mark.parametrize(("size", "way"), [((60, 110), (4, 0)), ((90, 70), (0, -5)), ((80, 150), (7, 2))])
+def test_a_smooth_ground_stands_still_between_things_that_move_alike(form, size, way):
+    (one, two), flow = frames_of(np.tile(np.linspace(100, 140, 1200), (400, 1)), 0), constant(0)
+    for top in (16, 144, 272):
+        for left in range(16, WIDTH - 160, 192):
+            with_box(one, two, flow, (top, left), size, way, frames_of(texture())[0][: size[0], : size[1]])
+    ground = cv2.dilate(np.uint8(flow.any(2)), np.ones((17, 17)))[::2, ::2] == 0
+    assert error(after_step_of_head(form, one, two, flow), 0, ground) < 0.05
+
+
+@both_forms
+def test_a_sky_between_plain_bars_is_mended(form):
+    one, two, flow = pan_with_hole()
+    for each, value in ((one, 200), (two, 200), (flow, 0)):
+        each[:, :112] = each[:, -112:] = value
+    assert error(after_step_of_head(form, one, two, flow), np.float32([PAN, 0]), np.s_[:80, 100:380]) < 0.05
+
+
 @pytest.fixture(scope="module")
 def compressed(tmp_path_factory):
     """Two frames of that pan, after H.264."""
@@ -249,6 +327,27 @@ def test_the_switch_leaves_the_hole_in_python_in_the_commands_and_in_the_library
         ways += [Predictor(**which, camera_step=False)(*compressed)] if has_head else []
     ways += [] if has_head else [DenseFlow("fast", camera_step=False).calc(*compressed, None)]
     assert all(error(one, off) < 0.01 for one in ways)
+
+
+@needs_core
+def test_track_and_interpolate_have_the_switch(compressed, tmp_path, monkeypatch):
+    frames = [str(tmp_path / f"{n}.png") for n in (0, 1)]
+    for path, frame in zip(frames, compressed, strict=True):
+        write_image(path, frame)
+    call, skies = Predictor.__call__, []
+
+    def watched(self, *pair):
+        skies.append(np.abs((flow := call(self, *pair))[SKY][..., 0]).mean())
+        return flow
+
+    monkeypatch.setattr(Predictor, "__call__", watched)
+    for step, flags in ((True, []), (False, ["--no-camera-step"])):
+        skies.clear()
+        for verb, out in (("track", "tracks"), ("interpolate", "slow.mp4")):
+            assert not main([verb, *frames, *flags, "--speed", "fast", "--overwrite", "-o", str(tmp_path / out)])
+        track(compressed, [(400, 60)], speed="fast", camera_step=step)
+        interpolate(*compressed, speed="fast", camera_step=step)
+        assert len(skies) >= 4 and all((sky > PAN - 1) == step for sky in skies)
 
 
 def test_the_refiners_of_the_first_release_go_without_it():
