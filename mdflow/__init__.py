@@ -38,7 +38,7 @@ __all__ = [
     "write_flow",
     "write_image",
 ]
-__version__ = "0.5.0"
+__version__ = "0.6.0"
 _HOMES = {
     "DenseFlow": "mdflow.opencv",
     "InputError": "mdflow.errors",

@@ -18,7 +18,7 @@ namespace mdflow {
 namespace {
 
 constexpr char MAGIC[] = "MDFLOW\r\n";
-constexpr int VERSION = 5, NAME = 16;
+constexpr int VERSION = 6, NAME = 16;
 constexpr size_t HEADER = 20, LARGEST_FILE = 64 << 20;
 
 template <class... Values> Failure bad(const char *format, Values... values)
@@ -153,7 +153,8 @@ size_t read_settings(Reader &file, Step &step)
         case MEET: step.last = file.within(0, 1, "the mark of the last meeting"); return 0;
         case FASTFLOWNET: step.options = read_options(file); return FastFlowNet::parameters();
         case STILL: return 8;
-        case CAMERA_STEP: return 0;
+        case CAMERA_STEP:
+        case PYRAMID: return 0;
     }
     return 0;
 }
@@ -164,7 +165,7 @@ void check_order(const std::vector<Step> &steps, bool large)
     bool matches = false, back = false, back_matches = false;
     for (const Step &step : steps) {
         require((step.kind == INITIAL) == (&step == &steps[0]), "a plan has not one initial flow, at its start");
-        require(step.kind <= MEET || step.kind == CAMERA_STEP, "a preset has a step of FastFlowNet");
+        require(step.kind <= MEET || step.kind >= CAMERA_STEP, "a preset has a step of FastFlowNet");
         if (large && step.cell == 1) continue;
         if (step.kind == REVERSE) back = true, back_matches = false;
         if (step.kind == VOTE) require(matches && (back_matches || !back), "a vote comes before any search");
@@ -205,7 +206,7 @@ std::vector<Step> read_plan(Reader &file, const std::vector<Array> &arrays, bool
     std::vector<Step> steps(file.within(1, 128, "a count of steps"));
     std::map<int, std::shared_ptr<const Network>> networks;
     for (Step &step : steps) {
-        const Kind last = file.version > 4 ? CAMERA_STEP : file.version > 2 ? STILL : MEET;
+        const Kind last = file.version > 5 ? PYRAMID : file.version > 4 ? CAMERA_STEP : file.version > 2 ? STILL : MEET;
         step.kind = Kind(file.within<int>(INITIAL, last, "a kind of step"));
         step.cell = file.within(1, COARSEST, "a cell");
         require((step.cell & (step.cell - 1)) == 0, "a cell is no power of two");

@@ -14,6 +14,7 @@
 // From version 5 on, a preset may have a CAMERA_STEP, whose cell is that on which it compares the frames. A head may end
 // with one, on cells of 4, in place of STILL: it is read as a STILL with fixed limits, and then the camera step.
 // Behind a binning that step compares the frames on cells of 2, which a plan for frames that come binned names itself.
+// From version 6 on, a preset may have a PYRAMID, whose cell is the finest that it refines on smaller frames.
 
 #pragma once
 
@@ -26,7 +27,7 @@
 namespace mdflow {
 
 // INITIAL: LadderFlow's flow of frames that are shrunk until a pixel is a cell.
-enum Kind { INITIAL, SEARCH, VOTE, SETTLE, SOLVE, REVERSE, MEET, FASTFLOWNET, STILL, CAMERA_STEP };
+enum Kind { INITIAL, SEARCH, VOTE, SETTLE, SOLVE, REVERSE, MEET, FASTFLOWNET, STILL, CAMERA_STEP, PYRAMID };
 enum { FLOW, MATCHES, CAMERA, EARLIER, NETWORK, PLANAR, FIELDS };  // the flows that candidates are taken from
 
 constexpr int COARSEST = 256;             // cell

@@ -35,7 +35,7 @@ from mdflow.inference._setup import SHRUNK_TO, Setup
 from mdflow.inference._stretching import stretch
 from mdflow.inference.compiled import compiled
 from mdflow.inference.refiner._lighting import evenly_lit
-from mdflow.inference.refiner.pipeline import Grid, grid_of, reviewed
+from mdflow.inference.refiner.pipeline import Grid, _halvings, _plan_of, _pyramid_flow, grid_of, reviewed
 from mdflow.inference.refiner.refinement import refine_planes
 from mdflow.kernels._core import binding
 from mdflow.kernels.review import has_review
@@ -44,6 +44,7 @@ from mdflow.networks._head import without_camera_step
 from mdflow.networks._modes import evaluating
 from mdflow.networks._own import as_flow_network
 from mdflow.networks._sizes import for_shrunk_frames
+from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.raft import RAFT
 from mdflow.ops.directions import BothDirections, JudgedDirections
@@ -259,6 +260,18 @@ class Predictor:
 
     def _sketches(self, pair: list[Image], fit: Fit) -> list[Grid]:
         pair = self._evenly_lit(pair)
+        # Another network, or one that sees whole frames, keeps the scale that was chosen for it.
+        if self.review and isinstance(self._running, LadderFlow) and fit.by_area and has_review():
+            plan, weights = _plan_of(self.review, self.network)
+            if _halvings(plan, fit.original):
+                each = zip(*map(rgb_batch, pair), strict=True)
+                return [_pyramid_flow(images, self._sketch_of_smaller, plan, weights) for images in each]
+        return self._network_sketches(pair, fit)
+
+    def _sketch_of_smaller(self, image1: np.ndarray, image2: np.ndarray) -> Grid:
+        return self._network_sketches([image1, image2], self._fit(size_of(image1), self.network.stride))[0]
+
+    def _network_sketches(self, pair: list[Image], fit: Fit) -> list[Grid]:
         with self._mixed(self._device().type):
             flows = (self._sketch or self._running.sketch)(*(self._fitted(image, fit) for image in pair))
         return [grid_of(flow, fit) for flow in flows.float().cpu().numpy()]

@@ -101,6 +101,8 @@ class Refiner {
   public:
     Refiner(Frame &one, Frame &two, const Grid &start) : one(one), two(two), flow(start), earlier(start), network(start) {}
 
+    const Grid &found() const { return flow; }
+
     // Into the caller's array (height, width, 2), after a `last` solve on single pixels if that is not null.
     void give(float *result, const Step *last) const
     {
@@ -146,18 +148,47 @@ class Refiner {
     }
 };
 
+// What a plan starts from: sketch(one, two), which with a PYRAMID is of smaller frames and is refined there.
+template <class Sketch> Grid first_flow(const std::vector<Step> &plan, Frame &one, Frame &two, Sketch sketch)
+{
+    constexpr Index LARGE = 2000000;  // pixels, a little under 1080p
+    const auto pyramid = std::find_if(plan.begin(), plan.end(), [](const Step &step) { return step.kind == PYRAMID; });
+    int times = 1;
+    while (pyramid != plan.end() && Index(parts_of(one.height, times)) * parts_of(one.width, times) >= LARGE) times *= 2;
+    if (times == 1) return sketch(one, two);
+    const auto smaller = [=](Frame &frame) {
+        const Picture &picture = frame.pixels(2 * times);
+        return Frame(padded(picture, picture.height, picture.width, 0, 0));
+    };
+    Frame first = smaller(one), second = smaller(two);
+    Refiner refiner(first, second, sketch(first, second));
+    for (const Step &step : plan) {
+        if (step.kind == INITIAL || step.kind == REVERSE) continue;
+        if (step.cell < pyramid->cell || step.kind > SOLVE) break;
+        refiner.advance(step);
+    }
+    Grid flow = refiner.found();
+    flow.cell *= times;
+    return flow;
+}
+
 // `before`: null, or the flow of the pair before. It may be the `result`; both are (height, width, 2).
 inline void follow(const std::vector<Step> &plan, Frame &one, Frame &two, const float *before, float *result)
 {
     constexpr int MOST_VOTERS = 9000000;  // in larger frames than 4K single pixels have no vote: it would take gigabytes
-    Refiner forth(one, two, initial_flow(plan[0], one.whole(), two.whole()));
+    const auto initial = [&](Frame &from, Frame &to) { return initial_flow(plan[0], from.whole(), to.whole()); };
+    Refiner forth(one, two, first_flow(plan, one, two, initial));
     std::optional<Refiner> back;
     if (before) forth.recall(before);
     for (const Step &step : plan) {
-        if (step.kind == INITIAL || (step.cell == 1 && step.kind != SOLVE && one.height * one.width > MOST_VOTERS)) continue;
+        if (step.kind == INITIAL || step.kind == PYRAMID) continue;
+        if (step.cell == 1 && step.kind != SOLVE && one.height * one.width > MOST_VOTERS) continue;
         if (&step == &plan.back() && step.kind == SOLVE && step.cell == 1) return forth.give(result, &step);
         if (step.kind == REVERSE) {
-            back.emplace(two, one, backward_flow(step, one.pixels(step.cell), two.pixels(step.cell)));
+            const auto backward = [&](Frame &from, Frame &to) {
+                return backward_flow(step, to.pixels(step.cell), from.pixels(step.cell));
+            };
+            back.emplace(two, one, first_flow(plan, two, one, backward));
         } else if (step.kind == MEET) {
             forth.meet(*back, step.cell);
             step.last ? back.reset() : back->meet(forth, step.cell);

@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 8463ee6a4c4a90afe753d48b4e07bb7ebd0c14cc09f6c7029d8372cb1c134337
+// Sources: 8b1a90bc6a1ed2785dd200ffd4a4ab35f4024ee4f4f91b754d1829792aaca67a

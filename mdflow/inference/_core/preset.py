@@ -20,12 +20,14 @@ from mdflow.inference.refiner.plans import (
     Vote,
     _CameraStep,
     _PlanarSettle,
+    _Pyramid,
 )
 from mdflow.kernels.ladder import LAYERS
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.layers import Activated
 
 KINDS = (LadderFlow, Search, Vote, Settle, Solve, Reverse, Meet)
+PYRAMID, WITH_PYRAMID = 10, 6  # a kind of step, and the first version that has it
 SHRINK = {"half": 2, "quarter": 4, "eighth": 8}  # the fits that the core has
 
 
@@ -35,8 +37,8 @@ def preset_plan(network: LadderFlow, shrink: int, refiner: Sequence[Step], weigh
     def steps(version: int) -> Iterator[PackedStep]:
         yield network_step(KINDS.index(LadderFlow), shrink, network)
         for place, step in enumerate(refiner):
-            if isinstance(step, _CameraStep):
-                yield PackedStep(CAMERA_STEP, step.cell, None)
+            if isinstance(step, _CameraStep | _Pyramid):
+                yield PackedStep(PYRAMID if isinstance(step, _Pyramid) else CAMERA_STEP, step.cell, None)
                 continue
             kind = KINDS.index(Settle if isinstance(step, Settle) else type(step))
             if isinstance(step, Reverse):
@@ -63,6 +65,8 @@ def parameters_of(network: LadderFlow) -> list[Tensor]:
 
 def version_of(step: Step) -> int:
     """The first version of the format that has the step: 2 added local planes."""
+    if isinstance(step, _Pyramid):
+        return WITH_PYRAMID
     if isinstance(step, _CameraStep):
         return WITH_CAMERA_STEP
     votes_on_planes = isinstance(step, Vote) and any(one.field == _PLANAR for one in step.candidates)

@@ -22,6 +22,7 @@ from mdflow.inference.refiner.plans import (
     Vote,
     _CameraStep,
     _PlanarSettle,
+    _Pyramid,
     weights_file,
 )
 from mdflow.kernels.review import FEATURES, MOST, SECOND, Candidate
@@ -57,8 +58,12 @@ def with_plan(plan: Sequence[Step], weights: Weights) -> dict[str, np.ndarray]:
 
 
 def on_larger_cells(plan: Sequence[Step]) -> tuple[Step, ...]:
-    """The plan of "fastest" from that of "fast". On larger cells the camera step would not see like windows apart."""
-    return tuple(step if isinstance(step, _CameraStep) else step._replace(cell=2 * step.cell) for step in plan)
+    """The plan of "fastest" from that of "fast". On larger cells the camera step would not see like windows apart.
+
+    Its network sees small frames anyway, so it has no pyramid.
+    """
+    kept = (step for step in plan if not isinstance(step, _Pyramid))
+    return tuple(step if isinstance(step, _CameraStep) else step._replace(cell=2 * step.cell) for step in kept)
 
 
 @cache

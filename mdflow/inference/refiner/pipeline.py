@@ -11,7 +11,8 @@ Which steps a speed takes is its plan (mdflow.inference.refiner.plans).
 This is the reference of core/src/pipeline, which computes the presets. It trains the steps, and serves other networks.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from typing import NamedTuple
 
 import cv2
@@ -36,6 +37,7 @@ from mdflow.inference.refiner.plans import (
     Vote,
     _CameraStep,
     _PlanarSettle,
+    _Pyramid,
     weights_of,
 )
 from mdflow.inference.refiner.refinement import SMALLEST, gray_levels
@@ -50,6 +52,7 @@ BLUR = 0.7  # pixels, of the frames for a solve: sharper ones draw the flow to w
 FLAT, BEYOND = 0.5, 1.9  # of a solve: bolder than behind a network alone, since it starts from coarser cells
 _PLANAR_CELL = 8  # local planes need no finer samples
 MOST_VOTERS = 9_000_000  # in larger frames than 4K single pixels have no vote: it would take gigabytes
+_LARGE = 2_000_000  # pixels, a little under 1080p: a pyramid halves frames until they have fewer
 
 
 class Grid(NamedTuple):
@@ -80,8 +83,12 @@ class Review:
 
     def follow(self, plan: Sequence[Step], weights: Mapping[str, np.ndarray], first: int = 0) -> None:
         """Take the steps of a plan from the place `first` on; `weights` are those of its steps, by their places."""
-        for place in range(first, len(plan)):
-            self.take(plan[place], weights.get(str(place)))
+        for place, step in list(enumerate(plan))[first:]:
+            if isinstance(step, Reverse) and _halvings(plan, self.size):
+                images = self.images[::-1]
+                self.back = Review(*images, _pyramid_flow(images, partial(_by_adviser, step.cell), plan, weights))
+            else:
+                self.take(step, weights.get(str(place)))
 
     def recall(self, before: np.ndarray) -> None:
         """In a film, start from the flow (2,H,W) of the pair before where that goes on and fits better."""
@@ -92,6 +99,8 @@ class Review:
 
     def take(self, step: Step, weights: np.ndarray | None = None) -> None:
         """One step; those that were learned need their weights."""
+        if isinstance(step, _Pyramid):  # it has acted on the first flow
+            return
         if step.cell == 1 and not isinstance(step, Solve) and self.size[0] * self.size[1] > MOST_VOTERS:
             return
         if isinstance(step, Reverse):
@@ -238,6 +247,39 @@ class Review:
         if cell == 1:
             return [cv2.GaussianBlur(gray_levels(image), (3, 3), BLUR) for image in self.images]
         return [gray_levels(image) for image in self.pixels(2 * cell)]
+
+
+def _halvings(plan: Sequence[Step], size: Sequence[int]) -> int:
+    """How often a plan's pyramid halves frames of a size (height, width); 0 if it has none."""
+    if size[0] * size[1] < _LARGE or not any(isinstance(step, _Pyramid) for step in plan):
+        return 0
+    return 1 + _halvings(plan, [-(-side // 2) for side in size])
+
+
+def _pyramid_flow(
+    images: Sequence[np.ndarray],
+    sketch_of: Callable[[np.ndarray, np.ndarray], Grid],
+    plan: Sequence[Step],
+    weights: Mapping[str, np.ndarray],
+) -> Grid:
+    """The first flow of two large images (H,W,3): a sketch of smaller ones, after the steps of a `_Pyramid`."""
+    (one, two), halvings = images, _halvings(plan, images[0].shape[:2])
+    for _ in range(halvings):
+        one, two = halved(one), halved(two)
+    review, finest = Review(one, two, sketch_of(one, two)), next(s.cell for s in plan if isinstance(s, _Pyramid))
+    for place, step in enumerate(plan):
+        if isinstance(step, Reverse):
+            continue
+        if step.cell < finest or not isinstance(step, Search | Vote | Settle | Solve):
+            break
+        review.advance(step, weights.get(str(place)))
+    return Grid(review.flow.flows, review.flow.cell << halvings)
+
+
+def _by_adviser(cell: int, image1: np.ndarray, image2: np.ndarray) -> Grid:
+    """The flow from image 1 to image 2 on such cells, as a Reverse finds it for the way back."""
+    pixels = Review(image2, image1, Grid(np.empty(0), cell)).pixels(cell)
+    return Grid(sketch_back(pixels), cell)
 
 
 def reviewed(

@@ -80,7 +80,17 @@ class _CameraStep(NamedTuple):
     cell: int = 4
 
 
-Step = Search | Vote | Solve | Settle | Reverse | Meet | _CameraStep
+class _Pyramid(NamedTuple):
+    """From 1080p on, LadderFlow runs on smaller frames, and the plan's first steps refine its flow there.
+
+    These are the steps before the first one on finer cells than these, and before any Meet. The whole plan then starts
+    from that flow. This step acts wherever it stands; it follows those that have weights, which so keep their places.
+    """
+
+    cell: int = 4
+
+
+Step = Search | Vote | Solve | Settle | Reverse | Meet | _CameraStep | _Pyramid
 
 
 def own(last: int, *more: int) -> tuple[Candidate, ...]:
@@ -122,10 +132,11 @@ PLANS: dict[str, tuple[Step, ...]] = {
         Vote(8, own(CAMERA, _PLANAR) + corners(1) + sides(3) + corners(8), 24, calm=1),
         _PlanarSettle(4, 16, 4, 16),
         Settle(2, 8, 1, 12),
+        _Pyramid(),
         _CameraStep(),
         Solve(1, 1, 6, softness=0.04),
     ),
-    "balanced": (*COARSE, Settle(2, 16, 1, 16), _CameraStep(), Solve(1, 1)),
+    "balanced": (*COARSE, Settle(2, 16, 1, 16), _Pyramid(), _CameraStep(), Solve(1, 1)),
     "best": (
         Reverse(4),
         *COARSE,
@@ -140,6 +151,7 @@ PLANS: dict[str, tuple[Step, ...]] = {
         _PlanarSettle(2, 16, 4, 16),
         Vote(2, own(FLOW) + sides(1) + corners(2) + sides(5), calm=1.25),
         Settle(1, 8, 1, 12),
+        _Pyramid(),
         _CameraStep(),
         Solve(1, 1),
     ),

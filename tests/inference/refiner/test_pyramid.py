@@ -1,0 +1,63 @@
+"""From 1080p on a preset starts from its own flow of smaller frames."""
+
+import cv2
+import numpy as np
+import pytest
+
+from mdflow import Predictor
+from mdflow.inference._core.choice import exported_plan
+from mdflow.inference.refiner._stored import with_plan
+from mdflow.inference.refiner.pipeline import _halvings, _plan_of, reviewed
+from mdflow.inference.refiner.plans import PLANS, _Pyramid
+from mdflow.kernels.review import has_review
+from teachers import load
+
+pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
+
+
+def texture(height, width, seed):
+    rng = np.random.default_rng(seed)
+    layers = (cv2.resize(rng.random((height // side, width // side, 3), "f4"), (width, height)) for side in (8, 24, 60))
+    return (85 * sum(layers)).astype("u1")
+
+
+def flight(height, width, side, way):
+    """A faint square that flies before a slow pan; the frames, and the square's inside."""
+    ground, thing, top, left = texture(height, width + 8, 0), 96 + texture(side, side, 1) // 4, height // 2, width // 3
+    one, two = ground[:, 8:].copy(), ground[:, :-8].copy()
+    one[top:, left:][:side, :side] = two[top + way[1] :, left + way[0] :][:side, :side] = thing
+    return (one, two), np.s_[top + 24 : top + side - 24, left + 24 : left + side - 24]
+
+
+def error(flow, truth):
+    return np.linalg.norm(flow - truth, axis=2).mean()
+
+
+@pytest.mark.parametrize(
+    ("size", "halvings"), [((720, 1280), 0), ((1080, 1920), 1), ((1920, 1080), 1), ((2160, 3840), 2), ((4320, 7680), 3)]
+)
+def test_frames_are_halved_until_they_are_below_1080p(size, halvings):
+    assert [_halvings(_plan_of(speed)[0], size) for speed in ("fastest", *PLANS)] == [0, *[halvings] * 3]
+
+
+@pytest.mark.parametrize("speed", ["fast", "balanced"])
+def test_a_fast_thing_is_kept_at_4k_and_a_stored_plan_goes_without_the_pyramid(speed):
+    pair, inside = flight(2160, 3840, 240, way := (-190, 60))
+    predictor, (plan, weights) = Predictor(speed=speed), _plan_of(speed)
+    assert error(predictor(*pair)[inside], way) < 1
+    predictor.network._refiners = {speed: with_plan([one for one in plan if not isinstance(one, _Pyramid)], weights)}
+    assert exported_plan(predictor.network, speed, "half").version == 5
+    assert error(predictor(*pair)[inside], way) > 5
+
+
+@pytest.mark.parametrize("speed", PLANS)
+def test_the_core_computes_the_reference(speed):
+    (pair, _), predictor = flight(1083, 1917, 120, (90, -20)), Predictor(speed=speed)
+    apart = predictor(*pair) - reviewed(speed, *pair, predictor.sketch(*pair)).transpose(1, 2, 0)
+    assert np.quantile(np.abs(apart), 0.9) < 1e-4  # on the square, rounding decides between matches
+
+
+def test_another_network_keeps_its_scale():
+    (pair, _), network = flight(1080, 1920, 120, (9, 2)), load("fastflownet", fine_iterations=0)
+    sketches = (Predictor(network, fit="eighth", review=review).sketch(*pair) for review in (True, False))
+    assert np.array_equal(*(one.flows for one in sketches))
