@@ -128,6 +128,7 @@ def steps_of(recipe: Recipe, arguments: argparse.Namespace) -> Iterator[Step]:
             command = ["python", "scripts/borrow_encoder.py", weights(before, results), "-o", str(result)]
         elif "method" in own:
             sources = {"textures": str(out / "textures"), "videos": list(map(str, clips))}
+            sources |= {"drives": str(out / "drives")} if "road" in own["method"] else {}
             settings = {"network.init": before} | sources | recipe.shared | own | given
             result = out / f"{stage}.safetensors"
             command = [*student(recipe.network, settings, results), "-o", str(result)]

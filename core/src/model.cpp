@@ -119,7 +119,8 @@ FastFlowNet::Options read_options(Reader &file)
             file.within(-1, 8, "coarse_passes"),
             file.within(0, 32, "fine_iterations"),
             file.within(0, 1, "the mark of the finest decoder"),
-            file.version > 3 ? file.within(1, 8, "binning") : 1};
+            file.version > 3 ? file.within(1, 8, "binning") : 1,
+            file.version > 5 ? file.within(0, 1 << 16, "seen_side") : 0};
 }
 
 // What follows a step's cell and array; returns how many weights it needs.
@@ -179,6 +180,9 @@ void check_fastflownet(const std::vector<Step> &steps)
 {
     require(steps[0].cell <= 4, "FastFlowNet's shrink is not 1, 2 or 4");
     require(8 % steps[0].options.binning == 0, "FastFlowNet's binning is not 1, 2, 4 or 8");
+    require(!steps[0].options.seen_side ||
+                (steps[0].cell == 1 && steps[0].options.binning == 1 && steps[0].options.finest_decoder),
+            "FastFlowNet has both a seen_side and a size of its own");
     require(steps[0].options.finest_decoder || !steps[0].options.fine_iterations, "fine iterations lack their decoder");
     for (size_t i = 1; i < steps.size(); i++) {
         const Step &step = steps[i];

@@ -15,6 +15,7 @@
 // with one, on cells of 4, in place of STILL: it is read as a STILL with fixed limits, and then the camera step.
 // Behind a binning that step compares the frames on cells of 2, which a plan for frames that come binned names itself.
 // From version 6 on, a preset may have a PYRAMID, whose cell is the finest that it refines on smaller frames.
+// FastFlowNet's options then end with seen_side, by which the frames' size gives its shrink and its binning.
 
 #pragma once
 

@@ -58,7 +58,7 @@ class FastFlowNet {
     static constexpr int LEVELS = 5;
     // As mdflow/networks/fastflownet.py explains them; coarse_passes is -1 where the frames' size decides.
     struct Options {
-        int normalize, activate_costs, bgr, replicate, coarse_passes, fine_iterations, finest_decoder, binning;
+        int normalize, activate_costs, bgr, replicate, coarse_passes, fine_iterations, finest_decoder, binning, seen_side;
     };
     struct Decoder {
         FloatLayer context, first, shuffled[3], narrowing[2], last;

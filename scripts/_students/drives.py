@@ -18,9 +18,10 @@ from mdflow.data.scenes.textures import make_textures
 from mdflow.training.devices import to_device
 
 SIZES = {(360, 640): 0.68, (400, 532): 0.1, (304, 1008): 0.22}  # (height, width), with their shares
-FIRST = 24  # drives before the first step
-BACKWARDS, TWICE = 0.35, 0.04  # shares of the samples whose time is reversed, and that show one frame twice
-WEIGHTS = np.array([{Part.VEHICLE: 2, Part.FIXED: 1.5}.get(part, 1) for part in Part], np.float32)  # in the loss
+FIRST, TEXTURES = 24, 160  # drives before the first step, and textures of all drives
+BACKWARDS, TWICE = 0.35, 0.13  # shares of the samples whose time is reversed, and that show one frame twice
+# Of each part in the loss. The sky's errors are small beside the road's, and would be neglected.
+WEIGHTS = np.array([{Part.SKY: 3, Part.VEHICLE: 2, Part.FIXED: 1.5}.get(part, 1) for part in Part], np.float32)
 COPIED, VEILED = 0.5, 0.2  # shares of the samples that are made by `with_copied_blocks`, and that get a reflection
 
 
@@ -54,7 +55,7 @@ class Drives:
 
     def __init__(self, stage: Stage, reuse: float) -> None:
         self.rng, self.folder, self.reuse = np.random.default_rng([stage.seed, 3]), stage.drives, reuse
-        self.count, self.bank = float(max(stage.known, FIRST)), make_textures(160, 0, stage.textures)
+        self.count, self.bank = float(max(stage.known, FIRST)), make_textures(TEXTURES, 0, stage.textures)
         self.bank += self.bank[::2] * 2  # the photographs among them
         self.folder.mkdir(parents=True, exist_ok=True)
 

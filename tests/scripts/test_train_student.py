@@ -39,7 +39,7 @@ def make(tmp_path, monkeypatch):
         monkeypatch.setattr(sys, "argv", list(map(str, words)))
         assert make_weights.main() == 0
         path = tmp_path / (UPDATE if name == "deqflow" else f"{name}.safetensors")
-        return load_file(path) if name in ("head", "deqflow") else load(name, path)
+        return load_file(path) if name in ("head", "deqflow") else load(name.removesuffix("_roads"), path)
 
     return call
 
@@ -115,3 +115,14 @@ def test_deqflows_recipe_starts_from_rafts_update_block_and_writes_only_that(mak
     trained, start = make("deqflow", "synthetic=1"), load("raft").update.state_dict(prefix="update.")
     assert trained.keys() == start.keys()
     assert 0 < max((trained[key] - start[key]).abs().max() for key in start) < 1e-3
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["fastflownet", "raft"])
+def test_a_recipe_for_roads_gives_a_network_with_the_options_of_the_shipped_one(name, make, monkeypatch, tmp_path):
+    monkeypatch.setattr("_students.drives.FIRST", 2)
+    monkeypatch.setattr("_students.drives.TEXTURES", 4)
+    monkeypatch.setattr("_students.head.FIRST", 2)
+    network, shipped = make(f"{name}_roads", "known=0", "synthetic=0"), load(name, "roads")
+    assert network.options == shipped.options and network.state_dict().keys() == shipped.state_dict().keys()
+    assert (tmp_path / "drives" / "parts.safetensors").exists() == (name == "raft")

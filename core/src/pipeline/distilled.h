@@ -49,11 +49,22 @@ class Distilled {
     static constexpr int LARGE = 720 * 1280, MOST_ENLARGED = 1 << 23;  // pixels, as in the reference
     const std::vector<Step> &plan;
     const FastFlowNet::Options &options = plan[0].options;
-    const int height, width, shrink = plan[0].cell, binning = options.binning, stride = binning * (shrink == 2 ? 32 : 64);
+    const int height, width, shrink = shrunk_by(), binning = binned_by();
+    const int stride = std::max(binning * (shrink == 2 ? 32 : 64), options.seen_side ? 64 : 0);
     const int more_rows = -height & (stride - 1), more_columns = -width & (stride - 1);
     Frame frames[2];
     Vector<Vector<Map>> pyramids[2];  // of each pass, the largest images first
     Map fine[2];                      // empty without fine iterations
+
+    // With a seen_side, as _size_for in mdflow/networks/fastflownet.py.
+    int shrunk_by() const { return options.seen_side && std::min(height, width) > options.seen_side ? 2 : plan[0].cell; }
+
+    int binned_by() const
+    {
+        int found = options.binning;
+        while (options.seen_side && found < 8 && std::min(height, width) > 2 * found * options.seen_side) found *= 2;
+        return found;
+    }
 
     Frame frame_of(const Picture &picture) const
     {

@@ -10,7 +10,7 @@ from mdflow.inference.refiner.pipeline import _plan_of
 from mdflow.kernels import _core
 from mdflow.kernels.ladder import HIDDEN
 from mdflow.networks._unchanged import changed_part
-from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.fastflownet import FINEST, FastFlowNet
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.ops.padding import Fit, pad
 
@@ -61,6 +61,8 @@ def exported_plan(
             return f"the option {option}={getattr(network, option)} (it takes at most {most})"
     if part := changed_part(network):
         return f"{part}, which is quantised or otherwise changed"
+    if not refiner and network._follows_frames() and network._head_cell() == 2 ** (FINEST + 1):
+        return "the option seen_side with a head that replaces the finest decoder"
     if not refiner:
         return fastflownet_plan(network)
     if fit not in SHRINK:

@@ -12,7 +12,7 @@ from mdflow.networks.fastflownet import COARSEST, FINEST, FastFlowNet
 from mdflow.ops._camera_step import CELL
 
 SETTLE, FASTFLOWNET, STILL = 3, 7, 8  # kinds of steps
-FIRST, WITH_BINNING = 3, 4  # versions of the format
+FIRST, WITH_BINNING, WITH_SEEN_SIDE = 3, 4, 6  # versions of the format
 
 
 def fastflownet_plan(network: FastFlowNet) -> Plan:
@@ -24,7 +24,7 @@ def fastflownet_plan(network: FastFlowNet) -> Plan:
     compared = CELL if network.binning > 1 else network._camera_cell()
 
     def steps(version: int) -> Iterator[PackedStep]:
-        settings = wholes(*(options if version >= WITH_BINNING else options[:-1]))
+        settings = wholes(*options[: len(options) - (version < WITH_BINNING) - (version < WITH_SEEN_SIDE)])
         yield PackedStep(FASTFLOWNET, network.shrink, in_a_row(weights_of(network)), settings)
         if network.head:
             for step in head.steps:
@@ -41,7 +41,7 @@ def fastflownet_plan(network: FastFlowNet) -> Plan:
         (network.shrink, network.head, options, follows_camera, compared),
     )
     version = WITH_CAMERA_STEP if follows_camera else WITH_BINNING if network.binning > 1 else FIRST
-    return Plan(version, steps, tensors, settings)
+    return Plan(WITH_SEEN_SIDE if options[-1] else version, steps, tensors, settings)
 
 
 def options_of(network: FastFlowNet) -> tuple[int, ...]:
@@ -49,7 +49,8 @@ def options_of(network: FastFlowNet) -> tuple[int, ...]:
     passes = -1 if network.coarse_passes is None else network.coarse_passes
     marks = network.normalize, network.activate_costs, network.preprocessing == "bgr", network.border == "replicate"
     finest_decoder = network._head_cell() != 2 ** (FINEST + 1) * network.shrink
-    return *map(bool, marks), passes, network.fine_iterations, finest_decoder, network.binning
+    seen_side = network.seen_side * network._follows_frames()
+    return *map(bool, marks), passes, network.fine_iterations, finest_decoder, network.binning, seen_side
 
 
 def weights_of(network: FastFlowNet) -> list[Tensor]:

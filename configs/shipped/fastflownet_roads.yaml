@@ -1,0 +1,18 @@
+# The weights teachers/weights/fastflownet_roads.safetensors, with their head:
+# OMP_NUM_THREADS=1 python scripts/make_weights.py configs/shipped/fastflownet_roads.yaml --videos CLIPS
+# The minutes are those of one core of an AMD EPYC. The videos: see benchmarks/README.md.
+network: fastflownet
+textures: [02_cups.mp4, 03_blocks.mp4, 04_coffee.mp4, aerial_clouds.mp4, bedroom.mp4, bee.mp4, box_orbit.mp4,
+           bunny.mp4, butterfly.mp4, camera_roll.mp4, camera_shake.mp4, car-detection.mp4, dog.mp4, drive_city.mp4,
+           drive_suburb.mp4, fire.mp4, indoor_walls.mp4, juggle.mp4, river_sweep.mp4, room_walk.mp4,
+           tears_of_steel_1.mp4, tears_of_steel_2.mp4, tears_of_steel_3.mp4, traffic_bridge.mp4]
+shared: {pairs: 200, filmed: 0.3}
+stages:
+  roads1: {method: train_roads, network.init: shipped, seed: 1, minutes: 12, learning_rate: 6.0e-4, decay: 0.15, synthetic: 0.5}
+  roads2: {method: train_roads, seed: 3, minutes: 14, learning_rate: 9.0e-4, decay: 0.2, synthetic: 0.4}
+  roads3: {method: train_roads, seed: 5, minutes: 16, learning_rate: 9.0e-4, decay: 0.15, synthetic: 0.35, known: 650}
+  roads4: {method: train_roads, seed: 6, minutes: 18, learning_rate: 8.0e-4, decay: 1, synthetic: 0.35, known: 1400}
+  roads5: {method: train_roads, seed: 8, minutes: 6, learning_rate: 4.0e-4, decay: 0.8, synthetic: 0.3, known: 2100}
+  head: {method: train_road_head, seed: 7, minutes: 7.5, learning_rate: 3.0e-3, decay: 0.8, batch_size: 3, pairs: 400,
+         synthetic: 0.12, known: 2100}
+  fastflownet_roads: {mean: [head], options: {shrink: 1, seen_side: 384}}
