@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from tqdm import tqdm
 
 from mdflow.commands._binned import announce
+from mdflow.commands._drive_notice import DriveNotice
 from mdflow.commands._waiting import Waiting
 from mdflow.commands.many import each_clip
 from mdflow.commands.outputs import (
@@ -106,6 +107,8 @@ def run(arguments: argparse.Namespace) -> None:
     arguments.first, arguments.last = (text and parse_moment(text) for text in (arguments.first, arguments.last))
     if arguments.step < 1 or arguments.every < 1:
         raise InputError(f"--step {arguments.step} --every {arguments.every} is out of range; expected 1 or more.")
+    if speed_of(arguments) and not (arguments.network or arguments.checkpoint or arguments.onnx):
+        arguments._notice = DriveNotice()
     if arguments.inputs == [PIPE]:
         predict_one(open_pipe(arguments), arguments)
         return
@@ -147,7 +150,7 @@ def goes_beside(footage: Footage, out: Path) -> bool:
 
 def settings_of(arguments: argparse.Namespace) -> dict[str, object]:
     """What the results of a clip depend on."""
-    others = ("inputs", "out", "overwrite", "device", "debug")
+    others = ("inputs", "out", "overwrite", "device", "debug", "_notice")
     return {name: value for name, value in vars(arguments).items() if name not in others}
 
 
@@ -191,7 +194,8 @@ def write_results(
         footage._on_other_size = lambda fault: tqdm.write(f"Warning: {fault}, so that pair is left out.", sys.stderr)
     with open_results(footage, arguments) as results:
         backward = arguments.both or arguments.format == MOTION
-        pairs = predict(predictor, footage, results, backward, arguments.confidence, _waiting)
+        notice = getattr(arguments, "_notice", None)
+        pairs = predict(predictor, footage, results, backward, arguments.confidence, _waiting, notice)
     if not pairs and not footage.unreadable:
         raise InputError(f"{footage.source} has no pair of frames of the same size; crop or resize them.")
     for sentence in footage.unreadable:
@@ -238,6 +242,7 @@ def predict(
     both: bool,
     confidence: bool = False,
     _waiting: Waiting | None = None,
+    _notice: DriveNotice | None = None,
 ) -> int:
     """Write the results of every pair; return how many there were."""
     count, start, following = 0, 0.0, Following(predictor)
@@ -259,6 +264,8 @@ def predict(
             start = time.perf_counter()
         elif count == 2 and footage.pair_count != 2:
             tqdm.write(how_long(time.perf_counter() - start, footage.pair_count) + disk.in_words())
+        if _notice:
+            _notice(image1, image2, count, footage.pair_count)
     return count
 
 
