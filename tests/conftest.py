@@ -51,7 +51,7 @@ SLOW = (  # files and folders whose tests train, export, start processes or comp
 NOT_SLOW = ("commands/test_command_line.py", "networks/test_upsampling.py", "networks/test_raft_update.py")  # of those
 QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, except tests that are marked slow there
     ".": "config docs fast_paths opencv",
-    "_labels": "completion confidence label_stages",
+    "_labels": "completion confidence label_stages travel",
     "adaptation": "synthetic_pairs video_windows",
     "applications": "interpolate interpolated_video points warp",
     "benchmarks": "result_tables shipped_errors",
@@ -63,7 +63,7 @@ QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, exc
     "data/decoding": "*",
     "data/packing": "*",
     "data/reading": "*",
-    "data/scenes": "featureless recording scene",
+    "data/scenes": "drives featureless recording scene",
     "data/sequences": "*",
     "demo_page": "desk guard upload viewing",
     "deployment": "frame",
@@ -79,7 +79,7 @@ QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, exc
     "reports": "*",
     "scripts": "as_typed make_environment",
     "system": "cuda on_windows paths processor stopping",
-    "teachers": "load",
+    "teachers": "load roads",
     "training": "augment clock rounds unsupervised",
     "training/runs": "folder",
     "workflows": "*",

@@ -3,54 +3,26 @@
 Coordinates are counted from the middle of the frame, in frame widths, so that they hold at every size of the video.
 """
 
-from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from functools import cached_property, lru_cache
+from functools import lru_cache
 
 import cv2
 import numpy as np
 
 from mdflow._labels.fitting import robust_solution
-from mdflow.ops._arrays import length, pixel_grid, sampled
+from mdflow._labels.road_network import View
+from mdflow.data.scenes._drives.rendering import Part
+from mdflow.ops._arrays import length, pixel_grid
 
 Point = tuple[float, float]
 
-PIXELS = 640 * 360  # at most, of the frames in which corners are tracked; frames are compared on cells of 2×2 of them
-FOCAL = 0.7  # frame widths. Cameras on vehicles have 0.5 to 1, and an error only tilts the fitted ground a little.
+FOCAL = 0.7  # frame widths. Cameras on vehicles have 0.5 to 1, and an error changes a rotation's flow a little.
 LENS = np.diag([FOCAL, FOCAL, 1])
-TOLERANCE = 0.3 / 640  # of a track
-CORNERS, FEWEST = 600, 30
-NOISE = 1.5  # gray levels by which a codec's copy of blank ground may match better than the true motion
-LANES = 4  # camera heights to each side. Verges and barriers lie farther out, and would draw the speed up.
-ADVANCES = np.geomspace(0.01, 0.55, 36)  # tried, as shares of the distance to the ground at the frame's lower edge
-FINER, TILTS = np.geomspace(0.9, 1.1, 9), np.linspace(-0.06, 0.06, 7)
-
-
-class Frame:
-    """A frame (H,W,3) as the gray images that its motion is measured on."""
-
-    def __init__(self, image: np.ndarray) -> None:
-        gray, scale = cv2.cvtColor(image, cv2.COLOR_RGB2GRAY), min((PIXELS / image[..., 0].size) ** 0.5, 1)
-        height, width = (max(round(scale * side / 2), 1) for side in gray.shape)
-        self.gray = cv2.resize(gray, (2 * width, 2 * height), interpolation=cv2.INTER_AREA)
-        self.cells = cv2.resize(gray.astype(np.float32), (width, height), interpolation=cv2.INTER_AREA)
-
-    def shows(self, point: Point) -> bool:
-        """Whether a point lies well within the frame."""
-        height, width = self.cells.shape
-        return abs(point[0]) < 0.4 and abs(point[1]) < 0.4 * height / width
-
-    def slopes(self, focus: Point) -> np.ndarray:
-        """Each cell's slopes (2,h,w) in gray levels, along its ray from the focus of expansion and across it."""
-        rays = coordinates_of(self.cells.shape) - np.array(focus, np.float32)
-        x, y = cv2.split(rays / (length(rays)[..., None] + 1e-9))
-        across, down = cv2.Sobel(self.cells, -1, 1, 0) / 8, cv2.Sobel(self.cells, -1, 0, 1) / 8
-        return np.array([across * x + down * y, across * y - down * x])
-
-    def mismatch(self, other: "Frame", flow: np.ndarray) -> np.ndarray:
-        """By how many gray levels each cell differs from where a flow of the cells leads, whatever the exposure."""
-        apart = self.cells - sampled(other.cells, flow)
-        return np.asarray(cv2.blur(np.abs(apart - cv2.blur(apart, (9, 9))), (3, 3)))
+LIKELY = 0.5  # the probability from which a pixel counts as showing a part
+LEAST_GROUND = 0.03  # share of a frame that must show ground
+TOLERANCE, TOLERANCE_SHARE = 0.2 / 320, 0.1  # of the road network's flow: frame widths, plus a share of its length
+APART = 0.25  # share of a flow by which another one may differ and still agree with it
+ITERATIONS = 5  # of Gauss-Newton, for the focus of expansion
 
 
 @lru_cache(maxsize=4)
@@ -63,7 +35,7 @@ def coordinates_of(shape: tuple[int, ...]) -> np.ndarray:
 
 @dataclass(frozen=True)
 class Motion:
-    """A rotation, and an advance towards the `focus` of expansion, through which the horizon goes with slope `tilt`.
+    """A rotation, and an advance towards the `focus` of expansion, through which a level horizon goes.
 
     `speed`: the share of its distance by which the ground comes nearer, one frame width below the horizon.
     """
@@ -71,101 +43,102 @@ class Motion:
     focus: Point
     rotation: tuple[float, ...] = (0, 0, 0)  # a rotation vector
     speed: float = 0
-    tilt: float = 0
 
-    @cached_property
-    def horizon(self) -> np.ndarray:
-        """The line (3,) whose product with (x, y, 1) is a point's depth below the horizon."""
-        return np.array([-self.tilt, 1, self.tilt * self.focus[0] - self.focus[1]])
+    def reversed(self) -> "Motion":
+        """The motion back to the first frame."""
+        return Motion(self.focus, tuple(-one for one in self.rotation), -self.speed)
 
     def below(self, shape: tuple[int, ...]) -> np.ndarray:
         """How far each pixel (H,W) lies below the horizon."""
-        return np.asarray(cv2.transform(coordinates_of(shape), self.horizon[None]))
+        return np.asarray(coordinates_of(shape)[..., 1] - self.focus[1])
 
-    def homography(self) -> np.ndarray:
-        """The ground plane's homography (3,3) to the next frame. A vehicle in a bend advances along the chord."""
-        half = LENS @ cv2.Rodrigues(np.array(self.rotation, float) / 2)[0] @ np.linalg.inv(LENS)
-        return np.asarray(half @ (np.eye(3) - self.speed * np.outer([*self.focus, 1], self.horizon)) @ half)
+    def advance(self, view: View) -> float:
+        """The share of its distance by which the ground at a view's lower edge comes nearer or recedes."""
+        return abs(self.speed) * float(self.below(view.gray.shape).max())
 
-    def flow(self, shape: tuple[int, ...], backwards: bool = False) -> np.ndarray:
-        """The ground's flow (H,W,2) in pixels of such a frame."""
-        homography = np.linalg.inv(self.homography()) if backwards else self.homography()
-        moved = cv2.perspectiveTransform(coordinates_of(shape), homography)
+    def half_rotation(self) -> np.ndarray:
+        """The homography (3,3) of half of the rotation."""
+        return np.asarray(LENS @ cv2.Rodrigues(np.array(self.rotation, float) / 2)[0] @ np.linalg.inv(LENS))
+
+    def flow(self, shape: tuple[int, ...]) -> np.ndarray:
+        """The ground's flow (H,W,2) in pixels of such a frame. A vehicle in a bend advances along the chord."""
+        half, advance = self.half_rotation(), np.outer([*self.focus, 1], [0, self.speed, -self.speed * self.focus[1]])
+        moved = cv2.perspectiveTransform(coordinates_of(shape), half @ (np.eye(3) - advance) @ half)
         return np.asarray((moved - coordinates_of(shape)) * shape[1])
 
 
-class Tracks:
-    """Two frames, and the corners that move between them: their `points` halfway (N,2), and their `flows` (N,2).
+def fitted_motion(view: View, focus: Point | None = None) -> Motion | None:
+    """The motion that fits a view's flow; None unless it shows ground below a focus of expansion within the frame.
 
-    `stands`: whether most corners stay where they are.
+    The ground moves as a plane. Of other scenery the depth is not known, so only its flow across the rays counts.
+    Without a `focus`, that is fitted too.
     """
+    parts, width = view.parts[2::4, 2::4], view.gray.shape[1]
+    is_ground = parts[..., Part.GROUND] > LIKELY
+    if is_ground.mean() < LEAST_GROUND:
+        return None
+    chosen = is_ground | (parts[..., Part.SCENERY] > LIKELY)
+    flows, is_ground = view.flow[2::4, 2::4][chosen].astype(float) / width, is_ground[chosen]
+    points = coordinates_of(view.gray.shape)[2::4, 2::4][chosen] + flows / 2
+    tolerance, found = TOLERANCE + TOLERANCE_SHARE * length(flows), np.zeros(4)
+    at = np.array(focus or (0, points[is_ground, 1].min()))
 
-    def __init__(self, one: Frame, two: Frame) -> None:
-        self.one, self.two, self.stands = one, two, True
-        self.points = self.flows = np.zeros((0, 2))
-        if (start := cv2.goodFeaturesToTrack(one.gray, CORNERS, 0.003, 6)) is None:
-            return
-        end = cv2.calcOpticalFlowPyrLK(one.gray, two.gray, start, start.copy(), winSize=(13, 13), maxLevel=4)[0]
-        back = cv2.calcOpticalFlowPyrLK(two.gray, one.gray, end, end.copy(), winSize=(13, 13), maxLevel=4)[0]
-        height, width = one.gray.shape
-        # Corners that stand still are on the bonnet or the windscreen, or a codec has copied them.
-        moves = length(end - start) > TOLERANCE * width
-        kept, self.stands = moves & (length(back - start) < 0.3), bool(moves.mean() < 0.5)
-        self.points = ((start + end)[kept] - (width - 1, height - 1)) / 2 / width
-        self.flows = (end - start)[kept] / width
+    def residuals(centre: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+        terms, values = linear_model(points, flows, is_ground, centre)
+        return terms, values - terms @ found
 
-    def focus(self) -> Point | None:
-        """The focus of expansion, or of contraction, as far as these two frames alone tell."""
-        if len(self.points) < FEWEST:
-            return None
-        ends = self.points - self.flows / 2, self.points + self.flows / 2
-        essential = cv2.findEssentialMat(*ends, LENS, cv2.USAC_ACCURATE, 0.99, TOLERANCE, 200)[0]
-        if essential is None:
-            return None
-        x, y, z = map(float, cv2.decomposeEssentialMat(essential[:3])[2].ravel())
-        return (FOCAL * x / z, FOCAL * y / z) if z else None
-
-    def derotated(self, focus: Point) -> tuple[Motion, np.ndarray, np.ndarray]:
-        """The rotation after which the corners move along the rays from a focus; their flows along and across these."""
-        (x, y), rays = self.points.T, self.points - focus
-        rays = rays / (length(rays)[:, None] + 1e-9)
-        normals = rays[:, ::-1] * (-1, 1)
-        by_axis = np.array([[-x * y / FOCAL, FOCAL + x * x / FOCAL, -y], [-FOCAL - y * y / FOCAL, x * y / FOCAL, x]])
-        terms, across = np.einsum("nc,ckn->nk", normals, by_axis), (self.flows * normals).sum(1)
-        rotation = robust_solution(terms[:, None], across[:, None], TOLERANCE)
-        left = self.flows - np.einsum("ckn,k->nc", by_axis, rotation)
-        return Motion(focus, tuple(rotation)), (left * rays).sum(1), (left * normals).sum(1)
-
-    def explained(self, motion: Motion, unmoved: np.ndarray) -> np.ndarray:
-        """For each cell the gray levels of change that the ground's motion explains, beside its `unmoved` mismatch.
-
-        The cells are those of the frame that is nearer to the ground, all of which the other frame shows too.
-        """
-        near, far = (self.two, self.one) if motion.speed > 0 else (self.one, self.two)
-        flow = motion.flow(near.cells.shape, backwards=motion.speed > 0)
-        return np.asarray((unmoved - 2 * near.mismatch(far, flow) - NOISE / 3).clip(0, 8))
-
-    def unmoved(self, motion: Motion) -> np.ndarray:
-        """The mismatch of those cells if the camera only turned, or did not move at all."""
-        near, far = (self.two, self.one) if motion.speed > 0 else (self.one, self.two)
-        rotation = replace(motion, speed=0).flow(near.cells.shape, backwards=motion.speed > 0)
-        return np.asarray(np.minimum(near.mismatch(far, rotation), near.mismatch(far, 0 * rotation)))
+    for iteration in range(1 if focus else 1 + ITERATIONS):
+        terms, left = residuals(at)
+        if iteration:  # the focus is found by the residuals' slopes
+            slopes = [(left - residuals(at + step)[1]) / 1e-4 for step in 1e-4 * np.eye(2)]
+            terms = np.dstack([terms, *slopes])
+        change = robust_solution(terms / tolerance[:, None, None], left / tolerance[:, None], 1)
+        found, at = found + change[:4], at + (change[4:] if iteration else 0)
+    (*rotation, speed), (x, y) = found.tolist(), at.tolist()
+    is_ahead = abs(x) < 0.5 and y > -len(view.gray) / width / 2 and np.median(points[is_ground, 1]) > y
+    return Motion((x, y), tuple(rotation), speed) if is_ahead else None
 
 
-def with_speed(pairs: Sequence[Tracks], motions: Sequence[Motion]) -> tuple[list[Motion], float]:
-    """The motions of pairs in a row with the one speed that explains most of the lanes' change; and how much that is.
+def of_world(view: View) -> np.ndarray:
+    """The mask of a view's ground and scenery."""
+    return np.asarray(view.parts[..., Part.GROUND] + view.parts[..., Part.SCENERY] > LIKELY)
 
-    A single pair may show nothing but blank asphalt, or match the wrong dash of a line. The given speeds have the sign.
+
+def stands(view: View) -> bool:
+    """Whether three quarters of a view's ground and scenery stay where they are."""
+    moves = length(view.flow[of_world(view)]) > TOLERANCE * view.gray.shape[1]
+    return bool(4 * moves.sum() <= len(moves))
+
+
+def has_depth(view: View, other: np.ndarray) -> bool:
+    """Whether no pan, roll and zoom of the whole frame takes a view's ground and scenery to the `other` gray cells.
+
+    DIS says how they move, since the road network would take a zoom over a road for a drive.
     """
-    shape, level = pairs[0].one.cells.shape, motions[0]
-    below, unmoved = level.below(shape), [tracks.unmoved(one) for tracks, one in zip(pairs, motions, strict=True)]
-    lanes = (np.abs(coordinates_of(shape)[..., 0] - level.focus[0]) < LANES * below) & (below > 0.1 * below.max())
+    grays = (gray.astype(np.uint8) for gray in (view.gray, other))
+    flow = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_MEDIUM).calc(*grays, None)  # type: ignore[call-overload]
+    points, flows = (one[of_world(view)] @ (1, 1j) for one in (coordinates_of(view.gray.shape), flow))
+    left = flows - np.polyval(np.polyfit(points, flows, 1), points)
+    return bool(np.abs(left).mean() > APART * np.abs(flows).mean())
 
-    def gain(values: tuple[float, float]) -> float:
-        tried = (replace(motion, speed=values[0], tilt=values[1]) for motion in motions)
-        return float(np.mean([each[lanes].mean() for each in map(Tracks.explained, pairs, tried, unmoved)]))
 
-    speed, tilt = max(((level.speed * advance / below.max(), 0.0) for advance in ADVANCES), key=gain)
-    speed, tilt = max(((speed * times, tilt) for times in FINER), key=gain)
-    speed, tilt = max(((speed, one) for one in TILTS), key=gain)
-    return [replace(motion, speed=float(speed), tilt=float(tilt)) for motion in motions], gain((speed, tilt))
+def agreement(view: View, motion: Motion) -> float:
+    """The share of a view's ground whose flow is that of a motion, give or take APART of what its advance causes."""
+    is_ground, plane = view.parts[..., Part.GROUND] > LIKELY, motion.flow(view.gray.shape)
+    advance = length(plane - replace(motion, speed=0).flow(view.gray.shape))
+    return float((length(view.flow - plane) < APART * advance)[is_ground].sum() / max(is_ground.sum(), 1))
+
+
+def linear_model(
+    points: np.ndarray, flows: np.ndarray, is_ground: np.ndarray, focus: np.ndarray
+) -> tuple[np.ndarray, np.ndarray]:
+    """Terms (N,2,4) and values (N,2) of flows (N,2) at their halfway points, along the rays from a focus and across.
+
+    The unknowns are the rotation and the speed.
+    """
+    (x, y), rays = points.T, points - focus
+    turning = np.array([[-x * y / FOCAL, FOCAL + x * x / FOCAL, -y], [-FOCAL - y * y / FOCAL, x * y / FOCAL, x]])
+    advancing = rays * rays[:, 1:]
+    along = rays / (length(rays)[:, None] + 1e-9)
+    axes = np.stack([along * is_ground[:, None], along[:, ::-1] * (-1, 1)], 1)
+    return axes @ np.dstack([turning.transpose(2, 0, 1), advancing]), (axes @ flows[..., None])[..., 0]

@@ -4,8 +4,6 @@ SMURF fits a small network to each frame. In a rigid scene geometry does the sam
 each pixel a projective depth, and the next camera is fitted where both neighbouring frames show a pixel.
 """
 
-from dataclasses import replace
-
 import cv2
 import numpy as np
 
@@ -21,15 +19,14 @@ NEAREST = 0.3  # of its distance that a point is taken to keep from one frame to
 
 
 def from_frame_before(pair: LabelledPair) -> LabelledPair:
-    """The stage that labels what the pair's other frame hides. It adds the flows to the frames around the pair."""
+    """The stage that labels what the pair's other frame hides."""
     for (start, end), labels in pair.labels.items():
-        before, motion = 2 * start - end, pair.motions.get(1)
+        before, motion = 2 * start - end, pair.motion
         recedes = motion and (end - start) * motion.speed < 0  # then hardly anything gets hidden
         if before in pair.images and pair.both_ways and not recedes:
             back, forth = pair.both_ways(pair.images[start], pair.images[before])
             shown = visible(pair.flows[start, end], pair.flows[end, start])
             guess, taken = hidden_flow(back, visible(back, forth), labels.flow, shown)
-            pair = replace(pair, flows={**pair.flows, (start, before): back, (before, start): forth})
             pair = pair.with_labels((start, end), labels.replaced(taken, guess, Origin.FRAME_BEFORE))
     return pair
 

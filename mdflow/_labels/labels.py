@@ -8,6 +8,7 @@ from typing import NamedTuple, Self
 import numpy as np
 
 from mdflow._labels.ego_motion import Motion
+from mdflow._labels.road_network import View
 from mdflow.data.sample import Sample, _Completed
 
 BothWays = Callable[[np.ndarray, np.ndarray], tuple[np.ndarray, np.ndarray]]  # two frames' flow, and the backward one
@@ -56,7 +57,8 @@ class LabelledPair:
     `images`: (H,W,3) uint8, with the frames 0 and 3 around the pair if they are known.
     `flows`: (H,W,2), as they were estimated; no stage changes one. `both_ways` estimates those between other frames.
     `labels`: FORWARD, and BACKWARD if the source has that direction.
-    `motions`: the camera's, from the frame of a number to the next, as far as a stage has found it.
+    Unless a travelling camera stands, a stage adds the road network's `views`, the probability (h,w) that a cell is
+    `fixed` to the camera, and the camera's `motion` from frame 1 to frame 2 if that is known.
     """
 
     name: str
@@ -64,7 +66,9 @@ class LabelledPair:
     flows: Mapping[Direction, np.ndarray]
     labels: Mapping[Direction, Labels]
     both_ways: BothWays | None = None
-    motions: Mapping[int, Motion] = field(default_factory=dict)
+    views: Mapping[Direction, View] = field(default_factory=dict)
+    fixed: np.ndarray | None = None
+    motion: Motion | None = None
 
     @classmethod
     def of(cls, pair: Sample, image3: np.ndarray | None = None, both_ways: BothWays | None = None) -> Self:

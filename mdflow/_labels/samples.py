@@ -8,7 +8,7 @@ import numpy as np
 import torch
 
 from mdflow._labels.cache import LabelCache
-from mdflow._labels.faster_ground import FasterGround
+from mdflow._labels.faster_ground import with_faster_ground
 from mdflow._labels.scale import labelling_shrink
 from mdflow.config import AugmentConfig
 from mdflow.data._large_frames import part_of
@@ -39,7 +39,7 @@ class LabelSamples:
     head_cell: int | None = None  # the pixels a side of the cells from which the head starts; none: as stored
     fixed_camera: bool = False
     lower_edge: float = 0  # the share of the plain crops that hold the frame's lower edge
-    faster: FasterGround | None = None  # for plain crops
+    faster: float = 0  # the share of the plain crops whose ground passes faster
 
     @property
     def flips(self) -> tuple[float, float]:
@@ -78,7 +78,7 @@ class LabelSamples:
         crop = plain_crop
         if rng.random() < self.enlarged:
             crop, shrink = (enlarged_crop, 1) if shrink == 1 else (plain_crop, shrink // 2)
-        pair = self.faster(pair, rng) if self.faster else pair
+        pair = with_faster_ground(pair, rng) if self.faster and rng.random() < self.faster else pair
         if self.lower_edge and rng.random() < self.lower_edge:  # with no room for a SHIFT, which would move a bonnet
             pair = lower_part(pair, (shrink * height, shrink * width), rng)
         pair = shrunk_part(pair, (height + SHIFT, width + SHIFT), shrink, rng) if shrink > 1 else pair

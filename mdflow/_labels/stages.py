@@ -9,20 +9,25 @@ from mdflow._labels.frame_before import from_frame_before
 from mdflow._labels.ground import from_ground, with_still_bonnet
 from mdflow._labels.labels import LabelledPair, Stage
 from mdflow._labels.mask import masked
-from mdflow._labels.travel import Travel, with_ego_motion
+from mdflow._labels.road_network import RoadNetwork
+from mdflow._labels.travel import Survey, with_ego_motion
 from mdflow.config import DistillConfig
+from mdflow.networks.raft import RAFT
 
 
-def stages_of(config: DistillConfig, camera: str, travel: Travel | None, device: torch.device) -> list[Stage]:
+def stages_of(
+    config: DistillConfig, camera: str, survey: Survey | None, device: torch.device, student: RAFT | None = None
+) -> list[Stage]:
     """The stages of a turn with this config and `camera`, in their order. The confidence mask is always the last.
 
-    Without `travel` the ground is not known, and only the frame before completes a travelling camera's labels.
+    Without a `survey` the ground is not known, and only the frame before completes a travelling camera's labels. A
+    `student` that knows roads says where the ground is, or else the shipped RAFT does.
     """
     stages: list[Stage] = []
     if config.complete_labels and camera == "travels" and not config.label_folder:
-        stages += [partial(with_ego_motion, travel)] if travel else []
-        stages += [from_frame_before]
-        stages += [partial(from_ground, travel), partial(with_still_bonnet, travel)] if travel else []
+        if survey:
+            stages += [partial(with_ego_motion, survey, RoadNetwork(student, device) if student else survey.network)]
+        stages += [from_frame_before, from_ground, with_still_bonnet]
     return [*stages, partial(masked, config.confidence, device)]
 
 

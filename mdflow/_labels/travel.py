@@ -1,145 +1,184 @@
-"""Whether a video's camera travels as on a vehicle, towards which point, and what of the vehicle it sees."""
+"""Whether a video's camera travels as on a vehicle, and how it is mounted in each clip."""
 
-import statistics
-from collections.abc import Iterable, Sequence
+import threading
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass, replace
+from functools import cached_property
 from itertools import islice
+from typing import NamedTuple
 
-import cv2
 import numpy as np
 
-from mdflow._labels.ego_motion import FEWEST, TOLERANCE, Frame, Motion, Point, Tracks, with_speed
-from mdflow._labels.labels import LabelledPair
-from mdflow.data.sample import Sample
-from mdflow.ops._arrays import length
+from mdflow._labels.ego_motion import Motion, Point, agreement, coordinates_of, fitted_motion, has_depth, stands
+from mdflow._labels.labels import BACKWARD, LabelledPair
+from mdflow._labels.road_network import RoadNetwork, View, gray_cells, is_large_enough
+from mdflow._labels.speed import Match, common_focus, matched
+from mdflow.data._division import ForTraining
+from mdflow.data._for_threads import for_thread
+from mdflow.data._frame_sizes import clips_by_name
+from mdflow.data.sample import Dataset, _spread_order
+from mdflow.data.scenes._drives.rendering import Part
 
-FIRST, PAIRS = 6, 24  # that are looked at: the others only if two of the first ones agree on a focus of expansion
-NEAR = 0.08  # frame widths within which a pair's own focus agrees with the video's
-DEPTHS = 1.5  # least ratio of the far corners' distance to the near ones'; a zoom, or a wall ahead, has 1
-COLUMNS = 64  # in which the bonnet's edge is stored
-HIGHEST = 0.4  # of the way from the horizon to the frame's lower edge, above which no bonnet is looked for
-EDGE, STEADY = 1.0, 0.75  # gray levels a cell of the bonnet's edge; the least mean of its slope's sign over the pairs
-EXPLAINED = 0.01  # gray levels of the lanes' mean change that a speed must explain, or it is a guess
-PASSING = 0.25  # the most ground motion beyond that edge, as a share of that before it
+FIRST, MOST = 6, 16  # pairs that are looked at: the others only if one of the first has a road
+ENOUGH = 4  # pairs in which the camera travels
+SLOWEST = 0.005  # advance that the road network must see; behind strong reflections it sees a tenth of the true one
+OFF_ROAD = 0.12  # the most sky and scenery in the way ahead, which is as wide as twice the camera's height
 
 
 @dataclass(frozen=True)
 class Travel:
-    """A travelling camera. Coordinates are counted from the middle of the frame, in frame widths.
+    """A travelling camera, as a plan stores it. Points are counted from the middle of the frame, in frame widths.
 
-    `heading`: its focus of expansion (x, y), or of contraction if it looks back.
-    `aspect`: the width of its frames over their height.
-    `bonnet`: for equal strips from left to right, the share of the frame's height that is fixed to the camera.
+    `heading`: the focus of expansion (x, y) in one of its clips. `aspect`: the width of those frames over their height.
+    `bonnet`: only plans of release 0.5.0 have it.
     """
 
     heading: Point
     aspect: float
     bonnet: tuple[float, ...] = ()
 
-    def fits(self, shape: tuple[int, ...]) -> bool:
-        """Whether frames of such a size (height, width) can be this camera's whole frames."""
-        return abs(shape[1] / shape[0] / self.aspect - 1) < 0.03
 
-    def on_bonnet(self, shape: tuple[int, ...]) -> np.ndarray:
-        """The mask (H,W) of the pixels that are fixed to the camera."""
-        height, width = shape
-        shares = cv2.resize(np.array([self.bonnet or (0,)], np.float32), (width, 1))
-        return np.asarray(np.arange(height)[:, None] + 0.5 > height * (1 - shares))
+class Mounting(NamedTuple):
+    """A clip's focus of expansion, and for each cell (h,w) the probability that it is fixed to the camera."""
+
+    focus: Point
+    fixed: np.ndarray
 
 
-def travel_of(samples: Iterable[Sample]) -> Travel | None:
-    """How the camera travels, if it does in a third of the pairs. The first few should be spread over the video."""
-    coming = (Tracks(Frame(pair.image1), Frame(pair.image2)) for pair in samples)
-    pairs = [(tracks, tracks.focus()) for tracks in islice(coming, FIRST)]
-    if len(agreeing(pairs)[1]) < 2:
-        return None
-    pairs += [(tracks, tracks.focus()) for tracks in islice(coming, PAIRS - FIRST)]
-    focus, moving = agreeing(pairs)
-    if 3 * len(moving) < len(pairs):
-        return None
-    height, width = shape = statistics.mode(tracks.one.cells.shape for tracks in moving)
-    bonnet = bonnet_of([tracks for tracks in moving if tracks.one.cells.shape == shape], focus)
-    return Travel(focus, round(width / height, 4), bonnet)
+class Seen(NamedTuple):
+    """A pair's view, the motion that fits its flow, the one that its frames confirm, and whether those show depth."""
+
+    view: View
+    guess: Motion | None
+    match: Match | None
+    has_depth: bool = True
+
+    def advances(self) -> bool:
+        """Whether the road network sees the camera advance, or recede."""
+        return self.guess is not None and self.guess.advance(self.view) >= SLOWEST
+
+    def motion(self) -> Motion | None:
+        """That which the frames confirm, or else the road network's, if most of its ground moves as a plane."""
+        if self.match:
+            return self.match.forward()
+        return self.guess if self.guess and self.advances() and agreement(self.view, self.guess) > 0.5 else None
+
+    def has_road(self) -> bool:
+        """Whether the way to the focus of expansion is free of sky and scenery."""
+        if not self.guess:
+            return False
+        shape = self.view.gray.shape
+        ahead = np.abs(coordinates_of(shape)[..., 0] - self.guess.focus[0]) < self.guess.below(shape)
+        return bool(self.view.parts[ahead][:, [Part.SKY, Part.SCENERY]].sum() < OFF_ROAD * ahead.sum())
+
+    def travels(self) -> bool:
+        """Whether the camera advances along a road, through a scene with depth."""
+        return self.has_road() and self.advances() and self.motion() is not None and self.has_depth
 
 
-def agreeing(pairs: Sequence[tuple[Tracks, Point | None]]) -> tuple[Point, list[Tracks]]:
-    """The focus of expansion of most pairs, and those that travel towards it through a scene with depth."""
-    found = [(tracks, own) for tracks, own in pairs if own and tracks.one.shows(own) and has_depth(tracks, own)]
-    if not found:
-        return (0, 0), []
-    foci = np.array([own for _, own in found])
-    near = length(foci[:, None] - foci) < NEAR
-    x, y = np.median(foci[near[near.sum(1).argmax()]], 0).round(4).tolist()
-    agreed = [tracks for tracks, own in found if length(np.subtract(own, (x, y))) < NEAR]
-    return (x, y), [tracks for tracks in agreed if advance(tracks, (x, y))]
+def seen_in(network: RoadNetwork, images: Sequence[np.ndarray], first: int) -> Seen:
+    """What successive frames (H,W,3) show of the pair that begins at the `first`."""
+    view = network(images[first], images[first + 1])[0]
+    if not (guess := fitted_motion(view)):
+        return Seen(view, None, None)
+    return Seen(view, guess, matched(images, view, guess), has_depth(view, gray_cells(images[first + 1])))
 
 
-def has_depth(tracks: Tracks, focus: Point) -> bool:
-    """Whether the corners come nearer at different rates, and that is much of their motion.
+def travelling(pairs: Iterable[Seen]) -> list[Seen]:
+    """Up to ENOUGH pairs in which the camera travels, of pairs that are spread over a video; none if it is no drive.
 
-    A pan through another lens than the assumed one also leaves some motion along the rays.
+    It must travel in two pairs, and in a quarter of those in which it does not stand.
     """
-    along = np.abs(tracks.derotated(focus)[1])
-    far, near = np.quantile(along / (length(tracks.points - focus) + 1e-9), [0.25, 0.85])
-    return bool(near > DEPTHS * far and 2 * along.mean() > length(tracks.flows).mean())
+    seen, found = list[Seen](), list[Seen]()
+    for pair in islice(pairs, MOST):
+        seen, found = [*seen, pair], found + [pair] * pair.travels()
+        if len(found) == ENOUGH or (len(seen) == FIRST and not any(one.has_road() for one in seen)):
+            break
+    moving = sum(not stands(one.view) for one in seen)
+    return found if len(found) >= max(moving * ENOUGH / MOST, min(len(seen), 2)) else []
 
 
-def advance(tracks: Tracks, focus: Point) -> Motion | None:
-    """A pair's rotation, with a speed of 1 or -1; None unless half of its corners move as the focus says."""
-    if len(tracks.points) < FEWEST:
+def mounting_of(pairs: Sequence[Seen]) -> Mounting | None:
+    """By those of the pairs in which the camera advances; the frames themselves give the focus if most confirm that."""
+    pairs = [one for one in pairs if one.advances()]
+    if not (guesses := [one.guess for one in pairs if one.guess]):
         return None
-    motion, along, across = tracks.derotated(focus)
-    sign = float(np.sign(np.median(along)))
-    fits = (np.abs(across) < TOLERANCE + 0.1 * np.abs(along)) & (sign * along > TOLERANCE)
-    return replace(motion, speed=sign) if fits.mean() >= 0.5 else None
+    matches, views = [one.match for one in pairs if one.match], [one.view for one in pairs]
+    x, y = np.median([guess.focus for guess in guesses], 0).round(4).tolist()
+    alike = [view.parts[..., Part.FIXED] for view in views if view.gray.shape == views[0].gray.shape]
+    return Mounting(common_focus(matches, (x, y)) if 2 * len(matches) > len(guesses) else (x, y), np.mean(alike, 0))
 
 
-def with_ego_motion(travel: Travel, pair: LabelledPair) -> LabelledPair:
-    """The stage that finds the camera's motion from each of the pair's frames to the next. It changes no label.
+class Survey:
+    """Looks at a video with the shipped weights for roads, at each clip when it is first asked about.
 
-    There is none if the camera stands. If it moves and the video does not tell how, the pair's own has no speed.
+    If travel is `forced`, a clip needs only the network's word for it. Several threads may ask.
     """
-    frames = {number: Frame(image) for number, image in pair.images.items()}
-    if not travel.fits(frames[1].cells.shape):
+
+    def __init__(self, video: Dataset, network: RoadNetwork, forced: bool = False) -> None:
+        self.video, self.network, self.forced = ForTraining.whole(for_thread(video, nullcontext())), network, forced
+        self.seen: dict[int, Seen | None] = {}
+        self.mountings: dict[str, Mounting | None] = {}
+        self.lock = threading.Lock()
+
+    @cached_property
+    def clips(self) -> dict[str, range]:
+        """The indices of each clip's pairs, by the name that they begin with."""
+        return clips_by_name(self.video.video)
+
+    def spread(self, indices: Sequence[int]) -> Iterator[Seen]:
+        """Pairs from all over a part of the video, without repeated frames, cuts and frames that are too small."""
+        for index in (indices[one] for one in _spread_order(len(indices), 2 * MOST)):
+            if index not in self.seen:
+                self.seen[index] = self.at(index)
+            if seen := self.seen[index]:
+                yield seen
+
+    def at(self, index: int) -> Seen | None:
+        """The pair at an index, or the next one if it is a frame twice."""
+        pair = self.video.own(index) or self.video.beside_repeat(index)
+        if pair is None or not is_large_enough(pair.image1):
+            return None
+        before, behind = self.video.around(index)
+        images = [one for one in (before, pair.image1, pair.image2, behind) if one is not None]
+        return seen_in(self.network, images, int(before is not None))
+
+    def chosen(self, indices: Sequence[int]) -> list[Seen]:
+        """The pairs by which a part of the video counts as a drive."""
+        found = travelling(self.spread(indices))
+        return found or list(islice(self.spread(indices), FIRST * self.forced))
+
+    def travel(self) -> Travel | None:
+        """How the camera travels, if it does."""
+        pairs = self.chosen(range(len(self.video)))
+        if not (mounting := mounting_of(pairs)):
+            return None
+        if len(self.clips) == 1:
+            self.mountings = dict.fromkeys(self.clips, mounting)
+        return Travel(mounting.focus, round(mounting.fixed.shape[1] / len(mounting.fixed), 4))
+
+    def __call__(self, pair: LabelledPair) -> Mounting | None:
+        """The mounting in a pair's clip. A pair of another video has to show it by itself."""
+        with self.lock:
+            if pair.clip not in self.clips:
+                seen = seen_in(self.network, list(pair.images.values()), int(0 in pair.images))
+                return mounting_of([seen]) if seen.travels() or self.forced else None
+            if pair.clip not in self.mountings:
+                self.mountings[pair.clip] = mounting_of(self.chosen(self.clips[pair.clip]))
+                self.seen.clear()
+            return self.mountings[pair.clip]
+
+
+def with_ego_motion(
+    mounting_in: Callable[[LabelledPair], Mounting | None], network: RoadNetwork, pair: LabelledPair
+) -> LabelledPair:
+    """The stage that finds a pair's views, and the camera's motion if it is known."""
+    if not (mounting := mounting_in(pair)):
         return pair
-    tracks = {n: Tracks(frames[n], frames[n + 1]) for n in frames if n + 1 in frames}
-    found = {n: motion for n, one in tracks.items() if (motion := advance(one, travel.heading))}
-    if 1 in found:
-        found = {n: motion for n, motion in found.items() if motion.speed == found[1].speed}
-        motions, explained = with_speed([tracks[n] for n in found], list(found.values()))
-        if explained >= EXPLAINED:
-            return replace(pair, motions=dict(zip(found, motions, strict=True)))
-    return pair if tracks[1].stands else replace(pair, motions={1: Motion(travel.heading)})
-
-
-def bonnet_of(pairs: Sequence[Tracks], focus: Point) -> tuple[float, ...]:
-    """The shares of `Travel.bonnet`: what lies beyond a long edge across the flow that stays in all frames.
-
-    The road passes behind a reflection in the windscreen, so an edge does not count with moving ground beyond it.
-    """
-    below = Motion(focus).below(pairs[0].one.cells.shape)
-    along, across = np.array([tracks.one.slopes(focus) for tracks in pairs]).swapaxes(0, 1)
-    strength = np.abs(np.median(along, 0))
-    edges = (strength > np.maximum(EDGE, 0.3 * np.abs(across.mean(0)))) & (np.abs(np.sign(along).mean(0)) > STEADY)
-    edges &= (below > HIGHEST * below.max()) & (strength >= cv2.dilate(strength, np.ones((5, 1))))
-    height, rows, moving = len(edges), np.arange(len(edges))[:, None], None
-    while ((top := topmost(edges)) < height).mean() > 0.3:
-        moving = moving_ground(pairs, focus) if moving is None else moving
-        beyond, before = rows > top + 2, (rows < top - 2) & (rows > 2 * top - height)
-        if moving[beyond].sum() <= PASSING * moving[before].sum():
-            shares = cv2.resize((1 - top / height)[None], (COLUMNS, 1), interpolation=cv2.INTER_AREA)[0]
-            return tuple(shares.round(4).tolist())
-        edges &= (rows > top + 2) | (top == height)
-    return ()
-
-
-def topmost(edges: np.ndarray) -> np.ndarray:
-    """For each column the row of the topmost edge, or the frame's height; an edge counts only if it is long."""
-    rows, reach = np.where(edges.any(0), edges.argmax(0) + 0.5, len(edges)), edges.shape[1] // 16
-    return np.median(np.lib.stride_tricks.sliding_window_view(np.pad(rows, reach, "reflect"), 2 * reach + 1), 1)
-
-
-def moving_ground(pairs: Sequence[Tracks], focus: Point) -> np.ndarray:
-    """For each cell the change that the ground's motion explains, summed over the pairs."""
-    motions = ((tracks, with_speed([tracks], [one])[0][0]) for tracks in pairs if (one := advance(tracks, focus)))
-    return np.asarray(sum(tracks.explained(motion, tracks.unmoved(motion)) for tracks, motion in motions))
+    views = network(pair.images[1], pair.images[2], backward=BACKWARD in pair.labels)
+    if stands(views[0]) or views[0].gray.shape != mounting.fixed.shape:  # the second is a crop of the clip's frames
+        return pair
+    guess = fitted_motion(views[0], mounting.focus) or Motion(mounting.focus)
+    motion = Seen(views[0], guess, matched(list(pair.images.values()), views[0], guess)).motion()
+    return replace(pair, views=dict(zip(pair.labels, views, strict=True)), fixed=mounting.fixed, motion=motion)

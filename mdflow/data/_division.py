@@ -216,6 +216,11 @@ class ForTraining:
         self.usable: dict[int, bool] = {}
         self.binning, self.changes, self.repeats = division.binning, Changes(), set[int]()
 
+    @classmethod
+    def whole(cls, video: Dataset) -> "ForTraining":
+        """The video without a held-out part or a binning."""
+        return cls(video, Division(_Pairs(), frozenset(), range(len(video)), len(video)))
+
     def __len__(self) -> int:
         return len(self.video)
 
@@ -237,8 +242,12 @@ class ForTraining:
 
     def beside_repeat(self, place: int) -> Sample | None:
         """The next usable pair, if that at a place was found to be a repeat: a far one may take seconds to decode."""
+        return None if (other := self.instead_of_repeat(place)) is None else self.own(other)
+
+    def instead_of_repeat(self, place: int) -> int | None:
+        """The place of that pair."""
         others = chain(neighbours(self.video, place, 1), neighbours(self.video, place, -1))
-        return next(filter(None, map(self.own, others)), None) if place in self.repeats else None
+        return next(filter(self.own, others), None) if place in self.repeats else None
 
     def own(self, place: int) -> Sample | None:
         """The pair at a place, if it may be learned from."""
@@ -256,15 +265,21 @@ class ForTraining:
         return pair if self.usable[place] else None
 
     def around(self, place: int) -> tuple[np.ndarray | None, np.ndarray | None]:
-        """The binned frames before and behind the pair at a place, as far as they may be learned from."""
-        earlier = before(self.video, place)
-        later = place + (1 if earlier is None else place - earlier)
-        first = None if earlier is None else self.own(earlier)
-        if not self.own(place):  # another pair replaces it
+        """The binned frames before and behind the pair at a place, past repeats, as far as they may be learned from."""
+        if (own := place if self.own(place) else self.instead_of_repeat(place)) is None:  # a far pair replaces it
             return None, None
-        last = self.own(later) if later < len(self) and before(self.video, later) == place else None
+        step = 1 if (earlier := before(self.video, own)) is None else own - earlier
+        first, last = (self.next_to(own, way * step) for way in (-1, 1))
         image0 = binned(first, self.binning).image1 if first else None
         return image0, binned(last, self.binning).image2 if last else None
+
+    def next_to(self, place: int, step: int) -> Sample | None:
+        """The usable pair that shares a frame with that at a place, `step` places away or behind repeats."""
+        while 0 <= (other := place + step) < len(self) and before(self.video, max(place, other)) == min(place, other):
+            if (pair := self.own(other)) or other not in self.repeats:
+                return pair
+            place = other
+        return None
 
     def before(self, index: int) -> int | None:
         """The pair whose second frame is the first of this pair, unless one of them was replaced."""

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from mdflow.data._division import TRIES, filmed_sources, has_synthetic_scenes
+from mdflow.data._division import TRIES, filmed_sources, has_synthetic_scenes, sources_of
 from mdflow.data._screening import has_flow
 from mdflow.data.datasets.files import FileDataset
 from mdflow.data.datasets.videos import Videos
@@ -90,3 +90,15 @@ def clips_of(source: Dataset) -> list[range]:
         return stretches(np.cumsum([len(list(pairs)) for _, pairs in folders]))
     parts = 1 if has_synthetic_scenes(source) else PARTS
     return stretches(np.array([len(source)]), math.ceil(len(source) / parts))
+
+
+def clips_by_name(video: Dataset) -> dict[str, range]:
+    """The places of each clip, by what the names of its pairs have before their last slash. No frame is read."""
+    sources, found = sources_of(video), {}
+    for number, (source, places) in enumerate(sources):
+        prefix = f"{number}_{source.name}/" * (len(sources) > 1)
+        names = [source.pairs[one.start].name for one in clips_of(source)] if isinstance(source, FileDataset) else []
+        names += [f"{source.name_of(clip.video.path)}/" for clip in source.clips] if isinstance(source, Videos) else []
+        clips = zip(names, clips_of(source), strict=False)
+        found |= {(prefix + name).rpartition("/")[0]: places[own.start : own.stop] for name, own in clips}
+    return found

@@ -10,6 +10,7 @@ from mdflow.training._verdict import GAIN, LOSS
 
 TRUE_ERROR = "EPE, "  # how the column of a set with ground truth begins
 LITTLE = 0.05  # pixels: a smaller gain is called little, however large a share it is
+ROAD_MISSED = "The road was not learned"  # how the remark on that begins
 RIVALS = {FAST: "the preset fast", DIS: "OpenCV's DIS"}
 
 
@@ -23,6 +24,8 @@ class Ending(NamedTuple):
     """Validation has refused trained weights of this network."""
     finds_no_motion: bool = False
     """It is not clearly better than zero flow."""
+    misses_road: bool = False
+    """Its flow on the ground is far from the fitted plane's."""
 
 
 def start_and_result(figures: Mapping[str, Figures]) -> tuple[str, str]:
@@ -35,6 +38,11 @@ def conclusion(figures: Mapping[str, Figures], ending: Ending) -> str:
     """One sentence. It goes by the true error where the run was given ground truth, and otherwise by validation."""
     if ending.finds_no_motion:
         return "Training gained nothing of use: the result is not clearly better than zero flow, so use a preset."
+    if ending.misses_road:
+        return (
+            f"{ROAD_MISSED}, so do not trust {ending.file} on the ground: look at the completed pseudo-labels "
+            "below, and if they are right, train for longer."
+        )
     start, result = (figures[name] for name in start_and_result(figures))
     sets = [key.removeprefix(TRUE_ERROR) for key in result if key.startswith(TRUE_ERROR)]
     if ending.is_unchanged:

@@ -15,7 +15,7 @@ from mdflow.evaluation.examine import Examiner, shrunk
 from mdflow.inference.outputs.visualize import SMALLEST_CAPTION, flow_to_colour, panel, typical_speed
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports import _sections, page
-from mdflow.reports._conclusion import TRUE_ERROR, Ending, conclusion, start_and_result
+from mdflow.reports._conclusion import ROAD_MISSED, TRUE_ERROR, Ending, conclusion, start_and_result
 from mdflow.reports._last_table import (
     CLASSICAL,
     DECIDING,
@@ -107,6 +107,7 @@ def ending_of(folder: Path, role: str, network: Learned, remarks: Sequence[str])
         is_unchanged=before.keys() == after.keys() and all(before[key].cpu().equal(after[key].cpu()) for key in after),
         was_refused=any(folder.glob(f"checkpoints/refused_*_{role}.safetensors")),
         finds_no_motion=any(LIKE_ZERO_FLOW in remark for remark in remarks),
+        misses_road=any(remark.startswith(ROAD_MISSED) for remark in remarks),
     )
 
 

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
+from mdflow.config import _ROADS
 from mdflow.networks._sizes import best_trade, first_near_best
 from mdflow.networks.fastflownet import LARGE
 from mdflow.training._facts import Facts
@@ -27,7 +28,7 @@ def decide(turns: Sequence[Turn], facts: Facts) -> list[Turn]:
             shares.append(share if turn.role == "student" else 1 - share)
         has_crop, turn = CROP in turn.row(), turn.with_row()
         if turn.size == "auto":
-            turn = turn.model_copy(update={"size": best_size(facts, turn.role, turn.seen_side)})
+            turn = turn.model_copy(update={"size": best_size(facts, turn.role, turn.seen_side, turn.start == _ROADS)})
         decided.append(within_frames(turn, facts) if has_crop else turn)
     return shared_out(decided, shares[0]) if shares else decided
 
@@ -42,11 +43,15 @@ def within_frames(turn: Turn, facts: Facts) -> Turn:
     return turn.changed({CROP: [min(high, height), max(wide, 1)]})
 
 
-def best_size(facts: Facts, role: str, seen_side: int = 0) -> Size:
+def best_size(facts: Facts, role: str, seen_side: int = 0, knows_roads: bool = False) -> Size:
     """Below 720p the first of a role's sizes whose error is near the least; from there on the best trade for time."""
     sizes, side = facts.sizes[role], min(facts.frame) / facts.binning
-    if seen_side:  # no scale has the road before training, so its errors do not tell which one can learn it
+    if seen_side:
         fitting = [one for one in sizes if side / (one.size.shrink or 1) <= seen_side] or sizes[:1]
+        learned = [one for one in fitting if one.size.shrink in (1, 2)]  # the scales of the weights for roads
+        if knows_roads and len(learned) > 1:
+            return learned[best_trade([one.error for one in learned], [one.work for one in learned])].size
+        # Other weights have the road at no scale before training, so their errors do not tell which can learn it.
         return min(fitting, key=lambda one: one.size.shrink or 1).size
     errors, is_large = [one.error for one in sizes], math.prod(facts.frame) >= LARGE
     # A tenth of a pixel could be all of a fixed camera's small things. Only the errors of `binnings` guard those.

@@ -41,7 +41,7 @@ class Facts(Settings):
     camera: Camera | None = None
     """Whether the camera is fixed or travels over the ground; any other one turns."""
     travel: Travel | None = None
-    """Of a camera that travels, its focus of expansion and its bonnet. It is looked for only with `complete_labels`."""
+    """Of a camera that travels, a focus of expansion. It is looked for only with `complete_labels`."""
     binning: int = 1
     """The binning at which the run works."""
     binnings: tuple[Candidate, ...] = ()

@@ -13,14 +13,14 @@ from mdflow.data.sample import Dataset
 from mdflow.evaluation._by_reference import ByReference
 from mdflow.networks._own import as_flow_network
 from mdflow.networks._sizes import binning_of
-from mdflow.training._binning import binning_of_turns, binning_role
+from mdflow.training._binning import binning_of_turns
 from mdflow.training._checks import check_settings, require_inputs, with_fitting_weights
 from mdflow.training._clock import Clock
 from mdflow.training._material import set_up, size_for
 from mdflow.training._plan import plan_of
 from mdflow.training._run import Run
 from mdflow.training._start import GIVEN, is_trained
-from mdflow.training._travel import travel_for
+from mdflow.training._travel import drive_of
 from mdflow.training._turn import Turn
 from mdflow.training.runs._planned import resumed_turns, with_stored_recipes
 from mdflow.training.runs.folder import RunFolder
@@ -55,11 +55,11 @@ def begun(
         binning = binning_of(networks[turns[-1].role])
     require_inputs(turns, networks, dataset)
     size = size_for(config, networks.values(), turns)
-    travel = travel_for(config, dataset, folder.path, size, binning, binning_role(networks, turns))
-    material = set_up(config, dataset, held_out if is_other else None, folder.path, size, binning, bool(travel))
+    drive = drive_of(config, dataset, networks, turns, folder.path, size, binning)
+    material = set_up(config, dataset, held_out if is_other else None, folder.path, size, binning, bool(drive.travel))
     if not config.offline:  # its batches are all that is read of the caller's video
         material.video, material.frames = dataset, FrameSizes(held_out)
     clock = clock or (Clock(config.minutes, folder) if config.minutes else None)
     done = Run(config, networks, material, folder, clock, validation)
     with material.binned_for(networks, turns := with_fitting_weights(turns, networks, config)):
-        yield done, done.begin(turns, decides, travel)
+        yield done, done.begin(turns, decides, drive)

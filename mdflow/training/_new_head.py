@@ -13,7 +13,7 @@ import torch
 from torch.utils.data import default_collate
 
 from mdflow._labels.samples import shrunk_part
-from mdflow.config import AugmentConfig
+from mdflow.config import _ROADS, AugmentConfig
 from mdflow.data.augment._hard_views import HardViews
 from mdflow.data.augment._head_crops import Example, crop_of
 from mdflow.data.augment.copy_paste import outlines_of
@@ -25,6 +25,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training._head import example_of
 from mdflow.training.devices import to_device
+from teachers import load
 
 MEASURED_PAIRS, MEASURED_CROPS = 3, 4  # the inputs' mean and deviation come from so many pairs, and crops of each
 VIEWS = 3  # augmented views of each labelled pair
@@ -38,6 +39,13 @@ class _Views(HardViews):
     def outlines(self) -> np.ndarray:
         """The masks of the pasted things."""
         return outlines_of(0)
+
+
+def add_road_head(network: FlowNetwork) -> None:
+    """Give a FastFlowNet without a head that of the weights for roads, which keeps a road that the network sees."""
+    with torch.random.fork_rng(devices=[]):
+        cast(FastFlowNet, network)._set_head(True, cast(Head, load("fastflownet", _ROADS).get_submodule(HEAD)))
+    network.options["head"] = True
 
 
 def add_new_head(network: FlowNetwork, pairs: Sequence[Sample], seed: int) -> None:

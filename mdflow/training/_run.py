@@ -16,7 +16,7 @@ from mdflow._labels.labels import LabelledPair
 from mdflow._labels.samples import packed
 from mdflow._labels.sources import FromNetwork, RefinedFlow, Source, from_files
 from mdflow._labels.stages import stages_of
-from mdflow._labels.travel import Travel
+from mdflow._labels.travel import Survey
 from mdflow.config import _CLASSICAL, _FROM_TEACHER, DistillConfig
 from mdflow.data._division import AS_IT_IS
 from mdflow.data.batches import Batch
@@ -29,14 +29,16 @@ from mdflow.networks._modes import frozen_update
 from mdflow.networks._one_decoder import one_decoder
 from mdflow.networks._sizes import WITH_HEAD, at_size, size_of
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.raft import RAFT
 from mdflow.system import ranks
 from mdflow.training._clock import Clock
 from mdflow.training._decide import decide
 from mdflow.training._facts import Facts, measure
 from mdflow.training._head import camera_example, learning_head
 from mdflow.training._material import Material
-from mdflow.training._new_head import add_new_head, views_of
+from mdflow.training._new_head import add_new_head, add_road_head, views_of
 from mdflow.training._plan import OTHER, recipe_of
+from mdflow.training._travel import Drive
 from mdflow.training._turn import CROP, Turn
 from mdflow.training.devices import pick_device
 from mdflow.training.loop import Step, train
@@ -46,6 +48,7 @@ from mdflow.training.pseudo_labels._renewal import Window
 from mdflow.training.runs._planned import beside_turns, store_plan, stored_facts
 from mdflow.training.runs._resuming import LABELS
 from mdflow.training.runs.folder import RunFolder
+from teachers import _means_roads
 
 
 @dataclass
@@ -59,6 +62,7 @@ class Run:
     clock: Clock | None = None
     validation: ByReference | None = None
     facts: Facts | None = None  # known once the run has begun
+    survey: Survey | None = None  # of a drive's clips
     remarks: list[str] = field(default_factory=list)
     lines: list[str] = field(default_factory=list)
     examples: dict[str, Sample] = field(default_factory=dict)  # a labelled pair of each role, for the report
@@ -66,10 +70,11 @@ class Run:
     labelled: int = 0  # pairs of this rank in the turns so far: the next one goes on behind them
     student_start: FlowNetwork | None = None  # of the turn that has just ended, if that hardly changed the student
 
-    def begin(self, turns: Sequence[Turn], validates: bool, travel: Travel | None) -> list[Turn]:
+    def begin(self, turns: Sequence[Turn], validates: bool, drive: Drive) -> list[Turn]:
         """Look at the video, unless a stored plan has its facts; decide the turns by them, and store the plan."""
+        travel, self.survey = drive
         if validates and not self.validation:
-            *stages, _mask = stages_of(self.config, "travels" if travel else "auto", travel, self.device)
+            *stages, _mask = stages_of(self.config, "travels" if travel else "auto", self.survey, self.device)
             self.validation = self.material.validation(self.networks.values(), stages)
         open_roles: set[str] = {one.role for one in turns if one.size == "auto"}
         open_sizes = {role: self.to_size(role) for role in sorted(open_roles)}
@@ -97,10 +102,13 @@ class Run:
         return turn.fitted(network)
 
     def start_head(self, network: FlowNetwork) -> bool:
-        """Add a head from random weights, where `set_size` must not add the shipped one; whether it was added."""
-        if is_due := self.is_classical and not size_of(network).get("head", True):
+        """Add a head from random weights, or the one for roads, where the usual one is not meant; whether it did."""
+        is_missing = not size_of(network).get("head", True)
+        if is_missing and self.is_classical:
             add_new_head(network, self.material.division.pairs, self.config.seed)
-        return is_due
+        elif is_missing and self.survey and self.config.road_weights and self.config._may_add_head:
+            add_road_head(network)
+        return is_missing and bool(size_of(network)["head"])
 
     @property
     def shares_weights(self) -> bool:
@@ -168,9 +176,10 @@ class Run:
         return None
 
     @property
-    def travel(self) -> Travel | None:
-        """That fact of the video."""
-        return self.facts.travel if self.facts else None
+    def road_student(self) -> RAFT | None:
+        """The student, if it has started from RAFT's weights for roads."""
+        student = self.networks.get("student")
+        return student if isinstance(student, RAFT) and _means_roads(self.config.student.init) else None
 
     @property
     def device(self) -> torch.device:

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 import torch
 
-from mdflow.config import _FROM_TEACHER, AUTO, SHIPPED, UNTRAINED, NetworkConfig, RunConfig, SuperviseConfig
+from mdflow.config import _FROM_TEACHER, _ROADS, AUTO, SHIPPED, UNTRAINED, NetworkConfig, RunConfig, SuperviseConfig
 from mdflow.data import open_datasets
 from mdflow.data._division import stored_length
 from mdflow.data._training_sets import before_extension, without_labels
@@ -15,6 +15,7 @@ from mdflow.data.tolerant import Tolerant
 from mdflow.errors import InputError
 from mdflow.evaluation._validation import is_well_trained
 from mdflow.networks._own import check_crop, is_code
+from mdflow.networks._sizes import keep_size
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training.devices import pick_device
@@ -41,6 +42,7 @@ def starting_network(config: NetworkConfig, run: RunConfig) -> FlowNetwork:
         network = untrained(config.name, **config.options)
     else:
         network = load(config.name, None if start == SHIPPED else start, **config.options)
+    keep_size(network)
     only_teaches = config is getattr(run, "student", None) and getattr(run, "student_steps", None) == 0
     if not only_teaches and not any(parameter.requires_grad for parameter in network.parameters()):
         raise InputError(f"'{config.name}' has no weights to train; choose another network.")
@@ -74,7 +76,7 @@ def origin_of(config: NetworkConfig) -> str:
     """Where the network's weights come from, for people."""
     start = start_of(config)
     words = {UNTRAINED: "scratch", SHIPPED: "the shipped weights", _FROM_TEACHER: "the teacher's weights"}
-    words["published"] = "the published weights"
+    words |= {"published": "the published weights", _ROADS: "the shipped weights for roads"}
     if _is_published(config.name):
         words[SHIPPED] = "the published weights"
     elif is_code(config.name):

@@ -1,41 +1,69 @@
 """Whether a run's camera travels. This fact comes before the others, since the binning and the split depend on it."""
 
+from collections.abc import Mapping, Sequence
 from pathlib import Path
+from typing import NamedTuple
 
-from mdflow._labels.travel import Travel, travel_of
+from mdflow._labels.road_network import RoadNetwork
+from mdflow._labels.travel import Survey, Travel
 from mdflow.config import DistillConfig
 from mdflow.data._division import AS_IT_IS
 from mdflow.data._frame_sizes import FrameSizes
 from mdflow.data.sample import Dataset
+from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.settings import _warn_once
-from mdflow.training._binning import for_whole_frames
+from mdflow.training._binning import binning_role, for_whole_frames
+from mdflow.training._material import is_synthetic
+from mdflow.training._turn import Turn
+from mdflow.training.devices import pick_device
 from mdflow.training.runs._planned import stored_facts
 
+CANNOT = "camera=travels was given, but no ground is labelled, since"
 
-def travel_for(
+
+class Drive(NamedTuple):
+    """A run's `travel`, and the `survey` of its clips; a run without shipped weights has none."""
+
+    travel: Travel | None = None
+    survey: Survey | None = None
+
+
+def drive_of(
     config: DistillConfig,
     video: Dataset,
+    networks: Mapping[str, FlowNetwork],
+    turns: Sequence[Turn],
     resumed: Path | None,
     size: tuple[int, int],
     binning: int | None,
-    role: str | None,
-) -> Travel | None:
-    """The travel that the `resumed` run has stored, or else the video's; all ranks ask together.
+) -> Drive:
+    """With the travel that the `resumed` run has stored, or else the video's; all ranks ask together.
 
-    There is none if frames that are labelled at `size` stay too large at a given `binning`, which is an option of
-    the network of a `role`, if any has it.
+    There is none if frames that are labelled at `size` stay too large at a given `binning`.
     """
+    is_wanted = config.complete_labels and not config.label_folder
+    is_forced = is_wanted and any(turn.camera == "travels" for turn in turns)
+    survey = None
+    if is_wanted and config._may_see_roads and (is_forced or not is_synthetic(video)):
+        survey = Survey(video, RoadNetwork(device=pick_device(config.device)), is_forced)
     if resumed and (stored := stored_facts(resumed)):
-        return stored.travel
-    travel, frames = None, FrameSizes(video)
-    if ranks.number() == 0 and config.complete_labels and not config.label_folder:
-        travel = travel_of(frames.with_motion())
-    if travel and size == AS_IT_IS and binning and binning < (least := for_whole_frames(frames)):
+        return Drive(stored.travel, survey if stored.travel else None)
+    travel = survey.travel() if survey and ranks.number() == 0 else None
+    if is_forced and not travel and ranks.number() == 0:
+        _warn_once(
+            f"{CANNOT} the video shows none that moves below a level horizon. Turn the frames upright, or cut the "
+            "video to a stretch of driving."
+            if survey
+            else f"{CANNOT} that takes the shipped weights for roads, and this run opens none."
+        )
+    if travel and size == AS_IT_IS and binning and binning < (least := for_whole_frames(FrameSizes(video))):
+        role = binning_role(networks, turns)
         advice = f"give --set {role}.options.binning={least}" if role else "scale the video down, or train FastFlowNet"
         _warn_once(
             "the camera travels, but pseudo-labels are completed only on frames of up to 720p, so the road may read "
             f"as standing; {advice}."
         )
         travel = None
-    return ranks.from_first(travel)
+    travel = ranks.from_first(travel)
+    return Drive(travel, survey if travel else None)

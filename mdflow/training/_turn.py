@@ -91,7 +91,7 @@ class Turn(Settings):
     size: OfNetwork[Literal["auto"] | Size] = Size()
     """FastFlowNet's options below; auto: they are chosen on the held-out pairs."""
     seen_side: _OnlyOffline[OfWeights[NonNegativeInt]] = 0
-    """`size: auto` takes the largest input scale that shrinks the frames' shorter side to this; 0: errors decide."""
+    """`size: auto` takes an input scale that shrinks the frames' shorter side to this or less; 0: any."""
     head_rate: _OnlyOffline[OfNetwork[Weight]] = 0
     """Learning rate of FastFlowNet's refinement head; 0: the head does not learn."""
     held_still: _OnlyOffline[OfWeights[Annotated[float, Field(gt=0, le=1)]]] = 1

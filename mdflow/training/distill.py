@@ -13,7 +13,6 @@ from functools import partial
 from torch import nn
 
 from mdflow import _AlsoAWorkflow
-from mdflow._labels.faster_ground import FasterGround
 from mdflow._labels.sources import RefinedFlow
 from mdflow._labels.stages import stages_of, through
 from mdflow.config import DistillConfig
@@ -67,7 +66,7 @@ def _learn_offline(run: Run, turn: Turn, by: str, before: FlowNetwork) -> None:
     """Label and mask pairs as the turn goes on, make augmented samples of them, and train on those."""
     config, learner = turn.config(run.config), run.networks[turn.role]
     flow_of = RefinedFlow(run.networks[by], config.refiner, own_size=run.is_classical)
-    *completion, mask = stages_of(config, turn.camera, run.travel, run.device)
+    *completion, mask = stages_of(config, turn.camera, run.survey, run.device, run.road_student)
     source = run.source(turn, flow_of, before, context=bool(completion))
 
     def label(index: int) -> Sample:
@@ -80,8 +79,7 @@ def _learn_offline(run: Run, turn: Turn, by: str, before: FlowNetwork) -> None:
         return masked
 
     with closing(run.window(turn, flow_of, before, label)) as window:
-        faster = FasterGround(run.travel, turn.faster) if run.travel and turn.faster else None
-        augmented = partial(window.batches, turn, learner, faster=faster)
+        augmented = partial(window.batches, turn, learner)
         run.train(turn, before, partial(label_terms, turn, config, learner), augmented)
     run.note(turn, by, flow_of.refiner)
 

@@ -10,7 +10,7 @@ from mdflow.data.io import write_image
 from mdflow.networks._one_decoder import start_with_one_decoder
 from mdflow.networks._sizes import set_size
 from mdflow.networks.checkpoint import load_weights, read_network
-from mdflow.reports._completed import completed_picture
+from mdflow.reports._completed import completed_picture, missed_road
 from mdflow.reports._last_table import Learned, table_of, true_errors
 from mdflow.reports._plan import facts_lines, lost_head, plan_lines
 from mdflow.system import ranks
@@ -21,13 +21,13 @@ from mdflow.training._material import size_for
 from mdflow.training._plan import is_outmatched, recipe_of
 from mdflow.training._run import Run
 from mdflow.training._start import open_training_data, origin_of
-from mdflow.training._travel import travel_for
+from mdflow.training._travel import drive_of
 from mdflow.training._turn import Turn
 from mdflow.training.devices import _advice_on_memory, _training_modes
 from mdflow.training.runs._resuming import ended_without_plan
 from mdflow.training.runs.folder import check_run, open_run
 from mdflow.workflows import _run
-from mdflow.workflows._networks import networks_of, resolved, roles_of
+from mdflow.workflows._networks import networks_of, on_roads, resolved, roles_of
 from mdflow.workflows._planning import planned
 from mdflow.workflows._request import Request, described
 
@@ -90,9 +90,11 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         keep_one_file_open(dataset)
     require_inputs(turns, networks, dataset)
     size = size_for(config, networks.values(), turns)
-    binning, binned = binning_of_turns(config, networks, turns), binning_role(networks, turns)
-    travel = travel_for(config, dataset, config.out if request.goes_on(config) else None, size, binning, binned)
-    material = _run.material_of(config, dataset, request, size, binning, travels=bool(travel))
+    binning = binning_of_turns(config, networks, turns)
+    drive = drive_of(config, dataset, networks, turns, config.out if request.goes_on(config) else None, size, binning)
+    if drive.survey:
+        config, turns, networks = on_roads(asked, request, turns, networks)
+    material = _run.material_of(config, dataset, request, size, binning, travels=bool(drive.travel))
     binning = material.division.binning
     material.order.index_of(0)  # flow files are refused before an earlier run is replaced
     steps = {role: sum(turn.steps or 0 for turn in turns if turn.role == role) for role in networks}
@@ -103,9 +105,9 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
         stack.enter_context(material.binned_for(networks, turns))
         work = {turn.role: (networks[turn.role], turn.config(config), steps[turn.role]) for turn in turns}
         _run.say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
-        _run.say_data(dataset, material, binned or "teacher")
+        _run.say_data(dataset, material, binning_role(networks, turns) or "teacher")
         done = Run(config, networks, material, folder)
-        wanted, turns = turns, tuple(done.begin(turns, bool(config.reference_flow), travel))
+        wanted, turns = turns, tuple(done.begin(turns, bool(config.reference_flow), drive))
         validation, learned = done.validation, dict[str, Learned]()
         for role, network in networks.items():
             own = [turn for turn in turns if turn.role == role]
@@ -122,9 +124,10 @@ def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began
             _run.list_left_out(folder, dataset)
         _run.write_results(folder, networks, request)
         done.remarks += [line for role in learned for line in lost_head(role, learned[role], validation)]
+        done.remarks += missed_road(validation, list(learned.values())[-1])
         if folder.writes and done.completed:
             write_image(folder.path / "completed.png", completed_picture(done.completed))
-        elif folder.writes and not travel:  # an overwritten run's
+        elif folder.writes and not drive.travel:  # an overwritten run's
             (folder.path / "completed.png").unlink(missing_ok=True)
         remarks = [*done.lines, *done.remarks]
         held_out, examples = validation or material.division.pairs, list(done.examples.items())

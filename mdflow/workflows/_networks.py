@@ -1,10 +1,11 @@
 """The networks of a distillation, and the weights that they start from."""
 
 import copy
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from mdflow.config import _CLASSICAL, _FROM_TEACHER, AUTO, UNTRAINED, DistillConfig
+from mdflow.config import _CLASSICAL, _FROM_TEACHER, _ROADS, AUTO, SHIPPED, UNTRAINED, DistillConfig
 from mdflow.errors import InputError
 from mdflow.networks import NETWORKS, create
 from mdflow.networks._own import is_code
@@ -15,7 +16,7 @@ from mdflow.training._turn import Turn
 from mdflow.training.runs._planned import stored_turns
 from mdflow.workflows import _run
 from mdflow.workflows._request import Request
-from teachers import _fits_shipped, _is_published, _published
+from teachers import _KNOW_ROADS, _fits_shipped, _is_published, _published
 
 STUDENTS = "raft", "pwcnet", "lightflow"  # the paper trains them from nothing, and so do options that spoil weights
 DEEPER = {"coarse_steps": 1, "finest_steps": 1, "coarse_passes": 1, "iterations": 4}  # of a student than its teacher
@@ -32,6 +33,29 @@ def resolved(config: DistillConfig, request: Request) -> DistillConfig:
         start = own.init if is_code(name) else Path(UNTRAINED if is_fresh else start_of(own))
         config = config.model_copy(update={role: own.model_copy(update={"name": name, "init": start})})
     return config
+
+
+def on_roads(
+    asked: DistillConfig, request: Request, turns: Sequence[Turn], networks: Mapping[str, FlowNetwork]
+) -> tuple[DistillConfig, tuple[Turn, ...], dict[str, FlowNetwork]]:
+    """The `resolved` config, the turns and the networks of a drive: the weights for roads replace the usual ones."""
+    config = resolved(asked, request)
+
+    def takes_them(role: str) -> bool:
+        own = getattr(config, role)
+        options = {name: value for name, value in own.options.items() if name not in ("shrink", "binning")}
+        is_open = str(getattr(asked, role).init) == AUTO and str(own.init) == SHIPPED and role not in request.modules
+        cameras = {turn.camera for turn in turns if turn.role == role}
+        return is_open and own.name in _KNOW_ROADS and _fits_shipped(own.name, options) and cameras <= {AUTO, "travels"}
+
+    if not (roles := [role for role in networks if config.road_weights and config.refiner and takes_them(role)]):
+        return config, tuple(turns), dict(networks)
+    starts = {role: getattr(config, role).model_copy(update={"init": Path(_ROADS)}) for role in roles}
+    config = config.model_copy(update=starts)
+    turns = [turn.model_copy(update={"start": _ROADS}) if turn.role in roles else turn for turn in turns]
+    roles += ["student"] * ("teacher" in roles and start_of(config.student) == _FROM_TEACHER)
+    started = {role: network for role, network in networks_of(config, request).items() if role in roles}
+    return config, tuple(turns), {**networks, **started}
 
 
 def roles_of(config: DistillConfig) -> list[str]:

@@ -12,25 +12,20 @@ import mdflow
 from mdflow._labels.faster_ground import with_faster_ground
 from mdflow._labels.frame_before import hidden_flow
 from mdflow._labels.labels import BACKWARD, FORWARD, LabelledPair, Origin
+from mdflow._labels.road_network import RoadNetwork
 from mdflow._labels.sources import both_ways
 from mdflow._labels.stages import stages_of, through
-from mdflow._labels.travel import Travel, travel_of
+from mdflow._labels.travel import Survey
 from mdflow.config import DistillConfig
 from mdflow.data.sample import Sample, _Completed, spread
 from mdflow.ops._arrays import length, pixel_grid, sampled, stays_inside
 
 DATA = Path(__file__).parents[2] / "data"
-HEADING = -500 * np.tan(np.radians(1.2)) / 640, 500 * np.tan(np.radians(1)) / 640  # by the pose in drive.py
 
 
 @pytest.fixture(scope="module")
-def pairs():
-    return spread(mdflow.open_dataset(DATA / "drive.mp4"), 12)
-
-
-@pytest.fixture(scope="module")
-def travel(pairs):
-    return travel_of(pairs)
+def survey():
+    return Survey(mdflow.open_dataset(DATA / "drive.mp4"), RoadNetwork())
 
 
 @pytest.fixture(scope="module")
@@ -38,44 +33,23 @@ def truths():
     return spread(mdflow.open_dataset(DATA / "drive_test"), 3)
 
 
-def completed_pair(travel, image1, image2):
+def completed_pair(survey, image1, image2, name="drive/000000"):
     """The pair with the preset's flow, after the stages before the mask."""
     way = partial(both_ways, mdflow.Predictor(speed="balanced"))
     flow12, flow21 = way(image1, image2)
-    *stages, _ = stages_of(DistillConfig(complete_labels=True), "travels", travel, torch.device("cpu"))
-    return through(stages, LabelledPair.of(Sample("", image1, image2, flow12, flow21=flow21), both_ways=way))
+    *stages, _ = stages_of(DistillConfig(complete_labels=True), "travels", survey, torch.device("cpu"))
+    return through(stages, LabelledPair.of(Sample(name, image1, image2, flow12, flow21=flow21), both_ways=way))
 
 
-def completed(travel, image1, image2):
+def completed(survey, image1, image2, name="drive/000000"):
     """The preset's flow, and its completed labels of both directions."""
-    pair = completed_pair(travel, image1, image2)
+    pair = completed_pair(survey, image1, image2, name)
     return pair.flows[FORWARD], pair.labels[FORWARD], pair.labels[BACKWARD]
 
 
-def test_a_drive_has_its_heading_and_its_bonnet(travel, truths):
-    assert travel.heading == pytest.approx(HEADING, abs=0.015)
-    bonnet, found = length(truths[0].flow12) == 0, travel.on_bonnet((360, 640))
-    assert (bonnet & found).sum() > 0.85 * (bonnet | found)[200:].sum()  # its upper rim reflects the road's gray
-
-
-def test_a_camera_that_looks_back_travels_too(travel, pairs):
-    backwards = travel_of(Sample("", one.image2, one.image1) for one in pairs)
-    assert backwards.heading == pytest.approx(travel.heading, abs=0.01)
-
-
-def test_a_hand_held_camera_does_not_travel():
-    assert travel_of(spread(mdflow.open_dataset(DATA / "room.mp4"), 24)) is None
-
-
-@pytest.mark.parametrize("matrix", [[[1.03, 0, -9.6], [0, 1.03, -5.4]], [[1, 0, 6], [0, 1, 0]], [[1, 0, 0], [0, 1, 0]]])
-def test_a_zoom_a_pan_and_a_fixed_camera_over_a_road_do_not_travel(pairs, matrix):
-    moved = (cv2.warpAffine(one.image1, np.array(matrix, float), (640, 360)) for one in pairs)
-    assert travel_of(Sample("", one.image1, two) for one, two in zip(pairs, moved, strict=True)) is None
-
-
-def test_the_ground_gets_its_flow_and_nothing_else_is_spoilt(travel, truths):
+def test_the_ground_gets_its_flow_and_nothing_else_is_spoilt(survey, truths):
     for pair in truths:
-        own, labels, _ = completed(travel, pair.image1, pair.image2)
+        own, labels, _ = completed(survey, pair.image1, pair.image2)
         before, after = length(own - pair.flow12), length(labels.flow - pair.flow12)
         ground = labels.origin == Origin.GROUND
         assert ground.mean() > 0.1 and after[ground].mean() < 0.4 * before[ground].mean()
@@ -84,26 +58,50 @@ def test_the_ground_gets_its_flow_and_nothing_else_is_spoilt(travel, truths):
         assert not labels.flow[labels.origin == Origin.CAMERA].any()
 
 
-def test_the_backward_labels_lead_back(travel, truths):
-    _, forth, back = completed(travel, truths[1].image1, truths[1].image2)
+def test_the_backward_labels_lead_back(survey, truths):
+    _, forth, back = completed(survey, truths[1].image1, truths[1].image2)
     both = (forth.origin == Origin.GROUND) & stays_inside(forth.flow)
     both &= sampled(back.origin, forth.flow, cv2.INTER_NEAREST) == Origin.GROUND
     assert both.mean() > 0.05
     assert np.median(length(forth.flow + sampled(back.flow, forth.flow))[both]) < 0.5
 
 
-def test_a_car_that_stands_keeps_its_labels(travel, truths):
+def test_a_car_that_stands_keeps_its_labels(survey, truths):
     noise = np.random.default_rng(0).integers(-2, 3, (2, 360, 640, 3))
-    _, forth, back = completed(travel, *(truths[0].image1 + noise).clip(0, 255).astype(np.uint8))
+    _, forth, back = completed(survey, *(truths[0].image1 + noise).clip(0, 255).astype(np.uint8))
     assert forth.own().all() and back.own().all()
 
 
-def test_frames_of_another_camera_keep_their_labels(travel, truths):
-    assert completed(travel, truths[0].image1[:, :400].copy(), truths[0].image2[:, :400].copy())[1].own().all()
+def test_frames_of_another_camera_keep_their_labels(survey, truths):
+    assert completed(survey, truths[0].image1[:, :400].copy(), truths[0].image2[:, :400].copy())[1].own().all()
 
 
-def test_added_labels_are_valid_and_marked_and_say_nothing_of_occlusion(travel, truths):
-    labelled = completed_pair(travel, truths[0].image1, truths[0].image2)
+def test_the_bonnet_stands_and_gets_none_of_the_roads_flow(survey, truths):
+    labels = completed(survey, truths[0].image1, truths[0].image2)[1]
+    bonnet = (length(truths[0].flow12) == 0) & (pixel_grid((360, 640))[..., 1] > 200)
+    assert (labels.origin[bonnet] == Origin.CAMERA).mean() > 0.6
+    assert (labels.origin[bonnet] == Origin.GROUND).mean() < 0.02
+    assert (labels.origin[~bonnet] == Origin.CAMERA).sum() < 0.05 * bonnet.sum()
+
+
+def test_printed_text_does_not_stop_the_lane_above_it(survey, truths):
+    images = [image.copy() for image in (truths[0].image1, truths[0].image2)]
+    for image in images:
+        cv2.putText(image, "2027/01/04 12:00:00  88 km/h  N52.5200 E13.4050", (10, 305), 0, 0.6, (255, 255, 255))
+    labels, lane = completed(survey, *images)[1], np.s_[250:285, 270:370]
+    assert labels.valid()[lane].mean() > 0.9
+    assert length(labels.flow - truths[0].flow12)[lane].mean() < 0.3 * length(truths[0].flow12)[lane].mean()
+
+
+def test_bars_beside_a_drive_are_no_road(survey, truths):
+    images = [np.pad(one[:, 80:-80], ((0, 0), (80, 80), (0, 0))) for one in (truths[0].image1, truths[0].image2)]
+    origin = completed(survey, *images, name="another/000000")[1].origin
+    assert (origin == Origin.GROUND).mean() > 0.05
+    assert (origin[:, np.r_[:70, -70:0]] == Origin.GROUND).mean() < 0.01
+
+
+def test_added_labels_are_valid_and_marked_and_say_nothing_of_occlusion(survey, truths):
+    labelled = completed_pair(survey, truths[0].image1, truths[0].image2)
     pair, origins = labelled.sample(), [labels.origin for labels in labelled.labels.values()]
     assert np.array_equal(pair.added1, np.isin(origins[0], [Origin.FRAME_BEFORE, Origin.GROUND, Origin.CAMERA]))
     assert pair.added1.any() and pair.valid1[pair.added1].all() and pair.visible1 is pair.visible2 is None
@@ -133,11 +131,11 @@ def test_the_frame_before_labels_nothing_if_it_does_not_foretell_the_rest():
 @pytest.mark.parametrize("sign", [1, -1], ids=["ahead", "looking back"])
 def test_faster_ground_warps_back_and_spares_sky_and_bonnet(sign):
     texture = cv2.resize(np.random.default_rng(0).integers(0, 255, (15, 25, 3), np.uint8), (200, 120))
-    travel = Travel((0, -0.05), 200 / 120, (0.1,))
-    bonnet = travel.on_bonnet((120, 200))
+    rows = pixel_grid((120, 200))[..., 1]
+    bonnet = rows >= 108
     flow = sign * rigid(0.1) * ~bonnet[..., None]
-    pair = Sample("", sampled(texture, flow), texture, flow, flow21=-flow)
-    faster = with_faster_ground(pair, travel, np.random.default_rng(0))
+    pair = _Completed("", sampled(texture, flow), texture, flow, flow21=-flow, added1=rows > 60)
+    faster = with_faster_ground(pair, np.random.default_rng(0))
     road = stays_inside(faster.flow12) & (pixel_grid((120, 200))[..., 1] + faster.flow12[..., 1].clip(0) < 104)
     road[:60] = False
     assert cv2.absdiff(sampled(faster.image2, faster.flow12), faster.image1)[road].mean() < 3
@@ -153,6 +151,12 @@ def test_faster_ground_moves_the_masks_with_the_frame():
     image, known = np.zeros((120, 200, 3), np.uint8), np.ones((120, 200), bool)
     image[80:90], known[80:90] = 255, False
     pair = _Completed("", image, image, rigid(-0.1), known, added1=known)
-    faster = with_faster_ground(pair, Travel((0, -0.05), 200 / 120), np.random.default_rng(0))
+    faster = with_faster_ground(pair, np.random.default_rng(0))
     assert faster.image1[~faster.valid1].min() > 100 and not np.array_equal(faster.valid1, known)
     assert np.array_equal(faster.added1, faster.valid1)
+
+
+def test_a_pair_without_added_labels_keeps_its_speed():
+    image = np.zeros((120, 200, 3), np.uint8)
+    pair = Sample("", image, image, rigid(0.1))
+    assert with_faster_ground(pair, np.random.default_rng(0)) is pair

@@ -178,7 +178,6 @@ rounds=1:
     videos.travels.batch_size: 1
     videos.travels.encoder_factor: 2
     videos.travels.faster: 0.5
-    videos.travels.held_still: 0.75
     videos.travels.lower_edge: 0.5
     videos.travels.pair_every: 64
     videos.travels.plain: 0.75

@@ -55,7 +55,7 @@ def test_a_drive_is_completed_from_the_frame_before_and_the_ground_also_when_res
     travel, added = run("--teacher ladderflow --steps 2")["facts"]["travel"], {Origin.FRAME_BEFORE, Origin.GROUND}
     assert learned >= added and Origin.GROUND in validated
     learned, validated = set(), set()
-    monkeypatch.setattr("mdflow.training._travel.travel_of", lambda _: None)
+    monkeypatch.setattr("mdflow._labels.travel.Survey.travel", lambda _: None)
     assert run("--teacher ladderflow --steps 4 --resume")["facts"]["travel"] == travel
     assert learned >= added and Origin.GROUND in validated
 
@@ -105,3 +105,58 @@ def test_advice_on_binning_names_a_network_that_has_the_option(flags, advice, mo
     monkeypatch.setattr(distill, "_take", lambda *_: False)
     run(f"--steps 1 --set reference_flow=false {flags}")
     assert advice in "".join(capsys.readouterr()) + caplog.text
+
+
+def starts_of(plan):
+    return {turn["role"]: turn["start"] for turn in plan["turns"]}
+
+
+@pytest.mark.parametrize(
+    ("flags", "teacher", "student"),
+    [
+        ("", "roads", "roads"),
+        ("--init shipped", "shipped", "roads"),
+        ("--set road_weights=false", "shipped", "shipped"),
+        ("--set teacher_turn.camera=turns", "shipped", "roads"),
+    ],
+)
+def test_a_drive_starts_from_the_weights_for_roads_unless_others_are_given(flags, teacher, student, monkeypatch):
+    clip(count=5)
+    taken = []
+    monkeypatch.setattr(distill, "_take", lambda run, _: taken.append(run) or False)
+    plan = run(f"--steps 1 --student raft --set student_steps=1 --set reference_flow=false {flags}")
+    assert starts_of(plan) == {"student": student, "teacher": teacher}
+    assert torch.equal(taken[0].networks["teacher"].up3.weight, load("fastflownet", teacher).up3.weight)
+    assert torch.equal(
+        taken[0].networks["teacher"].decoder4.conv7.bias, load("fastflownet", teacher).decoder4.conv7.bias
+    )
+    assert (taken[0].road_student is not None) == (student == "roads")
+    assert all(turn["held_still"] == 1 for turn in plan["turns"])
+
+
+def test_a_stored_plan_keeps_its_start_and_a_config_without_the_key_the_usual_one(monkeypatch):
+    clip(count=5)
+    monkeypatch.setattr(distill, "_take", lambda *_: False)
+    run("--steps 1 --set reference_flow=false")
+    config = yaml.safe_load(Path("run/config.yaml").read_text())
+    del config["road_weights"], config["recipe_values"]["offline"]["road_weights"]
+    Path("old.yaml").write_text(yaml.safe_dump(config))
+    for file, start in ("run/plan.yaml", "roads"), ("old.yaml", "shipped"):
+        assert main(f"distill --config {file} -o again --overwrite".split()) == 0
+        assert starts_of(yaml.safe_load(Path("again/plan.yaml").read_text())) == {"teacher": start}
+
+
+def test_a_run_without_shipped_weights_opens_none_on_a_drive_and_says_why_it_labels_no_ground(monkeypatch, caplog):
+    clip(count=5)
+    monkeypatch.setattr(distill, "_take", lambda *_: False)
+    monkeypatch.setattr("teachers._road_weights", lambda _: pytest.fail("the weights for roads were opened"))
+    plan = run("--steps 1 --set reference_flow=classical --set refiner=false --set teacher_turn.camera=travels")
+    assert "travel" not in plan["facts"] and "this run opens none" in caplog.text
+
+
+def test_forced_travel_says_why_a_camera_that_stands_gets_no_ground(monkeypatch, caplog):
+    noise = np.random.default_rng(0).integers(-2, 3, (5, 360, 640, 3))
+    written(Path("clip"), (Video(DRIVE)[0] + noise).clip(0, 255).astype(np.uint8))
+    monkeypatch.setattr(distill, "_take", lambda *_: False)
+    plan = run("--steps 1 --set reference_flow=false --set teacher_turn.camera=travels")
+    assert "travel" not in plan["facts"] and "none that moves below a level horizon" in caplog.text

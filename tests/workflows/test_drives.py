@@ -42,7 +42,8 @@ def test_training_mends_the_road_also_in_the_c_library(tmp_path, capsys, monkeyp
     plan = distill(run := tmp_path / "run", 80, "teacher.options.shrink=2")
     assert plan["facts"]["camera"] == "travels" and "The camera travels" in capsys.readouterr().out
     assert (run / "completed.png").exists() and "Completed pseudo-labels" in (run / "report.html").read_text()
-    assert not load("fastflownet", run / "teacher.safetensors").refinement.follows_camera()
+    assert "The road was not learned" not in (run / "report.html").read_text()
+    assert load("fastflownet", run / "teacher.safetensors").refinement.limits() is None
     assert main(["export", "--network", f"fastflownet={run}/teacher.safetensors", "-o", f"{run}/mine.mdflow"]) == 0
     monkeypatch.syspath_prepend(DATA.parent / "core" / "python")
     monkeypatch.setattr("mdflow_core._library", library)
@@ -52,13 +53,14 @@ def test_training_mends_the_road_also_in_the_c_library(tmp_path, capsys, monkeyp
     before, after = (
         np.mean([length(way(one.image1, one.image2) - one.flow12) for one in pairs]) for way in (preset, core)
     )
-    assert after < 0.7 * before
+    assert after < 0.5 * before
 
 
 @pytest.mark.slow
-def test_one_setting_turns_it_off_and_no_earlier_picture_stays(tmp_path, capsys):
-    distill(run := tmp_path / "run", 1, "augment.crop=64x64")
+def test_the_report_tells_of_a_hole_and_one_setting_turns_it_off_and_no_earlier_picture_stays(tmp_path, capsys):
+    distill(run := tmp_path / "run", 1, "augment.crop=64x64", "road_weights=false")
     assert (run / "completed.png").exists()
+    assert "The road was not learned, so do not trust teacher.safetensors" in (run / "report.html").read_text()
     capsys.readouterr()
     settings = [*BRIEF, "augment.crop=64x64", "complete_labels=false"]
     mdflow.distill(DATA / "drive.mp4", run, steps=1, student="ladderflow", settings=settings, overwrite=True)
@@ -73,3 +75,12 @@ def test_one_setting_turns_it_off_and_no_earlier_picture_stays(tmp_path, capsys)
 def test_a_crops_coarse_levels_are_odd_in_width_where_the_frames_are(frame, crop):
     facts = Facts(frame=frame, camera="travels", sizes={"teacher": [{"size": {"shrink": 2}}]})
     assert decide(planned(Request({"device": "cpu"}))[1], facts)[1].values()["augment.crop"] == crop
+
+
+@pytest.mark.parametrize(("side", "halved", "shrink"), [(360, 1.03, 2), (375, 1.5, 1), (720, 1.5, 2)])
+def test_the_weights_for_roads_see_small_frames_halved_unless_that_costs_accuracy(side, halved, shrink):
+    found = (4, 0.9, 0.16), (2, halved, 0.35), (1, 1, 0.75)
+    sizes = [{"size": {"shrink": by}, "error": error, "work": work} for by, error, work in found]
+    facts = Facts(frame=(side, 2 * side), camera="travels", sizes={"teacher": sizes})
+    turns = [turn.model_copy(update={"start": "roads"}) for turn in planned(Request({"device": "cpu"}))[1]]
+    assert decide(turns, facts)[1].size.shrink == shrink

@@ -3,6 +3,7 @@ offline: true
 never_worse: true
 refiner: true
 complete_labels: true
+road_weights: true
 renew: true
 pairs: 128
 score_every: 1000
@@ -64,7 +65,6 @@ turns:
           noisy: {noise_factor: 4}  # on clear video such rates raise the error
           travels:  # wide crops that hold the lower edge and the horizon; the decoders have to learn the road
             seen_side: 400
-            held_still: 0.75  # less frees the road beside a bonnet, but lets the bonnet move
             plain: 0.75
             lower_edge: 0.5
             faster: 0.5

@@ -12,7 +12,6 @@ from typing import cast
 import numpy as np
 
 from mdflow._labels.cache import LabelCache
-from mdflow._labels.faster_ground import FasterGround
 from mdflow._labels.samples import LabelSamples
 from mdflow.config import DistillConfig
 from mdflow.data.batches import Batch, _loaded
@@ -46,9 +45,7 @@ class Window:
         self.pool = ThreadPoolExecutor(max(self.threads, 1), "pseudo-labels")
         self.coming: dict[int, Future[None]] = {}
 
-    def batches(
-        self, turn: Turn, learner: FlowNetwork, start: int, faster: FasterGround | None = None
-    ) -> Iterator[Batch]:
+    def batches(self, turn: Turn, learner: FlowNetwork, start: int) -> Iterator[Batch]:
         """The endless stream from step `start` on, at the sizes at which the learner will see the video."""
         shrink = size_of(learner).get("shrink", 1) if self.is_whole else 1
         for_head = turn.trains_head(learner)
@@ -62,7 +59,7 @@ class Window:
             head_cell=cast(FastFlowNet, learner)._head_cell() if for_head else None,
             fixed_camera=turn.camera == "fixed",
             lower_edge=turn.lower_edge,
-            faster=faster,
+            faster=turn.faster,
         )
         return _loaded(samples, self.keys(turn, start), self.config.data.workers, AHEAD)
 

@@ -25,7 +25,7 @@ CACHE = "pairs", "renew"  # of a distillation
 MEMORY = "batch_size", "augment.crop"  # may be lowered, for a GPU whose memory has run out
 STEPS = ("steps", "student_steps", "teacher_steps")
 PATHS = ("sources", "held_out", "textures", "init", "label_folder")  # how the keys of such settings end
-WORDS = "", "auto", "shipped", "published", "teacher", "untrained"  # where else a path stands
+WORDS = "", "auto", "shipped", "roads", "published", "teacher", "untrained"  # where else a path stands
 FILES, BYTES = 16, 1 << 16  # of a folder, and of each file, in a fingerprint
 
 
