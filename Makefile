@@ -31,10 +31,11 @@ headline: $(READY)  ## Train for five minutes each on the sample camera and the 
 	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.head runs/headline/room=data/room_test \
 	  runs/headline/drive=data/drive_test $(FLAGS)
 
-rain: $(READY)  ## Train for five minutes on the sample camera in light rain, and measure the result
-	$(BIN)/python scripts/sample_camera/rain.py runs/rain/light_rain
-	$(HEADLINE) --data runs/rain/light_rain/clips -o runs/rain/run
-	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.head runs/rain/run=runs/rain/light_rain/test $(FLAGS)
+WEATHER ?= light_rain
+rain: $(READY)  ## Train for five minutes on the sample camera in WEATHER=light_rain, heavy_rain or night, and measure the result
+	$(BIN)/python scripts/sample_camera/rain.py runs/rain/$(WEATHER) --weather $(WEATHER)
+	$(HEADLINE) --data runs/rain/$(WEATHER)/clips -o runs/rain/run
+	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.head runs/rain/run=runs/rain/$(WEATHER)/test $(FLAGS)
 
 test: $(READY)  ## Run the tests that QUICK names in tests/conftest.py: some of every package, and the three scripts
 	$(RUN_TESTS) -n 2 -m quick --durations=10

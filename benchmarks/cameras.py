@@ -22,7 +22,8 @@ from teachers import load
 STUDENTS = "raft", "pwcnet", "lightflow"
 ROWS = {
     **{student: f"distill --teacher fastflownet --student {student} --data" for student in STUDENTS},
-    "own_labels": "distill --teacher fastflownet --student fastflownet --set student_steps=0 --data",
+    "own_labels": "distill --teacher fastflownet --student fastflownet --set student_steps=0 "
+    "--set teacher_turn.labels=teacher --data",
     "ladderflow": "distill --teacher ladderflow --data",
     "adapt": "adapt",
 }

@@ -63,6 +63,7 @@ def figures_of(run: Path, test: str, runs: int, sizes: bool = False) -> results.
         "shipped": Predictor(load("fastflownet")),
         "at the chosen size": Predictor(load("fastflownet", **size | {"head": False})),
         "with the head": Predictor(load("fastflownet", **size)),
+        "roads": Predictor(checkpoint="roads"),
         "trained": Predictor(trained),
         **(other_sizes(pairs[0]) if sizes else {}),
     }
@@ -91,7 +92,9 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("runs_and_tests", nargs="+", metavar="RUN=TEST")
     parser.add_argument("--runs", type=int, default=3, help="turns on each pair")
     parser.add_argument("--sizes", action="store_true", help="also the shipped weights and head at the other sizes")
-    parser.add_argument("--record", choices=("headline", "cameras"), help="replace this table in results.yaml")
+    parser.add_argument(
+        "--record", choices=("headline", "cameras"), help="store the runs in this table of results.yaml"
+    )
     arguments = parser.parse_args(words)
     given = [one.partition("=")[::2] for one in arguments.runs_and_tests]
     cameras = [camera_of(test) for _, test in given]

@@ -3,7 +3,8 @@
     python -m benchmarks.results
 
 The file has each table's figures, with the commit and the machine that they were measured on. `benchmarks.head
---record` stores the headline and the cameras there; the others are what the page's commands print.
+--record` stores the headline and the cameras there, and `benchmarks.drives --record` the drives and the students. The
+others are what the page's commands print.
 """
 
 import argparse
@@ -11,6 +12,7 @@ import re
 import subprocess
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
+from statistics import geometric_mean
 from typing import Any
 
 import yaml
@@ -29,20 +31,18 @@ HEADLINE = {  # by the names of benchmarks.head
     "DIS": "OpenCV's DIS (medium)",
     "fastest": "the preset `fastest`",
     "balanced": "the preset `balanced`",
-    "with the head": "FastFlowNet with the shipped head, before training",
-    "trained": "**FastFlowNet after five minutes**",
+    "with the head": "FastFlowNet as it ships",
+    "roads": "FastFlowNet with the shipped weights `roads`",
+    "trained": "**FastFlowNet after five minutes on that video**",
 }
-SAMPLES = {"room_test": "room", "drive_test": "dashcam"}  # by the folder of their test pairs
+SAMPLES = {"room_test": "sample camera", "drive_test": "sample dashcam"}  # by the folder of their test pairs
 CAMERAS = {  # by the name of the camera's folder
-    "highway": "car, highway (real), its lane",
-    "drive": "car, 720p (simulated)",
-    "kitti_drive": "car, fast drive (KITTI)",
-    "kitti": "car, town (KITTI 2012)",
-    "light_rain": "light rain (simulated)",
-    "rain": "heavy rain (simulated)",
-    "night": "night (simulated)",
+    "room_test": "sample camera",
+    "light_rain": "sample camera in light rain",
+    "heavy_rain": "sample camera in heavy rain",
+    "night": "sample camera at night",
     "snow": "snowfall",
-    "icl": "room (ICL-NUIM, rendered)",
+    "icl": "office (ICL-NUIM, rendered)",
     "tartanair": "flight (TartanAir, rendered)",
     "fixed": "fixed (simulated), moving things",
     "sintel": "varied film (Sintel, rendered)",
@@ -51,6 +51,23 @@ CAMERAS = {  # by the name of the camera's folder
     "facade": "facade, 1080p",
     "tum_1080p": "TUM enlarged to 1080p",
     "tum_4k": "TUM enlarged to 4K",
+}
+LANES = "bridge", "night-road", "reflections", "two-lane", "viaduct", "wet"  # real drives whose truth is a fitted plane
+DRIVES = {  # the other sets of benchmarks.drives
+    "highway": "highway",
+    "highway_backwards": "highway, backwards",
+    "highway_doubled": "highway, at doubled speed",
+    "highway_standing": "highway, standing",
+    "kitti_drive": "KITTI odometry (laser)",
+    "kitti_drive_2015": "KITTI-2015 (laser)",
+    "drive": "simulated drive, 720p",
+    "sample": "sample dashcam",
+}
+STUDENTS = {  # by the rows of benchmarks.drives
+    "raft": "`--student raft`",
+    "plain": "the default, `raft_small`",
+    "no_student": "no student's turn",
+    "two_rounds": "`raft`, two rounds in 20 minutes",
 }
 STAGES = {  # by plan
     "stage1": "1. FastFlowNet, unsupervised",
@@ -67,7 +84,10 @@ def read_records() -> Figures:
 
 
 def record(name: str, figures: Figures) -> None:
-    """Replace a table's figures by those of this commit and machine."""
+    """Replace a table's figures by those of this commit and machine. The cameras keep the rows that are not given."""
+    if name == "cameras":
+        old = read_records()[name]
+        figures = {camera: {"commit": old["commit"]} | run for camera, run in old["figures"].items()} | figures
     commit = subprocess.check_output(["git", "rev-parse", "--short", "HEAD"], cwd=ROOT, encoding="utf-8").strip()
     records = read_records() | {name: {"commit": commit, "machine": machine(), "figures": figures}}
     text = yaml.safe_dump(records, sort_keys=False, default_flow_style=None, width=120)
@@ -106,7 +126,31 @@ def cameras(figures: Figures) -> Rows:
     for name, run in figures.items():
         errors = (f"{run['epe'][method]:.2f}" for method in methods)
         scale = f"1/{run['size']['binning'] * run['size']['shrink']}".removesuffix("/1")
-        yield [CAMERAS.get(name, name), *errors, scale, f"{milliseconds(run, 'trained')}/{milliseconds(run, 'DIS')}"]
+        title = CAMERAS.get(name, name) + (f", at `{run['commit']}`" if "commit" in run else "")
+        yield [title, *errors, scale, f"{milliseconds(run, 'trained')}/{milliseconds(run, 'DIS')}"]
+
+
+def drives(figures: Figures) -> Rows:
+    """The errors on each drive. Those in a real lane are also given as shares of the preset's, with their mean."""
+    yield ["drive", "`balanced`", "`roads`", "after training"]
+    shares = {name: [figures[name][key] / figures[name]["balanced"] for key in ("roads", "raft")] for name in LANES}
+    for name, (start, result) in shares.items():
+        own = figures[name]
+        yield [name, f"{own['balanced']:.2f}", f"{own['roads']:.2f} ({start:.2f})", f"{own['raft']:.2f} ({result:.2f})"]
+    yield [
+        "**these six, geometric mean**",
+        "",
+        *(f"**({geometric_mean(one):.2f})**" for one in zip(*shares.values(), strict=True)),
+    ]
+    for name, title in DRIVES.items():
+        yield [title, *(f"{error:.2f}" for error in figures[name].values())]
+
+
+def students(figures: Figures) -> Rows:
+    """The teacher's error after each way to run `distill`."""
+    yield ["run", *(DRIVES.get(name, name) for name in figures)]
+    for row, title in STUDENTS.items():
+        yield [title, *(f"{own[row]:.2f}" if row in own else "not run" for own in figures.values())]
 
 
 def demo(figures: Figures) -> Rows:
@@ -140,7 +184,7 @@ def stages(figures: Figures) -> Rows:
 
 
 TABLES: dict[str, Callable[[Figures], Rows]] = {
-    one.__name__: one for one in (headline, cameras, demo, label_free, parts, stages)
+    one.__name__: one for one in (headline, drives, students, cameras, demo, label_free, parts, stages)
 }
 
 

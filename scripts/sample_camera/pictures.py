@@ -3,12 +3,13 @@
 python scripts/sample_camera/pictures.py runs/headline/drive/teacher.safetensors
 
 The argument is the dashcam's result of `make headline`. The animation shows it on the later stretch of the drive, which
-it has not learned from, beside the preset that has the least error on data/drive_test.
+it has not learned from, beside the true flow and the default preset.
 """
 
 import argparse
 import tempfile
 from collections.abc import Mapping
+from dataclasses import replace
 from itertools import product
 from pathlib import Path
 
@@ -19,40 +20,32 @@ from PIL import Image
 
 import mdflow
 from mdflow.data.sample import Dataset, Sample
-from mdflow.evaluation.evaluate import evaluate
 from mdflow.inference.outputs.visualize import panel
+from mdflow.inference.presets import DEFAULT
 
 ROOT = Path(__file__).parents[2]
-PRESETS = "fastest", "fast", "balanced", "best"
 SHOWN = range(236, 250)  # frames of the drive; in as many the next dash of the lane's line arrives
 FULL_COLOUR = 30  # pixels a frame, in all panels
 ARROWS = 40  # pixels between two arrows
-SCALE = 0.5  # of a panel
+SCALE = 0.45  # of a panel
 COLOURS = 127  # of the video, and as many of the flows
 
 
-def best_preset() -> str:
-    """The preset with the least error on the drive's test pairs."""
-    pairs = mdflow.open_dataset(ROOT / "data" / "drive_test")
-    errors = {speed: evaluate(mdflow.Predictor(speed=speed), pairs)["epe"] for speed in PRESETS}
-    print("EPE on data/drive_test:", ", ".join(f"{speed} {error:.2f}" for speed, error in errors.items()))
-    return min(errors, key=errors.__getitem__)
-
-
 def unseen_pairs() -> list[Sample]:
-    """The pairs of the animation, from the video that the test pairs were taken from."""
+    """The pairs of the animation, from the video that the test pairs were taken from, with their true flow."""
     with tempfile.TemporaryDirectory() as scratch:
-        drive.film(drive.Drive(), drive.LATER, file := Path(scratch) / "later.mp4")
+        drive.film(scene := drive.Drive(), drive.LATER, file := Path(scratch) / "later.mp4")
         video = mdflow.open_dataset(file)
-        return [video[drive.LATER.index(frame)] for frame in SHOWN]
+        return [replace(video[drive.LATER.index(frame)], flow12=scene.flow(frame)[0]) for frame in SHOWN]
 
 
 def animate(pairs: list[Sample], predictors: Mapping[str, mdflow.Predictor], file: Path) -> None:
-    """Write the video beside each predictor's flow, under their titles. One palette keeps still areas small."""
+    """Write the video beside its true flow and each predictor's, under titles. One palette keeps still areas small."""
     frames = []
     for pair in pairs:
-        row = [smaller(pair.image1, SCALE), *(coloured_flow(pair, one) for one in predictors.values())]
-        frames.append(panel([row], [["a rendered drive", *predictors]], _caption=24))
+        found = pair.flow12, *(predictor(pair.image1, pair.image2) for predictor in predictors.values())
+        row = [smaller(pair.image1, SCALE), *(coloured_flow(np.asarray(flow, np.float32)) for flow in found)]
+        frames.append(panel([row], [["the sample dashcam", "its true flow", *predictors]], _caption=24))
     video, flows = map(Image.fromarray, np.hsplit(np.vstack(frames), [row[0].shape[1]]))
     parts = video.quantize(COLOURS), flows.quantize(COLOURS, Image.Quantize.MAXCOVERAGE, kmeans=4)
     palette = Image.new("P", (1, 1))
@@ -61,9 +54,8 @@ def animate(pairs: list[Sample], predictors: Mapping[str, mdflow.Predictor], fil
     opening.save(file, save_all=True, append_images=later, duration=120, loop=0)
 
 
-def coloured_flow(pair: Sample, predictor: mdflow.Predictor) -> np.ndarray:
-    """A pair's flow as colours and arrows, at a panel's size."""
-    flow = np.asarray(predictor(pair.image1, pair.image2))
+def coloured_flow(flow: np.ndarray) -> np.ndarray:
+    """A flow (H,W,2) as colours and arrows, at a panel's size."""
     colours = smaller(mdflow.flow_to_colour(flow, FULL_COLOUR), SCALE)
     for y, x in product(*(range(ARROWS // 2, side, ARROWS) for side in flow.shape[:2])):
         start, end = np.rint(SCALE * np.array([(x, y), flow[y, x] + (x, y)])).astype(int).tolist()
@@ -95,10 +87,9 @@ def main() -> None:
     parser.add_argument("checkpoint", type=Path, help="FastFlowNet after five minutes on data/drive.mp4")
     parser.add_argument("--out", type=Path, default=ROOT / "docs", help="the folder for the pictures")
     arguments = parser.parse_args()
-    trained, speed = mdflow.Predictor(checkpoint=arguments.checkpoint), best_preset()
     predictors = {
-        f"the most accurate preset ({speed})": mdflow.Predictor(speed=speed),
-        "after five minutes of training": trained,
+        "the default preset": mdflow.Predictor(speed=DEFAULT),
+        "after five minutes of training": mdflow.Predictor(checkpoint=arguments.checkpoint),
     }
     arguments.out.mkdir(parents=True, exist_ok=True)
     animate(unseen_pairs(), predictors, arguments.out / "flow.gif")

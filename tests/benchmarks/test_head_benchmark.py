@@ -25,7 +25,7 @@ def test_the_headline_gives_each_samples_error_milliseconds_and_frame_size():
     room = run | {"test": "room_test", "frame": [384, 512], "dis_ms": 40}
     drive = run | {"test": "drive_test", "frame": [360, 640], "dis_ms": 60}
     titles, *rows = results.headline({"first": room, "second": drive})
-    assert titles[1:] == ["room, 512×384", "dashcam, 640×360"]
+    assert titles[1:] == ["sample camera, 512×384", "sample dashcam, 640×360"]
     assert rows[-1][1:] == ["1.23 px in 20 ms", "1.23 px in 30 ms"]
 
 
@@ -37,9 +37,9 @@ def test_finished_runs_of_any_name_are_recorded_by_their_cameras(tmp_path, monke
     monkeypatch.setattr(head, "figures_of", lambda *_: run)
     monkeypatch.setattr(head, "keep_pages", lambda: None)
     monkeypatch.setattr(results, "record", recorded.__setitem__)
-    head.main([f"{tmp_path}=sets/highway/test", f"{tmp_path}=sets/mine", "--record", "cameras"])
+    head.main([f"{tmp_path}=sets/icl/test", f"{tmp_path}=sets/mine", "--record", "cameras"])
     titles, *rows = results.cameras(recorded["cameras"])
-    assert [row[0] for row in rows] == [results.CAMERAS["highway"], "mine"]
+    assert [row[0] for row in rows] == [results.CAMERAS["icl"], "mine"]
     assert rows[0][titles.index("`fastest`")] == "7.77" and rows[0][-1].endswith(f"/{run['dis_ms']:.0f}")
     with pytest.raises(SystemExit):
         head.main([f"{tmp_path}=one/kitti/test", f"{tmp_path}=other/kitti/test", "--record", "cameras"])
@@ -51,3 +51,14 @@ def test_a_cameras_video_is_found(tmp_path, monkeypatch, video):
     (tmp_path / video).mkdir()
     monkeypatch.setattr(cameras, "_finish", lambda words, _: words)
     assert tmp_path / video in cameras.trained("raft", tmp_path, 0, 5, tmp_path)
+
+
+def test_a_camera_that_is_not_measured_again_keeps_its_row_and_names_its_commit(tmp_path, monkeypatch):
+    old = results.read_records()["cameras"]
+    (file := tmp_path / "results.yaml").write_text(results.RECORDS.read_text(encoding="utf-8"), encoding="utf-8")
+    monkeypatch.setattr(results, "RECORDS", file)
+    monkeypatch.setattr(results.subprocess, "check_output", lambda *_, **__: "new\n")
+    results.record("cameras", {"icl": {key: one for key, one in old["figures"]["icl"].items() if key != "commit"}})
+    titles = [row[0] for row in results.cameras(results.read_records()["cameras"]["figures"])][1:]
+    assert len(titles) == len(old["figures"])
+    assert [title for title in titles if ", at `" not in title] == [results.CAMERAS["icl"]]
