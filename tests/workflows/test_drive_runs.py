@@ -139,24 +139,24 @@ def test_a_stored_plan_keeps_its_start_and_a_config_without_the_key_the_usual_on
     monkeypatch.setattr(distill, "_take", lambda *_: False)
     run("--steps 1 --set reference_flow=false")
     config = yaml.safe_load(Path("run/config.yaml").read_text())
-    del config["road_weights"], config["recipe_values"]["offline"]["road_weights"]
+    del config["road_weights"], config["recipe_values"][0]["road_weights"]
     Path("old.yaml").write_text(yaml.safe_dump(config))
     for file, start in ("run/plan.yaml", "roads"), ("old.yaml", "shipped"):
         assert main(f"distill --config {file} -o again --overwrite".split()) == 0
         assert starts_of(yaml.safe_load(Path("again/plan.yaml").read_text())) == {"teacher": start}
 
 
-def test_a_run_without_shipped_weights_opens_none_on_a_drive_and_says_why_it_labels_no_ground(monkeypatch, caplog):
+def test_a_run_without_shipped_weights_opens_none_on_a_drive_and_says_why_it_labels_no_ground(monkeypatch, capsys):
     clip(count=5)
     monkeypatch.setattr(distill, "_take", lambda *_: False)
     monkeypatch.setattr("teachers._road_weights", lambda _: pytest.fail("the weights for roads were opened"))
     plan = run("--steps 1 --set reference_flow=classical --set refiner=false --set teacher_turn.camera=travels")
-    assert "travel" not in plan["facts"] and "this run opens none" in caplog.text
+    assert "travel" not in plan["facts"] and "this run opens none" in capsys.readouterr().err
 
 
-def test_forced_travel_says_why_a_camera_that_stands_gets_no_ground(monkeypatch, caplog):
+def test_forced_travel_says_why_a_camera_that_stands_gets_no_ground(monkeypatch, capsys):
     noise = np.random.default_rng(0).integers(-2, 3, (5, 360, 640, 3))
     written(Path("clip"), (Video(DRIVE)[0] + noise).clip(0, 255).astype(np.uint8))
     monkeypatch.setattr(distill, "_take", lambda *_: False)
     plan = run("--steps 1 --set reference_flow=false --set teacher_turn.camera=travels")
-    assert "travel" not in plan["facts"] and "none that moves below a level horizon" in caplog.text
+    assert "travel" not in plan["facts"] and "none that moves below a level horizon" in capsys.readouterr().err

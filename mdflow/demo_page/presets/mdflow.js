@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 8b1a90bc6a1ed2785dd200ffd4a4ab35f4024ee4f4f91b754d1829792aaca67a
+// Sources: 86b5c2032994320fcc0c1886457288f768b08c6a23a3db182f38c4201eb1456a
