@@ -81,7 +81,7 @@ def matched(images: Sequence[np.ndarray], view: View, guess: Motion) -> Match | 
 
     The guess was fitted to the `view` of a pair among them. The better it fits, the nearer the speed stays to its own.
     """
-    grays, found, unmoved = [gray_cells(image) for image in images], [], 0.0
+    grays, found, unmoved = [gray_cells(image) for image in images], list[tuple[float, float, Match]](), 0.0
     for recedes in False, True:
         changes = Changes(grays[:: -1 if recedes else 1], view.parts[..., Part.GROUND])
         own, weight = guess.reversed() if recedes else guess, PRIOR * agreement(view, guess)

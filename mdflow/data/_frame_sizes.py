@@ -94,7 +94,7 @@ def clips_of(source: Dataset) -> list[range]:
 
 def clips_by_name(video: Dataset) -> dict[str, range]:
     """The places of each clip, by what the names of its pairs have before their last slash. No frame is read."""
-    sources, found = sources_of(video), {}
+    sources, found = sources_of(video), dict[str, range]()
     for number, (source, places) in enumerate(sources):
         prefix = f"{number}_{source.name}/" * (len(sources) > 1)
         names = [source.pairs[one.start].name for one in clips_of(source)] if isinstance(source, FileDataset) else []

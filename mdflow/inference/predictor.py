@@ -30,7 +30,7 @@ from mdflow.inference._images import (
     shrunk_to,
     size_of,
 )
-from mdflow.inference._resolve import resolve
+from mdflow.inference._resolve import name_of, resolve
 from mdflow.inference._setup import SHRUNK_TO, Setup
 from mdflow.inference._stretching import stretch
 from mdflow.inference.compiled import compiled
@@ -44,7 +44,6 @@ from mdflow.networks._head import without_camera_step
 from mdflow.networks._modes import evaluating
 from mdflow.networks._own import as_flow_network
 from mdflow.networks._sizes import for_shrunk_frames
-from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.raft import RAFT
 from mdflow.ops.directions import BothDirections, JudgedDirections
@@ -261,7 +260,7 @@ class Predictor:
     def _sketches(self, pair: list[Image], fit: Fit) -> list[Grid]:
         pair = self._evenly_lit(pair)
         # Another network, or one that sees whole frames, keeps the scale that was chosen for it.
-        if self.review and isinstance(self._running, LadderFlow) and fit.by_area and has_review():
+        if self.review and name_of(self._running) == "ladderflow" and fit.by_area and has_review():
             plan, weights = _plan_of(self.review, self.network)
             if _halvings(plan, fit.original):
                 each = zip(*map(rgb_batch, pair), strict=True)

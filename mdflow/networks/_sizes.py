@@ -90,7 +90,7 @@ def set_size(network: FlowNetwork, size: Size) -> None:
 
 def keep_size(network: FlowNetwork) -> None:
     """Stop a FastFlowNet's size from following the frames, since a training chooses one size and learns at it."""
-    if size_of(network) and getattr(network, "seen_side", 0):
+    if size_of(network) and cast(FastFlowNet, network).seen_side:
         set_size(network, {"seen_side": 0})
 
 

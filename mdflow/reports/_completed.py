@@ -14,7 +14,7 @@ from mdflow.ops._arrays import length
 from mdflow.reports._conclusion import ROAD_MISSED
 from mdflow.reports._last_table import Learned
 
-MISSED = 1 / 3  # share of the ground's flow from which the road counts as not learned
+MISSED = 0.5  # share of the ground's flow from which the road counts as not learned
 TITLES = ["frame", "from the pair alone", "added by the video", "completed"]
 TINTS = {Origin.GROUND: (255, 140, 0), Origin.FRAME_BEFORE: (0, 110, 255), Origin.CAMERA: (0, 200, 80)}
 

@@ -39,10 +39,10 @@ class Pair:
         """The pair at another size."""
         old = np.array(self.parts.shape[::-1])
         kind = cv2.INTER_AREA if width < 0.8 * old[0] else cv2.INTER_LINEAR
-        images = (cv2.resize(one, (width, height), interpolation=kind) for one in (self.image1, self.image2))
+        one, two = (cv2.resize(image, (width, height), interpolation=kind) for image in (self.image1, self.image2))
         maps = self.flow12, self.valid1, self.parts
-        flow, *maps = (cv2.resize(one, (width, height), interpolation=cv2.INTER_NEAREST_EXACT) for one in maps)
-        return Pair(*images, flow * ((width, height) / old).astype(np.float32), *maps)
+        flow, valid, parts = (cv2.resize(each, (width, height), interpolation=cv2.INTER_NEAREST_EXACT) for each in maps)
+        return Pair(one, two, flow * ((width, height) / old).astype(np.float32), valid, parts)
 
     def mirrored(self) -> "Pair":
         """Left and right exchanged."""
@@ -93,7 +93,7 @@ class Drives:
             reflection, share = Chance(rng, self.bank).photo(flow.shape[:2]).astype(np.uint8), rng.uniform(0.03, 0.25)
             images = [cv2.addWeighted(image, 1 - share, reflection, share, 0) for image in images]
         if rng.random() < COPIED:
-            images[1] = with_copied_blocks(*images, rng)
+            images[1] = with_copied_blocks(images[0], images[1], rng)
         if rng.random() < 0.08:
             images = [cv2.cvtColor(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY), cv2.COLOR_GRAY2RGB) for image in images]
         pair = Pair(images[0], images[1], flow, known * WEIGHTS[one["parts"]], np.array(one["parts"]))
@@ -112,7 +112,7 @@ class Drives:
         Half of the pairs are first padded, as a `Predictor` pads them. A crop mostly keeps the lower edge.
         """
         pair, rng = self.scaled(pixels), self.rng
-        margins = [(margin := rng.integers(stride) * rng.integers(2), margin) for _ in "yx"]
+        margins = [(int(margin), int(margin)) for margin in rng.integers(stride, size=2) * rng.integers(2, size=2)]
         arrays = {name: np.pad(np.atleast_3d(one), [*margins, (0, 0)], "edge") for name, one in vars(pair).items()}
         arrays["valid1"] = np.pad(pair.valid1, margins)[..., None]
         sides = np.array(arrays["parts"].shape[:2])
@@ -139,7 +139,7 @@ def with_copied_blocks(image1: np.ndarray, image2: np.ndarray, rng: np.random.Ge
 
 def flow_loss(flow: Tensor, batch: Batch) -> Tensor:
     """The weighted end-point error in the frames' pixels of a flow (B,2,h,w), which is in pixels of its own grid."""
-    size, valid = flow.shape[2:], batch["valid1"].float()
+    size, valid = (flow.shape[2], flow.shape[3]), batch["valid1"].float()
     scale = flow.new_tensor([valid.shape[3] / size[1], valid.shape[2] / size[0]]).view(2, 1, 1)
     weight = F.adaptive_avg_pool2d(valid, size)
     truth = F.adaptive_avg_pool2d(batch["flow12"] * valid, size) / (weight + 1e-6)

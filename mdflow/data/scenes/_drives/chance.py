@@ -60,7 +60,7 @@ class Chance:
 
     def photo(self, size: tuple[int, int]) -> np.ndarray:
         """A part (H,W,3) float32 of one of the textures."""
-        texture = self.bank[self.rng.integers(len(self.bank))]
+        texture = self.bank[int(self.rng.integers(len(self.bank)))]
         height, width = (max(int(side * self.uniform(0.25, 1)), 1) for side in texture.shape[:2])
         top, left = self.count(0, len(texture) - height), self.count(0, texture.shape[1] - width)
         part = texture[top : top + height, left : left + width]

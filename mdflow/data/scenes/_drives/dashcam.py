@@ -171,7 +171,7 @@ def coded(images: list[np.ndarray], chance: Chance) -> list[np.ndarray]:
     options = {"qp": chance.count(20, 37), "bf": chance.count(0, 1), "preset": "veryfast", "threads": 1}
     encoder.options = {key: str(value) for key, value in options.items()}
     even = (cv2.copyMakeBorder(image, 0, height % 2, 0, width % 2, cv2.BORDER_REPLICATE) for image in images)
-    frames = [av.VideoFrame.from_ndarray(image, "rgb24") for image in even]
+    frames = [av.VideoFrame.from_ndarray(np.asarray(image, np.uint8), "rgb24") for image in even]
     for number, frame in enumerate(frames):
         frame.pts = number
     packets = [packet for frame in [*frames, None] for packet in encoder.encode(frame)]

@@ -6,7 +6,7 @@ import cv2
 import numpy as np
 
 from mdflow.data.scenes._drives.chance import Chance, shaded, with_alpha
-from mdflow.data.scenes._drives.rendering import Card, Part
+from mdflow.data.scenes._drives.rendering import Card, Part, Vector
 
 END, SIDE = (72, 80), (72, 176)  # the sizes of the textures
 RED, HEADLAMP = (220.0, 30.0, 25.0), (255.0, 250.0, 225.0)
@@ -63,6 +63,7 @@ def vehicle(
     (x, y, z), lamp = foot, HEADLAMP if velocity[1] < 0 else RED
     down, across, along = (0, high, 0), (wide, 0, 0), (0, 0, long)
     inner = x - np.sign(x) * wide / 2
+    panels: list[tuple[Vector, Vector, Vector, np.ndarray]]
     panels = [((inner, y - high, z), along, down, body.side(chance))] if abs(x) > wide / 2 else []
     # The middle of the body closes the gap between the narrowing end and side.
     depths = (0.3 * long, 0)[is_lorry:]

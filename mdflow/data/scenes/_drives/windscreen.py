@@ -71,7 +71,7 @@ class Windscreen:
         colour = chance.colour(5, 70, 0.15) if chance.odds(0.6) else chance.colour(60, 230, chance.scale(0.02, 0.3))
         things = cv2.blur(chance.photo(self.size), (chance.count(1, 25), chance.count(1, 5)))
         share = chance.scale(0.02, 0.5)
-        self.paint = cv2.addWeighted(shaded(colour, shade), 1 - share, things, share, 0)
+        self.paint[:] = cv2.addWeighted(shaded(colour, shade), 1 - share, things, share, 0)
         self.gloss = chance.uniform(0.05, 0.4) * chance.odds(0.4)
 
     def add_reflections(self) -> None:
@@ -106,7 +106,7 @@ class Windscreen:
                 chance.uniform(0.3, 1),
                 -1,
             )
-        self.drops = cv2.GaussianBlur(self.drops, (0, 0), chance.scale(0.7, 3))
+        self.drops[:] = cv2.GaussianBlur(self.drops, (0, 0), chance.scale(0.7, 3))
         self.veil += shaded(chance.colour(0, 25), cv2.Sobel(self.drops, -1, 0, 1))
 
     def add_text(self) -> None:
