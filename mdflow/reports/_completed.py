@@ -5,7 +5,6 @@ from collections.abc import Iterable
 import cv2
 import numpy as np
 
-from mdflow._labels.ego_motion import LEAST_GROUND
 from mdflow._labels.labels import FORWARD, LabelledPair, Origin
 from mdflow.evaluation._by_reference import THINNED, ByReference
 from mdflow.evaluation.examine import shrunk
@@ -15,6 +14,7 @@ from mdflow.reports._conclusion import ROAD_MISSED
 from mdflow.reports._last_table import Learned
 
 MISSED = 0.5  # share of the ground's flow from which the road counts as not learned
+LABELLED = 0.08  # share of a frame with the plane's flow; less is the odd pixels of a road that the frames show well
 TITLES = ["frame", "from the pair alone", "added by the video", "completed"]
 TINTS = {Origin.GROUND: (255, 140, 0), Origin.FRAME_BEFORE: (0, 110, 255), Origin.CAMERA: (0, 200, 80)}
 
@@ -43,7 +43,7 @@ def missed_road(validation: ByReference | None, learned: Learned) -> list[str]:
         validation.completed[slice(None) if learned.fit == "pad" else validation.few], flows, strict=True
     ):
         plane, ground = labels.flow[THINNED], labels.origin[THINNED] == Origin.GROUND
-        if ground.mean() >= LEAST_GROUND:  # less is the odd pixels of a road that the frames show well
+        if ground.mean() >= LABELLED:
             missed, moved = missed + length(flow - plane)[ground].sum(), moved + length(plane)[ground].sum()
     if missed <= MISSED * moved:
         return []

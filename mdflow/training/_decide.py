@@ -14,6 +14,7 @@ from mdflow.training._turn import CROP, Size, Turn
 
 # 34 public clips had up to 0.11, and real snowfall 0.07. Simulated night, heavy rain and dense snow had 0.21 to 0.38.
 NOISY = 0.125
+PANORAMA = 2.5  # times as wide as high; KITTI's frames have 3.3
 
 
 def decide(turns: Sequence[Turn], facts: Facts) -> list[Turn]:
@@ -46,12 +47,11 @@ def within_frames(turn: Turn, facts: Facts) -> Turn:
 def best_size(facts: Facts, role: str, seen_side: int = 0, knows_roads: bool = False) -> Size:
     """Below 720p the first of a role's sizes whose error is near the least; from there on the best trade for time."""
     sizes, side = facts.sizes[role], min(facts.frame) / facts.binning
-    if seen_side:
+    if seen_side:  # the road's errors before training do not tell which scale can learn it
         fitting = [one for one in sizes if side / (one.size.shrink or 1) <= seen_side] or sizes[:1]
-        learned = [one for one in fitting if one.size.shrink in (1, 2)]  # the scales of the weights for roads
-        if knows_roads and len(learned) > 1:
-            return learned[best_trade([one.error for one in learned], [one.work for one in learned])].size
-        # Other weights have the road at no scale before training, so their errors do not tell which can learn it.
+        # The weights for roads are about as accurate on halved frames, but a panorama would keep too few lines.
+        halved = [one for one in fitting if one.size.shrink == 2 and max(facts.frame) < PANORAMA * min(facts.frame)]
+        fitting = halved if knows_roads and halved else fitting
         return min(fitting, key=lambda one: one.size.shrink or 1).size
     errors, is_large = [one.error for one in sizes], math.prod(facts.frame) >= LARGE
     # A tenth of a pixel could be all of a fixed camera's small things. Only the errors of `binnings` guard those.

@@ -32,7 +32,7 @@ def row_with_a_share(monkeypatch):
     monkeypatch.setattr("mdflow.config._installed", lambda _: (offline, paper))
 
 
-def facts(camera="turns", noise=0.02, frame=(480, 1280), errors=(0.15, 0.102, 0.1)):
+def facts(camera="turns", noise=0.02, frame=(512, 1280), errors=(0.15, 0.102, 0.1)):
     sizes = [
         {"size": {"shrink": by}, "error": one, "work": 1 / by**2} for by, one in zip((4, 2, 1), errors, strict=True)
     ]
@@ -81,13 +81,13 @@ def test_only_a_large_video_of_a_moving_camera_trades_error_for_time(frame, came
     ("camera", "settings", "expected"),
     [
         ("turns", "", (0.25, [256, 320], 1.5e-4)),
-        ("travels", "", (0.75, [240, 576], 3e-4)),
+        ("travels", "", (0.75, [256, 640], 3e-4)),
         ("travels", "teacher_turn.camera=turns", (0.25, [256, 320], 1.5e-4)),
         ("travels", "augment.crop=256x320 teacher_turn.plain=0.25", (0.25, [256, 320], 3e-4)),
-        ("travels", "optimiser.learning_rate=2e-3", (0.75, [240, 576], 6e-4)),
-        ("travels", "teacher_turn.optimiser.learning_rate=1e-5", (0.75, [240, 576], 1e-5)),
-        ("travels", "teacher_turn.rate_share=0.15", (0.75, [240, 576], 1.5e-4)),
-        ("travels", "teacher_turn.videos.travels.plain=1", (1, [240, 576], 3e-4)),
+        ("travels", "optimiser.learning_rate=2e-3", (0.75, [256, 640], 6e-4)),
+        ("travels", "teacher_turn.optimiser.learning_rate=1e-5", (0.75, [256, 640], 1e-5)),
+        ("travels", "teacher_turn.rate_share=0.15", (0.75, [256, 640], 1.5e-4)),
+        ("travels", "teacher_turn.videos.travels.plain=1", (1, [256, 640], 3e-4)),
     ],
 )
 def test_a_row_applies_to_its_kind_of_video_unless_typed_and_the_runs_files_repeat_it(

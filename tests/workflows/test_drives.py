@@ -77,10 +77,9 @@ def test_a_crops_coarse_levels_are_odd_in_width_where_the_frames_are(frame, crop
     assert decide(planned(Request({"device": "cpu"}))[1], facts)[1].values()["augment.crop"] == crop
 
 
-@pytest.mark.parametrize(("side", "halved", "shrink"), [(360, 1.03, 2), (375, 1.5, 1), (720, 1.5, 2)])
-def test_the_weights_for_roads_see_small_frames_halved_unless_that_costs_accuracy(side, halved, shrink):
-    found = (4, 0.9, 0.16), (2, halved, 0.35), (1, 1, 0.75)
-    sizes = [{"size": {"shrink": by}, "error": error, "work": work} for by, error, work in found]
-    facts = Facts(frame=(side, 2 * side), camera="travels", sizes={"teacher": sizes})
+@pytest.mark.parametrize(("frame", "shrink"), [((360, 640), 2), ((375, 1242), 1), ((720, 1280), 2)])
+def test_the_weights_for_roads_see_halved_frames_unless_those_are_low_and_wide(frame, shrink):
+    sizes = [{"size": {"shrink": by}, "error": 1 / by, "work": 1 / by**2} for by in (4, 2, 1)]
+    facts = Facts(frame=frame, camera="travels", sizes={"teacher": sizes})
     turns = [turn.model_copy(update={"start": "roads"}) for turn in planned(Request({"device": "cpu"}))[1]]
     assert decide(turns, facts)[1].size.shrink == shrink
