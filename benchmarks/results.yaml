@@ -39,70 +39,6 @@ cameras:
   commit: 505593b
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
-    highway:
-      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      test: test
-      frame: [540, 960]
-      epe: {DIS: 16.0568, fastest: 20.0254, fast: 18.6028, balanced: 18.5815, shipped: 15.9759, at the chosen size: 14.6602,
-        with the head: 15.4632, trained: 1.9012}
-      time:
-        DIS: [1.0, 1.0, 1.0]
-        fastest: [0.241, 0.24, 0.327]
-        fast: [0.736, 0.727, 0.81]
-        balanced: [1.975, 1.955, 2.107]
-        shipped: [12.375, 12.202, 16.239]
-        at the chosen size: [1.1, 1.054, 1.168]
-        with the head: [0.965, 0.95, 0.997]
-        trained: [0.961, 0.933, 1.034]
-      dis_ms: 62.7
-    drive:
-      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      test: test
-      frame: [720, 1280]
-      epe: {DIS: 16.6179, fastest: 17.028, fast: 16.9795, balanced: 17.028, shipped: 16.567, at the chosen size: 16.7898,
-        with the head: 16.7943, trained: 4.0504}
-      time:
-        DIS: [1.0, 1.0, 1.0]
-        fastest: [0.245, 0.241, 0.251]
-        fast: [0.775, 0.76, 0.78]
-        balanced: [2.079, 2.046, 2.098]
-        shipped: [14.078, 13.767, 16.172]
-        at the chosen size: [1.136, 1.107, 1.164]
-        with the head: [1.04, 1.0, 1.072]
-        trained: [1.04, 1.017, 1.064]
-      dis_ms: 105.5
-    kitti_drive:
-      size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
-      test: test
-      frame: [370, 1226]
-      epe: {DIS: 16.0771, fastest: 13.5129, fast: 5.2861, balanced: 4.219, shipped: 4.591, at the chosen size: 5.0143, with the head: 5.0727,
-        trained: 2.9327}
-      time:
-        DIS: [1.0, 1.0, 1.0]
-        fastest: [0.249, 0.246, 0.251]
-        fast: [0.758, 0.747, 0.763]
-        balanced: [2.169, 2.138, 2.195]
-        shipped: [12.427, 12.362, 12.594]
-        at the chosen size: [3.27, 3.231, 3.372]
-        with the head: [1.756, 1.718, 1.817]
-        trained: [1.773, 1.747, 1.823]
-      dis_ms: 55.8
-    kitti:
-      size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
-      test: test
-      frame: [370, 1226]
-      epe: {DIS: 4.4847, fastest: 4.4359, fast: 3.8004, balanced: 3.1241, shipped: 3.0906, at the chosen size: 3.2937, with the head: 3.1847,
-        trained: 2.8356}
-      time:
-        DIS: [1.0, 1.0, 1.0]
-        fastest: [0.248, 0.245, 0.257]
-        fast: [0.736, 0.719, 0.764]
-        balanced: [2.066, 2.044, 2.191]
-        shipped: [11.834, 11.593, 12.472]
-        at the chosen size: [3.108, 3.064, 3.666]
-        with the head: [1.687, 1.63, 1.775]
-        trained: [1.682, 1.615, 1.763]
-      dis_ms: 59.2
     light_rain:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
@@ -119,7 +55,7 @@ cameras:
         with the head: [1.032, 1.021, 1.039]
         trained: [1.017, 1.005, 1.037]
       dis_ms: 23.8
-    rain:
+    heavy_rain:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
       frame: [384, 512]
@@ -215,6 +151,21 @@ cameras:
         with the head: [1.009, 0.884, 1.025]
         trained: [0.985, 0.873, 1.114]
       dis_ms: 33.7
+    sintel:
+      commit: 32191b4
+      size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
+      epe: {DIS: 17.779, fastest: 13.7998, fast: 12.919, balanced: 11.2104, shipped: 15.0005, at the chosen size: 15.033,
+        with the head: 14.6637, trained: 14.6637}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        fastest: [0.265, 0.247, 0.292]
+        fast: [0.742, 0.71, 0.752]
+        balanced: [2.108, 1.982, 2.207]
+        shipped: [10.021, 9.435, 11.609]
+        at the chosen size: [2.705, 2.555, 2.933]
+        with the head: [1.498, 1.406, 1.659]
+        trained: [1.48, 1.402, 1.61]
+      dis_ms: 98
     tum:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
