@@ -1,6 +1,6 @@
 # The manual's results. After a change, run: python -m benchmarks.results
 headline:
-  commit: 505593b
+  commit: 6eade33
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
     room_test:
@@ -8,38 +8,41 @@ headline:
       test: room_test
       frame: [384, 512]
       epe: {DIS: 0.7719, fastest: 0.4728, fast: 0.4674, balanced: 0.3842, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.3931,
-        trained: 0.3958}
+        roads: 0.5557, trained: 0.3875}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.279, 0.27, 0.284]
-        fast: [0.738, 0.724, 0.811]
-        balanced: [1.874, 1.754, 1.942]
-        shipped: [12.124, 11.681, 17.991]
-        at the chosen size: [3.283, 3.178, 3.569]
-        with the head: [1.693, 1.607, 1.77]
-        trained: [1.687, 1.606, 1.743]
-      dis_ms: 23.3
+        fastest: [0.283, 0.276, 0.288]
+        fast: [0.748, 0.737, 0.768]
+        balanced: [1.886, 1.833, 1.945]
+        shipped: [12.412, 12.102, 17.942]
+        at the chosen size: [3.477, 3.329, 3.586]
+        with the head: [1.732, 1.694, 1.779]
+        roads: [2.833, 2.743, 2.894]
+        trained: [1.703, 1.663, 1.735]
+      dis_ms: 23.2
     drive_test:
-      size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: drive_test
       frame: [360, 640]
-      epe: {DIS: 6.5767, fastest: 7.199, fast: 7.0604, balanced: 6.9568, shipped: 6.5514, at the chosen size: 6.579, with the head: 6.5664,
-        trained: 2.8794}
+      epe: {DIS: 6.5767, fastest: 7.199, fast: 7.0604, balanced: 6.9568, shipped: 6.5514, at the chosen size: 7.2232, with the head: 7.0185,
+        roads: 2.4437, trained: 2.2176}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.262, 0.258, 0.278]
-        fast: [0.725, 0.714, 0.884]
-        balanced: [1.937, 1.894, 2.052]
-        shipped: [12.439, 12.223, 15.725]
-        at the chosen size: [3.307, 3.242, 3.786]
-        with the head: [1.718, 1.677, 1.986]
-        trained: [1.721, 1.665, 1.915]
-      dis_ms: 27.9
+        fastest: [0.267, 0.262, 0.27]
+        fast: [0.736, 0.729, 0.753]
+        balanced: [1.947, 1.907, 1.978]
+        shipped: [12.751, 12.532, 15.185]
+        at the chosen size: [1.348, 1.324, 1.398]
+        with the head: [1.053, 1.039, 1.081]
+        roads: [2.975, 2.911, 3.075]
+        trained: [1.021, 1.003, 1.049]
+      dis_ms: 28.0
 cameras:
-  commit: 505593b
+  commit: 6eade33
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
     light_rain:
+      commit: 505593b
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
       frame: [384, 512]
@@ -56,6 +59,7 @@ cameras:
         trained: [1.017, 1.005, 1.037]
       dis_ms: 23.8
     heavy_rain:
+      commit: 505593b
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
       frame: [384, 512]
@@ -72,6 +76,7 @@ cameras:
         trained: [1.034, 1.007, 1.296]
       dis_ms: 23.6
     night:
+      commit: 505593b
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
       frame: [384, 512]
@@ -88,6 +93,7 @@ cameras:
         trained: [1.048, 0.799, 1.058]
       dis_ms: 23.1
     snow:
+      commit: 505593b
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
       frame: [416, 560]
@@ -104,6 +110,7 @@ cameras:
         trained: [1.06, 1.033, 1.079]
       dis_ms: 27.3
     icl:
+      commit: 505593b
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
       frame: [480, 640]
@@ -120,6 +127,7 @@ cameras:
         trained: [1.037, 0.91, 1.054]
       dis_ms: 35.2
     tartanair:
+      commit: 505593b
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
       frame: [480, 640]
@@ -136,6 +144,7 @@ cameras:
         trained: [1.022, 0.943, 1.141]
       dis_ms: 36.0
     fixed:
+      commit: 505593b
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
       frame: [448, 640]
@@ -167,6 +176,7 @@ cameras:
         trained: [1.48, 1.402, 1.61]
       dis_ms: 98
     tum:
+      commit: 505593b
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
       frame: [480, 640]
@@ -183,6 +193,7 @@ cameras:
         trained: [0.991, 0.932, 1.088]
       dis_ms: 36.9
     sky:
+      commit: 505593b
       size: {shrink: 4, fine_iterations: 0, head: true, binning: 1}
       test: test
       frame: [1080, 1920]
@@ -199,6 +210,7 @@ cameras:
         trained: [0.477, 0.447, 0.494]
       dis_ms: 249.1
     facade:
+      commit: 505593b
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
       frame: [1920, 1080]
@@ -215,6 +227,7 @@ cameras:
         trained: [1.171, 1.113, 1.248]
       dis_ms: 258.0
     tum_4k:
+      commit: 505593b
       size: {shrink: 4, fine_iterations: 0, head: true, binning: 4}
       test: test
       frame: [2160, 3840]
@@ -230,6 +243,23 @@ cameras:
         with the head: [0.078, 0.072, 0.082]
         trained: [0.08, 0.074, 0.085]
       dis_ms: 1058.2
+    room_test:
+      size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
+      test: room_test
+      frame: [384, 512]
+      epe: {DIS: 0.7719, fastest: 0.4728, fast: 0.4674, balanced: 0.3842, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.3931,
+        roads: 0.5557, trained: 0.3875}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        fastest: [0.283, 0.276, 0.288]
+        fast: [0.748, 0.737, 0.768]
+        balanced: [1.886, 1.833, 1.945]
+        shipped: [12.412, 12.102, 17.942]
+        at the chosen size: [3.477, 3.329, 3.586]
+        with the head: [1.732, 1.694, 1.779]
+        roads: [2.833, 2.743, 2.894]
+        trained: [1.703, 1.663, 1.735]
+      dis_ms: 23.2
 demo:
   commit: ecdee25
   machine: AMD EPYC, 2 cores
@@ -324,3 +354,26 @@ stages:
           3000: 5.208, 3380: 4.981, 3633: 4.752, 3910: 4.63, 4226: 4.548, 4500: 4.629, 4852: 4.691, 5126: 4.636, 5500: 4.733,
           5736: 4.789, 6000: 4.66, 6371: 4.688, 6624: 4.63, 6963: 4.62, 7284: 4.476, 7500: 4.377, 7845: 4.42, 8116: 4.33,
           8443: 4.454, 8500: 4.42}
+drives:
+  commit: 6eade33
+  machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
+  figures:
+    bridge: {balanced: 17.013, roads: 2.956, raft: 2.687}
+    night-road: {balanced: 14.211, roads: 3.467, raft: 1.749}
+    reflections: {balanced: 14.63, roads: 12.552, raft: 2.342}
+    two-lane: {balanced: 17.308, roads: 1.535, raft: 2.268}
+    viaduct: {balanced: 23.335, roads: 2.459, raft: 3.627}
+    wet: {balanced: 6.922, roads: 1.371, raft: 3.002}
+    highway: {balanced: 18.582, roads: 1.764, raft: 1.863}
+    highway_backwards: {balanced: 14.094, roads: 1.394, raft: 1.325}
+    highway_doubled: {balanced: 43.324, roads: 7.622, raft: 6.0}
+    highway_standing: {balanced: 0.04, roads: 0.04, raft: 0.028}
+    kitti_drive: {balanced: 4.219, roads: 3.369, raft: 2.73}
+    kitti_drive_2015: {balanced: 2.242, roads: 2.308, raft: 2.087}
+    drive: {balanced: 17.028, roads: 4.128, raft: 2.794}
+    sample: {balanced: 6.957, roads: 2.444, raft: 2.218}
+students:
+  commit: 6eade33
+  machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
+  figures:
+    sample: {raft: 2.218, plain: 2.078, no_student: 2.153}
