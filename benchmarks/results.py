@@ -31,7 +31,7 @@ HEADLINE = {  # by the names of benchmarks.head
     "DIS": "OpenCV's DIS (medium)",
     "fastest": "the preset `fastest`",
     "balanced": "the preset `balanced`",
-    "with the head": "FastFlowNet as it ships",
+    "with the head": "FastFlowNet before training",
     "roads": "FastFlowNet with the shipped weights `roads`",
     "trained": "**FastFlowNet after five minutes on that video**",
 }
