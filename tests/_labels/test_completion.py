@@ -160,3 +160,10 @@ def test_a_pair_without_added_labels_keeps_its_speed():
     image = np.zeros((120, 200, 3), np.uint8)
     pair = Sample("", image, image, rigid(0.1))
     assert with_faster_ground(pair, np.random.default_rng(0)) is pair
+
+
+def test_a_drive_has_its_heading_and_its_bonnet(survey, truths):
+    heading = -500 * np.tan(np.radians(1.2)) / 640, 500 * np.tan(np.radians(1)) / 640  # by the pose in drive.py
+    assert survey.travel().heading == pytest.approx(heading, abs=0.015)
+    bonnet, found = length(truths[0].flow12) == 0, cv2.resize(survey.mountings["drive"].fixed, (640, 360)) > 0.5
+    assert (bonnet & found).sum() > 0.85 * (bonnet | found)[200:].sum()
