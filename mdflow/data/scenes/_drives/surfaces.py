@@ -156,7 +156,7 @@ def signpost(chance: Chance) -> np.ndarray:
 def sky(chance: Chance, size: tuple[int, int], horizon: float) -> np.ndarray:
     """Blue, gray or blinding sky (H,W,3) over far hills or a skyline, which stand on the row `horizon`."""
     above = (horizon - np.arange(size[0], dtype=np.float32)[:, None]) / size[0]
-    blue = chance.uniform(0, 0.6) * chance.odds(0.6) * (0.4 + 1.5 * above.clip(0, 0.5))
+    blue = chance.uniform(0, 0.85) * chance.odds(0.65) * (0.4 + 1.5 * above.clip(0, 0.5))
     column = chance.colour(110, 280) * (1 - blue[..., None] * np.array([1, 0.6, 0], np.float32))
     image = cv2.resize(column.astype(np.float32), size[::-1], interpolation=cv2.INTER_NEAREST)
     if chance.odds(0.5):

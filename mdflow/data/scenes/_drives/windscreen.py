@@ -32,7 +32,8 @@ class Windscreen:
         )
         steps = (
             (self.add_car, 0.55),
-            (self.add_reflections, 0.5),
+            (self.add_reflections, 0.4),
+            (self.add_mirrored_dashboard, 0.3),
             (self.add_dirt, 0.65),
             (self.add_drops, 0.12),
             (self.add_text, 0.35),
@@ -75,7 +76,7 @@ class Windscreen:
         self.gloss = chance.uniform(0.05, 0.4) * chance.odds(0.4)
 
     def add_reflections(self) -> None:
-        """The dashboard, its vents and what lies on it, mirrored in the glass."""
+        """What lies about in the car, mirrored anywhere in the glass."""
         chance, (height, width) = self.chance, self.size
         strength, shapes = chance.scale(8, 90), np.zeros(self.size, np.float32)
         for _ in range(chance.count(1, 7)):
@@ -88,6 +89,22 @@ class Windscreen:
             self.veil += cv2.blur(chance.photo(self.size), (chance.count(2, 9),) * 2) * (
                 strength * chance.uniform(0.2, 1) / 255
             )
+
+    def add_mirrored_dashboard(self) -> None:
+        """A sunlit dashboard's edges and vents, mirrored over the road. They look much like a bonnet."""
+        chance, (height, width) = self.chance, self.size
+        bend = chance.uniform(-1, 0.6) * (self.x - chance.uniform(-0.4, 0.4)) ** 2 + chance.uniform(-0.1, 0.1) * self.x
+        depth = (self.y - height) / self.below + bend + chance.uniform(0.6, 1.4)  # 0 at its upper edge
+        edges = np.sort(chance.rng.uniform(0, 1.2, chance.count(2, 9)))
+        shades = np.append(0, chance.rng.uniform(0, 1, len(edges)) ** 1.5).astype(np.float32)
+        bands = shades[np.searchsorted(edges - edges[0], depth)]
+        for _ in range(chance.count(0, 6)):
+            middle = chance.count(0, width), round(height - self.below * chance.uniform(0.2, 1.1))
+            sides = chance.scale(0.03, 0.35) * width, chance.scale(0.03, 0.4) * self.below
+            corners = cv2.boxPoints((middle, sides, chance.rng.normal(0, 12))).astype(np.int32)
+            cv2.fillConvexPoly(bands, corners, chance.uniform(0, 1.2))
+        bands *= (1 + chance.uniform(0.1, 0.5) * chance.clouds(self.size, 15, 50)).clip(0)
+        self.veil += shaded(chance.colour(15, 100), cv2.GaussianBlur(bands, (0, 0), chance.scale(0.6, 3)))
 
     def add_dirt(self) -> None:
         """A faint pattern that stays, as dust does, or the texture that a codec has copied for many frames."""

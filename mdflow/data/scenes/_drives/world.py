@@ -7,7 +7,8 @@ from mdflow.data.scenes._drives.chance import Chance, with_alpha
 from mdflow.data.scenes._drives.rendering import Card, Part, Strip, World
 from mdflow.data.scenes._drives.vehicles import glow, vehicle
 
-KINDS = {"motorway": 0.42, "country": 0.31, "town": 0.22, "tunnel": 0.05}  # with their shares
+# With their shares. Beside an open motorway nothing is near, so its dashes alone show the speed.
+KINDS = {"motorway": 0.24, "open motorway": 0.24, "country": 0.28, "town": 0.19, "tunnel": 0.05}
 FASTEST = 0.42  # share of the distance to the nearest ground in view that the camera advances in a frame's time
 
 
@@ -29,7 +30,7 @@ def random_world(chance: Chance, nearest: float, is_sharp: bool) -> World:
         chance.scale(0.002, 0.5) if is_dark else 1,
     )
     lane, own = chance.uniform(2.9, 3.8), chance.uniform(-0.6, 0.6) if chance.odds(0.85) else chance.uniform(-1.4, 1.4)
-    most = {"motorway": 3, "country": 1}.get(kind, 2)
+    most = {"motorway": 3, "open motorway": 5, "country": 1}.get(kind, 2)
     lanes = own + lane * np.arange(-chance.count(0, most), chance.count(0, most - 1) + 1)
     lines = [*(lanes - lane / 2).tolist(), float(lanes[-1]) + lane / 2]
     left, right = lines[0] - chance.scale(0.3, 3), lines[-1] + chance.scale(0.3, 3)
@@ -42,19 +43,18 @@ def random_world(chance: Chance, nearest: float, is_sharp: bool) -> World:
     world.strips.insert(0, Strip((left - 0.1, height), (right + 0.1, height), road, period, Part.GROUND))
     if kind == "tunnel":
         world.strips.append(Strip((left - 2, -3), (right + 2, -3), surfaces.tunnel_wall(chance), 50, Part.SCENERY))
-    elif chance.odds(0.1):  # a bridge or a gantry
-        deck = with_alpha(surfaces.facade(chance, (32, 256)))
-        world.cards.append(Card((-25, -chance.uniform(4.5, 7), chance.scale(8, 80)), (50, 0, 0), (0, 1.8, 0), deck))
-    add_traffic(chance, world, lanes.tolist(), {"country": 2, "town": 6}.get(kind, 7))
+    elif chance.odds(0.15):  # a bridge or a gantry
+        deck, thick = with_alpha(surfaces.facade(chance, (32, 256))), chance.uniform(1, 3)
+        corner = -40, -chance.uniform(3, 6) - thick, chance.scale(8, 80)
+        world.cards.append(Card(corner, (80, 0, 0), (0, thick, 0), deck))
+    add_traffic(chance, world, lanes.tolist(), {"country": 2, "town": 6, "open motorway": 12}.get(kind, 7))
     return world
 
 
 def add_roadside(chance: Chance, world: World, kind: str, edge: float) -> None:
     """Add what lies beyond the road's edge at this x."""
     side, height, strips = float(np.sign(edge)), world.height, world.strips
-    wide = (
-        chance.uniform(0.3, 1.2) if kind == "tunnel" else chance.scale(2, 9) if kind == "town" else chance.scale(3, 45)
-    )
+    wide = chance.scale(*{"tunnel": (0.3, 1.2), "town": (2, 9), "open motorway": (20, 150)}.get(kind, (3, 45)))
     rise = 0 if kind in ("town", "tunnel") or chance.odds(0.5) else min(wide, 20) * chance.uniform(0, 0.4)
     outer, foot = edge + side * wide, height - rise
     strips.append(
@@ -88,7 +88,7 @@ def add_roadside(chance: Chance, world: World, kind: str, edge: float) -> None:
                 Part.SCENERY,
             )
         )
-    paved = surfaces.verge(chance, kind in ("town", "tunnel") and chance.odds(0.8))
+    paved = surfaces.verge(chance, chance.odds(0.8 if kind in ("town", "tunnel") else 0.15))
     strips.append(
         Strip(
             (edge, height),
@@ -98,7 +98,7 @@ def add_roadside(chance: Chance, world: World, kind: str, edge: float) -> None:
             Part.SCENERY if rise > 0.1 * wide else Part.GROUND,
         )
     )
-    if chance.odds(0.4 if kind == "motorway" else 0.2):
+    if chance.odds(0.4 if "motorway" in kind else 0.2):
         strips.append(
             Strip((edge, height - chance.uniform(0.6, 1.3)), (edge, height), surfaces.barrier(chance), 50, Part.SCENERY)
         )
