@@ -6,10 +6,10 @@ From a few large flat things under noise the review would learn to smooth small 
 import string
 from collections.abc import Sequence
 
-import av
 import cv2
 import numpy as np
 
+from mdflow.data._h264 import after_h264
 from mdflow.data.augment.copy_paste import _pasted
 from mdflow.data.augment.distractors import add_wall, banded, shadowed, vignetted, waves
 from mdflow.data.scenes.scenery import random_direction
@@ -104,14 +104,7 @@ def _behind(pair: Labelled, layers: Sequence[np.ndarray], motion: np.ndarray) ->
 
 def encoded(pair: Labelled, coarseness: int) -> Labelled:
     """A pair with even sides after H.264 of that quantiser. An encoder moves blocks by motions of its own."""
-    encoder, decoder = av.CodecContext.create("libx264", "w"), av.CodecContext.create("h264", "r")
-    assert isinstance(encoder, av.VideoCodecContext)
-    encoder.height, encoder.width = pair[0].shape[:2]
-    encoder.pix_fmt, encoder.options = "yuv420p", {"qp": str(coarseness), "threads": "1"}
-    frames = [av.VideoFrame.from_ndarray(np.ascontiguousarray(image), "rgb24") for image in pair[:2]]
-    packets = [packet for frame in [*frames, None] for packet in encoder.encode(frame)]
-    shown = [frame for packet in [*packets, None] for frame in decoder.decode(packet)]
-    return *(frame.to_ndarray(format="rgb24") for frame in shown), *pair[2:]
+    return *after_h264(pair[:2], {"qp": coarseness}), *pair[2:]
 
 
 def seen_along(layer: np.ndarray, motion: np.ndarray) -> np.ndarray:

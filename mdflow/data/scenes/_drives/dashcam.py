@@ -3,10 +3,10 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
-import av
 import cv2
 import numpy as np
 
+from mdflow.data._h264 import after_h264
 from mdflow.data.sample import Sample
 from mdflow.data.scenes._drives import surfaces
 from mdflow.data.scenes._drives.chance import Chance
@@ -164,16 +164,4 @@ def mirrored_in_road(view: View, canvas: Canvas, share: float) -> np.ndarray:
 
 def coded(images: list[np.ndarray], chance: Chance) -> list[np.ndarray]:
     """Frames (H,W,3) after H.264 of a random quality, which copies blank ground in place."""
-    height, width = images[0].shape[:2]
-    encoder, decoder = av.CodecContext.create("libx264", "w"), av.CodecContext.create("h264", "r")
-    assert isinstance(encoder, av.VideoCodecContext)
-    encoder.height, encoder.width, encoder.pix_fmt = height + height % 2, width + width % 2, "yuv420p"
-    options = {"qp": chance.count(20, 37), "bf": chance.count(0, 1), "preset": "veryfast", "threads": 1}
-    encoder.options = {key: str(value) for key, value in options.items()}
-    even = (cv2.copyMakeBorder(image, 0, height % 2, 0, width % 2, cv2.BORDER_REPLICATE) for image in images)
-    frames = [av.VideoFrame.from_ndarray(np.asarray(image, np.uint8), "rgb24") for image in even]
-    for number, frame in enumerate(frames):
-        frame.pts = number
-    packets = [packet for frame in [*frames, None] for packet in encoder.encode(frame)]
-    shown = [frame for packet in [*packets, None] for frame in decoder.decode(packet)]
-    return [np.ascontiguousarray(frame.to_ndarray(format="rgb24")[:height, :width]) for frame in shown]
+    return after_h264(images, {"qp": chance.count(20, 37), "bf": chance.count(0, 1), "preset": "veryfast"})
