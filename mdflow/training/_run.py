@@ -38,7 +38,7 @@ from mdflow.training._head import camera_example, learning_head
 from mdflow.training._material import Material
 from mdflow.training._new_head import add_new_head, add_road_head, views_of
 from mdflow.training._plan import OTHER, recipe_of
-from mdflow.training._travel import Drive
+from mdflow.training._travel import Surveyed
 from mdflow.training._turn import CROP, Turn
 from mdflow.training.devices import pick_device
 from mdflow.training.loop import Step, train
@@ -70,7 +70,7 @@ class Run:
     labelled: int = 0  # pairs of this rank in the turns so far: the next one goes on behind them
     student_start: FlowNetwork | None = None  # of the turn that has just ended, if that hardly changed the student
 
-    def begin(self, turns: Sequence[Turn], validates: bool, drive: Drive) -> list[Turn]:
+    def begin(self, turns: Sequence[Turn], validates: bool, drive: Surveyed) -> list[Turn]:
         """Look at the video, unless a stored plan has its facts; decide the turns by them, and store the plan."""
         travel, self.survey = drive
         if validates and not self.validation:
