@@ -14,7 +14,7 @@ import cv2
 import numpy as np
 
 from mdflow._labels.ego_motion import Motion, Point, agreement, coordinates_of
-from mdflow._labels.road_network import View, gray_cells
+from mdflow._labels.road_network import View
 from mdflow.data.scenes._drives.rendering import Part
 
 POINTS = 1000  # cells of the ground with the largest change, which are compared
@@ -76,15 +76,15 @@ class Match(NamedTuple):
         return self.motion.reversed() if self.recedes else self.motion
 
 
-def matched(images: Sequence[np.ndarray], view: View, guess: Motion) -> Match | None:
-    """The speed that two to four successive frames (H,W,3) confirm, with the rotation of a `guess` or without any.
+def matched(grays: Sequence[np.ndarray], view: View, guess: Motion) -> Match | None:
+    """The speed that two to four successive gray frames confirm, with the rotation of a `guess` or without any.
 
     The guess was fitted to the `view` of a pair among them. The better it fits, the nearer the speed stays to its own.
     """
-    grays, found, unmoved = [gray_cells(image) for image in images], list[tuple[float, float, Match]](), 0.0
+    found, unmoved, weight = list[tuple[float, float, Match]](), 0.0, PRIOR * agreement(view, guess)
     for recedes in False, True:
         changes = Changes(grays[:: -1 if recedes else 1], view.parts[..., Part.GROUND])
-        own, weight = guess.reversed() if recedes else guess, PRIOR * agreement(view, guess)
+        own = guess.reversed() if recedes else guess
         for motion in own, Motion(guess.focus):
             speeds, correlations = changes.correlations(motion)
             factors = np.abs(np.log((speeds + speeds[1]) / (max(own.speed, 0) + speeds[1])))

@@ -46,13 +46,19 @@ class Mounting(NamedTuple):
     fixed: np.ndarray
 
 
-class Seen(NamedTuple):
-    """A pair's view, the motion that fits its flow, the one that its frames confirm, and whether those show depth."""
+@dataclass
+class Seen:
+    """The gray cells of successive frames, the view of the pair from the `first` on, and the motion that fits it."""
 
+    grays: Sequence[np.ndarray]
+    first: int
     view: View
     guess: Motion | None
-    match: Match | None
-    has_depth: bool = True
+
+    @cached_property
+    def match(self) -> Match | None:
+        """The motion that the frames confirm."""
+        return matched(self.grays, self.view, self.guess) if self.guess else None
 
     def advances(self) -> bool:
         """Whether the road network sees the camera advance, or recede."""
@@ -74,15 +80,14 @@ class Seen(NamedTuple):
 
     def travels(self) -> bool:
         """Whether the camera advances along a road, through a scene with depth."""
-        return self.has_road() and self.advances() and self.motion() is not None and self.has_depth
+        moves = self.has_road() and self.advances() and self.motion() is not None
+        return moves and has_depth(self.view, self.grays[self.first + 1])
 
 
 def seen_in(network: RoadNetwork, images: Sequence[np.ndarray], first: int) -> Seen:
     """What successive frames (H,W,3) show of the pair that begins at the `first`."""
     view = network(images[first], images[first + 1])[0]
-    if not (guess := fitted_motion(view)):
-        return Seen(view, None, None)
-    return Seen(view, guess, matched(images, view, guess), has_depth(view, gray_cells(images[first + 1])))
+    return Seen([gray_cells(image) for image in images], first, view, fitted_motion(view))
 
 
 def travelling(pairs: Iterable[Seen]) -> list[Seen]:
@@ -180,5 +185,6 @@ def with_ego_motion(
     if stands(views[0]) or views[0].gray.shape != mounting.fixed.shape:  # the second is a crop of the clip's frames
         return pair
     guess = fitted_motion(views[0], mounting.focus) or Motion(mounting.focus)
-    motion = Seen(views[0], guess, matched(list(pair.images.values()), views[0], guess)).motion()
+    grays = [gray_cells(image) for image in pair.images.values()]
+    motion = Seen(grays, int(0 in pair.images), views[0], guess).motion()
     return replace(pair, views=dict(zip(pair.labels, views, strict=True)), fixed=mounting.fixed, motion=motion)

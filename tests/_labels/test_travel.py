@@ -94,8 +94,8 @@ def test_the_speed_is_measured_behind_a_reflection_that_is_stronger_than_the_roa
     true, rng = Motion((0, -0.05), speed=0.3), np.random.default_rng(0)
     road, reflection = (scale * cv2.resize(rng.standard_normal((45, 80), np.float32), CELLS[::-1]) for scale in (6, 30))
     flows = (Motion(true.focus, speed=-time * true.speed).flow(CELLS) for time in range(4))
-    images = [np.dstack([128 + sampled(road, flow) + reflection] * 3).clip(0, 255).astype(np.uint8) for flow in flows]
+    images = [(128 + sampled(road, flow) + reflection).clip(0, 255).round() for flow in flows]
     slow = Motion(true.focus, speed=order * 0.05)
     view = view_of(slow)._replace(flow=np.ones((*CELLS, 2), np.float32))
     assert matched(images[::order], view, slow).forward().speed == pytest.approx(order * true.speed, rel=0.05)
-    assert matched([with_noise(np.array(images[:1] * 4))[time] for time in range(4)], view, slow) is None
+    assert matched(list(with_noise(np.array(images[:1] * 4)).astype(np.float32)), view, slow) is None
