@@ -47,10 +47,10 @@ def trained(row: str, camera: Path, seed: int, minutes: float, out: Path) -> Pat
     return _finish(words, out / f"{row}_{camera.name}_seed{seed}")
 
 
-def _finish(words: Sequence[object], run: Path) -> Path:
+def _finish(words: Sequence[object], run: Path, module: str = "mdflow") -> Path:
     """Run or resume a command of mdflow into a folder, unless its report is there; that folder."""
     if not (run / "report.html").exists():
-        subprocess.run([sys.executable, "-m", "mdflow", *map(str, words), "-o", str(run), "--resume"], check=True)
+        subprocess.run([sys.executable, "-m", module, *map(str, words), "-o", str(run), "--resume"], check=True)
     return run
 
 

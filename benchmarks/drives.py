@@ -20,7 +20,7 @@ README = "--teacher fastflownet --student raft"
 ROWS = {
     "raft": f"{README} --minutes 5",
     "plain": "--minutes 5",
-    "no_student": f"{README} --minutes 5 --set student_steps=0 --set teacher_turn.labels=teacher",
+    "no_student": f"{README} --minutes 5",  # by benchmarks.without_student
     "two_rounds": f"{README} --minutes 20 --rounds 2",
 }
 
@@ -49,7 +49,8 @@ def main(words: Sequence[str] | None = None) -> None:
     for camera in arguments.cameras:
         runs = {row: arguments.out / f"{row}_{camera.name}_seed{arguments.seed}" for row in ROWS}
         for row in arguments.rows:
-            _finish(["distill", *ROWS[row].split(), "--data", camera / "learn", "--seed", arguments.seed], runs[row])
+            command = ["distill", *ROWS[row].split(), "--data", camera / "learn", "--seed", arguments.seed]
+            _finish(command, runs[row], "benchmarks.without_student" if row == "no_student" else "mdflow")
         found |= errors_on(camera, {row: run for row, run in runs.items() if (run / "report.html").exists()})
     titles = ["balanced", "roads", *ROWS]
     rows = [[name, *(f"{own[title]:.2f}" if title in own else "" for title in titles)] for name, own in found.items()]

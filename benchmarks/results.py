@@ -66,7 +66,7 @@ DRIVES = {  # the other sets of benchmarks.drives
 STUDENTS = {  # by the rows of benchmarks.drives
     "raft": "`--student raft`",
     "plain": "the default, `raft_small`",
-    "no_student": "no student's turn",
+    "no_student": "the teacher's own flow",
     "two_rounds": "`raft`, two rounds in 20 minutes",
 }
 STAGES = {  # by plan
