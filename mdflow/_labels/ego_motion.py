@@ -19,7 +19,7 @@ Point = tuple[float, float]
 FOCAL = 0.7  # frame widths. Cameras on vehicles have 0.5 to 1, and an error changes a rotation's flow a little.
 LENS = np.diag([FOCAL, FOCAL, 1])
 LIKELY = 0.5  # the probability from which a pixel counts as showing a part
-LEAST_GROUND = 0.03  # share of a frame that must show ground
+LEAST_SHARE = 0.03  # of a frame that must show ground, or scenery, for its flow to count
 TOLERANCE, TOLERANCE_SHARE = 0.2 / 320, 0.1  # of the road network's flow: frame widths, plus a share of its length
 APART = 0.25  # share of a flow by which another one may differ and still agree with it
 ITERATIONS = 5  # of Gauss-Newton, for the focus of expansion
@@ -75,7 +75,7 @@ def fitted_motion(view: View, focus: Point | None = None) -> Motion | None:
     """
     parts, width = view.parts[2::4, 2::4], view.gray.shape[1]
     is_ground = parts[..., Part.GROUND] > LIKELY
-    if is_ground.mean() < LEAST_GROUND:
+    if is_ground.mean() < LEAST_SHARE:
         return None
     chosen = is_ground | (parts[..., Part.SCENERY] > LIKELY)
     flows, is_ground = view.flow[2::4, 2::4][chosen].astype(float) / width, is_ground[chosen]
@@ -104,19 +104,26 @@ def of_world(view: View) -> np.ndarray:
     return np.asarray(view.parts[..., Part.GROUND] + view.parts[..., Part.SCENERY] > LIKELY)
 
 
+def is_still(flows: np.ndarray, tolerance: float) -> bool:
+    """Whether three quarters of flows (N,2) are shorter than a tolerance."""
+    return bool(4 * (length(flows) > tolerance).sum() <= len(flows))
+
+
 def stands(view: View) -> bool:
-    """Whether three quarters of a view's ground and scenery stay where they are."""
-    moves = length(view.flow[of_world(view)]) > TOLERANCE * view.gray.shape[1]
-    return bool(4 * moves.sum() <= len(moves))
+    """Whether a view's ground and scenery stay where they are."""
+    return is_still(view.flow[of_world(view)], TOLERANCE * view.gray.shape[1])
 
 
-def has_depth(view: View, other: np.ndarray) -> bool:
-    """Whether no pan, roll and zoom of the whole frame takes a view's ground and scenery to the `other` gray cells.
+def has_parallax(view: View, other: np.ndarray) -> bool:
+    """Whether a view's scenery moves to the `other` gray cells, and not with the ground by one pan, roll and zoom.
 
-    DIS says how they move, since the road network would take a zoom over a road for a drive.
+    DIS says how they move, since the road network would take a zoom over a road, or its traffic, for a drive.
     """
     grays = (gray.astype(np.uint8) for gray in (view.gray, other))
     flow = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_MEDIUM).calc(*grays, None)  # type: ignore[call-overload]
+    is_scenery = view.parts[..., Part.SCENERY] > LIKELY
+    if is_scenery.mean() > LEAST_SHARE and is_still(flow[is_scenery], TOLERANCE / 2 * view.gray.shape[1]):
+        return False
     points, flows = (one[of_world(view)] @ (1, 1j) for one in (coordinates_of(view.gray.shape), flow))
     left = flows - np.polyval(np.polyfit(points, flows, 1), points)
     return bool(np.abs(left).mean() > APART * np.abs(flows).mean())

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from mdflow._labels.ego_motion import Motion, Point, agreement, coordinates_of, fitted_motion, has_depth, stands
+from mdflow._labels.ego_motion import Motion, Point, agreement, coordinates_of, fitted_motion, has_parallax, stands
 from mdflow._labels.labels import BACKWARD, LabelledPair
 from mdflow._labels.road_network import RoadNetwork, View, gray_cells, is_large_enough
 from mdflow._labels.speed import Match, common_focus, matched
@@ -21,9 +21,11 @@ from mdflow.data.sample import Dataset, _spread_order
 from mdflow.data.scenes._drives.rendering import Part
 
 FIRST, MOST = 6, 16  # pairs that are looked at: the others only if one of the first has a road
-ENOUGH = 4  # pairs in which the camera travels
+ENOUGH = 8  # travelling pairs, from which the focus of expansion is found; half of them for each of several clips
 SLOWEST = 0.005  # advance that the road network must see; behind strong reflections it sees a tenth of the true one
-OFF_ROAD = 0.12  # the most sky and scenery in the way ahead, which is as wide as twice the camera's height
+OFF_ROAD = (
+    0.12  # the most sky and scenery for all ground in the way ahead, which is twice as wide as the camera is high
+)
 
 
 @dataclass(frozen=True)
@@ -76,12 +78,13 @@ class Seen:
             return False
         shape = self.view.gray.shape
         ahead = np.abs(coordinates_of(shape)[..., 0] - self.guess.focus[0]) < self.guess.below(shape)
-        return bool(self.view.parts[ahead][:, [Part.SKY, Part.SCENERY]].sum() < OFF_ROAD * ahead.sum())
+        cells = self.view.parts[ahead].sum(0)
+        return bool(cells[Part.SKY] + cells[Part.SCENERY] < OFF_ROAD * cells[Part.GROUND])
 
     def travels(self) -> bool:
         """Whether the camera advances along a road, through a scene with depth."""
         moves = self.has_road() and self.advances() and self.motion() is not None
-        return moves and has_depth(self.view, self.grays[self.first + 1])
+        return moves and has_parallax(self.view, self.grays[self.first + 1])
 
 
 def seen_in(network: RoadNetwork, images: Sequence[np.ndarray], first: int) -> Seen:
@@ -90,18 +93,18 @@ def seen_in(network: RoadNetwork, images: Sequence[np.ndarray], first: int) -> S
     return Seen([gray_cells(image) for image in images], first, view, fitted_motion(view))
 
 
-def travelling(pairs: Iterable[Seen]) -> list[Seen]:
-    """Up to ENOUGH pairs in which the camera travels, of pairs that are spread over a video; none if it is no drive.
+def travelling(pairs: Iterable[Seen], enough: int) -> list[Seen]:
+    """Up to `enough` pairs in which the camera travels, of those that are spread over a video; none if it is no drive.
 
     It must travel in two pairs, and in a quarter of those in which it does not stand.
     """
     seen, found = list[Seen](), list[Seen]()
     for pair in islice(pairs, MOST):
         seen, found = [*seen, pair], found + [pair] * pair.travels()
-        if len(found) == ENOUGH or (len(seen) == FIRST and not any(one.has_road() for one in seen)):
+        if len(found) == enough or (len(seen) == FIRST and not any(one.has_road() for one in seen)):
             break
     moving = sum(not stands(one.view) for one in seen)
-    return found if len(found) >= max(moving * ENOUGH / MOST, min(len(seen), 2)) else []
+    return found if len(found) >= max(moving / 4, min(len(seen), 2)) else []
 
 
 def mounting_of(pairs: Sequence[Seen]) -> Mounting | None:
@@ -151,7 +154,7 @@ class Survey:
 
     def chosen(self, indices: Sequence[int]) -> list[Seen]:
         """The pairs by which a part of the video counts as a drive."""
-        found = travelling(self.spread(indices))
+        found = travelling(self.spread(indices), ENOUGH // min(len(self.clips), 2))
         return found or list(islice(self.spread(indices), FIRST * self.forced))
 
     def travel(self) -> Travel | None:

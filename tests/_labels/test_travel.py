@@ -14,6 +14,7 @@ from mdflow._labels.road_network import RoadNetwork, View
 from mdflow._labels.speed import matched
 from mdflow._labels.travel import Survey
 from mdflow.data.decoding.video import Video
+from mdflow.data.scenes._drives import dashcam
 from mdflow.data.scenes._drives.rendering import Part
 from mdflow.ops._arrays import sampled
 
@@ -62,6 +63,13 @@ def test_a_zoom_a_pan_and_a_fixed_camera_over_a_road_do_not_travel(frames, matri
 def test_a_hand_held_camera_and_one_on_its_side_do_not_travel(frames, tmp_path):
     assert Survey(mdflow.open_dataset(DATA / "room.mp4"), NETWORK).travel() is None
     assert survey_of(tmp_path, np.rot90(frames, 1, (1, 2))).travel() is None
+
+
+@pytest.mark.parametrize("seed", [2, 4, 5, 7])
+def test_traffic_below_a_camera_on_a_bridge_is_not_its_travel(seed, frames, tmp_path, monkeypatch):
+    monkeypatch.setattr(dashcam, "OVERHEAD", 1)
+    drive = dashcam.Drive(np.random.default_rng(seed), list(frames[::8]), (360, 640), frames=6)
+    assert np.abs(drive.shot(0, 1).flow).max() > 3 and survey_of(tmp_path, np.array(drive.images)).travel() is None
 
 
 def test_each_clip_has_its_own_focus_and_bonnet(frames, tmp_path):

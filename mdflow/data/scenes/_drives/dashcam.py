@@ -17,6 +17,7 @@ from mdflow.ops._arrays import length, pixel_grid, sampled, stays_inside
 
 SHARP = 0.15  # share of the cameras that are sharp and bare, as on a research vehicle
 PANORAMA, SHARP_PANORAMAS = 2.5, 0.8  # frames that are so many times as wide as high have this share instead
+OVERHEAD = 0.08  # share of the cameras that stand above the road, whose traffic must not pass for their own travel
 
 
 class Shot(NamedTuple):
@@ -34,10 +35,11 @@ class Lens:
     The distortion is the division model (Fitzgibbon, CVPR 2001), which has an inverse in closed form.
     """
 
-    def __init__(self, chance: Chance, size: tuple[int, int], frames: int, is_sharp: bool) -> None:
+    def __init__(self, chance: Chance, size: tuple[int, int], frames: int, is_sharp: bool, is_overhead: bool) -> None:
         height, width = size
         self.focal = max(size) * (chance.uniform(0.5, 0.8) if is_sharp else chance.scale(0.45, 1.2))
         self.horizon = height * (chance.uniform(0.4, 0.62) if chance.odds(0.6) else chance.uniform(0.24, 0.72))
+        self.horizon = height * chance.uniform(0, 0.4) if is_overhead else self.horizon
         self.barrel = 0 if is_sharp or chance.odds(0.55) else chance.uniform(0, 0.2) / (np.hypot(*size) / 2) ** 2
         self.middle = np.array([width - 1, height - 1], np.float32) / 2
         self.straight = self.scaled(pixel_grid(size) - self.middle, inverse=False)
@@ -91,13 +93,14 @@ class Drive:
     ) -> None:
         chance = self.chance = Chance(rng, bank)
         is_sharp = chance.odds(SHARP_PANORAMAS if size[1] > PANORAMA * size[0] else SHARP)
-        self.lens = lens = Lens(chance, size, frames + 1, is_sharp)
-        self.world = random_world(chance, lens.focal / (size[0] - lens.horizon), is_sharp)
+        is_overhead = chance.odds(OVERHEAD)
+        self.lens = lens = Lens(chance, size, frames + 1, is_sharp, is_overhead)
+        self.world = random_world(chance, lens.focal / (size[0] - lens.horizon), is_sharp, is_overhead)
         lens.shake(chance, self.world.speed)
         self.canvas = lens.canvas()
         sky = surfaces.sky(chance, self.canvas.size, self.canvas.centre[1])
         self.renderer = Renderer(self.world, self.canvas, sky, (chance.scale(5, 25), chance.uniform(0.2, 0.8)))
-        self.windscreen = Windscreen(chance, size, lens.horizon, is_sharp)
+        self.windscreen = Windscreen(chance, size, lens.horizon, is_sharp or is_overhead)
         is_coded = chance.odds(0.25 if is_sharp else 0.95)
         shown = range(not is_coded, frames + 1)
         self.views = {frame: self.renderer.view(frame - 1) for frame in shown}

@@ -12,15 +12,18 @@ KINDS = {"motorway": 0.24, "open motorway": 0.24, "country": 0.28, "town": 0.19,
 FASTEST = 0.42  # share of the distance to the nearest ground in view that the camera advances in a frame's time
 
 
-def random_world(chance: Chance, nearest: float, is_sharp: bool) -> World:
+def random_world(chance: Chance, nearest: float, is_sharp: bool, is_overhead: bool = False) -> World:
     """A world for a camera that sees the ground from so many times its own height on.
 
-    A camera that `is_sharp` has a short exposure and few frames a second, as on a research vehicle.
+    A camera that `is_sharp` has a short exposure and few frames a second, as on a research vehicle. One that
+    `is_overhead` stands on a bridge or a mast.
     """
     kind = "town" if is_sharp and chance.odds(0.6) else str(chance.rng.choice(list(KINDS), p=list(KINDS.values())))
     height = chance.uniform(1.1, 1.8) if chance.odds(0.85) else chance.uniform(0.7, 2.6)
     speed = chance.scale(0.03, 0.5) if chance.odds(0.25) else chance.uniform(0.3, 1.9 if chance.odds(0.35) else 1.2)
     speed = min(speed, chance.uniform(0.7, 1) * FASTEST * nearest * height) * chance.odds(0.88)
+    if is_overhead:
+        kind, height, speed = "motorway", chance.uniform(3, 9), 0
     is_dark = chance.odds(0.03 if is_sharp else 0.22)
     world = World(
         height,
@@ -47,7 +50,10 @@ def random_world(chance: Chance, nearest: float, is_sharp: bool) -> World:
         deck, thick = with_alpha(surfaces.facade(chance, (32, 256))), chance.uniform(1, 3)
         corner = -40, -chance.uniform(3, 6) - thick, chance.scale(8, 80)
         world.cards.append(Card(corner, (80, 0, 0), (0, thick, 0), deck))
-    add_traffic(chance, world, lanes.tolist(), {"country": 2, "town": 6, "open motorway": 12}.get(kind, 7))
+    if is_overhead:
+        add_passing_traffic(chance, world, lanes.tolist())
+    else:
+        add_traffic(chance, world, lanes.tolist(), {"country": 2, "town": 6, "open motorway": 12}.get(kind, 7))
     return world
 
 
@@ -143,3 +149,11 @@ def add_traffic(chance: Chance, world: World, lanes: list[float], most: int) -> 
                 (chance.sign() * chance.scale(0.05, 0.9), 0),
             )
         world.cards += vehicle(chance, (x, world.height, depth), velocity, world.daylight < 1)
+
+
+def add_passing_traffic(chance: Chance, world: World, lanes: list[float]) -> None:
+    """Add vehicles that all come nearer, or all drive away, below a camera that stands."""
+    speed = chance.sign() * chance.uniform(0.3, 2.5)
+    for _ in range(chance.count(1, 9)):
+        foot = float(chance.rng.choice(lanes)), world.height, world.height * chance.scale(1.3, 10)
+        world.cards += vehicle(chance, foot, (0, speed * chance.uniform(0.85, 1.15)), world.daylight < 1)
