@@ -15,4 +15,9 @@ stages:
   roads5: {method: train_roads, seed: 8, minutes: 6, learning_rate: 4.0e-4, decay: 0.8, synthetic: 0.3, known: 2100}
   head: {method: train_road_head, seed: 7, minutes: 7.5, learning_rate: 3.0e-3, decay: 0.8, batch_size: 3, pairs: 400,
          synthetic: 0.12, known: 2100}
-  fastflownet_roads: {mean: [head], options: {shrink: 1, seen_side: 384}}
+  roads6: {method: train_roads, seed: 11, minutes: 25, learning_rate: 8.0e-4, decay: 0.1, synthetic: 0.3, known: 2400}
+  roads7: {method: train_roads, seed: 13, minutes: 48, learning_rate: 7.0e-4, decay: 0.75, synthetic: 0.25, known: 4500}
+  head2: {method: train_road_head, seed: 14, minutes: 6, learning_rate: 2.0e-3, decay: 0.8, batch_size: 3, pairs: 400,
+          synthetic: 0.12, known: 8500}
+  roads8: {method: train_roads, seed: 16, minutes: 6, learning_rate: 1.5e-4, decay: 0.9, synthetic: 0.25, known: 8500}
+  fastflownet_roads: {mean: [roads8], options: {shrink: 1, seen_side: 384}}

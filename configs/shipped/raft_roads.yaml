@@ -10,4 +10,6 @@ shared: {learning_rate: 4.0e-4, size: [192, 288], motion: [2, 40]}
 stages:
   roads1: {method: train_roads, network.init: shipped, seed: 2, minutes: 12, decay: 0.15, synthetic: 0.1}
   roads2: {method: train_roads, seed: 4, minutes: 16, decay: 0.7, synthetic: 0.08, known: 500}
-  raft_roads: {mean: [roads2], options: {iterations: 6, seen_side: 256}}
+  roads3: {method: train_roads, seed: 12, minutes: 36, learning_rate: 3.0e-4, decay: 0.7, synthetic: 0.06, known: 1200}
+  roads4: {method: train_roads, seed: 15, minutes: 9, learning_rate: 1.5e-4, decay: 0.8, synthetic: 0.1, known: 2000}
+  raft_roads: {mean: [roads4], options: {iterations: 6, seen_side: 256}}

@@ -21,7 +21,7 @@ SIZES = {(360, 640): 0.68, (400, 532): 0.1, (304, 1008): 0.22}  # (height, width
 FIRST, TEXTURES = 24, 160  # drives before the first step, and textures of all drives
 BACKWARDS, TWICE = 0.35, 0.13  # shares of the samples whose time is reversed, and that show one frame twice
 # Of each part in the loss. The sky's errors are small beside the road's, and would be neglected.
-WEIGHTS = np.array([{Part.SKY: 3, Part.VEHICLE: 2, Part.FIXED: 1.5}.get(part, 1) for part in Part], np.float32)
+WEIGHTS = np.array([{Part.SKY: 6, Part.VEHICLE: 2, Part.FIXED: 1.5}.get(part, 1) for part in Part], np.float32)
 COPIED, VEILED = 0.5, 0.2  # shares of the samples that are made by `with_copied_blocks`, and that get a reflection
 
 
