@@ -3,6 +3,7 @@
 import copy
 from collections.abc import Callable
 
+from mdflow.config import _ROADS
 from mdflow.evaluation._reference import ratio_of
 from mdflow.evaluation._validation import digest_of
 from mdflow.networks._mixing import mixed_weights
@@ -14,6 +15,9 @@ from mdflow.training.runs._kept import keep, was_refused
 from mdflow.training.runs.folder import RunFolder
 
 GAIN, LOSS = 0.95, 1.02  # times the start's figure: between these it says little of the true error on other frames
+# The same from the weights for roads. Blank asphalt lets a network learn a short clip's speed by heart, and the
+# held-out pairs, which have that speed too, count it as a gain.
+ROAD_GAIN = 0.5
 
 
 def settle(
@@ -38,8 +42,10 @@ def settle(
             return [f"{turn.stage}: keeps its result from before --resume, since it took no further step."]
     chosen, what, advice = learner, "", ""
     new, old = compared(learner, before)
-    if ratio_of(new, old) >= GAIN or max(old - new, 0) < turn.least_gain:
-        what = "keeps the mean of the old and the new weights, since validation found no clear gain"
+    is_unclear = ratio_of(new, old) >= GAIN or max(old - new, 0) < turn.least_gain
+    if is_unclear or (turn.start == _ROADS and ratio_of(new, old) >= ROAD_GAIN):
+        reason = "validation found no clear gain" if is_unclear else "it holds better at other speeds than those"
+        what = f"keeps the mean of the old and the new weights, since {reason}"
         set_holding(chosen := copy.deepcopy(before), turn.held_still)  # the head's limits have no meaningful mean
         chosen.load_state_dict(mixed_weights(chosen.state_dict(), learner.state_dict(), 0.5))
         if ratio_of(*compared(chosen, before)) >= LOSS:
