@@ -49,7 +49,7 @@ def settle(
         set_holding(chosen := copy.deepcopy(before), turn.held_still)  # the head's limits have no meaningful mean
         chosen.load_state_dict(mixed_weights(chosen.state_dict(), learner.state_dict(), 0.5))
         if ratio_of(*compared(chosen, before)) >= LOSS:
-            chosen, what = before, "taken back, since validation found no gain"
+            chosen, what = before if is_unclear else learner, "taken back, since validation found no gain"
             advice = " Train for longer, or on more varied video." if turn.photometric else ""
     if earlier is not None and ratio_of(*compared(chosen, earlier)) > 1:
         chosen, what, advice = earlier, "keeps its result from before --resume, since validation found no gain", ""

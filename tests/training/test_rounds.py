@@ -156,3 +156,9 @@ def test_a_classical_validation_that_only_reports_says_when_it_finds_no_gain(end
 def test_a_gain_of_too_few_pixels_is_averaged_however_large_its_share(least, kept):
     errors, _, remarks = run(0.2, 0.2, [0.16], student_steps=0, teacher_turn={"least_gain": least})
     assert errors[0] == pytest.approx(kept) and ("keeps the mean" in remarks) == (least == 0.05)
+
+
+@pytest.mark.parametrize(("start", "end", "kept"), [("roads", 3, 3.5), ("roads", 1.5, 1.5), ("shipped", 3, 3)])
+def test_the_weights_for_roads_are_averaged_with_the_result_unless_it_halves_the_score(start, end, kept):
+    errors, _, remarks = run(4, 4, [end], student_steps=0, teacher={"init": start})
+    assert errors[0] == pytest.approx(kept) and ("at other speeds" in remarks) == (kept != end)
