@@ -1,6 +1,6 @@
 # The manual's results. After a change, run: python -m benchmarks.results
 headline:
-  commit: 6eade33
+  commit: dbde70c7
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
     room_test:
@@ -8,37 +8,37 @@ headline:
       test: room_test
       frame: [384, 512]
       epe: {DIS: 0.7719, fastest: 0.4728, fast: 0.4674, balanced: 0.3842, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.3931,
-        roads: 0.5557, trained: 0.3875}
+        roads: 0.5058, trained: 0.3901}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.283, 0.276, 0.288]
-        fast: [0.748, 0.737, 0.768]
-        balanced: [1.886, 1.833, 1.945]
-        shipped: [12.412, 12.102, 17.942]
-        at the chosen size: [3.477, 3.329, 3.586]
-        with the head: [1.732, 1.694, 1.779]
-        roads: [2.833, 2.743, 2.894]
-        trained: [1.703, 1.663, 1.735]
-      dis_ms: 23.2
+        fastest: [0.282, 0.276, 0.289]
+        fast: [0.646, 0.636, 0.659]
+        balanced: [1.589, 1.531, 1.64]
+        shipped: [10.922, 10.694, 33.963]
+        at the chosen size: [2.786, 2.664, 3.05]
+        with the head: [1.464, 1.425, 1.569]
+        roads: [2.217, 2.154, 2.389]
+        trained: [1.468, 1.406, 1.583]
+      dis_ms: 12.4
     drive_test:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: drive_test
       frame: [360, 640]
       epe: {DIS: 6.5767, fastest: 7.199, fast: 7.0604, balanced: 6.9568, shipped: 6.5514, at the chosen size: 7.2232, with the head: 7.0185,
-        roads: 2.4437, trained: 2.2176}
+        roads: 1.8728, trained: 1.7483}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.267, 0.262, 0.27]
-        fast: [0.736, 0.729, 0.753]
-        balanced: [1.947, 1.907, 1.978]
-        shipped: [12.751, 12.532, 15.185]
-        at the chosen size: [1.348, 1.324, 1.398]
-        with the head: [1.053, 1.039, 1.081]
-        roads: [2.975, 2.911, 3.075]
-        trained: [1.021, 1.003, 1.049]
-      dis_ms: 28.0
+        fastest: [0.271, 0.265, 0.279]
+        fast: [0.63, 0.623, 0.643]
+        balanced: [1.628, 1.579, 1.704]
+        shipped: [11.842, 11.14, 17.589]
+        at the chosen size: [1.186, 1.141, 1.317]
+        with the head: [0.932, 0.913, 0.957]
+        roads: [2.296, 2.234, 2.391]
+        trained: [0.924, 0.907, 0.946]
+      dis_ms: 14.9
 cameras:
-  commit: 6eade33
+  commit: dbde70c7
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
     light_rain:
@@ -193,22 +193,22 @@ cameras:
         trained: [0.991, 0.932, 1.088]
       dis_ms: 36.9
     sky:
-      commit: 505593b
-      size: {shrink: 4, fine_iterations: 0, head: true, binning: 1}
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 2}
       test: test
       frame: [1080, 1920]
-      epe: {DIS: 3.8221, fastest: 0.2724, fast: 0.2541, balanced: 0.2276, shipped: 7.2603, at the chosen size: 2.1425, with the head: 0.2128,
-        trained: 0.1917}
+      epe: {DIS: 3.8221, fastest: 0.2724, fast: 0.2898, balanced: 0.238, shipped: 7.2603, at the chosen size: 2.1448, with the head: 0.2167,
+        roads: 0.7686, trained: 0.1903}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.235, 0.233, 0.24]
-        fast: [0.704, 0.7, 0.72]
-        balanced: [1.904, 1.855, 1.958]
-        shipped: [12.629, 12.086, 13.325]
-        at the chosen size: [0.517, 0.485, 0.538]
-        with the head: [0.478, 0.455, 0.501]
-        trained: [0.477, 0.447, 0.494]
-      dis_ms: 249.1
+        fastest: [0.217, 0.214, 0.225]
+        fast: [0.615, 0.6, 0.633]
+        balanced: [1.491, 1.451, 1.539]
+        shipped: [11.917, 11.256, 16.399]
+        at the chosen size: [0.633, 0.619, 0.648]
+        with the head: [0.246, 0.24, 0.254]
+        roads: [0.234, 0.225, 0.239]
+        trained: [0.241, 0.237, 0.249]
+      dis_ms: 133.8
     facade:
       commit: 505593b
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
@@ -244,6 +244,7 @@ cameras:
         trained: [0.08, 0.074, 0.085]
       dis_ms: 1058.2
     room_test:
+      commit: 6eade33
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
       test: room_test
       frame: [384, 512]
@@ -355,25 +356,24 @@ stages:
           5736: 4.789, 6000: 4.66, 6371: 4.688, 6624: 4.63, 6963: 4.62, 7284: 4.476, 7500: 4.377, 7845: 4.42, 8116: 4.33,
           8443: 4.454, 8500: 4.42}
 drives:
-  commit: 6eade33
+  commit: dbde70c7
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
-    bridge: {balanced: 17.013, roads: 2.956, raft: 2.687}
-    night-road: {balanced: 14.211, roads: 3.467, raft: 1.749}
-    reflections: {balanced: 14.63, roads: 12.552, raft: 2.342}
-    two-lane: {balanced: 17.308, roads: 1.535, raft: 2.268}
-    viaduct: {balanced: 23.335, roads: 2.459, raft: 3.627}
-    wet: {balanced: 6.922, roads: 1.371, raft: 3.002}
-    highway: {balanced: 18.582, roads: 1.764, raft: 1.863}
-    highway_backwards: {balanced: 14.094, roads: 1.394, raft: 1.325}
-    highway_doubled: {balanced: 43.324, roads: 7.622, raft: 6.0}
-    highway_standing: {balanced: 0.04, roads: 0.04, raft: 0.028}
-    kitti_drive: {balanced: 4.219, roads: 3.369, raft: 2.73}
-    kitti_drive_2015: {balanced: 2.242, roads: 2.308, raft: 2.087}
-    drive: {balanced: 17.028, roads: 4.128, raft: 2.794}
-    sample: {balanced: 6.957, roads: 2.444, raft: 2.218}
+    bridge: {balanced: 17.013, roads: 2.522, raft: 2.174}
+    drive: {balanced: 17.028, roads: 3.26, raft: 2.461}
+    highway: {balanced: 18.582, roads: 2.372, raft: 1.939}
+    highway_backwards: {balanced: 14.094, roads: 1.174, raft: 1.094}
+    highway_doubled: {balanced: 43.324, roads: 6.76, raft: 5.881}
+    highway_standing: {balanced: 0.04, roads: 0.013, raft: 0.028}
+    kitti_drive: {balanced: 4.219, roads: 3.737, raft: 2.488}
+    kitti_drive_2015: {balanced: 2.242, roads: 2.212, raft: 2.027}
+    night-road: {balanced: 14.211, roads: 3.594, raft: 2.213}
+    reflections: {balanced: 14.63, roads: 9.901, raft: 2.041}
+    sample: {balanced: 6.957, roads: 1.873, raft: 1.748}
+    two-lane: {balanced: 17.308, roads: 1.593, raft: 3.133}
+    viaduct: {balanced: 23.335, roads: 1.785, raft: 3.203}
+    wet: {balanced: 6.922, roads: 1.205, raft: 1.855}
 students:
-  commit: 6eade33
+  commit: dbde70c7
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
-  figures:
-    sample: {raft: 2.218, plain: 2.078, no_student: 2.153}
+  figures: {}
