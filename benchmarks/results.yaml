@@ -356,7 +356,7 @@ stages:
           5736: 4.789, 6000: 4.66, 6371: 4.688, 6624: 4.63, 6963: 4.62, 7284: 4.476, 7500: 4.377, 7845: 4.42, 8116: 4.33,
           8443: 4.454, 8500: 4.42}
 drives:
-  commit: dbde70c7
+  commit: 9e98113e
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
     bridge: {balanced: 17.013, roads: 2.522, raft: 2.174}
@@ -374,6 +374,12 @@ drives:
     viaduct: {balanced: 23.335, roads: 1.785, raft: 3.203}
     wet: {balanced: 6.922, roads: 1.205, raft: 1.855}
 students:
-  commit: dbde70c7
+  commit: 9e98113e
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
-  figures: {}
+  figures:
+    bridge: {raft: 2.174, no_student: 2.331}
+    night-road: {raft: 2.213, no_student: 1.924}
+    reflections: {raft: 2.041, no_student: 14.627}
+    two-lane: {raft: 3.133, no_student: 4.109}
+    viaduct: {raft: 3.203, no_student: 3.904}
+    wet: {raft: 1.855, plain: 1.353, no_student: 2.084, two_rounds: 2.778}
