@@ -38,7 +38,7 @@ headline:
         trained: [0.924, 0.907, 0.946]
       dis_ms: 14.9
 cameras:
-  commit: dbde70c7
+  commit: 8a5b1646
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
     light_rain:
@@ -200,32 +200,32 @@ cameras:
         roads: 0.7686, trained: 0.1903}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.217, 0.214, 0.225]
-        fast: [0.615, 0.6, 0.633]
-        balanced: [1.491, 1.451, 1.539]
-        shipped: [11.917, 11.256, 16.399]
-        at the chosen size: [0.633, 0.619, 0.648]
-        with the head: [0.246, 0.24, 0.254]
-        roads: [0.234, 0.225, 0.239]
-        trained: [0.241, 0.237, 0.249]
-      dis_ms: 133.8
+        fastest: [0.218, 0.214, 0.223]
+        fast: [0.611, 0.599, 0.628]
+        balanced: [1.483, 1.432, 1.508]
+        shipped: [11.695, 11.21, 16.47]
+        at the chosen size: [0.623, 0.592, 0.636]
+        with the head: [0.242, 0.234, 0.25]
+        roads: [0.229, 0.222, 0.238]
+        trained: [0.241, 0.234, 0.248]
+      dis_ms: 135.3
     facade:
-      commit: 505593b
-      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      size: {shrink: 4, fine_iterations: 0, head: true, binning: 2}
       test: test
       frame: [1920, 1080]
-      epe: {DIS: 1.8937, fastest: 0.2466, fast: 0.2282, balanced: 0.2013, shipped: 1.4802, at the chosen size: 2.3691, with the head: 0.2471,
-        trained: 0.2225}
+      epe: {DIS: 1.8937, fastest: 0.2466, fast: 0.2227, balanced: 0.1944, shipped: 1.4802, at the chosen size: 4.0424, with the head: 0.3396,
+        roads: 4.735, trained: 0.2881}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.226, 0.224, 0.229]
-        fast: [0.68, 0.67, 0.686]
-        balanced: [1.788, 1.762, 1.838]
-        shipped: [11.99, 11.707, 12.655]
-        at the chosen size: [1.231, 1.178, 1.383]
-        with the head: [1.183, 1.106, 1.286]
-        trained: [1.171, 1.113, 1.248]
-      dis_ms: 258.0
+        fastest: [0.223, 0.22, 0.225]
+        fast: [0.596, 0.591, 0.605]
+        balanced: [1.416, 1.4, 1.422]
+        shipped: [11.354, 11.266, 21.347]
+        at the chosen size: [0.508, 0.504, 0.515]
+        with the head: [0.16, 0.159, 0.162]
+        roads: [0.233, 0.231, 0.236]
+        trained: [0.159, 0.157, 0.162]
+      dis_ms: 139.3
     tum_4k:
       commit: 505593b
       size: {shrink: 4, fine_iterations: 0, head: true, binning: 4}
@@ -244,23 +244,22 @@ cameras:
         trained: [0.08, 0.074, 0.085]
       dis_ms: 1058.2
     room_test:
-      commit: 6eade33
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
       test: room_test
       frame: [384, 512]
       epe: {DIS: 0.7719, fastest: 0.4728, fast: 0.4674, balanced: 0.3842, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.3931,
-        roads: 0.5557, trained: 0.3875}
+        roads: 0.5058, trained: 0.3901}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.283, 0.276, 0.288]
-        fast: [0.748, 0.737, 0.768]
-        balanced: [1.886, 1.833, 1.945]
-        shipped: [12.412, 12.102, 17.942]
-        at the chosen size: [3.477, 3.329, 3.586]
-        with the head: [1.732, 1.694, 1.779]
-        roads: [2.833, 2.743, 2.894]
-        trained: [1.703, 1.663, 1.735]
-      dis_ms: 23.2
+        fastest: [0.284, 0.278, 0.291]
+        fast: [0.653, 0.642, 0.663]
+        balanced: [1.596, 1.574, 1.647]
+        shipped: [11.145, 10.975, 11.381]
+        at the chosen size: [2.867, 2.775, 2.919]
+        with the head: [1.48, 1.447, 1.505]
+        roads: [2.24, 2.185, 2.28]
+        trained: [1.488, 1.44, 1.501]
+      dis_ms: 12.5
 demo:
   commit: ecdee25
   machine: AMD EPYC, 2 cores
