@@ -23,9 +23,8 @@ from mdflow.data.scenes._drives.rendering import Part
 FIRST, MOST = 6, 16  # pairs that are looked at: the others only if one of the first has a road
 ENOUGH = 8  # travelling pairs, from which the focus of expansion is found; half of them for each of several clips
 SLOWEST = 0.005  # advance that the road network must see; behind strong reflections it sees a tenth of the true one
-OFF_ROAD = (
-    0.12  # the most sky and scenery for all ground in the way ahead, which is twice as wide as the camera is high
-)
+# The most sky and scenery in the way ahead, as a share of its ground. That way is twice as wide as the camera is high.
+OFF_ROAD = 0.12
 
 
 @dataclass(frozen=True)
