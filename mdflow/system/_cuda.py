@@ -5,6 +5,10 @@ import re
 import shutil
 
 import torch
+from torch.torch_version import TorchVersion
+
+# The last version that has both builds which are advised here: PyTorch 2.15 has none for CUDA 12.6.
+LAST_WITH_BUILDS = "2.14.1"
 
 
 def cuda_problem(device: torch.device) -> str | None:
@@ -34,6 +38,6 @@ def cuda_problem(device: torch.device) -> str | None:
 
 
 def install_line(cuda: str) -> str:
-    """The command for the same version of PyTorch in another build."""
-    version = torch.__version__.partition("+")[0]
+    """The command for another build of PyTorch: of the installed version, or of the last one that has this build."""
+    version = min(torch.__version__.partition("+")[0], LAST_WITH_BUILDS, key=TorchVersion)
     return f"pip install torch=={version}+{cuda} --index-url https://download.pytorch.org/whl/{cuda}"

@@ -25,6 +25,14 @@ def test_the_run_says_once_what_to_install(monkeypatch, caplog, capability, buil
         pick_device("cuda")
 
 
+@pytest.mark.parametrize(("installed", "advised"), [("2.11.0+cpu", "2.11.0"), ("2.15.0+cu132", "2.14.1")])
+def test_the_advised_build_exists(monkeypatch, installed, advised):
+    pretend(monkeypatch, (7, 0))
+    monkeypatch.setattr(torch, "__version__", installed)
+    with pytest.raises(InputError, match=rf"pip install torch=={advised}\+cu126 "):
+        pick_device("cuda")
+
+
 @pytest.mark.parametrize(("capability", "device"), [(None, "cpu"), ((7, 5), "cuda"), ((12, 1), "cuda")])
 def test_nothing_is_said_without_a_gpu_or_of_one_that_works(monkeypatch, caplog, capability, device):
     pretend(monkeypatch, capability, driver=None)
