@@ -45,7 +45,7 @@ def write_video(
     say, gap = notes.setdefault, float(1 / frame_rate(seconds))
     number, _ = first = next(frames)
     original = source.video.frame(number) if source else _decoded(*first, None, say)
-    pixels = Pixels.like(_decoded(*first, source, say), source.stream.codec.name if source else "")
+    pixels = Pixels.like(_decoded(*first, source, say), source.stream.codec_context.name if source else "")
     decoded = ((float(seconds[one[0]]), _decoded(*one, source, say)) for one in chain([first], frames))
     timed = progressive(decoded, pixels, gap, say)
     timed = with_pauses(timed if keep_repeats else without_repeats(timed, say), gap, say)
@@ -86,7 +86,7 @@ def _add_video(
 ) -> av.VideoStream:
     """H.264; but HEVC of ten bits stays that, as phones and televisions play no H.264 of ten bits."""
     options = {"crf": "18", "preset": "veryfast"}
-    if source and source.stream.codec.name == "hevc" and pixels.bits > 8:
+    if source and source.stream.codec_context.name == "hevc" and pixels.bits > 8:
         options["x265-params"] = ":".join(["log-level=none", *_hdr10(frame, "master-display", "max-cll")])
         stream = output.add_stream("libx265", rate, options, codec_tag="hvc1")
     else:

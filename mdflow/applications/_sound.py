@@ -6,6 +6,7 @@ from contextlib import suppress
 from fractions import Fraction
 from io import BytesIO
 from itertools import chain, groupby, islice
+from typing import Any
 
 import av
 import numpy as np
@@ -50,7 +51,7 @@ class Sound:
             return new, self._copied(new, delay), ""
         codec, stored = _choose_encoder(kind, rate, layout)
         new = _add_encoder(output, codec, rate, layout)
-        how = f"was encoded again as {codec}, {stored}, {new.sample_rate} Hz"
+        how = f"was encoded again as {codec}, {stored}, {new.codec_context.sample_rate} Hz"
         if len(self.formats) > 1:
             how += ", since its format changes"
         if stored != layout:
@@ -99,13 +100,15 @@ class Sound:
             first = round(max(self.start, -delay) / packet.time_base)
             if packet.pts + 2 * (packet.duration or 1) <= first or (packet.is_discard and packet.pts > first):
                 continue
+            if last == -np.inf:
+                _limit_padding(new, float((first - packet.pts) * packet.time_base))
             packet.pts = packet.dts = last = int(max(packet.pts + round(delay / packet.time_base), last + 1))
             packet.stream = new
             yield packet
 
     def _layout_of_copy(self, kind: str, delay: float) -> str:
         """What a trial reads back. Containers have limits: MP4 takes no MP3 of 11 kHz, Matroska no PCM's layout."""
-        if self.stream.codec.canonical_name.startswith(COPIED[kind]):
+        if self.stream.codec_context.codec.canonical_name.startswith(COPIED[kind]):
             with suppress(av.FFmpegError, ValueError):
                 with av.open(file := BytesIO(), "w", kind) as trial:
                     trial.mux(list(islice(self._copied(trial.add_stream_from_template(self.stream), delay), 8)))
@@ -114,15 +117,15 @@ class Sound:
 
     def _encoded(self, new: av.AudioStream, delay: float) -> Iterator[av.Packet]:
         """Gaps become silence, and what overlaps is cut."""
-        written, rate = 0, new.sample_rate
+        written, rate, channels = 0, new.codec_context.sample_rate, new.codec_context.channels
         for frame in self._resampled(new):
             samples = frame.to_ndarray().reshape(frame.samples, -1)
-            if self.order and self.stream.codec.name.startswith("pcm_"):  # other decoders sort them
+            if self.order and self.stream.codec_context.name.startswith("pcm_"):  # other decoders sort them
                 samples = samples.take(self.order, axis=1)
             gap = round(((frame.time or 0) + delay) * rate) - written
             if written and abs(gap) < IN_STEP * rate:
                 gap = 0
-            silence = (np.zeros((min(rate, left), new.channels), np.float32) for left in range(gap, 0, -rate))
+            silence = (np.zeros((min(rate, left), channels), np.float32) for left in range(gap, 0, -rate))
             for part in filter(len, chain(silence, [samples[max(-gap, 0) :]])):
                 yield from _encode(new, part, written)
                 written += len(part)
@@ -130,9 +133,16 @@ class Sound:
 
     def _resampled(self, new: av.AudioStream) -> Iterator[av.AudioFrame]:
         for _, frames in groupby(self._frames(), lambda one: (one.format.name, one.layout.name, one.sample_rate)):
-            resampler = av.AudioResampler("flt", new.layout, new.sample_rate)
+            resampler = av.AudioResampler("flt", new.codec_context.layout, new.codec_context.sample_rate)
             for frame in chain(frames, [None]):
                 yield from resampler.resample(frame)
+
+
+def _limit_padding(new: av.AudioStream, seconds: float) -> None:
+    """Let players skip at most these seconds of a copied track: PyAV 19 takes over all that the old file trimmed."""
+    codec: Any = new.codec_context
+    if hasattr(codec, "initial_padding"):
+        codec.initial_padding = min(codec.initial_padding, max(round(seconds * codec.sample_rate), 0))
 
 
 def _choose_encoder(kind: str, rate: int, layout: str) -> tuple[str, str]:
@@ -144,7 +154,7 @@ def _choose_encoder(kind: str, rate: int, layout: str) -> tuple[str, str]:
         with suppress(av.FFmpegError, ValueError):
             with av.open(file := BytesIO(), "w", kind) as trial:
                 new = _add_encoder(trial, codec, rate, layout)
-                trial.mux([*_encode(new, np.zeros((4096, new.channels), np.float32), 0), *new.encode()])
+                trial.mux([*_encode(new, np.zeros((4096, new.codec_context.channels), np.float32), 0), *new.encode()])
             found = codec, _layout_in(file)
             if found[1] == layout:
                 break
@@ -163,8 +173,9 @@ def _add_encoder(output: OutputContainer, codec: str, rate: int, layout: str) ->
 
 
 def _encode(stream: av.AudioStream, samples: np.ndarray, first: int) -> list[av.Packet]:
-    frame = av.AudioFrame.from_ndarray(samples.reshape(1, -1), "flt", stream.layout.name)
-    frame.pts, frame.sample_rate, frame.time_base = first, stream.sample_rate, Fraction(1, stream.sample_rate)
+    frame = av.AudioFrame.from_ndarray(samples.reshape(1, -1), "flt", stream.codec_context.layout.name)
+    rate = stream.codec_context.sample_rate
+    frame.pts, frame.sample_rate, frame.time_base = first, rate, Fraction(1, rate)
     return stream.encode(frame)
 
 

@@ -5,7 +5,7 @@ from functools import cached_property
 
 import av
 import numpy as np
-from av.sidedata.sidedata import SideDataContainer
+from av.sidedata.sidedata import SideDataContainer, Type
 
 from mdflow.data.decoding._times import usual_gap
 from mdflow.data.decoding.listing import UNKNOWN
@@ -55,6 +55,8 @@ class Source:
 def side_data(frame: av.VideoFrame) -> dict[str, bytes]:
     """What comes with a frame, by FFmpeg's names."""
     try:
-        return {data.type.name: bytes(data) for data in SideDataContainer(frame)}  # type: ignore[call-arg]
+        data = SideDataContainer(frame)  # type: ignore[call-arg]
     except ValueError:  # a kind that this version of PyAV does not know
         return {}
+    # Iterating over the container gives its values up to PyAV 18.1.0, and its keys from 18.1.1 on.
+    return {kind.name: bytes(data[kind]) for kind in Type if kind in data}

@@ -117,7 +117,7 @@ def list_frames(path: Path) -> Listing:
     """The frames of a film; InputError when it has none."""
     with open_video(path) as container:
         stream, kind = film(container), container.format.name
-        rows = (describe(packet, stream.codec.name) for packet in packets(container) if packet.size)
+        rows = (describe(packet, stream.codec_context.name) for packet in packets(container) if packet.size)
         seen = np.fromiter(rows, PACKET)
         unit, rate = float(stream.time_base), float(stream.guessed_rate or 25)
         reorders, pixels = stream.codec_context.has_b_frames, stream.codec_context.format  # .pix_fmt crashes on none

@@ -3,6 +3,7 @@
 import struct
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import av
 from av.stream import Disposition
@@ -18,16 +19,20 @@ BESIDE = Disposition.attached_pic | Disposition.timed_thumbnails | Disposition.s
 BOXES = 100  # kinds of them that a file has at most, or else it is another thing
 STILLS = ("mjpeg", "png", "bmp", "gif", "webp", "tiff")
 
+# Older programs write titles in their own code page. PyAV 19 reads any bytes, and no longer has this argument.
+ANY_TAGS: dict[str, Any] = {"metadata_errors": "replace"} if int(av.__version__.split(".")[0]) < 19 else {}
+
+
+def open_input(source: Any, options: dict[str, str]) -> av.container.InputContainer:
+    """A file name or a readable object, opened with these options of FFmpeg, whatever bytes its tags hold."""
+    return av.open(source, "r", options=options, **ANY_TAGS)
+
 
 def open_video(path: Path) -> av.container.InputContainer:
     """The file opened for decoding its film; InputError when there is none."""
     try:
         # Absolute: FFmpeg takes what stands before a colon for a protocol.
-        container = av.open(
-            str(path.absolute()),
-            options={"format_whitelist": CONTAINERS, "protocol_whitelist": "file"},
-            metadata_errors="replace",  # older programs write titles in their own code page
-        )
+        container = open_input(str(path.absolute()), {"format_whitelist": CONTAINERS, "protocol_whitelist": "file"})
     except (av.error.FFmpegError, OSError) as error:
         if lacks_index(path):
             raise InputError(
@@ -66,7 +71,8 @@ def lacks_index(path: Path) -> bool:
 def film(container: av.container.InputContainer) -> av.VideoStream:
     """The first video stream that decodes and is no cover or thumbnail; the first of all when there is none."""
     streams = container.streams.video
-    films = [stream for stream in streams if stream.codec_context and stream.width and not stream.disposition & BESIDE]
+    decodable = [stream for stream in streams if stream.codec_context and stream.codec_context.width]
+    films = [stream for stream in decodable if not stream.disposition & BESIDE]
     return next((stream for stream in films if not is_still(stream, films)), streams[0])
 
 
@@ -75,7 +81,7 @@ def is_still(stream: av.VideoStream, streams: list[av.VideoStream]) -> bool:
     others = [other for other in streams if other is not stream]
     if stream.frames:
         return stream.frames == 1 and any(other.frames != 1 for other in others)
-    return stream.codec.name in STILLS and any(other.codec.name not in STILLS for other in others)
+    return stream.codec_context.name in STILLS and any(other.codec_context.name not in STILLS for other in others)
 
 
 def duration(path: Path) -> float | None:

@@ -10,7 +10,7 @@ import av
 import numpy as np
 
 from mdflow.data.decoding.levels import choose_levels
-from mdflow.data.decoding.streams import CONTAINERS, decode, film
+from mdflow.data.decoding.streams import CONTAINERS, decode, film, open_input
 from mdflow.data.decoding.upright import deep_gray, is_deep_gray, upright
 from mdflow.data.reading.footage import Footage
 from mdflow.errors import InputError
@@ -127,7 +127,7 @@ def open_pipe(source: StandardInput) -> av.container.InputContainer:
     # Without this FFmpeg waits for twenty frames before it gives the first, to measure how fast they come.
     options = {"fpsprobesize": "0", "format_whitelist": f"{CONTAINERS},{PICTURES}", "protocol_whitelist": ""}
     try:
-        container = av.open(source, options=options)
+        container = open_input(source, options)
     except (av.error.FFmpegError, OSError) as error:
         source.pass_on()
         raise InputError(f"{SOURCE} is empty, or holds no video that says its own size. For example: {HOW}") from error

@@ -87,10 +87,9 @@ class VideoFile:
                 str(path.absolute()), "w"
             )  # FFmpeg takes what stands before a colon for a protocol
         self.stream = self.container.add_stream("libx264", Fraction(rate).limit_denominator(1001))
-        self.stream.options = dict(self._options)
-        self.stream.pix_fmt = "yuv420p"
-        # Where a film does not name its matrix players guess one, and a wrong one turns the hues: the directions.
         codec = self.stream.codec_context
+        codec.options, codec.pix_fmt = dict(self._options), "yuv420p"
+        # Where a film does not name its matrix players guess one, and a wrong one turns the hues: the directions.
         codec.colorspace = codec.color_primaries = codec.color_trc = _BT709
         codec.color_range = ColorRange.MPEG
 
@@ -98,12 +97,13 @@ class VideoFile:
         """Add one frame; it is scaled if the first one had another size."""
         height, width = picture.shape[:2]
         even = cv2.copyMakeBorder(np.asarray(picture), 0, height % 2, 0, width % 2, cv2.BORDER_REPLICATE)
-        if not self.stream.codec_context.is_open:
-            self.stream.height, self.stream.width = even.shape[:2]
+        codec = self.stream.codec_context
+        if not codec.is_open:
+            codec.height, codec.width = even.shape[:2]
         frame = av.VideoFrame.from_ndarray(even, format="rgb24")
         frame = frame.reformat(
-            self.stream.width,
-            self.stream.height,
+            codec.width,
+            codec.height,
             "yuv420p",
             dst_colorspace=Colorspace.ITU709,
             dst_color_range=ColorRange.MPEG,

@@ -37,6 +37,14 @@ def shown(pairs):
     return [(name, number_of(frame1), number_of(frame2)) for name, frame1, frame2 in pairs]
 
 
+def test_a_title_in_an_old_code_page_does_not_matter(pipe, tmp_path):
+    content = encode(tmp_path / "a.mkv", [counted(number) for number in range(2)]).read_bytes()
+    assert b"Lavf" in content
+    pipe.write(content.replace(b"Lavf", b"Caf\xe9"))
+    pipe.close()
+    assert shown(PipedFootage().pairs()) == [("000000", 0, 1)]
+
+
 def test_a_pair_comes_as_soon_as_its_second_frame(pipe):
     pipe.write(y4m(range(3)))
     footage = PipedFootage()
