@@ -8,10 +8,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import islice
 from pathlib import Path
+from statistics import mode
 
 import numpy as np
 
-from mdflow.data._flow_fit import contradicted, error_ratio, likely_cause
+from mdflow.data._flow_fit import contradicted, error_ratio, fault_of
 from mdflow.data.batches import _covering, nearest, reverse
 from mdflow.data.decoding.formats import READERS
 from mdflow.data.io import read_flow
@@ -67,24 +68,24 @@ class FlowFiles:
                 yield replace(small, flow12=flow12, valid1=valid1, flow21=flow21, valid2=valid2)
 
     def check(self, video: Dataset) -> None:
-        """Find on a few pairs how the files are numbered, and warn of flow that does not fit its frames.
+        """Find on a few pairs how the files are numbered, and raise InputError if they do not fit their frames.
 
         The pairs depend on the video alone, so that all ranks and a resumed run find the same.
         """
         pairs, ends = self.some_pairs(video), [video[0].name, video[len(video) - 1].name]
         self.offsets = {backward: self.offset_of(pairs, ends, backward) for backward in (False, True)}
-        for backward, offset in self.offsets.items() if ranks.number() == 0 else ():
+        for backward, offset in self.offsets.items():
             files = f"The {'backward ' if backward else ''}flow files in '{self.folder}'"
             found = [one for pair in pairs if (one := self.with_flow(pair, backward, offset))]
-            if offset:
+            if offset and ranks.number() == 0:
                 example = f"'{self.find(found[0].name, backward, offset)}' is taken for the pair {found[0].name}"
                 log.warning("%s are numbered %+d from their pairs' first frames, so %s.", files, offset, example)
-            wrong = [vectors for vectors in map(contradicted, found) if vectors is not None]
-            if 3 * len(wrong) > len(found):
-                log.warning(
-                    f"Warning: {files} do not fit their frames in {len(wrong)} of {len(found)} checked pairs, "
-                    f"and may teach a wrong flow: {likely_cause(wrong)}. Write them as (x to the right, y down) in "
-                    f"their own pixels, from a pair's {'second' if backward else 'first'} frame to its other."
+            faults = list(filter(None, map(fault_of, found)))
+            if faults and 3 * len(faults) >= len(found):
+                raise InputError(
+                    f"{files} do not fit their frames in {len(faults)} of {len(found)} checked pairs: {mode(faults)}. "
+                    "Write the flow as (x to the right, y down) in its own pixels, from a pair's "
+                    f"{'second' if backward else 'first'} frame to its other."
                 )
 
     def some_pairs(self, video: Dataset) -> list[Sample]:

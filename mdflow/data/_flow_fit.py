@@ -1,7 +1,5 @@
 """Whether a flow from a file is that of its frames, by the photometric error along it."""
 
-from collections.abc import Sequence
-
 import cv2
 import numpy as np
 
@@ -12,6 +10,8 @@ LARGEST = 30  # gray levels: an occlusion counts no more
 SMALLEST = 32  # side of a frame that DIS is asked about
 MOVING = 0.005  # the share of a frame that has to move visibly for it to tell anything
 MOSTLY = 4  # pixels against a flow for each in its favour: fog and shadows speak against the true flow too
+ASIDE = ((4, 0), (-4, 0), (0, 4), (0, -4))  # pixels by which a flow is displaced, to see whether it then fits worse
+CLEARLY = 0.8  # of the displaced flow's error
 OTHER_AXES = {
     "it points the opposite way": [[-1, 0], [0, -1]],
     "its y points up": [[1, 0], [0, -1]],
@@ -61,14 +61,28 @@ def contradicted(pair: Sample) -> np.ndarray | None:
     return np.stack([given[wrong], found[wrong]]) if wrong.mean() > max(MOSTLY * right.mean(), MOVING) else None
 
 
-def likely_cause(vectors: Sequence[np.ndarray]) -> str:
-    """What is wrong with the flows that were `contradicted`, in words."""
-    given, found = np.concatenate(vectors, axis=1)
-    length = np.linalg.norm(found, axis=1) + 1e-6
+def detail_error(pair: Sample, flow: np.ndarray) -> float:
+    """How badly a flow aligns the fine detail of the frames, which fog and moving shadows hardly change."""
+    one, two = (cv2.Laplacian(cv2.GaussianBlur(gray.astype(np.float32), (0, 0), 1.5), -1) for gray in grays(pair))
+    x, y = cv2.split((np.moveaxis(np.indices(one.shape)[::-1], 0, -1) + flow).astype(np.float32))
+    warped = cv2.remap(two, x, y, cv2.INTER_LINEAR, borderMode=cv2.BORDER_REPLICATE)
+    return float(np.abs(one - warped)[pair.known1].mean())
+
+
+def fault_of(pair: Sample) -> str | None:
+    """Why a pair's flow cannot be that of its frames, in words; None if it can.
+
+    That DIS fits far better is not enough, since DIS follows fog and shadows too. The fine detail has to agree.
+    """
+    assert pair.flow12 is not None
+    if (vectors := contradicted(pair)) is None:
+        return None
+    given, found = vectors
+    length, own = np.linalg.norm(found, axis=1) + 1e-6, detail_error(pair, pair.flow12)
     scale = max(float(np.median(np.linalg.norm(given, axis=1) / length)), 1e-9)
-    mended = {cause: given @ np.array(axes) for cause, axes in OTHER_AXES.items()}
-    mended[f"it is {scale:.2g} times as long as the motion"] = given / scale
-    fitting = (
-        cause for cause, flow in mended.items() if np.median(np.linalg.norm(flow - found, axis=1) / length) < 0.2
-    )
-    return next(fitting, "it may be of other frames, or in other units")
+    for cause, axes in {**OTHER_AXES, f"it is {scale:.2g} times as long as the motion": np.eye(2) / scale}.items():
+        is_as_dis = np.median(np.linalg.norm(given @ np.array(axes) - found, axis=1) / length) < 0.2
+        if is_as_dis and detail_error(pair, pair.flow12 @ np.array(axes)) < own:
+            return cause
+    displaced = np.mean([detail_error(pair, pair.flow12 + aside) for aside in ASIDE])
+    return None if own < CLEARLY * displaced else "it may be of other frames, or in other units"

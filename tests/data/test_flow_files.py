@@ -1,8 +1,10 @@
+import cv2
 import numpy as np
 import pytest
 from pictures import texture
 
 from mdflow.data._flow_files import FlowFiles
+from mdflow.data._flow_fit import contradicted
 from mdflow.data.io import write_flow
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError
@@ -106,9 +108,22 @@ def test_a_missing_first_file_moves_no_other(tmp_path, caplog):
         (lambda flows: np.roll(flows, 3, axis=0), "of other frames"),
     ],
 )
-def test_flow_that_does_not_fit_its_frames_is_named(tmp_path, caplog, spoil, words):
+@pytest.mark.parametrize("backward", [False, True])
+def test_flow_that_does_not_fit_its_frames_is_refused_with_the_cause(tmp_path, spoil, words, backward):
     video, flows = pan(SHAKY)
-    write_all(tmp_path, spoil(flows), 0)
-    list(FlowFiles(tmp_path).labelled(video, [0], (64, 80)))
-    (said,) = caplog.messages
-    assert "do not fit their frames" in said and words in said
+    write_all(tmp_path, flows if backward else spoil(flows), 0)
+    write_all(tmp_path, -spoil(flows) if backward else -flows, 0, "_bwd")
+    with pytest.raises(InputError, match=f"The {'backward ' * backward}flow files .* do not fit their frames.*{words}"):
+        FlowFiles(tmp_path).check(video)
+
+
+def test_the_true_flow_under_drifting_fog_is_taken_although_dis_follows_the_fog(tmp_path):
+    scene = (texture(120, 200)[0].permute(1, 2, 0) * 40).numpy()
+    fog = cv2.resize(np.random.default_rng(0).uniform(0, 210, (8, 12)), (200, 120), interpolation=cv2.INTER_CUBIC)
+    frames = [scene[:96, 3 * k :][:, :128] + fog[3 * k :][:96, :128, None] for k in range(5)]
+    frames = [frame.clip(0, 255).astype(np.uint8) for frame in frames]
+    video, flow = [Sample(f"a/{k}", *frames[k : k + 2]) for k in range(4)], np.full((96, 128, 2), (-3, 0), np.float32)
+    for number in range(4):
+        write_flow(tmp_path / f"{number}.flo", flow)
+    (pair,) = FlowFiles(tmp_path).labelled(video, [0], (96, 128))
+    assert contradicted(pair) is not None and (pair.flow12 == flow).all()
