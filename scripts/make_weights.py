@@ -22,6 +22,7 @@ from mdflow.config import AUTO, SHIPPED, UNTRAINED, PretrainConfig, RunConfig, S
 from mdflow.errors import InputError
 from mdflow.system.settings import Settings, build, split_setting
 
+ROADS = "roads"  # the shipped weights of that name
 VERBS: dict[str, type[RunConfig]] = {"pretrain": PretrainConfig, "supervise": SuperviseConfig}
 
 
@@ -127,8 +128,11 @@ def steps_of(recipe: Recipe, arguments: argparse.Namespace) -> Iterator[Step]:
             result = out / f"{stage}.safetensors"
             command = ["python", "scripts/borrow_encoder.py", weights(before, results), "-o", str(result)]
         elif "method" in own:
-            sources = {"textures": str(out / "textures"), "videos": list(map(str, clips))}
-            sources |= {"drives": str(out / "drives")} if "road" in own["method"] else {}
+            sources = {
+                "textures": str(out / "textures"),
+                "videos": list(map(str, clips)),
+                "drives": str(out / "drives"),
+            }
             settings = {"network.init": before} | sources | recipe.shared | own | given
             result = out / f"{stage}.safetensors"
             command = [*student(recipe.network, settings, results), "-o", str(result)]
@@ -173,7 +177,7 @@ def mean(network: str, stage: dict[str, Any], results: dict[str, Path]) -> list[
 
 def weights(name: str, results: dict[str, Path]) -> str:
     """The file of a stage's weights; STAGE/FILE is another file in its run folder."""
-    if name in (UNTRAINED, SHIPPED, AUTO):
+    if name in (UNTRAINED, SHIPPED, AUTO, ROADS):
         return name
     stage, _, file = name.partition("/")
     if stage not in results:

@@ -49,6 +49,34 @@ class Pair:
         pair = Pair(*(one[:, ::-1] for one in vars(self).values()))
         return replace(pair, flow12=pair.flow12 * np.array([-1, 1], np.float32))
 
+    def transposed(self) -> "Pair":
+        """Rows and columns exchanged."""
+        pair = Pair(*(one.swapaxes(0, 1) for one in vars(self).values()))
+        return replace(pair, flow12=pair.flow12[..., ::-1])
+
+    def scaled(self, pixels: tuple[int, int], rng: np.random.Generator) -> "Pair":
+        """The pair with a number of pixels from that range."""
+        scale = (np.exp(rng.uniform(*np.log(pixels))) / self.parts.size) ** 0.5
+        stretch = rng.uniform(0.93, 1.07)
+        return self.resized(round(len(self.parts) * scale * stretch), round(self.parts.shape[1] * scale / stretch))
+
+    def batch(self, most: int, stride: int, rng: np.random.Generator) -> Batch:
+        """A batch of this pair, cut to at `most` so many pixels, and to multiples of a stride.
+
+        Half of the pairs are first padded, as a `Predictor` pads them. A crop mostly keeps the lower edge.
+        """
+        margins = [(int(margin), int(margin)) for margin in rng.integers(stride, size=2) * rng.integers(2, size=2)]
+        arrays = {name: np.pad(np.atleast_3d(one), [*margins, (0, 0)], "edge") for name, one in vars(self).items()}
+        arrays["valid1"] = np.pad(self.valid1, margins)[..., None]
+        sides = np.array(arrays["parts"].shape[:2])
+        height, width = (sides * min((most / sides.prod()) ** 0.5, 1)).astype(int) // stride * stride
+        top, left = rng.integers(sides - (height, width) + 1)
+        top = sides[0] - height if rng.random() < 0.6 else top
+        cut = {name: one[None, top : top + height, left : left + width] for name, one in arrays.items()}
+        batch = {name: torch.from_numpy(one.copy()).movedim(-1, 1) for name, one in cut.items()}
+        parts = batch.pop("parts")
+        return to_device(batch, torch.device("cpu")) | {"parts": parts}
+
 
 class Drives:
     """Samples of a growing number of drives: a new one is rendered after every so many."""
@@ -99,41 +127,19 @@ class Drives:
         pair = Pair(images[0], images[1], flow, known * WEIGHTS[one["parts"]], np.array(one["parts"]))
         return pair.mirrored() if rng.random() < 0.5 else pair
 
-    def scaled(self, pixels: tuple[int, int]) -> Pair:
-        """A pair with a number of pixels from that range."""
-        pair = self.pair()
-        scale = (np.exp(self.rng.uniform(*np.log(pixels))) / pair.parts.size) ** 0.5
-        stretch = self.rng.uniform(0.93, 1.07)
-        return pair.resized(round(len(pair.parts) * scale * stretch), round(pair.parts.shape[1] * scale / stretch))
 
-    def batch(self, pixels: tuple[int, int], most: int, stride: int) -> Batch:
-        """A batch of one such pair, cut to at `most` so many pixels, and to multiples of a stride.
+def with_copied_blocks(image1: np.ndarray, image2: np.ndarray, rng: np.random.Generator, most: float = 8) -> np.ndarray:
+    """The second frame with the first one's blocks where they differ little, as after many frames at a low bit rate.
 
-        Half of the pairs are first padded, as a `Predictor` pads them. A crop mostly keeps the lower edge.
-        """
-        pair, rng = self.scaled(pixels), self.rng
-        margins = [(int(margin), int(margin)) for margin in rng.integers(stride, size=2) * rng.integers(2, size=2)]
-        arrays = {name: np.pad(np.atleast_3d(one), [*margins, (0, 0)], "edge") for name, one in vars(pair).items()}
-        arrays["valid1"] = np.pad(pair.valid1, margins)[..., None]
-        sides = np.array(arrays["parts"].shape[:2])
-        height, width = (sides * min((most / sides.prod()) ** 0.5, 1)).astype(int) // stride * stride
-        top, left = rng.integers(sides - (height, width) + 1)
-        top = sides[0] - height if rng.random() < 0.6 else top
-        cut = {name: one[None, top : top + height, left : left + width] for name, one in arrays.items()}
-        batch = {name: torch.from_numpy(one.copy()).movedim(-1, 1) for name, one in cut.items()}
-        parts = batch.pop("parts")
-        return to_device(batch, torch.device("cpu")) | {"parts": parts}
-
-
-def with_copied_blocks(image1: np.ndarray, image2: np.ndarray, rng: np.random.Generator) -> np.ndarray:
-    """The second frame with the first one's blocks where they differ little, as after many frames at a low bit rate."""
+    Blocks that differ by more than `most` gray levels are never copied.
+    """
     height, width = image1.shape[:2]
     change, side = (
         cv2.cvtColor(cv2.absdiff(image1, image2), cv2.COLOR_RGB2GRAY).astype(np.float32),
         int(rng.choice([8, 16])),
     )
     blocks = cv2.resize(change**2, (width // side, height // side), interpolation=cv2.INTER_AREA)
-    copied = (blocks**0.5 < rng.uniform(1, 8)).view(np.uint8)
+    copied = (blocks**0.5 < rng.uniform(1, most)).view(np.uint8)
     return cv2.copyTo(image1, cv2.resize(copied, (width, height), interpolation=cv2.INTER_NEAREST), image2.copy())
 
 

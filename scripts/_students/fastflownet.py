@@ -1,4 +1,4 @@
-"""FastFlowNet's weights for roads: the shipped ones, trained on rendered drives and on the general scenes."""
+"""FastFlowNet's weights for roads and for all video: the shipped ones, trained further on rendered scenes."""
 
 from collections import deque
 from collections.abc import Iterator
@@ -10,6 +10,7 @@ import torch
 from torch import Tensor
 
 from _students import Stage, head
+from _students.all_video import STRIDE, all_video
 from _students.descent import Losses, descend, soap
 from _students.drives import Drives, flow_loss
 from _students.pairs import batches
@@ -26,7 +27,6 @@ SMALL, LARGE = (45_000, 130_000), (130_000, 330_000)  # pixels of the frames as 
 SMALL_CROP, LARGE_CROP = 90_000, 180_000
 HEAD_PIXELS = {1: (150_000, 330_000), 2: (200_000, 700_000)}  # of the frames, by the network's `shrink`
 FULL_SCALE = 0.35  # share of the head's pairs
-STRIDE = 16  # of frames that were shrunk to half; their coarse levels may be odd
 
 
 def sample_loss(network: Any, batch: Batch) -> Tensor:
@@ -36,19 +36,36 @@ def sample_loss(network: Any, batch: Batch) -> Tensor:
     return (torch.stack(errors).sum() + 0.5).sqrt()
 
 
-def train_roads(network: Any, stage: Stage) -> None:
-    """All weights. A step has a large and a small frame of a drive, and a third sample that may be a general scene."""
+def for_shrunk_frames(network: Any) -> None:
+    """Let the network train on frames as it sees them after shrinking, whose sides are multiples of STRIDE."""
     set_size(network, {"shrink": 2, "fine_iterations": 0})
     for_training(network).stride, network.border = STRIDE, "replicate"
     network.options["border"] = network.border
+
+
+def train_all_video(network: Any, stage: Stage) -> None:
+    """All weights, without a head. Each step has drives, general scenes or real video, and a blank scene."""
+    set_size(network, {"head": False})
+    network.seen_side = network.options["seen_side"] = 0
+    for_shrunk_frames(network)
+    steps = all_video(stage)
+    descend(lambda: {name: sample_loss(network, one) for name, one in next(steps).items()}, [soap(network)], stage)
+
+
+def train_roads(network: Any, stage: Stage) -> None:
+    """All weights. A step has a large and a small frame of a drive, and a third sample that may be a general scene."""
+    for_shrunk_frames(network)
     drives, others = Drives(stage, reuse=5), batches(stage, 1, synthetic=0.7)
+
+    def drive(pixels: tuple[int, int], most: int) -> Batch:
+        return drives.pair().scaled(pixels, drives.rng).batch(most, STRIDE, drives.rng)
 
     def losses() -> Losses:
         is_drive = drives.rng.random() >= stage.synthetic
         samples = {
-            "large": drives.batch(LARGE, LARGE_CROP, STRIDE),
-            "small": drives.batch(SMALL, SMALL_CROP, STRIDE),
-            "third": drives.batch(SMALL, SMALL_CROP, STRIDE) if is_drive else next(others),
+            "large": drive(LARGE, LARGE_CROP),
+            "small": drive(SMALL, SMALL_CROP),
+            "third": drive(SMALL, SMALL_CROP) if is_drive else next(others),
         }
         return {name: sample_loss(network, batch) for name, batch in samples.items()}
 
@@ -63,7 +80,7 @@ def examples(network: Any, stage: Stage) -> Iterator[Example]:
         if drives.rng.random() < stage.synthetic:
             pair, weight = sources.weighted()
         else:
-            drive = drives.scaled(HEAD_PIXELS[shrink])
+            drive = drives.pair().scaled(HEAD_PIXELS[shrink], drives.rng)
             pair, weight = Sample("", drive.image1, drive.image2, drive.flow12), drive.valid1
         yield example_of(at_size(network, {"shrink": shrink, "head": False}), pair, weight)
 

@@ -155,7 +155,10 @@ def train_roads(network: Any, stage: Stage) -> None:
 
     def losses() -> Losses:
         is_drive = drives.rng.random() >= stage.synthetic
-        return road_losses(network, parts, drives.batch(ROAD_PIXELS, ROAD_CROP, FACTOR) if is_drive else next(others))
+        if not is_drive:
+            return road_losses(network, parts, next(others))
+        pair = drives.pair().scaled(ROAD_PIXELS, drives.rng)
+        return road_losses(network, parts, pair.batch(ROAD_CROP, FACTOR, drives.rng))
 
     descend(losses, [soap(network.context, network.update, network.upsampling, parts)], stage)
     save_file(parts.state_dict(), file)
