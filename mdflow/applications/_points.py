@@ -30,13 +30,16 @@ class Given(NamedTuple):
     notes: list[str]
 
 
-def read_points(path: Path, frame_names: Sequence[str], size: Sequence[int] | None = None) -> Given:
+def read_points(
+    path: Path, frame_names: Sequence[str], size: Sequence[int] | None = None, numbers: Sequence[int] = ()
+) -> Given:
     """All points of a table, for footage with these frames; InputError names a line that cannot be read.
 
     A body part or a named track that is given in several frames is one track. Any other point is a track of its own.
     With the frames' `size` (height, width), DeepLabCut's points outside them are moved to the edge or left out.
+    `numbers` are those of the frames, where files are missing; programs that open the folder count without gaps.
     """
-    reader = _Reader(path, frame_names)
+    reader = _Reader(path, frame_names, numbers)
     if not (points := list(reader.points())):
         raise InputError(f"{path} has no points; {EXPECTED}.")
     if size and reader.table.deeplabcut:
@@ -46,13 +49,13 @@ def read_points(path: Path, frame_names: Sequence[str], size: Sequence[int] | No
     if len(set(zip(keys, frames, strict=True))) < len(keys):  # twice in a frame: the names are of kinds of things
         keys = list(range(len(keys)))
     named = dict(zip(keys, names, strict=True))
-    numbers = {key: number for number, key in enumerate(named)}
-    queries = Queries(np.array(positions, np.float32), np.array(frames), np.array([numbers[key] for key in keys]))
+    tracks = {key: number for number, key in enumerate(named)}
+    queries = Queries(np.array(positions, np.float32), np.array(frames), np.array([tracks[key] for key in keys]))
     return Given(queries, list(named.values()), reader.notes())
 
 
 class _Reader:
-    def __init__(self, path: Path, frame_names: Sequence[str]) -> None:
+    def __init__(self, path: Path, frame_names: Sequence[str], numbers: Sequence[int]) -> None:
         self.path, self.table, self.left_out = path, Table(path), 0
         self.length = len(frame_names)
         self.numbers = {name: number for number, name in reversed(list(enumerate(frame_names)))}
@@ -69,6 +72,9 @@ class _Reader:
         # ImageJ counts from 1. Its results begin with an unnamed column, or have measurements.
         imagej &= not self.table.keys[0] or self.table.column("area", "mean", "ch", "slice", "counter") is not None
         self.first = int(self.by_label or title.lower().startswith("slice") or (title == "Frame" and imagej))
+        is_own = self.table.keys[self.table.pairs[0].x] != "position_x" and not title.startswith("axis-")
+        counted = numbers[: self.length] if is_own and not (self.first or self.table.deeplabcut) else ()
+        self.indices = {number: index for index, number in enumerate(counted or range(self.length))}
 
     def _frame_column(self) -> int | None:
         table = self.table
@@ -140,6 +146,8 @@ class _Reader:
             return 0
         text = cell(cells, self.time)
         frame = _number(text) - self.first
+        if math.isfinite(frame):
+            frame += self.indices.get(round(frame), -1) - round(frame)
         if self.by_label:
             frame = math.nan if (named := frame_in_label(text, self.numbers)) is None else named
         elif math.isnan(frame):
@@ -147,7 +155,7 @@ class _Reader:
         if not -0.5 < frame < self.length - 0.5 or abs(frame - round(frame)) > 1e-3:
             raise InputError(
                 f"Line {line} of {self.path} gives a point in frame '{text}', which the input does not have; "
-                f"expected {self.first} to {self.length - 1 + self.first}, or the name of one of its images."
+                f"expected {self.first} to {max(self.indices) + self.first}, or the name of one of its images."
             )
         return round(frame)
 

@@ -11,6 +11,7 @@ import numpy as np
 
 from mdflow.applications._track import Points
 from mdflow.applications._videos import whole_file
+from mdflow.data.reading.footage import Footage
 from mdflow.inference.outputs.results import VideoFile
 
 TRAIL = 16  # frames
@@ -22,17 +23,21 @@ def write_names(names: Sequence[str], path: Path) -> None:
         csv.writer(table).writerows([("point", "name"), *enumerate(names)])
 
 
-def write_tracks(tracks: Iterable[tuple[int, np.ndarray, Points]], path: Path, mp4: Path, rate: float) -> None:
-    """Write the points of numbered frames as a table, and as a video with trails."""
+def write_tracks(
+    tracks: Iterable[tuple[int, np.ndarray, Points]], path: Path, mp4: Path, footage: Footage, rate: float
+) -> None:
+    """Write the points in the footage's frames as a table, and as a video with trails."""
     recent: deque[Points] = deque(maxlen=TRAIL)
+    index = 0
     with (
         whole_file(path) as table_path,
         whole_file(mp4) as video_path,
         table_path.open("w", encoding="utf-8") as table,
-        closing(VideoFile(video_path, rate)) as video,
+        closing(VideoFile(video_path, rate, lambda: round(footage.ticks[index]))) as video,
     ):
         table.write("frame,point,x,y,visible\n")
-        for number, frame, points in tracks:
+        for index, frame, points in tracks:
+            number = footage.numbers[index]
             recent.append(points)
             for point, ((x, y), visible) in enumerate(zip(*points, strict=True)):
                 table.write(f"{number},{point},{x:.3f},{y:.3f},{int(visible)}\n")

@@ -63,7 +63,7 @@ def run(arguments: argparse.Namespace) -> None:
     else:
         if _is_deep(footage):
             footage.notes.append("The images have more than 8 bits a channel; the video has 8.")
-        _write(arguments, footage, np.arange(len(footage.names) + 1) / FRAMES_PER_SECOND, None)
+        _write(arguments, footage, np.append(footage.ticks, footage.ticks[-1] + 1) / FRAMES_PER_SECOND, None)
 
 
 def _is_deep(footage: Footage) -> bool:

@@ -6,7 +6,7 @@ from contextlib import ExitStack
 import numpy as np
 from tqdm import tqdm
 
-from mdflow.data.decoding._times import SECONDS_IN, gap_meant, rounding
+from mdflow.data.decoding._times import SECONDS_IN, gap_meant, rounding, unevenness
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES, VIDEO_SUFFIXES
 from mdflow.data.reading.footage import Footage
 from mdflow.errors import InputError
@@ -91,23 +91,27 @@ def check_gray(arguments: argparse.Namespace) -> None:
 def open_results(footage: Footage, arguments: argparse.Namespace) -> Results | GrayFlow:
     """The files of one footage, in the folder arguments.out."""
     if arguments.format == GRAY:
-        return GrayFlow(arguments.out, arguments.bound or BOUND)
+        return GrayFlow(arguments.out, arguments.bound or BOUND, lambda: footage.timing.place)
     as_video = arguments.pictures == "mp4" or (arguments.pictures is None and footage.rate is not None)
-    rate = (footage.rate or FRAMES_PER_SECOND) if as_video else None
+    rate = (footage.steady_rate or FRAMES_PER_SECOND) if as_video else None
     form = arguments.format if arguments.format in FORMATS else None
-    return Results(arguments.out, form, rate, arguments.scale, *further_outputs(arguments, footage))
+    also, motion = further_outputs(arguments, footage)
+    return Results(arguments.out, form, rate, arguments.scale, also, motion, lambda: footage.timing.tick)
 
 
 def further_outputs(arguments: argparse.Namespace, footage: Footage) -> tuple[list[FlowOutput], MotionFiles | None]:
     """What other programs read: of the forward flow, and of both."""
     scale = Scale(arguments.unit, between(arguments.interval, arguments.step))
     also: list[FlowOutput] = [StMaps(arguments.out / "stmap")] if arguments.stmap else []
-    measured: list[FlowOutput] = []
+    measured: list[FlowStack | VectorTable] = []
+    # A pipe's later frame times are not known.
+    even = not arguments.interval or (bool(footage.names) and not unevenness(footage._gaps()))
     if arguments.format == STACK:
         spacing = between(arguments.interval, footage.choice.every)
-        measured.append(FlowStack(arguments.out / "flow.tif", footage.pair_count, scale, spacing))
+        most = footage.pair_count + footage.numbers[len(footage.names) - 1] + 1 - len(footage.names)
+        measured.append(FlowStack(arguments.out / "flow.tif", most, scale, spacing, even))
     if arguments.grid:
-        measured.append(VectorTable(arguments.out / "vectors.csv", arguments.grid, scale))
+        measured.append(VectorTable(arguments.out / "vectors.csv", arguments.grid, scale, even))
     also += [_InTime(measured, footage, arguments.interval)] if measured else []
     if arguments.format != MOTION:
         return also, None
@@ -118,15 +122,15 @@ def further_outputs(arguments: argparse.Namespace, footage: Footage) -> tuple[li
 class _InTime:
     """Measurements of speed get each pair's flow as if it had lasted the interval that was given."""
 
-    def __init__(self, outputs: list[FlowOutput], footage: Footage, interval: Quantity | None) -> None:
+    def __init__(self, outputs: list[FlowStack | VectorTable], footage: Footage, interval: Quantity | None) -> None:
         self.outputs, self.footage, self.interval, self.said = outputs, footage, interval, False
         seconds = interval.value * SECONDS_IN.get(interval.unit.lower(), 0) if interval else 0
         self.gap = gap_meant(footage._gaps(), seconds)
 
     def write(self, name: str, flow12: np.ndarray) -> None:
         """Hand on the flow of a pair."""
-        step = self.footage.choice.step
-        lasted, usual = self.footage._seconds_of(name), step * self.gap
+        choice, (place, _, start, lasted) = self.footage.choice, self.footage.timing
+        usual, frames = choice.step * self.gap, start / self.gap if start and self.gap else place * choice.every
         if self.interval and usual and lasted > 0 and abs(lasted - usual) > rounding(self.gap):
             flow12 = flow12 * np.float32(usual / lasted)
             if not self.said:
@@ -134,7 +138,7 @@ class _InTime:
                 given = f"{self.interval.value:g} {self.interval.unit}"
                 tqdm.write(f"Speeds follow the file's uneven frame times, with {self.gap:.3g} s there as {given}.")
         for output in self.outputs:
-            output.write(name, flow12)
+            output.write(name, flow12, place, frames * self.interval.value if self.interval else 0.0)
 
     def close(self) -> None:
         """Finish the files."""

@@ -43,7 +43,7 @@ def run(arguments: argparse.Namespace) -> None:
     footage = open_footage(arguments.inputs)
     first = footage.frames[0]
     if arguments.points:
-        queries, names, notes = read_points(arguments.points, footage.names, first.shape[:2])
+        queries, names, notes = read_points(arguments.points, footage.names, first.shape[:2], footage.numbers)
     else:
         queries, names, notes = Given(checked_queries(grid_points(first, arguments.grid or 32)), [], [])
     queries.require_inside(first)
@@ -57,7 +57,7 @@ def run(arguments: argparse.Namespace) -> None:
         print(note)
     backwards = _backwards(footage, int(queries.earliest().frames.max()), first)
     tracks = both_ways(numbered_frames(footage), backwards, queries, predict)
-    write_tracks(tracks, table, video, footage.rate or FRAMES_PER_SECOND)
+    write_tracks(tracks, table, video, footage, footage.steady_rate or FRAMES_PER_SECOND)
     length = len(footage.names) - len(footage.unreadable)
     print(f"Wrote {queries.track_count} track(s) through {length} frames to {table} and {video}.")
     if any(names):

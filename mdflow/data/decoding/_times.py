@@ -30,6 +30,14 @@ def usual_gap(gaps: np.ndarray) -> float:
     return float(known[~differ(known, known[(len(known) - 1) // 2])].mean()) if len(known) else 0.0
 
 
+def shortest_gap(gaps: np.ndarray) -> float:
+    """The time between frames at their highest steady rate; 0 where none is known."""
+    known = gaps[gaps > 0]
+    if not differ(known, usual_gap(known)).any():
+        return usual_gap(known)
+    return float(known[~differ(known, np.quantile(known, 0.1, method="lower"))].mean())
+
+
 def gap_meant(gaps: np.ndarray, interval: float) -> float:
     """The time in a file that a person's `interval` between frames stands for, both in seconds.
 

@@ -106,6 +106,11 @@ def decode(container: av.container.InputContainer) -> Iterator[av.VideoFrame]:
 
 def frames_of(packets: Iterator[av.Packet]) -> Iterator[av.VideoFrame]:
     """What the packets decode to, without damaged frames."""
+    return (frame for frame in frames_or_gaps(packets) if frame is not None)
+
+
+def frames_or_gaps(packets: Iterator[av.Packet]) -> Iterator[av.VideoFrame | None]:
+    """What the packets decode to, with None for each damaged frame."""
     for packet in packets:
         # A transport stream's reader marks what stands before a gap or a join, whole or not; the decoder sees which.
         packet.is_corrupt = False
@@ -113,5 +118,6 @@ def frames_of(packets: Iterator[av.Packet]) -> Iterator[av.VideoFrame]:
             frames = packet.decode()
         except av.error.FFmpegError:
             # Whoever asks for this frame is told; the others are still good.
-            continue
-        yield from (frame for frame in frames if not frame.is_corrupt)
+            yield from [None] if packet.size else []
+        else:
+            yield from (None if frame.is_corrupt else frame for frame in frames)

@@ -1,18 +1,21 @@
 """Frames in order, from images, a folder or a video: one at a time, so that their number costs no memory."""
 
 import re
+import sys
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 from itertools import groupby
 from os.path import commonpath
 from pathlib import Path
+from typing import NamedTuple
 
 import numpy as np
 
 from mdflow.data.datasets._left_out import say_left_out
 from mdflow.data.datasets.files import entries, is_image, list_folders, list_images, natural, of_system
-from mdflow.data.decoding._times import unevenness
+from mdflow.data.decoding._times import shortest_gap, unevenness
 from mdflow.data.decoding.pixels import IMAGE_SUFFIXES
 from mdflow.data.decoding.stacks import Stack, is_stack
 from mdflow.data.decoding.strangers import refuse_stranger
@@ -26,12 +29,26 @@ from mdflow.system.paths import at_home
 LARGEST_UNREADABLE_SHARE = 0.1
 
 
+class Timing(NamedTuple):
+    """When a pair is. Pairs and frames that were skipped count, so that they shift no later one.
+
+    place: its number among the chosen pairs, from 0. tick: its frame in a video of these pairs at a constant rate.
+    start, lasted: the seconds since the first chosen frame and up to its second frame; 0 without a clock.
+    """
+
+    place: int = 0
+    tick: int = 0
+    start: float = 0.0
+    lasted: float = 0.0
+
+
 @dataclass
 class Footage:
     """Named frames of one size; `rate` in frames a second is None for images.
 
     `starts`: numbers of the frames that do not follow the one before, as another film begins there. `notes`: a sentence
     for whatever was decided about the frames, for the person who gave them. `choice`: which pairs are wanted.
+    `numbers`: of each frame from 0, where a missing file keeps its number. `timing`: of the pair that was given last.
     """
 
     source: str
@@ -42,6 +59,8 @@ class Footage:
     starts: Collection[int] = ()
     notes: list[str] = field(default_factory=list)
     choice: Choice = field(default_factory=Choice)
+    numbers: Sequence[int] = range(sys.maxsize)
+    timing: Timing = field(default_factory=Timing, init=False)
     # If it is set, it is told of each pair across a change of size, and that pair is left out in place of an error.
     _on_other_size: Callable[[str], None] | None = field(default=None, init=False, repr=False, compare=False)
 
@@ -58,12 +77,28 @@ class Footage:
         """The seconds from each frame to the next by the file's clock; none of images."""
         return np.diff(getattr(self.frames, "seconds", [0.0]))
 
-    def _seconds_of(self, name: str) -> float:
-        """How long the pair that `pairs` has just given lasts by the file's clock; 0 if there is none."""
-        if not isinstance(self.frames, Video | Stack):
-            return 0.0
-        seconds = self.frames.seconds
-        return float(seconds[int(name) + self.choice.step] - seconds[int(name)])
+    @cached_property
+    def gap(self) -> float:
+        """The seconds that a frame lasts in a video of this footage at a constant rate; 0 without a clock."""
+        return shortest_gap(self._gaps())
+
+    @property
+    def steady_rate(self) -> float | None:
+        """The frames a second at which `ticks` count; None for images and stacks."""
+        return 1 / self.gap if self.rate and self.gap else self.rate
+
+    @cached_property
+    def ticks(self) -> np.ndarray:
+        """The time of each frame since the first, in frames of a constant rate."""
+        if not self.gap or isinstance(self.frames, ImageFiles):
+            return np.array(self.numbers[: len(self.names)], float)
+        return (self.frames.seconds - self.frames.seconds[0]) / self.gap
+
+    def _timing_of(self, number: int) -> Timing:
+        first, every = self.choice.first, self.choice.every
+        since, lasted = self.ticks[[number, number + self.choice.step]] - self.ticks[[first, number]]
+        place = (self.numbers[number] - self.numbers[first]) // every
+        return Timing(place, round(since / every), since * self.gap, lasted * self.gap)
 
     def pairs(self) -> Iterator[tuple[str, np.ndarray, np.ndarray]]:
         """(name of frame 1, frame 1, frame 2) of all chosen pairs that can be read, by default of all neighbours.
@@ -80,6 +115,7 @@ class Footage:
             frame = self._read(number)
             before = waiting.pop(number - step, None)
             if before is not None and frame is not None and self._check_sizes((number - step, number), before, frame):
+                self.timing = self._timing_of(number - step)
                 yield self.names[number - step], before, frame
             if begins:
                 waiting[number] = frame
@@ -89,11 +125,13 @@ class Footage:
             return self.frames[number]
         except InputError as error:
             self.unreadable.append(str(error))
-            if len(self.unreadable) > LARGEST_UNREADABLE_SHARE * len(self.names):
-                raise InputError(
-                    f"More than a tenth of the frames cannot be read. {' '.join(self.unreadable)}"
-                ) from error
-            return None
+            if len(self.unreadable) <= LARGEST_UNREADABLE_SHARE * len(self.names):
+                return None
+            if len(self.unreadable) == 1:
+                raise
+            raise InputError(
+                f"More than a tenth of the frames cannot be read. The first: {self.unreadable[0]}"
+            ) from error
 
     def _check_sizes(self, numbers: tuple[int, int], frame1: np.ndarray, frame2: np.ndarray) -> bool:
         """Whether two frames have the same size; InputError if not, unless such pairs are left out."""
@@ -120,7 +158,7 @@ def open_footage(inputs: Sequence[str | Path]) -> Footage:
     paths = [path for given in inputs for path in expanded(at_home(given))]
     missing = [str(path) for path in paths if not path.exists()]
     if missing:
-        raise InputError(f"There is no {', '.join(missing)}; give two images, a folder of frames or a video.")
+        raise InputError(f"There is no {listed(missing)}; give two images, a folder of frames or a video.")
     for path in filter(Path.is_file, paths):
         refuse_stranger(path)
     if len(paths) == 1 and is_stack(paths[0]):
@@ -168,7 +206,7 @@ def _open_images(paths: Sequence[Path]) -> Footage:
     strange = [path for path in paths if not is_image(path)]
     listing = is_listing(paths)
     if strange and not (listing and len(paths) > len(strange) + 2):
-        given = ", ".join(map(str, strange))
+        given = listed(list(map(str, strange)))
         raise InputError(f"Several inputs must be images ({', '.join(IMAGE_SUFFIXES)}), got {given}.")
     paths = [path for path in paths if path not in strange]
     refuse_stacks(paths)
@@ -211,7 +249,9 @@ def letters(path: Path) -> str:
 def _footage_of(source: str, films: Films) -> Footage:
     """The films as one footage, one after the other."""
     images = films.images
-    return Footage(source, names_of(images), ImageFiles(images), starts=films.starts, notes=films.notes)
+    return Footage(
+        source, names_of(images), ImageFiles(images), starts=films.starts, notes=films.notes, numbers=films.numbers
+    )
 
 
 def names_of(images: Sequence[Path]) -> list[str]:

@@ -3,16 +3,16 @@
 import os
 import sys
 from collections.abc import Iterator
-from itertools import chain, islice
+from itertools import chain, dropwhile, islice
 from math import ceil
 
 import av
 import numpy as np
 
 from mdflow.data.decoding.levels import choose_levels
-from mdflow.data.decoding.streams import CONTAINERS, decode, film, open_input
+from mdflow.data.decoding.streams import CONTAINERS, film, frames_or_gaps, open_input, packets
 from mdflow.data.decoding.upright import deep_gray, is_deep_gray, upright
-from mdflow.data.reading.footage import Footage
+from mdflow.data.reading.footage import Footage, Timing
 from mdflow.errors import InputError
 
 PIPE = "-"
@@ -34,20 +34,23 @@ class PipedFootage(Footage):
         stream = film(self.container)
         rate = stream.average_rate or stream.guessed_rate
         super().__init__(SOURCE, [], [], float(rate) if rate else None)
-        frames = self.decoded()
-        first = list(islice(frames, 2))
+        frames, head, first = self.decoded(), [], []
+        for frame in dropwhile(lambda frame: frame is None, frames):  # a stream may begin before its first key frame
+            head.append(frame)
+            if len(first := list(filter(None, head))) == 2:
+                break
         if len(first) < 2:
             indexed = not first and "mp4" in self.container.format.name
             why = " An MP4 or MOV with its index at the end cannot come through a pipe; give the file." * indexed
             raise InputError(f"{SOURCE} gave {len(first)} frame(s); flow needs two or more.{why}")
-        self._first_gap = self._lasted = _between(first[0].time, first[1].time)
+        self._first_gap = _between(first[0].time, first[1].time) / (len(head) - 1)
         self.levels = choose_levels([deep_gray(first[0])]) if is_deep_gray(first[0].format.name) else None
         self.notes += [self.levels.sentence(SOURCE)] if self.levels else []
-        self.coming = chain(first, frames)
+        self.coming = chain(head, frames)
 
-    def decoded(self) -> Iterator[av.VideoFrame]:
-        """The frames as they come, until the pipe ends or its user ends it."""
-        yield from decode(self.container)
+    def decoded(self) -> Iterator[av.VideoFrame | None]:
+        """The frames as they come, None for a damaged one, until the pipe ends or its user ends it."""
+        yield from frames_or_gaps(packets(self.container))
         self.input.pass_on()
 
     @property
@@ -59,8 +62,15 @@ class PipedFootage(Footage):
         stated = 1 / self.rate if self.rate else 0.0
         return np.array([self._first_gap, *([stated] if stated < self._first_gap < 8 * stated else [])])
 
-    def _seconds_of(self, name: str) -> float:
-        return self._lasted
+    @property
+    def steady_rate(self) -> float | None:
+        """The frame rate that the stream states."""
+        return self.rate
+
+    def _timing_at(self, number: int, start: float, lasted: float) -> Timing:
+        place = (number - self.choice.first) // self.choice.every
+        tick = round(start * self.rate / self.choice.every) if self.rate and start else place
+        return Timing(place, tick, start, lasted)
 
     def _in_words(self, numbers: tuple[int, int]) -> str:
         return f"Frames {numbers[0]} and {numbers[1]} of the pipe"
@@ -77,15 +87,19 @@ class PipedFootage(Footage):
     def pairs(self) -> Iterator[tuple[str, np.ndarray, np.ndarray]]:
         """(name of frame 1, frame 1, frame 2) of all chosen pairs, each as soon as its second frame is there."""
         waiting: dict[int, tuple[np.ndarray, float | None]] = {}
-        count = 0
+        count, origin = 0, None
         for number, frame in enumerate(islice(self.coming, self.choice.end)):
             first, begins = number - self.choice.step, self.choice.begins(number)
             if not begins and first not in waiting:
                 continue
-            image = upright(frame, self.levels)
+            if frame is None:
+                self.unreadable.append(f"Frame {number} of the pipe does not decode: the stream is damaged there.")
+                waiting.pop(first, None)
+                continue
+            image, origin = upright(frame, self.levels), frame.time if origin is None else origin
             if first in waiting:
                 before, time = waiting.pop(first)
-                self._lasted = _between(time, frame.time)
+                self.timing = self._timing_at(first, _between(origin, time), _between(time, frame.time))
                 if self._check_sizes((first, number), before, image):
                     yield f"{first:06d}", before, image
                 count += 1

@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from itertools import pairwise
+from itertools import accumulate, pairwise
 from os.path import commonpath
 from pathlib import Path
 
@@ -47,6 +47,12 @@ class Films:
             start = found[-1] + BETWEEN_FILMS if found else 0
             found += [start + place for place in film.places]
         return found
+
+    @property
+    def numbers(self) -> list[int]:
+        """The number of each frame, from 0. A missing frame keeps its number; another film goes on with the next."""
+        steps = (after - before for before, after in pairwise(self.places))
+        return list(accumulate((step if step < BETWEEN_FILMS else 1 for step in steps), initial=0))
 
     @property
     def starts(self) -> set[int]:

@@ -3,6 +3,7 @@
 The encoding and the names are those of dense_flow (Wang et al., ECCV 2016), which TSN, TSM and MMAction2 read.
 """
 
+from collections.abc import Callable
 from pathlib import Path
 from typing import Self
 
@@ -24,13 +25,14 @@ class GrayFlow:
     """FOLDER/flow_x_00001.jpg and flow_y_00001.jpg, in place of inference.results.Results.
 
     Pairs are counted from 1 without a gap, whatever their frames are called, as the programs ask for each number.
+    `place` gives the number, from 0, of the pair that is being written; skipped pairs before it get its flow too.
     """
 
-    def __init__(self, folder: Path, bound: float = BOUND) -> None:
+    def __init__(self, folder: Path, bound: float = BOUND, place: Callable[[], int] = int) -> None:
         make_folder(folder)
         self.folder = folder
         self.bound = bound
-        self.count = 0
+        self.count, self.place = 0, place
 
     def __enter__(self) -> Self:
         return self
@@ -40,7 +42,7 @@ class GrayFlow:
 
     def write_forward(self, name: str, flow12: np.ndarray) -> None:
         """Write the flow (H,W,2) of the next pair."""
-        self.count += 1
-        for axis, letter in enumerate("xy"):
-            path = self.folder / f"flow_{letter}_{self.count:05d}.jpg"
-            write_image(path, gray_levels(flow12[..., axis], self.bound))
+        for number in range(self.count + 1, max(self.place(), self.count) + 2):
+            for axis, letter in enumerate("xy"):
+                write_image(self.folder / f"flow_{letter}_{number:05d}.jpg", gray_levels(flow12[..., axis], self.bound))
+            self.count = number

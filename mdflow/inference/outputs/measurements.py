@@ -63,18 +63,26 @@ class FlowStack:
     """One TIFF file of 32-bit floats with two channels a pair, x to the right and y down, as ImageJ opens it.
 
     `pairs` is how many there will be at most: beyond 4 GB the file has one directory for all, as ImageJ's own have.
-    `spacing`: the time from one pair to the next, where that is not the time that one lasts.
+    `spacing`: the time from one pair to the next, where that is not the time that one lasts. Unless the pairs are
+    `even`ly spaced, the file states no such time.
     """
 
-    def __init__(self, path: Path, pairs: int, scale: Scale, spacing: Quantity | None = None) -> None:
+    def __init__(
+        self, path: Path, pairs: int, scale: Scale, spacing: Quantity | None = None, even: bool = True
+    ) -> None:
         self.package = tifffile()
         self.path, self.expected, self.scale, self.pairs = path, pairs, scale, 0
-        self.spacing = spacing or scale.interval
+        self.spacing = (spacing or scale.interval) if even else None
         self.file: Any = None
         self.shape: tuple[int, ...] = ()
 
-    def write(self, name: str, flow12: np.ndarray) -> None:
-        """Add the two channels of a pair."""
+    def write(self, name: str, flow12: np.ndarray, place: int = 0, time: float = 0.0) -> None:
+        """Add the two channels of a pair at its `place`, from 0; skipped pairs before it are NaN."""
+        while self.pairs < place:
+            self._add(name, np.full_like(flow12, np.nan))
+        self._add(name, flow12)
+
+    def _add(self, name: str, flow12: np.ndarray) -> None:
         with writing(self.path):
             if self.file is None:
                 self.path.parent.mkdir(parents=True, exist_ok=True)
@@ -115,19 +123,24 @@ class FlowStack:
 
 
 class VectorTable:
-    """A CSV file with a row for each cell of a grid: its centre, and the mean flow in it; y runs down."""
+    """A CSV file with a row for each cell of a grid: its centre, and the mean flow in it; y runs down.
 
-    def __init__(self, path: Path, cell: int, scale: Scale) -> None:
+    Where the pairs are not `even`ly spaced, a last column has the time of each, if the scale has an interval.
+    """
+
+    def __init__(self, path: Path, cell: int, scale: Scale, even: bool = True) -> None:
         self.path, self.cell, self.scale, self.pairs = path, cell, scale, 0
+        self.times = [] if even or not scale.interval else [f"t [{scale.interval.unit}]"]
         with writing(path):
             path.parent.mkdir(parents=True, exist_ok=True)
             self.file = path.open("w", newline="", encoding="utf-8")
         place, speed = scale.length.unit, scale.speed.unit
         self.rows = csv.writer(self.file)
-        self.rows.writerow(["pair", f"x [{place}]", f"y [{place}]", f"u [{speed}]", f"v [{speed}]"])
+        self.rows.writerow(["pair", f"x [{place}]", f"y [{place}]", f"u [{speed}]", f"v [{speed}]", *self.times])
 
-    def write(self, name: str, flow12: np.ndarray) -> None:
-        """Add the vectors of a pair."""
+    def write(self, name: str, flow12: np.ndarray, place: int = 0, time: float = 0.0) -> None:
+        """Add the vectors of the pair with the number `place`, which begins at `time`."""
+        self.pairs, times = max(self.pairs, place), [f"{time:.9g}"] * len(self.times)
         height, width = (length // self.cell for length in flow12.shape[:2])
         if not height or not width:
             raise InputError(
@@ -138,7 +151,7 @@ class VectorTable:
         rows, columns = (np.indices((height, width)) + 0.5) * self.cell * self.scale.length.value
         table = np.stack([columns, rows, flow[..., 0], flow[..., 1]], axis=-1).reshape(-1, 4)
         with writing(self.path):
-            self.rows.writerows([self.pairs, *(f"{value:.6g}" for value in row)] for row in table.tolist())
+            self.rows.writerows([self.pairs, *(f"{value:.6g}" for value in row), *times] for row in table.tolist())
         self.pairs += 1
 
     def close(self) -> None:

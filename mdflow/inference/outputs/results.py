@@ -1,6 +1,6 @@
 """What a prediction leaves on disk: flow files, occlusion maps, and pictures as PNG files or a video."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from fractions import Fraction
 from pathlib import Path
@@ -75,12 +75,15 @@ class PngFolder:
 
 
 class VideoFile:
-    """Pictures as the frames of an .mp4 (H.264; the last row or column is doubled where a size is odd)."""
+    """Pictures as the frames of an .mp4 (H.264; the last row or column is doubled where a size is odd).
+
+    `clock` gives the number of the frame that is being written; the picture before is held through skipped numbers.
+    """
 
     _options: Mapping[str, str] = {"crf": "18"}
 
-    def __init__(self, path: Path, rate: float) -> None:
-        self.path = path
+    def __init__(self, path: Path, rate: float, clock: Callable[[], int] = int) -> None:
+        self.path, self.clock, self.tick = path, clock, -1
         with self._says_why_not():
             path.open("wb").close()  # FFmpeg itself would notice at the first frame only
             self.container = av.open(
@@ -109,6 +112,7 @@ class VideoFile:
             dst_color_range=ColorRange.MPEG,
             threads=1,
         )
+        frame.pts = self.tick = max(self.clock(), self.tick + 1) if self.tick >= 0 else 0
         with self._says_why_not(), whole_or_gone(self.path):
             self.container.mux(self.stream.encode(frame))
 
@@ -140,7 +144,7 @@ class Results:
     2 is occluded in the other), and figure: frames, flows and occlusions of both directions. `form` is the
     flow files' suffix without the dot, or None for pictures only; `scale` the speed in pixels that has full
     colour, by default that of 99 % of the pixels, following the sequence slowly. `also` are further outputs of the
-    forward flow, `motion` that of both.
+    forward flow, `motion` that of both. `clock` is that of the videos, as VideoFile takes it.
     """
 
     def __init__(
@@ -151,10 +155,11 @@ class Results:
         scale: float | None,
         also: Sequence[FlowOutput] = (),
         motion: MotionFiles | None = None,
+        clock: Callable[[], int] = int,
     ) -> None:
         self.folder = folder
         self.form = form
-        self.rate = rate
+        self.rate, self.clock = rate, clock
         self.fixed_scale = scale
         self.scale = 0.0
         self.pictures: dict[str, Pictures] = {}
@@ -215,6 +220,8 @@ class Results:
         if kind not in self.pictures:
             path = self.folder / kind
             files = as_files or not self.rate
-            self.pictures[kind] = PngFolder(path) if files else _FlowVideo(path.with_suffix(".mp4"), self.rate)
+            self.pictures[kind] = (
+                PngFolder(path) if files else _FlowVideo(path.with_suffix(".mp4"), self.rate, self.clock)
+            )
             self.open.callback(self.pictures[kind].close)
         self.pictures[kind].write(name, picture)

@@ -55,7 +55,7 @@ def test_one_broken_frame_among_many_is_left_out_and_listed(frames):
 def test_more_than_a_tenth_of_broken_frames_stops(frames):
     for number in (5, 7):
         (frames / f"frame{number}.png").write_bytes(b"broken")
-    with pytest.raises(InputError, match=r"frame5.png.*frame7.png"):
+    with pytest.raises(InputError, match=r"^More than a tenth .* The first: \S*frame5\.png[^/]*$"):
         list(open_footage([frames]).pairs())
 
 

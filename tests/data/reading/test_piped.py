@@ -140,4 +140,4 @@ def test_a_pair_lasts_as_long_as_the_pipe_says(pipe, tmp_path):
     pipe.write(encode(tmp_path / "a.mkv", [counted(number) for number in range(4)], [0, 40, 160, 200]).read_bytes())
     pipe.close()
     footage = PipedFootage()
-    assert [footage._seconds_of(name) for name, *_ in footage.pairs()] == pytest.approx([0.04, 0.12, 0.04])
+    assert [footage.timing.lasted for _ in footage.pairs()] == pytest.approx([0.04, 0.12, 0.04])
