@@ -1,4 +1,4 @@
-"""What `distill` and `adapt` gain on a camera's own video: the EPE on other frames of it, before and after.
+"""What `distill` gains on a camera's own video: the EPE on other frames of it, before and after.
 
     python -m benchmarks.cameras CAMERA... -o OUT [--rows ROW...] [--seeds 0 1] [--minutes 10]
 
@@ -25,19 +25,18 @@ ROWS = {
     "own_labels": "distill --teacher fastflownet --student fastflownet --set student_steps=0 "
     "--set teacher_turn.labels=teacher --data",
     "ladderflow": "distill --teacher ladderflow --data",
-    "adapt": "adapt",
 }
 
 
 def predictors(row: str, run: Path | None) -> Iterator[tuple[str, Predictor]]:
     """What a user takes from the run of a row, by name; without a run the same with the shipped weights."""
     name = "ladderflow" if row == "ladderflow" else "fastflownet"
-    file = run and run / ("network.safetensors" if row == "adapt" else "teacher.safetensors")
+    file = run and run / "teacher.safetensors"
     yield name, Predictor(load(name, file))
     if row in STUDENTS:
         yield row, Predictor(load(row, run and run / "student.safetensors"))
-    for speed in {"ladderflow": ["balanced"], "adapt": ["balanced", "fast"]}.get(row, []):
-        yield speed, Predictor(speed=speed, checkpoint=run if row == "adapt" else file)
+    if row == "ladderflow":
+        yield "balanced", Predictor(speed="balanced", checkpoint=file)
 
 
 def trained(row: str, camera: Path, seed: int, minutes: float, out: Path) -> Path:
@@ -59,7 +58,7 @@ def main(words: Sequence[str] | None = None) -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("cameras", nargs="+", type=Path, metavar="CAMERA")
     parser.add_argument("-o", "--out", type=Path, required=True)
-    parser.add_argument("--rows", nargs="+", choices=ROWS, default=["raft", "ladderflow", "adapt"])
+    parser.add_argument("--rows", nargs="+", choices=ROWS, default=["raft", "ladderflow"])
     parser.add_argument("--seeds", nargs="+", type=int, default=[0, 1])
     parser.add_argument("--minutes", type=float, default=10)
     arguments = parser.parse_args(words)

@@ -31,7 +31,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.ops.correlation import backend, local_correlation, plain_correlation, square_displacements
 from mdflow.ops.losses import census
 from mdflow.system.settings import build
-from mdflow.training.distill import teach_teacher
+from mdflow.training._paper import teach_teacher
 from mdflow.training.loop import make_optimiser, precision, update
 from mdflow.training.pretrain import pretrain_step
 from teachers import load

@@ -24,7 +24,7 @@ from benchmarks.timing import machine
 from mdflow import Predictor, open_dataset
 from mdflow.data.sample import Sample, spread
 from mdflow.evaluation._by_reference import as_users_call
-from mdflow.evaluation._five_frames import FlowOf
+from mdflow.evaluation._reference import FlowOf
 from mdflow.networks._sizes import SMALLEST_BINNED, WITH_HEAD, as_flags, binning_of, size_of
 from mdflow.networks.fastflownet import _BINNINGS
 from mdflow.ops._arrays import length

@@ -2,7 +2,6 @@
 
     python -m benchmarks.validation labels CAMERA... [--students raft pwcnet lightflow]
     python -m benchmarks.validation rollback RUN=TEST... [--distances -0.5 0.5 1 2.5]
-    python -m benchmarks.validation adapt CAMERA... [--seed 0]
     python -m benchmarks.validation score RUN=TEST...
 
 Cameras are as for benchmarks.cameras. TEST has other pairs of a finished run's camera, with ground truth.
@@ -10,8 +9,6 @@ Cameras are as for benchmarks.cameras. TEST has other pairs of a finished run's 
 labels: which network's pseudo-labels `distill` takes for the worse ones. It sees only the frames of test/.
 rollback: whether `distill` keeps weights, averages them with the start or rolls them back. They lie at these distances
   from the teacher's start (0) to the end of its first turn (1); those beyond either end are mostly bad ones.
-adapt: which weights `adapt` keeps, alone and within `balanced`. LadderFlow is trained well, on two kinds of wrong
-  labels and at a ruinous rate, and is judged at three distances from its start.
 score: the rank correlation of the label-free score with the true error, over the weights that a run kept.
 """
 
@@ -21,36 +18,26 @@ import tempfile
 from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Any, NamedTuple
-from unittest.mock import patch
+from typing import NamedTuple
 
 from scipy.stats import spearmanr
 
 from benchmarks.shares import error, from_frames, pairs_at
 from mdflow import Predictor
-from mdflow._labels.labels import BACKWARD, FORWARD, LabelledPair
-from mdflow._labels.mask import masked
 from mdflow._labels.sources import RefinedFlow
-from mdflow.adaptation._distilling import Distiller
-from mdflow.adaptation._plan import turns_of
-from mdflow.adaptation._result import CLEARLY
-from mdflow.adaptation._turns import with_weights
-from mdflow.config import _AdaptPresetsConfig
 from mdflow.data import open_dataset
 from mdflow.data._division import read_division
 from mdflow.data.sample import Sample, _Pairs
 from mdflow.evaluation._by_reference import ByReference
 from mdflow.evaluation._reference import is_clearly_worse
 from mdflow.evaluation._validation import digest_of
-from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.evaluation.examine import Examiner
-from mdflow.inference._setup import PRESET_NETWORK
 from mdflow.networks._mixing import mixed_weights
 from mdflow.networks._sizes import set_size, size_of
 from mdflow.networks.checkpoint import load_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import text_table
-from mdflow.system.settings import build, read_yaml
+from mdflow.system.settings import read_yaml
 from mdflow.training._turn import Turn
 from mdflow.training._verdict import settle
 from mdflow.training.runs._planned import stored_turns
@@ -58,14 +45,6 @@ from mdflow.training.runs._resuming import DIVISION
 from mdflow.training.runs.folder import RunFolder
 from teachers import load
 
-# Steps, adapt's learning rate, and the factor and the pixels by which the labels are wrong.
-TRAININGS = {
-    "right labels": (150, 5e-3, 1.0, 0.0),
-    "labels too short": (30, 5e-3, 0.8, 0.0),
-    "labels shifted": (30, 5e-3, 1.0, 2.0),
-    "ruinous rate": (15, 0.1, 1.0, 0.0),
-}
-DISTANCES = 0.3, 0.6, 1.0
 CLEAR = 0.03  # a change of the true error
 KEPT, AVERAGED, ROLLED_BACK = "kept", "averaged", "rolled back"
 
@@ -122,41 +101,6 @@ def rows(camera: Path, students: Sequence[str]) -> Iterator[list[str]]:
         yield [camera.name, name, verdict, f"{its:.2f}", f"{true_error(network, pairs):.2f}"]
 
 
-def spoilt(factor: float, shift: float, *arguments: Any) -> LabelledPair:
-    """A masked pair whose flow is wrong."""
-    pair = masked(*arguments)
-    for direction, added in (FORWARD, shift), (BACKWARD, -shift):
-        labels = pair.labels[direction]
-        pair = pair.with_labels(direction, labels._replace(flow=factor * labels.flow + added))
-    return pair
-
-
-def verdicts(camera: Path, seed: int) -> Iterator[tuple[str, str, float, bool]]:
-    """For each set of weights and rule: their names, the change of the true error, and whether they are kept."""
-    video, test, validation = open_dataset(str(camera / "clips")), pairs_at(str(camera / "test")), None
-    start, preset = load("ladderflow", PRESET_NETWORK), AtSpeed(Predictor(speed="balanced").network, "balanced")
-    alone, refined = (error(from_frames(Predictor(one)), test) for one in (start, preset))
-    for training, (steps, rate, *wrong) in TRAININGS.items():
-        config = build(_AdaptPresetsConfig, steps=steps, seed=seed, device="cpu", optimiser__learning_rate=rate)
-        with (
-            tempfile.TemporaryDirectory() as out,
-            RunFolder(Path(out)) as folder,
-            patch("mdflow._labels.stages.masked", partial(spoilt, *wrong)),
-        ):
-            distiller = Distiller(config, video, folder, None)
-            turn = next(one.turn for one in turns_of(config) if one.turn)
-            end = distiller.taught(start, preset, turn).state_dict()
-        validation = validation or distiller.labels(preset)[1]
-        for distance in DISTANCES:
-            network, name = copy.deepcopy(start), f"{camera.name}, {training}, {distance}"
-            network.load_state_dict(mixed_weights(start.state_dict(), end, distance))
-            kept = validation.ratio(network, start) < 1
-            yield "alone", name, error(from_frames(Predictor(network)), test) / alone - 1, kept
-            new = with_weights(preset, network)
-            kept = validation.ratio(new, preset) < CLEARLY
-            yield "balanced", name, error(from_frames(Predictor(new)), test) / refined - 1, kept
-
-
 def print_labels(arguments: argparse.Namespace) -> None:
     """A row for each camera and network."""
     lines = [row for camera in arguments.sources for row in rows(Path(camera), arguments.students)]
@@ -173,17 +117,6 @@ def print_rollback(arguments: argparse.Namespace) -> None:
     print(f"It sides with the truth in {sum(right)} of the {len(right)} cases that differ by {CLEAR:.0%} or more.")
 
 
-def print_adapt(arguments: argparse.Namespace) -> None:
-    """Each verdict, and their counts."""
-    found = sorted(one for camera in arguments.sources for one in verdicts(Path(camera), arguments.seed))
-    lines = [[rule, name, f"{change:+.1%}", "kept" if kept else "refused"] for rule, name, change, kept in found]
-    print(text_table(["rule", "weights", "true EPE", "verdict"], lines, 2))
-    for rule in ("alone", "balanced"):
-        for word, sign in (("gained", -1), ("lost", 1)):
-            kept = [one[3] for one in found if one[0] == rule and sign * one[2] >= CLEAR]
-            print(f"{rule} keeps {sum(kept)} of the {len(kept)} that {word} {CLEAR:.0%} or more.")
-
-
 def print_score(arguments: argparse.Namespace) -> None:
     """Spearman's correlation for each run."""
     for run, _, test in (one.partition("=") for one in arguments.sources):
@@ -195,13 +128,12 @@ def print_score(arguments: argparse.Namespace) -> None:
 
 def main(words: Sequence[str] | None = None) -> None:
     """Check one kind of decision."""
-    decisions = {"labels": print_labels, "rollback": print_rollback, "adapt": print_adapt, "score": print_score}
+    decisions = {"labels": print_labels, "rollback": print_rollback, "score": print_score}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("decision", choices=decisions)
     parser.add_argument("sources", nargs="+", metavar="CAMERA|RUN=TEST")
     parser.add_argument("--students", nargs="+", default=["raft", "pwcnet", "lightflow"])
     parser.add_argument("--distances", nargs="+", type=float, default=[-0.5, 0.5, 1, 2.5])
-    parser.add_argument("--seed", type=int, default=0)
     arguments = parser.parse_args(words)
     decisions[arguments.decision](arguments)
 

@@ -337,82 +337,6 @@ class SuperviseConfig(RunConfig):
     """In place of `augment`: copy-paste augmentation and synthetic camera motion, halved to the size `augment.crop`."""
 
 
-class _AdaptPresetsConfig(RunConfig):
-    """`mdflow adapt`: the presets learn from synthetic pairs of a video."""
-
-    minutes: _Minutes | None = None
-    """How long the run takes by the clock, in place of the steps of each turn."""
-    speed: Literal["fastest", "fast", "balanced", "best"] | None = None
-    """The one preset that learns beside `balanced`; none: all."""
-    init: Path = Path(SHIPPED)
-    """The folder of an earlier adaptation to start from, or `shipped`."""
-
-
-class AdaptConfig(RunConfig):
-    """`mdflow adapt --network`: fine-tuning on the pseudo-labels that a teacher ensemble gives a video."""
-
-    network: NetworkConfig = NetworkConfig(init=Path(SHIPPED))
-    supervised: SupervisedConfig = SupervisedConfig(exponent=0.7, gamma=0.4)
-    pairs: Count = 128
-    """Most pairs of the video that get pseudo-labels."""
-    wide: Weight = 1.0
-    """Weight of the loss on a nearly whole frame at its own size, in each step."""
-    close: Weight = 4.0
-    """Weight of the loss on small windows of a frame, which pass through FastFlowNet's fine iterations."""
-    detail: Share = 0.25
-    """Share of the steps that train the finest level on small windows; all do if `wide` or `coarse` is off."""
-    crops: Share = 0.05
-    """Share of FastFlowNet's steps that have crops of shrunk frames too; other networks have them in all."""
-    focus: Share = 0.7
-    """Share of the frames and windows chosen by hard-example mining: where network and pseudo-labels differ most."""
-    exact: Share = 0.6
-    """Share of the whole frames with copy-paste augmentation; half of these are also a synthetic warp."""
-    shaken: Share = 0.6
-    """Share of a steady camera's samples that get synthetic camera motion. It is halved if `wide` is 0."""
-    near: Weight = 0.7
-    """If FastFlowNet's EPE to the pseudo-labels starts below this, `wide` is 0 and `coarse` false."""
-    coarse: bool = True
-    """Whether FastFlowNet's three coarsest decoders learn; on slow video they only forget large motion."""
-    features: Share = 1.0
-    """Share of the steps in which FastFlowNet's encoder and its level at 1/8 learn; `near` lowers it."""
-    overview: Share = 0.0
-    """Share of the encoder's steps that have a whole frame under synthetic camera motion, even if `wide` is 0."""
-    scenes: Annotated[float, Field(ge=0, lt=1)] = 0.5
-    """Share of synthetic scenes among the crops. Windows and the presets' steps get half that share."""
-    rehearsal: Weight = 2.0
-    """Weight of replay, which keeps the starting flow on synthetic scenes. With `sparing` only a few steps have it."""
-    sparing: Weight = 0.0
-    """Factor on the learning rate of a Muon that is preconditioned not to forget synthetic scenes; 0 turns it off."""
-    fading: Share = 0.0
-    """With `sparing`, the share of its change from the start that a weight loses in each step (L2-SP)."""
-    slow_pace: Share = 1.0
-    """With `sparing`, the factor on the learning rate of the encoder and of FastFlowNet's two coarsest levels."""
-    moved: Annotated[float, Field(ge=0, lt=1)] = 0.25
-    """Share of the crops and windows that are a synthetic warp of one frame; half of it for whole frames."""
-    speeds: Annotated[float, Field(ge=0, lt=1)] = 0.25
-    """Share of the minutes in which LadderFlow, the presets' network, learns the pseudo-labels; 0: it does not."""
-    trust: Share = 0.85
-    """Weight interpolation: the result lies this share of the way from the start to the trained weights."""
-    never_worse: bool = False
-    """Whether the presets have replay and may lose at most 3 % on synthetic scenes; false: for this video alone."""
-    # The video as it is: what augmentation adds, these frames do not have.
-    augment: AugmentConfig = AugmentConfig(
-        flip_vertical=0, zoom=(0, 0), stretch=0, rotation=0, colour=0, asymmetric=0, eraser=0
-    )
-    optimiser: OptimiserConfig = OptimiserConfig(warm_up=0.1, constant=0.1, final=0, ema=0.98, orthogonal=True)
-    data: DataConfig = DataConfig(cache=True, synthetic=SyntheticConfig(length=128, motion=(0.5, 64.0), hard=0.3))
-
-    @property
-    def share_of_detail(self) -> float:
-        """In how many of the steps FastFlowNet's finest level learns."""
-        return self.detail if self.wide and self.coarse else 1
-
-    @property
-    def detail_alone(self) -> bool:
-        """Whether nothing else of it does."""
-        return not (self.coarse or self.features)
-
-
 class QuantizeConfig(RunConfig):
     """`mdflow quantize --stage qat`: the float network teaches its integer version."""
 
@@ -569,17 +493,3 @@ def _only_in(mark: str, kind: type[Settings] = DistillConfig) -> tuple[str, ...]
         elif mark in field.metadata:
             keys.append(name)
     return tuple(keys)
-
-
-# `adapt --network`: the clock replaces the steps, and the video's shape the crop, unless they are given.
-_ADAPTING: dict[str, Any] = {
-    "steps": 400,
-    "batch_size": 2,
-    "checkpoint_every": 50,
-    "augment": {"crop": [192, 256]},
-    "never_worse": True,
-    "speeds": 0.35,
-}
-# Over those, for FastFlowNet. Replay alone forgets as little but gains a third as much; without the decay the loss on
-# other scenes grows with the steps; and the finest level would learn the pseudo-labels' own small errors.
-_PRECONDITIONED: dict[str, Any] = {"sparing": 6.0, "fading": 0.005, "slow_pace": 0.3, "detail": 0.0, "trust": 1.0}

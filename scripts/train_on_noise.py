@@ -12,31 +12,33 @@ from pathlib import Path
 
 import numpy as np
 
-from mdflow.adaptation._learner import Learner
-from mdflow.adaptation._turns import trained
-from mdflow.adaptation._windows import read_video
-from mdflow.config import _AdaptPresetsConfig, _recipe
+from mdflow.config import OptimiserConfig, RunConfig
+from mdflow.data import open_dataset
 from mdflow.data.augment.occluders import Labelled
 from mdflow.data.sample import Sample
-from mdflow.evaluation.at_speed import AtSpeed
+from mdflow.evaluation.examine import Examination, Examiner
+from mdflow.inference._at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.refiner._stored import read_start, with_plan, write_trained
 from mdflow.inference.refiner.plans import WEIGHTS
+from mdflow.networks.network import FlowNetwork
 from mdflow.system.memory import keep_pages
-from mdflow.system.settings import build
-from mdflow.training._start import open_training_data
+from mdflow.training.loop import train
+from mdflow.training.optimiser import make_optimiser
 from mdflow.training.refiner._lessons import ADDED
 from mdflow.training.refiner._noisy_pairs import dots_in_eddies, with_grain
 from mdflow.training.refiner._pairs import pairs_of
 from mdflow.training.refiner._plain_scenes import drifting_spots
+from mdflow.training.refiner.whole_preset import Learner, losses
 from mdflow.training.runs.folder import open_run
 
 SPEED = "balanced"
 DOTS, GRAIN = 0.05, 0.08  # the share of all pairs, and of the rendered ones
 _SPOTS = 0.25  # of all pairs
-RATE = 2e-3
+OPTIMISER = OptimiserConfig(
+    learning_rate=2e-3, orthogonal=True, weight_decay=0, clip=0.1, warm_up=0.05, constant=0.05, final=0, ema=0.9
+)
 TRUST = 1.0  # the result lies this share of the way from the start to the trained weights
-WATCHED = Path(__file__).parents[1] / "data" / "room.mp4"  # for the run folder's figures and panel alone
 
 
 def pair_of(scenes: Sequence[Labelled], number: int) -> Sample:
@@ -51,6 +53,12 @@ def pair_of(scenes: Sequence[Labelled], number: int) -> Sample:
     return Sample(str(number), pair[0], pair[1], pair[2].transpose(1, 2, 0).astype(np.float32), pair[3])
 
 
+def examine(learner: FlowNetwork) -> Examination:
+    """The figures and the panel for the run folder, on a synthetic pair."""
+    assert isinstance(learner, Learner)
+    return Examiner(open_dataset("synthetic", length=1, texture_count=4), 1)(learner.preset())
+
+
 def main() -> None:
     """Write the weights."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -62,16 +70,15 @@ def main() -> None:
     arguments = parser.parse_args()
     network, (plan, start) = Predictor(speed=SPEED).network, read_start(SPEED, arguments.start)
     network._refiners = {SPEED: with_plan(plan, start)}
-    given = {"out": arguments.folder, "steps": arguments.steps, "device": "cpu", "data__sources": [str(WATCHED)]}
-    config = build(
-        _AdaptPresetsConfig, base=_recipe("adapt", "synthetic_pairs"), optimiser__learning_rate=RATE, **given
-    )
+    steps = arguments.steps
+    config = RunConfig(out=arguments.folder, steps=steps, score_every=steps, device="cpu", optimiser=OPTIMISER)
     scenes = list(pairs_of(arguments.pairs, None, config.seed, arguments.scenes))
-    video = read_video(config, open_training_data(config))
-    assert video is not None  # the clip is long enough
     learner = Learner(AtSpeed(network, SPEED), partial(pair_of, scenes), first_place=1)
+    step, stream = lambda batch, _: losses(learner, batch), partial(learner.batches, config.batch_size)
+    optimiser = make_optimiser(learner.steps, OPTIMISER)
     with open_run(config, resume=True) as folder:
-        end = trained(learner, "noise", config, video.validation(), folder, None).network._refiners[SPEED]
+        train(learner, step, stream, examine, config, steps, folder, "noise", optimiser=optimiser)
+    end = learner.preset().network._refiners[SPEED]
     weights = {place: first + TRUST * (end[place] - first) for place, first in start.items()}
     write_trained(SPEED, arguments.folder, plan, weights)
 

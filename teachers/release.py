@@ -63,20 +63,6 @@ def without_wrapper(state: State) -> State:
     return {key.removeprefix("module."): value for key, value in state.items()}
 
 
-def read_state(path: Path) -> State:
-    """The state dict of such a file as it was saved: with its keys' prefixes, and its metadata."""
-    try:
-        content = read_pickled(path.read_bytes(), path)
-    except OSError as error:
-        raise InputError(f"Cannot read the weights '{path}': {error}.") from error
-    if isinstance(content, dict):
-        entries = [content, content.get("state_dict"), content.get("model"), *content.values()]
-        for entry in entries:
-            if isinstance(entry, dict) and entry and all(isinstance(value, Tensor) for value in entry.values()):
-                return entry
-    raise InputError(f"'{path}' holds no state dict; expected one, bare or under 'state_dict' or 'model'.")
-
-
 def rename(state: State, patterns: dict[str, str]) -> State:
     """The state with each key rewritten by the first regular expression that matches its start."""
     renamed = {}

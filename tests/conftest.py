@@ -16,11 +16,9 @@ from mdflow.data.datasets import synthetic
 from mdflow.deployment import export
 from mdflow.kernels import _core, building, native
 from mdflow.networks import create
-from mdflow.system.lanes import in_lanes
 
 TESTS = Path(__file__).parent
 SLOW = (  # files and folders whose tests train, export, start processes or compile
-    "adaptation",
     "benchmarks",
     "commands",
     "data/curation",
@@ -34,7 +32,6 @@ SLOW = (  # files and folders whose tests train, export, start processes or comp
     "kernels/test_triton.py",
     "kernels/test_triton_census.py",
     "kernels/test_triton_correlation.py",
-    "legacy",
     "networks",
     "scripts",
     "system/test_ranks.py",
@@ -43,7 +40,6 @@ SLOW = (  # files and folders whose tests train, export, start processes or comp
     "teachers",
     "test_bad_input.py",
     "test_imports.py",
-    "test_old_paths.py",
     "test_python_page.py",
     "test_recipes.py",
     "training",
@@ -52,7 +48,6 @@ NOT_SLOW = ("commands/test_command_line.py", "networks/test_upsampling.py", "net
 QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, except tests that are marked slow there
     ".": "config docs fast_paths opencv",
     "_labels": "completion confidence label_stages travel",
-    "adaptation": "synthetic_pairs video_windows",
     "applications": "interpolate interpolated_video points warp",
     "benchmarks": "result_tables shipped_errors",
     "commands": "command_line predict_command",
@@ -67,13 +62,12 @@ QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, exc
     "data/sequences": "*",
     "demo_page": "desk guard upload viewing",
     "deployment": "frame",
-    "evaluation": "examine five_frames label_quality metrics quality submission validation",
+    "evaluation": "examine label_quality metrics quality submission validation",
     "inference": "*",
     "inference/outputs": "*",
     "inference/refiner": "backward carrying hard_scenes local_planes pipeline special_cases stored_plans",
     "kernels": "activation census cosines gates half kept ladder listed_correlation mixing native normalization "
     "refine_flow second_derivatives settling shapes windows winograd",
-    "legacy": "ensemble views",
     "networks": "checkpoint create one_decoder raft_update recorded sizes upsampling",
     "ops": "*",
     "reports": "*",
@@ -128,35 +122,6 @@ def ladderflow_to_export(kept_traces, monkeypatch):
     network, traced = kept_traces
     monkeypatch.setattr(export, "traced", lambda *arguments: copy.deepcopy(traced(*arguments)))
     return network
-
-
-@pytest.fixture
-def small_rehearsals(monkeypatch):
-    """The scenes that `adapt` replays and validates on have an eighth of their pixels, and four textures."""
-    make_textures = synthetic.make_textures
-    monkeypatch.setattr(synthetic, "make_textures", lambda count, *rest: make_textures(min(count, 4), *rest))
-    monkeypatch.setattr("mdflow.legacy._fine_tuning.projected_muon.SCENES", 6)
-    monkeypatch.setattr("mdflow.legacy._fine_tuning._preset_stage.CAMERAS", 1)
-    monkeypatch.setattr("mdflow.legacy._fine_tuning._other_scenes.SIZE", (64, 160))
-    monkeypatch.setattr("mdflow.legacy._fine_tuning.preset_steps.SIZE", (64, 160))
-    for name, sides in {"SIZE": (64, 128), "HEIGHTS": (128,), "WIDTHS": (192, 256)}.items():
-        monkeypatch.setattr(f"mdflow.legacy._fine_tuning.rehearsal.{name}", sides)
-
-
-@pytest.fixture
-def two_threads():
-    """PyTorch has two threads, whatever the machine."""
-    before = torch.get_num_threads()
-    torch.set_num_threads(2)
-    yield
-    torch.set_num_threads(before)
-
-
-@pytest.fixture
-def lanes(two_threads):
-    """Two lanes are open."""
-    with in_lanes():
-        yield
 
 
 def pytest_configure() -> None:

@@ -14,16 +14,6 @@ def panning(count=5, step=2, noise=0.0, seed=0, size=(64, 128)):
     return (frames + rng.normal(0, noise, frames.shape)).round().clip(0, 255).astype(np.uint8)
 
 
-def exact_flow(frames, step=2):
-    """The true flow between any two of such frames."""
-
-    def flow_of(one, two):
-        first, second = (next(n for n, frame in enumerate(frames) if np.array_equal(frame, x)) for x in (one, two))
-        return np.full((*one.shape[:2], 2), (step * (first - second), 0), np.float32)
-
-    return flow_of
-
-
 def swirling(seed, count=10, size=128):
     """Frames of bright dots in steady eddies, and the flow between any two in a row."""
     rng = np.random.default_rng(seed)

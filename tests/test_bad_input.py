@@ -151,25 +151,6 @@ ROWS = [
     ("demo --port 70000", r"port 70000 is out of range; expected 1 to 65535"),
     ("demo --frames 1", r"--frames 1 is out of range; expected 2 or more"),
     ("demo --device quantum", r"device 'quantum' is not available here"),
-    # Adaptation
-    ("adapt missing -o out", r"missing does not exist; expected a video, a folder of frames or videos"),
-    ("adapt empty -o out", r"empty holds nothing: no data set is recognised there; expected"),
-    ("adapt a.png -o out", r"a\.png is a single image; expected a video, a folder"),
-    ("adapt text.mp4 -o out", r"text\.mp4 cannot be opened as a video"),
-    ("adapt fine -o out --judge empty", r"empty holds nothing: no data set is recognised there"),
-    (
-        "adapt fine -o out --steps 3 --rounds 1",
-        r"--steps 3 is too few for pretraining and 1 round\(s\); expected at least 4",
-    ),
-    ("adapt fine -o out --rounds -1", r"--rounds must be 0 or more, got -1"),
-    (
-        "adapt fine -o out --network fastflownet --size 64x100",
-        r"The crop 64x100 does not fit 'fastflownet'; give a --size of multiples",
-    ),
-    ("adapt fine -o out --set lables=1", r"Unknown setting 'lables'"),
-    ("adapt fine -o out --rounds 1 --student zero --student-init untrained", r"'zero' has no weights to train"),
-    ("adapt fine -o out --init other.safetensors", r"'other\.safetensors' holds the network 'zero'"),
-    ("adapt fine -o notes.txt", r"folder 'notes\.txt/footage' cannot be made|Cannot write to 'notes\.txt/footage'"),
     # Deployment
     (f"{PREDICT} --onnx broken.onnx a.png b.png -o out", r"ONNX file is a network .*; leave out --network"),
     ("predict --network zero=a.pth --checkpoint b.pth a.png b.png -o out", r"zero=a\.pth already names its weights"),

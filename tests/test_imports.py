@@ -13,7 +13,7 @@ ROOT = Path(__file__).parents[1]
 LIBRARY = sorted((ROOT / "mdflow").rglob("*.py"))
 TEACHERS = sorted((ROOT / "teachers").rglob("*.py"))
 FLOORS = [
-    {"errors", "old_paths"},
+    {"errors"},
     {"system", "kernels"},
     {"config"},
     {"ops"},
@@ -24,15 +24,12 @@ FLOORS = [
     {"deployment"},
     {"evaluation", "opencv"},
     {"training"},
-    {"adaptation"},
     {"reports", "demo_page"},
     {"workflows"},
-    {"legacy"},
     {"commands"},
 ]
 # Every room above `teachers` may import it. Below it only the presets do, when they open their weights.
-# And the released function `adapt` hands over to legacy/ for arguments that only its earlier method has.
-UPWARD = {"mdflow/inference/_setup.py": {"teachers"}, "mdflow/adaptation/_run.py": {"legacy"}}
+UPWARD = {"mdflow/inference/_setup.py": {"teachers"}}
 FLOOR = {room: floor for floor, rooms in enumerate(FLOORS) for room in rooms}
 
 
@@ -123,16 +120,6 @@ def test_every_file_stands_in_a_room():
     assert {room_of(path) for path in LIBRARY} - {"__init__", "__main__"} == set(FLOOR) - {"teachers"}
 
 
-def test_what_is_superseded_is_reached_by_its_own_command_alone():
-    others = [path for path in LIBRARY + TEACHERS if room_of(path) != "legacy"]
-    others += [path for folder in ("scripts", "benchmarks") for path in (ROOT / folder).rglob("*.py")]
-    assert who_imports("mdflow.legacy", others) == [
-        "mdflow/adaptation/_run.py",
-        "mdflow/commands/adapt.py",
-        "mdflow/commands/quickstart.py",
-    ]
-
-
 def test_nobody_asks_for_the_class_of_a_light_network():
     """A network says itself what it has: FlowNetwork.parameter_groups."""
     for path in LIBRARY + TEACHERS:
@@ -155,15 +142,6 @@ def test_scripts_only_call_commands():
                 "mdflow.commands",
                 "mdflow.commands.main",
             }
-
-
-def test_the_library_imports_by_the_paths_of_today():
-    from mdflow.old_paths import NEW_PATHS
-
-    for old, new in NEW_PATHS.items():
-        files = [path for path in LIBRARY + TEACHERS if path.name != "__init__.py"]
-        if not new.startswith(f"{old}."):
-            assert who_imports(old, files) == []
 
 
 def test_geometry_knows_nothing_and_networks_no_losses():

@@ -1,9 +1,12 @@
 """A network of two numbers, and pairs in memory, for tests of what surrounds a network."""
 
+from unittest.mock import patch
+
 import numpy as np
 import torch
 from torch import Tensor
 
+import mdflow
 from mdflow.data.sample import Sample
 from mdflow.networks.network import FlowNetwork
 
@@ -72,3 +75,19 @@ def captured(monkeypatch, module) -> dict:
 
     monkeypatch.setattr(module, "imitation_loss", look)
     return seen
+
+
+def distil(config, teacher, student, pairs, held_out) -> None:
+    """Begin or resume `mdflow.distill` on pairs in memory, without a reference flow and without a report."""
+    settings = config.model_dump(mode="json", exclude_unset=True, exclude={"out", "offline", "teacher", "student"})
+    settings |= {"reference_flow": False, "never_worse": False}
+    asked = {"teacher": teacher, "student": student, "recipe": "offline" if config.offline else "paper"}
+    with (
+        patch("mdflow.workflows._distillation.open_training_data", lambda *_: pairs),
+        patch("mdflow.workflows._run.open_held_out", lambda *_: held_out),
+        patch("mdflow.workflows._run.conclude"),
+        patch("mdflow.workflows._run.say_time"),
+        patch("mdflow.workflows._run.starts_trained", lambda *_: False),
+    ):
+        settings["data"] = settings.get("data", {}) | {"held_out": ["synthetic"]}
+        mdflow.distill("synthetic", config.out, settings=settings, resume=True, **asked)

@@ -25,7 +25,6 @@ VERBS = {
     "quickstart": "train and evaluate on small synthetic scenes in minutes",
     "curate": "select the parts of videos that are useful for training",
     "pretrain": "train a network on unlabelled video",
-    "adapt": "adapt the presets to your own video without labels, with a report",
     "distill": "train two networks on each other's flow, on unlabelled video",
     "supervise": "train a network with ground truth",
     "evaluate": "evaluate networks on Sintel, KITTI and other datasets",

@@ -33,7 +33,7 @@ from mdflow.training.loop import pick_device
 NETWORKS = ("dis",)
 SPEEDS = ("balanced", "fast", "best")
 _STATIC_SPEEDS = ("fast", "fastest", "balanced", "best")
-_ADAPTED_SPEEDS = ("fast", "balanced")  # those that `mdflow adapt` learns for; with all four a page is above 3 MB
+_ADAPTED_SPEEDS = ("fast", "balanced")  # with all four presets a page is above 3 MB
 HOST = "127.0.0.1"
 SIZE = (320, 448)  # on the page for any web server
 
@@ -143,7 +143,7 @@ def _recipe_at(speed: str, checkpoint: str | None) -> Plan:
     if isinstance(found, str):
         raise InputError(
             f"For the preset {speed}, '{checkpoint}' has a {network.name} that the C library cannot compute; choose "
-            f"another --speed, make weights by `mdflow adapt --speed {speed}`, or give --network {network.name}=FILE."
+            f"another --speed, or give --network {network.name}=FILE."
         )
     return found
 

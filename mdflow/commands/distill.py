@@ -5,7 +5,7 @@ from pathlib import Path
 
 from mdflow.commands import _unlabelled
 from mdflow.commands.training import add_training_arguments
-from mdflow.config import DistillConfig, PartnerConfig, _recipes_of
+from mdflow.config import DistillConfig, _recipes_of
 from mdflow.workflows import _distillation
 from mdflow.workflows._request import Request
 
@@ -46,12 +46,6 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 def run(arguments: argparse.Namespace) -> None:
     """Train both, then write teacher.safetensors, student.safetensors and report.html into the run folder."""
     (_distillation.dry_run if getattr(arguments, "dry_run", False) else _distillation.run)(_request_of(arguments))
-
-
-def learners_of(config: DistillConfig) -> list[tuple[PartnerConfig, int]]:
-    """Both networks in the order of their turns, each with its steps in all rounds."""
-    turns = zip((config.student, config.teacher), config.turns(), strict=True)
-    return [(learner, config.rounds * steps) for learner, steps in turns]
 
 
 def _request_of(arguments: argparse.Namespace) -> Request:

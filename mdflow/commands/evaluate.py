@@ -14,7 +14,6 @@ from mdflow.commands._binned import announce
 from mdflow.commands._rows import (
     chosen_rows,
     data_name,
-    own_options,  # noqa: F401 (imported from here too)
     renamed,
 )
 from mdflow.commands.predictor import (
@@ -22,13 +21,11 @@ from mdflow.commands.predictor import (
     _open,
     _predictor_of,
     add_predictor_arguments,
-    open_network,  # noqa: F401 (imported from here too)
     parse_option,
     require_empty_folder,
     require_new_file,
 )
-from mdflow.commands.speed import add_speed_argument, options_at  # noqa: F401 (imported from here too)
-from mdflow.commands.training import HELD_OUT_SEED
+from mdflow.commands.speed import add_speed_argument
 from mdflow.data import DATASETS, for_source, open_dataset, split_options
 from mdflow.data.datasets.known import _found_with, _was_read_as_frames, place_of
 from mdflow.data.decoding.pixels import write_bytes
@@ -43,6 +40,7 @@ from mdflow.evaluation.metrics import HOW_AVERAGED
 from mdflow.evaluation.submission import SUBMISSIONS, write_submission
 from mdflow.inference._resolve import resolve
 from mdflow.reports.tables import ERRORS, LABEL_FREE, REGIONS, figure_table
+from mdflow.workflows._run import HELD_OUT_SEED
 
 if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor
@@ -215,12 +213,6 @@ def passes_at(path: Path) -> list[str]:
     place = {"split": "training"} | place_of("sintel", path)
     passes = [str(place["render"])] if "render" in place else ["clean", "final"]
     return [render for render in passes if (place["root"] / place["split"] / render).is_dir()]
-
-
-def chosen_networks(arguments: argparse.Namespace) -> Iterator[Chosen]:
-    """Every --network, or where there is none the one of every --speed."""
-    for label, _, setup in chosen_rows(arguments, compare=False):
-        yield Chosen(label, setup.network, setup.weights, setup.speed)
 
 
 def opened(chosen: Chosen, options: list[str]) -> "FlowNetwork | _Exported":

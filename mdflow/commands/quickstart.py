@@ -11,14 +11,11 @@ from mdflow.data.io import write_image
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.evaluate import evaluate
 from mdflow.evaluation.examine import Examiner
-from mdflow.legacy import _quickstart
-from mdflow.legacy._quickstart import ADAPT_STEPS as ADAPT_STEPS
-from mdflow.legacy._quickstart import adapt as adapt
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import Column, figure_table
-from mdflow.system.settings import build, read_yaml
+from mdflow.system.settings import build
 from mdflow.training.runs.folder import open_run
 from teachers import load
 
@@ -33,7 +30,7 @@ SHARED = {
     },
     "augment": {"crop": [128, 192]},
 }
-PRETRAIN_STEPS, STUDENT_STEPS, TEACHER_STEPS = 500, 500, 750
+PRETRAIN_STEPS, STUDENT_STEPS, TEACHER_STEPS, ADAPT_STEPS = 500, 500, 750, 650
 TEST_PAIRS = 32
 COLUMNS = [
     Column("epe", "EPE", ".2f"),
@@ -54,8 +51,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 def run(arguments: argparse.Namespace) -> None:
     """Train from nothing, then print one table of the EPE after each stage."""
     begin, out = time.time(), arguments.out
-    is_older = arguments.resume and (out / "config.yaml").exists() and "network" in read_yaml(out / "config.yaml")
-    networks, test = _quickstart.resume(arguments) if is_older else _train(arguments)
+    networks, test = _train(arguments)
     write_image(out / "panels" / "result.png", Examiner(test, TEST_PAIRS)(list(networks.values())[-1]).panel)
     networks = {"zero flow": create("zero"), **networks, "DIS (OpenCV), for comparison": create("dis")}
     table = figure_table(["network"], [measured(*row, test) for row in networks.items()], COLUMNS)

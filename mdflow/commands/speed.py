@@ -3,8 +3,6 @@
 import argparse
 from typing import TYPE_CHECKING, Any
 
-from mdflow.commands.predictor import _setup_of, parse_option
-from mdflow.inference._resolve import options_of
 from mdflow.inference.adapted import is_run
 from mdflow.inference.presets import DEFAULT, PRESETS, preset
 
@@ -25,26 +23,6 @@ def speed_of(arguments: argparse.Namespace) -> str | None:
     file = arguments.checkpoint and not is_run(arguments.checkpoint)
     chosen = arguments.network or file or arguments.stage or arguments.option
     return arguments.speed or (None if chosen else DEFAULT)
-
-
-def network_at(speed: str, arguments: argparse.Namespace) -> str:
-    """The network of a speed where none is named. Weights, options and fits that are given are for the preset's."""
-    return (
-        preset(speed).network if vars(arguments).get("checkpoint") else _setup_of(arguments, speed, None, None).network
-    )
-
-
-def chosen_at(speed: str, arguments: argparse.Namespace) -> tuple[str, str | None]:
-    """The network of a speed where none is named, and its weights; a --checkpoint says itself whose it is."""
-    setup = _setup_of(arguments, speed, None, arguments.checkpoint)
-    return setup.network, setup.weights
-
-
-def options_at(speed: str | None, name: str, options: list[str]) -> list[str]:
-    """The options of a network at a speed: those of --option, and the preset's if it has this very network."""
-    usual = options_of(name, preset(speed, name), {}) if speed else {}
-    given = {parse_option(option)[0] for option in options}
-    return [f"{key}={value}" for key, value in usual.items() if key not in given] + options
 
 
 def say_speed(speed: str, predictor: "Predictor | None" = None) -> str:

@@ -21,15 +21,9 @@ from mdflow.networks._sizes import binning_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training._plan import row_of
-from mdflow.training._start import make_network as make_network
-from mdflow.training._start import open_sources as open_sources
 from mdflow.training._start import open_training_data, start_of
-from mdflow.training._start import origin_of as origin_of
 from mdflow.training.runs.folder import Run, RunFolder, open_run, run_config
 from mdflow.workflows._request import Request
-from mdflow.workflows._run import (
-    HELD_OUT_SEED as HELD_OUT_SEED,
-)
 from mdflow.workflows._run import (
     announce,
     list_left_out,
@@ -37,9 +31,6 @@ from mdflow.workflows._run import (
     open_held_out,
     say_data,
     write_result,
-)
-from mdflow.workflows._run import (
-    without_seed as without_seed,
 )
 
 _MEASURED = 8  # pairs whose size is held against a binning

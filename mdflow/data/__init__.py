@@ -15,7 +15,6 @@ from mdflow.data.datasets.known import (
     UNLABELLED,
     _found_with,
     _inner_folder,
-    found_at,  # noqa: F401 (imported from here too)
     known_layout,
     place_of,
     recognise,

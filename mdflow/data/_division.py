@@ -21,7 +21,7 @@ from mdflow.data._held_out import LONGEST, split
 from mdflow.data._large_frames import WIDE_WINDOW, binned, windowed
 from mdflow.data._repeats import Changes, is_repeat, neighbours
 from mdflow.data._screening import has_flow
-from mdflow.data.batches import _covering, cut, scaled
+from mdflow.data.batches import _covering, cut
 from mdflow.data.order import runs_of
 from mdflow.data.previous import WithPrevious, before
 from mdflow.data.sample import Dataset, Sample, _Pairs, _spread_order, evenly
@@ -154,16 +154,6 @@ def bounded(pair: Sample, size: tuple[int, int], most: int = LARGEST) -> Sample:
     if (share := (most / (height * width)) ** 0.5) >= 1:
         return pair
     return cut(pair, (int(share * height), int(share * width)), False, np.random.default_rng(min(checksums(pair))))
-
-
-def is_same(video: Dataset, other: Dataset) -> bool:
-    """Whether the other has the video's pairs, perhaps shrunk, as far as a few of them tell."""
-
-    def is_alike(place: int) -> bool:
-        one, two = video[place], other[place]
-        return checksums(scaled(one, *two.image1.shape[:2])) == checksums(two)
-
-    return len(video) == len(other) and all(map(is_alike, evenly(len(video), 3)))
 
 
 def sources_of(video: Dataset) -> list[tuple[Dataset, range]]:

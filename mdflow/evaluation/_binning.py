@@ -17,8 +17,7 @@ import numpy as np
 from mdflow.data._division import AS_IT_IS, LARGEST, bounded
 from mdflow.data._large_frames import binned
 from mdflow.data.sample import Sample, spread
-from mdflow.evaluation._five_frames import FlowOf
-from mdflow.evaluation._reference import geometric_mean
+from mdflow.evaluation._reference import FlowOf, geometric_mean
 from mdflow.evaluation._video import is_fixed_camera
 from mdflow.inference._binned import SHORTEST
 from mdflow.inference.predictor import Predictor

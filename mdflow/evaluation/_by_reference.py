@@ -1,4 +1,4 @@
-"""How `pretrain`, `distill` and `adapt` validate networks: by their distance from a reference flow on held-out pairs.
+"""How `pretrain` and `distill` validate networks: by their distance from a reference flow on held-out pairs.
 
 The reference is the median of `fast`, `balanced`, and a network's pseudo-labels. It ranks input scales well. But on
 blank surfaces it errs as the shipped weights do, and so takes a gain there for a loss. Trained weights are therefore
@@ -24,10 +24,9 @@ from mdflow._labels.stages import through
 from mdflow.data._large_frames import WHOLE
 from mdflow.data.sample import Sample
 from mdflow.evaluation import _reference
-from mdflow.evaluation._five_frames import FlowOf
-from mdflow.evaluation._reference import finite, geometric_mean, is_clearly_worse, mean_distance, ratio_of
+from mdflow.evaluation._reference import FlowOf, finite, geometric_mean, is_clearly_worse, mean_distance, ratio_of
 from mdflow.evaluation._validation import digest_of, predictor_of
-from mdflow.evaluation.at_speed import AtSpeed
+from mdflow.inference._at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
 from mdflow.networks._sizes import Size, at_size, size_of, sizes_for
 from mdflow.networks.dis import DISFlow
@@ -63,8 +62,6 @@ class ByReference:
     `labeller` is the first of `labellers` whose pseudo-labels are not clearly worse than the others' or the flow of
     `balanced`. If there is none, the reference has the shipped FastFlowNet's pseudo-labels.
     `stages` complete the reference as they complete pseudo-labels.
-    `adapt` gives its present `balanced` as `adapted`. Since it judges the presets, their flows must stay out of the
-    reference, which is then made of that preset's flow in other views, and of the labeller's pseudo-labels.
     """
 
     def __init__(
@@ -72,12 +69,11 @@ class ByReference:
         pairs: Sequence[Sample],
         labellers: Iterable[FlowNetwork] = (),
         refiner: bool = True,
-        adapted: AtSpeed | None = None,
         stages: Sequence[Stage] = (),
     ) -> None:
         self.pairs, self.refiner = pairs, refiner
-        self.preset = predictor_of(adapted) if adapted else self.estimator()
-        self.few = slice(None, None, 2 if len(pairs) > FEW and not adapted else 1)
+        self.preset = self.estimator()
+        self.few = slice(None, None, 2 if len(pairs) > FEW else 1)
         self.errors: dict[tuple[bytes, str], Measured] = {}
         self.mirrored: dict[bytes, list[float]] = {}
         self.times: dict[tuple[str, str], float] = {}
@@ -89,7 +85,7 @@ class ByReference:
         least = min(*self.label_errors.values(), mean_distance(balanced[self.few], self.views)) if labels else 0
         self.labeller = next((one for one in labels if not is_clearly_worse(self.label_error(one), least)), None)
         good = labels[self.labeller] if self.labeller is not None else None
-        self.references, self.reliable = self.without_presets(good) if adapted else self.vote(balanced, visible, good)
+        self.references, self.reliable = self.vote(balanced, visible, good)
         for place, whole in enumerate(self.completed):
             self.references[place] = _reference.with_added(self.references[place], whole)
             self.reliable[place] = self.reliable[place] & whole.own()
@@ -111,14 +107,6 @@ class ByReference:
         flows = list(zip(*self.voters(balanced, labels), strict=True))
         references = list(map(_reference.inside_frame, map(_reference.with_median, self.pairs, flows)))
         return references, list(map(_reference.reliable, references, visible, flows))
-
-    def without_presets(self, labels: Sequence[np.ndarray] | None) -> tuple[list[Sample], list[np.ndarray]]:
-        """For each pair the reference of `adapt`, and the mask of its reliable pixels, which are all valid ones."""
-        references = self.views
-        if labels and self.labeller is not None:
-            both, flow_of = list(zip(references, labels, strict=True)), RefinedFlow(self.labeller, self.refiner)
-            references = ranks._divided(lambda one: _reference.with_labels(*one, flow_of), both)
-        return references, [one.known1 for one in references]
 
     def flows(self, flow_of: FlowOf, part: slice = slice(None)) -> list[np.ndarray]:
         """The flow (H,W,2) of each held-out pair, or of a part of them."""

@@ -1,17 +1,19 @@
 """Reference flows, which stand in for ground truth. Each is the median of several estimates of a pair's flow."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from typing import Any
 
 import cv2
 import numpy as np
 
 from mdflow._labels.labels import Labels
 from mdflow.data.sample import Sample
-from mdflow.evaluation._five_frames import FlowOf
 from mdflow.ops._arrays import length, stays_inside
 
-REFERENCE, MIRRORED = "reference", "mirrored"  # names of figures
+FlowOf = Callable[[np.ndarray, np.ndarray], Any]
+
+REFERENCE = "reference"  # the name of a figure
 # Scale, and the signs of x and y. The frames as they are would favour the preset that makes the reference.
 VIEWS = (1.0, -1, -1), (0.75, -1, 1), (0.75, 1, -1), (0.5, 1, 1), (0.5, -1, -1)
 SMALLEST = 192  # pixels a side, below which no view is shrunk
@@ -78,15 +80,6 @@ def over_views(flow_of: FlowOf, pair: Sample) -> Sample:
     """The pair with the median of its flows in all VIEWS, valid where most agree and the median stays in the frame."""
     median = with_median(pair, [flow_in_view(flow_of, pair, view) for view in VIEWS])
     return inside_frame(median, median.known1)
-
-
-def with_labels(reference: Sample, labels: np.ndarray, labeller: FlowOf) -> Sample:
-    """The median of a reference, the pair's pseudo-labels, and their labeller's flow on mirrored frames.
-
-    Pixels that leave the frame stay valid: before a camera that moves forward, training gains most on them.
-    """
-    assert reference.flow12 is not None
-    return with_median(reference, [labels, flow_in_view(labeller, reference, VIEWS[0]), reference.flow12])
 
 
 def mean_distance(flows: Sequence[np.ndarray], pairs: Sequence[Sample]) -> float:

@@ -1,82 +1,32 @@
-"""Validation without ground truth: the figures and rules for refiners, and the curves of a training."""
+"""Validation without ground truth: whether weights are trained, and the curves of a training."""
 
 import copy
 import hashlib
 import math
 import zlib
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
-from functools import partial
-from typing import Self
+from collections.abc import Mapping
 
 import numpy as np
 
 from mdflow.config import RunConfig
 from mdflow.data.batches import _Covering
 from mdflow.data.datasets.synthetic import Synthetic
-from mdflow.data.sample import Dataset, Sample, _Pairs, spread
-from mdflow.evaluation import _five_frames
-from mdflow.evaluation._five_frames import DRIFT, PHOTOMETRIC
-from mdflow.evaluation._reference import finite, mean_distance
-from mdflow.evaluation.at_speed import AtSpeed
+from mdflow.data.sample import Dataset, spread
+from mdflow.evaluation._reference import mean_distance
 from mdflow.evaluation.examine import PANEL_ROWS, Examination, Examiner
+from mdflow.inference._at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
 from mdflow.networks._sizes import binning_of, for_shrunk_frames, size_of
 from mdflow.networks.dis import SMALLEST
 from mdflow.networks.network import FlowNetwork
-from mdflow.system import ranks
 
 Figures = Mapping[str, float]
 
 SHORTER_SIDE = 544  # pixels: Sintel, KITTI and FlyingThings3D are validated as they are; 4K would take gigabytes
 FEWEST_PIXELS = 400_000  # of all held-out pairs together, which even the shortest training may validate on
 SEED = 2_000_003  # of no training
-AS_GOOD = 1.01  # times a figure that must not rise
 WELL_TRAINED = 0.8  # times DIS's error on rendered scenes: below it the full learning rate does more harm than good
-
-
-@dataclass(frozen=True)
-class Better:
-    """A rule: the product of drift and photometric error is below `share` of another preset's.
-
-    If it is `guarded`, neither figure may have risen.
-    """
-
-    share: float
-    guarded: bool = False
-
-    def __call__(self, own: Figures, other: Figures) -> bool:
-        """Whether the preset with the first figures is better."""
-        rose = self.guarded and any(own[name] > AS_GOOD * other[name] for name in (DRIFT, PHOTOMETRIC))
-        product, others = (finite(one[DRIFT] * one[PHOTOMETRIC]) for one in (own, other))
-        return product < self.share * others and not rose
-
-
-# Refiners that gain less are often worse in truth, and bad flow can be very good at one of the two figures.
-is_clear_gain = Better(0.9, guarded=True)
-# Trained weights against their mean with the start: neither figure sees the motion boundaries that training blurs.
-beats_halfway = Better(0.93)
-
-
-class Validation:
-    """The figures of a network or a preset on held-out video; less is better. Its `pairs` are for pictures."""
-
-    def __init__(self, pairs: Dataset, measure: Callable[[Predictor], dict[str, float]]) -> None:
-        self.pairs, self.measure = pairs, measure
-        self.known: dict[bytes, dict[str, float]] = {}
-
-    @classmethod
-    def on_windows(cls, names: Sequence[str], windows: Sequence[np.ndarray]) -> Self:
-        """DRIFT and PHOTOMETRIC, of five frames (5,H,W,3) each: on two, a flow that matches the noise would win."""
-        pairs = _Pairs(Sample(name, *frames[:2]) for name, frames in zip(names, windows, strict=True))
-        return cls(pairs, partial(_five_frames.figures_on, windows=windows))
-
-    def __call__(self, network: FlowNetwork) -> dict[str, float]:
-        """The figures of the weights as they are now; the same weights are measured once, by all ranks together."""
-        if ranks.any_of((digest := digest_of(network)) not in self.known):
-            self.known[digest] = self.measure(predictor_of(network))
-        return self.known[digest]
 
 
 def predictor_of(network: FlowNetwork) -> Predictor:

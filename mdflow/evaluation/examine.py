@@ -15,7 +15,6 @@ from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.networks.dis import SMALLEST, dis_flow
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.directions import BothDirections
-from mdflow.system.lanes import side_by_side
 
 PANEL_ROWS = 3
 PANEL_WIDTH = 480
@@ -52,7 +51,7 @@ class Examiner:
             return sample, both, figures_of(sample, both)
 
         places = evenly(len(self.dataset), self.pairs)
-        for sample, both, its_figures in side_by_side(look, (self.dataset[index] for index in places)):
+        for sample, both, its_figures in map(look, (self.dataset[index] for index in places)):
             found.append(its_figures)
             if len(rows) < PANEL_ROWS:
                 rows.append(pictures(sample, both))
@@ -72,7 +71,7 @@ def errors_of(network: FlowNetwork, pairs: Iterable[Sample]) -> Iterator[tuple[S
         assert pair.flow12 is not None  # it is labelled
         return pair, endpoint_error(np.asarray(predictor(pair.image1, pair.image2)), pair.flow12)
 
-    return side_by_side(measure, pairs)
+    return map(measure, pairs)
 
 
 def figures_of(sample: Sample, both: BothDirections) -> dict[str, float]:

@@ -53,13 +53,8 @@ def endpoint_error(flow: np.ndarray, truth: np.ndarray) -> np.ndarray:
     return np.where(known_pixels(truth), np.linalg.norm(flow.astype(np.float64) - truth, axis=-1), np.nan)
 
 
-def fl_outliers(error: np.ndarray, truth: np.ndarray) -> np.ndarray:
-    """Outliers as KITTI-2015 counts them, (H,W) bool: error > 3 px and > 5 % of the true flow."""
-    return outliers(error, np.linalg.norm(truth, axis=-1))
-
-
 def outliers(error: np.ndarray, speed: np.ndarray) -> np.ndarray:
-    """The same by the length of the true flow."""
+    """Outliers as KITTI-2015 counts them, (H,W) bool: error > 3 px and > 5 % of the true flow's length."""
     # Written as "not within", so that a NaN counts as an outlier.
     return ~(error <= 3) & ~(error <= 0.05 * speed)
 

@@ -1,4 +1,4 @@
-"""The weights that `mdflow adapt` leaves in its folder, and which of them a speed takes."""
+"""The weights that the former command `mdflow adapt` left in its folder, and which of them a speed takes."""
 
 from pathlib import Path
 

@@ -123,8 +123,6 @@ class Head(nn.Module):
             step.mean, step.deviation = clues.mean(1), clues.std(1) + LEAST_DEVIATION
 
     def _load_from_state_dict(self, state_dict: dict[str, Tensor], prefix: str, *more: Any, **named: Any) -> None:
-        if "still_limits" not in self._buffers:  # it was pickled without them
-            self.register_buffer("still_limits", next(self.parameters()).new_tensor(NO_LIMITS))
         super()._load_from_state_dict(with_limits(state_dict, prefix), prefix, *more, **named)
         self._seen_limits = -1, -1
         self.limits()  # a tracer could not read them

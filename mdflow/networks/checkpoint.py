@@ -244,6 +244,3 @@ def _without_refiners(state: dict[str, Tensor]) -> tuple[dict[str, Tensor], dict
             kind = torch.uint8 if found[2] == "plan" else torch.float32
             refiners.setdefault(found[1], {})[found[2]] = packed.to(kind).numpy().copy()
     return {key: state[key] for key in state if not _REFINER.fullmatch(key)} if refiners else state, refiners
-
-
-fit_weights = load_weights  # its name in release 0.1

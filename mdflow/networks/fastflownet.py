@@ -100,15 +100,9 @@ class FastFlowNet(FlowNetwork):
     stride = 64
     _needs_float32 = True
     div_flow = 20.0  # the decoders work in units of 20 pixels of the full image
-    windowed = True
     _strides: ClassVar[dict[int, int]] = {1: 64, 2: 32, 4: 64}  # so the coarse levels of shrunk frames may be odd
-    activate_costs, preprocessing = True, "centred"  # of a module that was pickled before it had these options
     shrink, border, head, binning, seen_side = 1, "constant", False, 1, 0
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {
-        "coarse": tuple(f"{part}{level}" for part in ("decoder", "rconv", "up") for level in (4, 5, 6)),
-        "features": ("pconv", "decoder3", "rconv3", "up3"),
-        "finest": ("decoder2", "rconv2"),  # which also makes the fine iterations
-        "slow": ("pconv", "decoder5", "rconv5", "decoder6", "rconv6"),
         "encoder": ("pconv",),
         "head": (HEAD,),
     }

@@ -61,7 +61,6 @@ class LadderFlow(FlowNetwork):
     _needs_float32 = True
     stepwise = True
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {
-        "slow": ("half", "quarter", "eighth"),
         "encoder": ("half", "quarter", "eighth"),
     }
 

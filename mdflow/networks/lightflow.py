@@ -33,7 +33,6 @@ class LightFlow(FlowNetwork):
     """
 
     stride = 64
-    div_flow = 20.0  # of a module that was pickled before it had this option
 
     def __init__(self, width: float = 1.0, div_flow: float = 20.0) -> None:
         super().__init__()

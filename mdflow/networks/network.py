@@ -31,14 +31,11 @@ class FlowNetwork(nn.Module, ABC):
     load_state_dict passes over. A network whose weights are all frozen computes as in evaluation mode, in either mode.
 
     `parameter_groups` says how the names of a group's parameters begin; a network names those that it has. In `distill`
-    the "encoder" and the "head" have rates of their own. For `adapt --network`, "coarse" finds large motion, "features"
-    feeds the "finest" level, and "slow" forgets more than it gains. `windowed`: its finest level can run on windows of
-    a frame, from what its coarse levels found in all of it.
+    the "encoder" and the "head" have rates of their own.
     """
 
     stride: int
     stepwise: bool = False
-    windowed: bool = False
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {}
     _strides: ClassVar[dict[int, int]] = {}  # for each `shrink`, if a run may choose one
     name: str

@@ -71,7 +71,6 @@ class PWCNet(FlowNetwork):
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {"encoder": ("encoder",)}
     _needs_float32 = True
     div_flow = 20.0  # flow inside the network is in units of 20 pixels of the full image
-    centred = False  # of a module that was pickled before it had this option
 
     def __init__(self, normalize: bool = True, align_corners: bool = True, centred: bool = False) -> None:
         super().__init__()

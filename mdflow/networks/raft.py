@@ -97,7 +97,6 @@ class RAFT(FlowNetwork):
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {"encoder": ("features", "context")}
     _needs_float32 = True
     _matches_all_pairs = True
-    seen_side = 0  # of a module that was pickled before it had this option
 
     def __init__(
         self,

@@ -11,8 +11,8 @@ from mdflow.evaluation._by_reference import ByReference
 from mdflow.evaluation._classical import ByClassicalReference
 from mdflow.evaluation._reference import REFERENCE
 from mdflow.evaluation._validation import Figures
-from mdflow.evaluation.at_speed import AtSpeed
 from mdflow.evaluation.evaluate import evaluate
+from mdflow.inference._at_speed import AtSpeed
 from mdflow.inference._core.preset import SHRINK
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create

@@ -7,9 +7,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from mdflow import config
-from mdflow.adaptation._request import MINUTES
 from mdflow.config import (
-    AdaptConfig,
     DistillConfig,
     NetworkConfig,
     PartnerConfig,
@@ -22,17 +20,15 @@ from mdflow.system.settings import Settings, build
 from mdflow.training._turn import FIXED, Size, Turn
 
 VERBS: dict[str, type[RunConfig]] = {
-    "adapt": config._AdaptPresetsConfig,
     "pretrain": PretrainConfig,
     "distill": DistillConfig,
     "supervise": SuperviseConfig,
     "quantize": QuantizeConfig,
-    "adapt --network": AdaptConfig,
 }
 OPENING = """# Settings
 
-This page lists the settings of `mdflow adapt`, `pretrain`, `distill`, `supervise` and `quantize --stage qat`.
-Give a setting by `--set`. All of these commands but `adapt` also read settings from a YAML file:
+This page lists the settings of `mdflow pretrain`, `distill`, `supervise` and `quantize --stage qat`.
+Give a setting by `--set`. These commands also read settings from a YAML file:
 
     mdflow pretrain --config mine.yaml --set augment.crop=192x256 --set data.sources=[clips,more/clips]
 
@@ -52,11 +48,6 @@ general defaults. This page shows `pretrain` with `scratch` and `fastflownet`, a
 
 [The device](training.md#what-follows-from-the-device) decides `batch_size`, `data.workers` and `pairs`.
 `distill --dry-run` prints [the values of each turn](training.md#the-plan).
-"""
-_EARLIER = """## `adapt --network`
-
-[`AdaptConfig`](../mdflow/config.py) explains the settings of
-[this earlier method](adapt.md#fine-tuning-a-network-alone): {keys}.
 """
 _TURN = """## A turn
 
@@ -96,10 +87,7 @@ def settings_page() -> str:
     """The page as Markdown: what every training has, then each verb's own, then the groups in their order."""
     places = groups()
     sections = [_common(), _RECIPES, section("Every training", RunConfig)]
-    sections += [
-        section(f"`{verb}`", kind, own_defaults(kind)) for verb, kind in VERBS.items() if kind is not AdaptConfig
-    ]
-    sections.append(_EARLIER.format(keys=_keys(_own_keys(AdaptConfig))))
+    sections += [section(f"`{verb}`", kind, own_defaults(kind)) for verb, kind in VERBS.items()]
     sections += [section(heading(found), kind, above=common_key(found)) for kind, found in places.items()]
     return "\n".join([OPENING, *sections, _turn()])
 
@@ -125,11 +113,6 @@ def _turn() -> str:
     return "\n".join([lead, "| key | default | takes | |", "|---|---|---|---|", *rows, ""])
 
 
-def _own_keys(kind: type[RunConfig]) -> list[str]:
-    """A command's settings that are no groups, and that not every training has."""
-    return [name for name in kind.model_fields if name not in RunConfig.model_fields and not is_group(kind, name)]
-
-
 def _keys(keys: Iterable[str]) -> str:
     """Keys in a sentence."""
     return ", ".join(f"`{key}`" for key in keys)
@@ -151,10 +134,8 @@ def section(title: str, kind: type[Settings], after: str = "", above: str = "") 
 
 def _defaults_of(kind: type[Settings]) -> dict[str, Any]:
     """The defaults of a class; for a command, with the values that its default recipe lays over them."""
-    base = config._ADAPTING | config._PRECONDITIONED if kind is AdaptConfig else {}
-    if kind is config._AdaptPresetsConfig:
-        base = config._recipe("adapt", "synthetic_pairs") | {"minutes": MINUTES}
-    elif kind is PretrainConfig:
+    base = {}
+    if kind is PretrainConfig:
         base = config._recipe("pretrain", "scratch", NetworkConfig().name)
     elif kind is DistillConfig:
         base = config._recipe("distill", "offline")
@@ -211,13 +192,6 @@ def own_defaults(kind: type[RunConfig]) -> str:
         others = {key: plain[key] for key in meanings_of(kind) if key in plain and plain[key] != used.get(key)}
         sentences.append(
             f"The table below includes the default recipe. Without any recipe it would have {listed(others)}."
-        )
-    if kind is AdaptConfig:
-        plain = {key: getattr(kind(), key) for key in config._PRECONDITIONED}
-        sentences.append(
-            "Unless you set them, the number of steps follows from the minutes, and the crop and `data.frame` from the "
-            "video's shape. The table below holds for FastFlowNet with Muon. With another network or optimiser, or if "
-            f"`scenes` or `sparing` is 0, the defaults are {listed(plain)}."
         )
     if kind is DistillConfig:
         sentences += [f"Only the recipe `{one}` reads {_keys(config._only_in(one))}." for one in ("paper", "offline")]

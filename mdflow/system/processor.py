@@ -32,15 +32,3 @@ def require_bfloat16(device: torch.device) -> None:
     )
 
 
-def has_matrix_unit() -> bool:
-    """Whether this processor multiplies matrices of bfloat16 in a unit for that (AMX), and the system lets us."""
-    return torch.cpu._init_amx()
-
-
-def fastest_precision(device: torch.device) -> str:
-    """The name of the precision in which the device computes fastest.
-
-    On processors that have bfloat16 without a matrix unit the kernels of float32 are ahead of it (docs/networks.md).
-    """
-    fast = has_bfloat16(device) and (device.type != "cpu" or has_matrix_unit())
-    return "bfloat16" if fast else "float32"

@@ -17,10 +17,10 @@ import torch.distributed as dist
 from torch import Tensor, nn
 
 from mdflow.errors import InputError
-from mdflow.system.lanes import Item, side_by_side
 
 PATIENCE = timedelta(minutes=10)  # until a rank that does not answer is taken for dead
 
+Item = TypeVar("Item")
 Value = TypeVar("Value")
 
 groups_before = 0  # how many groups this launch had before the one that this process joined
@@ -150,8 +150,8 @@ def any_of(flag: bool) -> bool:
 
 
 def _divided(work: Callable[[Item], Value], items: Sequence[Item]) -> list[Value]:
-    """`map` of items that all ranks have: each works on its share, in its lanes, and gets all results."""
-    shares = [list(side_by_side(work, items[number() :: count()]))] * count()
+    """`map` of items that all ranks have: each works on its share, and gets all results."""
+    shares = [list(map(work, items[number() :: count()]))] * count()
     if count() > 1:
         dist.all_gather_object(shares, shares[0])
     return [shares[place % count()][place // count()] for place in range(len(items))]

@@ -1,4 +1,4 @@
-"""Arguments that `mdflow.adapt`, `pretrain` and `distill` have in common."""
+"""Arguments that `mdflow.pretrain` and `distill` have in common."""
 
 import json
 import os
@@ -8,7 +8,6 @@ from typing import Any
 from mdflow.data.datasets.labelled import labelled_places
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
-from mdflow.system.settings import split_setting
 from mdflow.training.runs.folder import flat
 
 AnyPath = str | os.PathLike[str]
@@ -24,11 +23,6 @@ def as_overrides(settings: Mapping[str, Any] | Sequence[str]) -> list[str]:
     if isinstance(settings, Mapping):
         return [f"{key}={json.dumps(value, default=str)}" for key, value in flat(dict(settings)).items()]
     return [settings] if isinstance(settings, str) else list(settings)
-
-
-def keys_of(overrides: Sequence[str]) -> set[str]:
-    """The settings that they name."""
-    return {split_setting(one)[0] for one in overrides}
 
 
 def require_ground_truth(judges: Mapping[str, Dataset]) -> None:

@@ -43,7 +43,6 @@ from mdflow.training._turn import CROP, Turn
 from mdflow.training.devices import pick_device
 from mdflow.training.loop import Step, train
 from mdflow.training.optimiser import _with_rates
-from mdflow.training.pseudo_labels._offline import label_terms
 from mdflow.training.pseudo_labels._renewal import Window
 from mdflow.training.runs._planned import beside_turns, store_plan, stored_facts
 from mdflow.training.runs._resuming import LABELS
@@ -238,7 +237,7 @@ class Run:
         if self.clock and not steps:
             self.clock.allot(turn.stage, turn.share, self.seconds_to_validate(turn, before) if is_brief else 0)
             steps, replan = self.clock.plan(turn.stage)
-        learner, twin = self.networks[turn.role], partial(label_terms, turn, config) if config.offline else None
+        learner = self.networks[turn.role]
         head = learning_head(learner) if turn.trains_head(learner) else nullcontext()
         with one_decoder(learner, turn.one_decoder), frozen_update(learner, turn.frozen_update), head:
             optimiser = _with_rates(learner, config.optimiser, turn.rate_factors(learner))
@@ -252,7 +251,6 @@ class Run:
                 self.folder,
                 turn.stage,
                 replan=replan,
-                twin_step=twin,
                 optimiser=optimiser,
                 _warns=not is_brief,
                 _warm_up_steps=turn.warm_up_steps,

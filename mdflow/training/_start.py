@@ -14,7 +14,7 @@ from mdflow.data.sample import Dataset
 from mdflow.data.tolerant import Tolerant
 from mdflow.errors import InputError
 from mdflow.evaluation._validation import is_well_trained
-from mdflow.networks._own import check_crop, is_code
+from mdflow.networks._own import is_code
 from mdflow.networks._sizes import keep_size
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
@@ -23,16 +23,6 @@ from mdflow.training.runs._resuming import DIVISION
 from teachers import _has_own_file, _is_near_shipped, _is_published, load, untrained
 
 GIVEN = "the given module"  # as `init`
-
-
-def make_network(config: NetworkConfig, run: RunConfig) -> FlowNetwork:
-    """The network to train, from config.init: a file's weights with the options recorded there, or new by the seed.
-
-    Raises InputError if it has nothing to train, or cannot take the run's crops.
-    """
-    warn_of_slow_start(config, run)
-    check_crop(network := starting_network(config, run), run.augment.crop)
-    return network
 
 
 def starting_network(config: NetworkConfig, run: RunConfig) -> FlowNetwork:

@@ -5,36 +5,24 @@ get ahead of the one that taught it, because the labels are refined and masked, 
 """
 
 import copy
-import sys
 from collections.abc import Sequence
 from contextlib import closing
 from functools import partial
 
-from torch import nn
-
-from mdflow import _AlsoAWorkflow
 from mdflow._labels.sources import RefinedFlow
 from mdflow._labels.stages import stages_of, through
-from mdflow.config import DistillConfig
 from mdflow.data.batches import batches
-from mdflow.data.sample import Dataset, Sample
-from mdflow.evaluation._by_reference import ByReference
+from mdflow.data.sample import Sample
 from mdflow.networks._sizes import for_shrunk_frames, set_size
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
-from mdflow.training._clock import Clock
-from mdflow.training._given import begun
 from mdflow.training._head import set_holding
 from mdflow.training._paper import paper_step
-from mdflow.training._paper import teach_student as teach_student
-from mdflow.training._paper import teach_teacher as teach_teacher
 from mdflow.training._run import Run
 from mdflow.training._turn import Turn
 from mdflow.training._verdict import GAIN, settle
-from mdflow.training.devices import _training_modes
 from mdflow.training.pseudo_labels._offline import label_terms
 from mdflow.training.runs._kept import kept
-from mdflow.training.runs.folder import RunFolder
 
 
 def _follow(run: Run, turns: Sequence[Turn]) -> None:
@@ -106,28 +94,3 @@ def _validate(run: Run, turn: Turn, before: FlowNetwork, earlier: FlowNetwork | 
     ratio = run.ratio(turn, learner, before)
     run.student_start = before if turn.role == "student" and ratio >= GAIN else None
     return ratio < 1
-
-
-@_training_modes()
-def run(
-    config: DistillConfig,
-    teacher: nn.Module,
-    student: nn.Module,
-    dataset: Dataset,
-    held_out: Dataset,
-    folder: RunFolder,
-    clock: Clock | None = None,
-    validation: ByReference | None = None,
-) -> list[str]:
-    """Let both networks learn in place, in turn, for up to `config.rounds` rounds; judged by label-free scores.
-
-    Gives a sentence for each turn that config.never_worse left out or took back. `clock` and `validation` are made here
-    unless given. InputError if config.multi_frame is set and no pair has a frame before it, or
-    config.confidence.deviation and the student does not estimate its uncertainty.
-    """
-    with begun(config, teacher, student, dataset, held_out, folder, clock, validation) as (done, turns):
-        _follow(done, turns)
-    return done.remarks
-
-
-sys.modules[__name__].__class__ = _AlsoAWorkflow

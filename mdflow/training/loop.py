@@ -23,14 +23,11 @@ from mdflow.system import ranks
 from mdflow.system.stopping import Stopped, stop_signal
 from mdflow.training._bar import progress_bar
 from mdflow.training._clock import UNKNOWN, Pace
-from mdflow.training.async_steps import TwinStep, learn_overlapped, overlapping
 from mdflow.training.devices import _advice_on_memory, _training_modes, pick_device, precision, same_bits, to_device
 from mdflow.training.optimiser import (
-    _set_rate_at,
-    descend,  # noqa: F401 (imported from here too)
     make_optimiser,
     put_back,
-    set_rate,  # noqa: F401
+    set_rate,
     statistics_of,
     total,
     update,
@@ -60,7 +57,6 @@ def train(
     folder: RunFolder,
     stage: str,
     replan: Callable[[int], int] | None = None,
-    twin_step: TwinStep | None = None,
     optimiser: torch.optim.Optimizer | None = None,
     *,
     _warns: bool = True,  # of collapsed flow, which is no news of an untrained network with a few steps
@@ -73,8 +69,6 @@ def train(
     A step whose loss or gradient is not finite changes nothing; many in a row raise InputError. SIGTERM, SIGHUP or
     Ctrl+C saves after the step at hand and raises mdflow.system.stopping.Stopped.
     replan(finished) gives the number of steps anew after each; the learning rate follows them, or a clock's time.
-    With `twin_step`, and where lanes are open, steps overlap (mdflow.training.async_steps); then no two runs are the
-    same.
     An `optimiser` takes the place of the config's kind; the rate is still the config's.
     """
     device = pick_device(config.device)
@@ -92,7 +86,6 @@ def train(
         same_bits(config.deterministic),
         bar,
         logging_redirect_tqdm(),
-        overlapping(learner, twin_step if start < steps else None, batches, config) as overlap,
     ):
         finished = start
         while finished < steps:
@@ -101,13 +94,10 @@ def train(
                 progress, done = replan.elapsed, max(replan.elapsed, _FIRST_RATE * config.optimiser.warm_up)
                 bar.pace = replan.seconds
             most = (number + 1) / _warm_up_steps if config.optimiser.warm_up else 1
-            _set_rate_at(optimiser, config.optimiser, done, most)
-            if overlap:
-                batch, terms, learned = learn_overlapped(overlap, optimiser, config.optimiser.clip)
-            else:
-                batch = next(batches)  # before the seed: a loader that starts draws a number
-                torch.manual_seed(config.seed * 1_000_003 + number)
-                terms, learned = learn(learner, partial(step, batch, progress), optimiser, config, device)
+            set_rate(optimiser, config.optimiser, done, most)
+            batch = next(batches)  # before the seed: a loader that starts draws a number
+            torch.manual_seed(config.seed * 1_000_003 + number)
+            terms, learned = learn(learner, partial(step, batch, progress), optimiser, config, device)
             if learned:
                 average.update(learner, number)
             watch.step(number, learned, batch, average.network)
@@ -132,9 +122,6 @@ def train(
                 raise Stopped(f"Stopped after step {finished}{of} of {stage}, and saved in '{folder.path}'.")
     learner.load_state_dict(average.network.state_dict())
     learner.eval()
-
-
-fit = train  # its name in release 0.1
 
 
 def is_due(every: int, finished: int, steps: int) -> bool:

@@ -54,15 +54,11 @@ def _by_decay(weights: Mapping[str, Tensor], config: OptimiserConfig) -> list[di
     return [decaying, {"params": list(free.values()), "weight_decay": 0.0}] if free else [decaying]
 
 
-def set_rate(optimiser: torch.optim.Optimizer, config: OptimiserConfig, number: int, steps: int) -> None:
-    """Linear warm-up, constant, linear decay to `final` of the rate; halved at each of `halve_at`.
+def set_rate(optimiser: torch.optim.Optimizer, config: OptimiserConfig, done: float, most: float = 1) -> None:
+    """The rate when a share of the run is `done`: linear warm-up, constant, linear decay, halved at each `halve_at`.
 
-    A group of parameters with a "share" gets so much of it.
+    Before halving it is at `most` this share of the highest. A group of parameters with a "share" gets so much of it.
     """
-    _set_rate_at(optimiser, config, (number + 1) / steps)
-
-
-def _set_rate_at(optimiser: torch.optim.Optimizer, config: OptimiserConfig, done: float, most: float = 1) -> None:
     factor = 1.0
     if done < config.warm_up:
         factor = done / config.warm_up
@@ -84,14 +80,10 @@ def update(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer,
     """One step of the optimiser, gradients clipped to the norm; False, and no step, if loss or norm is not finite.
 
     Of several ranks all take the same step, by the mean of their gradients, or none does.
+    A group that is "clipped_apart" has a norm of its own.
     """
     optimiser.zero_grad(set_to_none=True)
     loss.backward()
-    return descend(learner, loss, optimiser, clip)
-
-
-def descend(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer, clip: float) -> bool:
-    """What `update` does once the gradients are there. A group that is "clipped_apart" has a norm of its own."""
     ranks.average_gradients(learner)
     apart = [group["params"] for group in optimiser.param_groups if group.get("clipped_apart")]
     elsewhere = {id(weight) for part in apart for weight in part}

@@ -2,15 +2,12 @@
 
 import copy
 import math
-import sys
 from functools import partial
-from typing import Any
 
 import torch
 from torch import Tensor
 
-from mdflow import _AlsoAWorkflow
-from mdflow.config import AugmentConfig, PretrainConfig, _recipe
+from mdflow.config import AugmentConfig, PretrainConfig
 from mdflow.data._spread import Spread
 from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset
@@ -34,11 +31,6 @@ HIDDEN = 0.2  # how much the anchor holds what is not visible, against what leav
 SELF_RAMP = 0.1  # the share of the run over which the self-supervised term grows (UFlow, SMURF)
 # Read in the order that suits a decoder, a run of minutes would see few scenes. Longer runs would fill the memory.
 _PAIRS_A_MINUTE, _SHORT = 64, 30
-
-
-def trained_start() -> dict[str, Any]:
-    """Settings of a pretraining that starts from trained weights, in place of PretrainConfig's."""
-    return _recipe("pretrain", "finetune")
 
 
 def pretrain_step(
@@ -157,6 +149,3 @@ def run(
             stage="pretrain",
             replan=replan,
         )
-
-
-sys.modules[__name__].__class__ = _AlsoAWorkflow

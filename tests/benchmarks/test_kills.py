@@ -3,12 +3,12 @@
 import random
 
 import torch
-from toy import Pairs, Translation
+from toy import Pairs, Translation, distil
 
 from benchmarks.kills import outcome, torment
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.networks.checkpoint import save_network
-from mdflow.training import distill, pretrain
+from mdflow.training import pretrain
 from mdflow.training.runs.folder import open_run
 
 SMALL = {
@@ -30,7 +30,7 @@ def stages(folder):
     light, strong = Translation(1, 1), Translation(0, 3)
     pretrain.run(first, light, Pairs(size=32), Pairs(1, 32), open_run(first, resume=True))
     second = DistillConfig(out=folder / "second", steps=2, rounds=2, **SMALL)
-    distill.run(second, light, strong, Pairs(size=32), Pairs(1, 32), open_run(second, resume=True))
+    distil(second, light, strong, Pairs(size=32), Pairs(1, 32))
     save_network(folder / "teacher.safetensors", light)
     save_network(folder / "student.safetensors", strong)
 

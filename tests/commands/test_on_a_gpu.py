@@ -24,7 +24,6 @@ COMMANDS = {
     "pretrain": f"--network fastflownet --data frames -o run --steps 2 --set self_from=0 {FEW} {SCENES} --batch-size 1",
     "distill": f"--teacher ladderflow --student ladderflow --data frames -o run {FEW} {SCENES} --batch-size 1 "
     "--set student_steps=1 --set teacher_steps=1",
-    "adapt": f"frames -o run --steps 2 --speed fast --set pairs=1 {FEW} {SCENES}",
     "quantize": f"--network ladderflow --stage qat --data frames -o run --steps 1 {FEW} {SCENES} --batch-size 1",
     "demo": "--speed fast --network ladderflow",
 }
@@ -76,12 +75,8 @@ def test_the_flow_is_right(case):
     assert np.median(read_flow("out/flow/1.flo")[0], axis=(0, 1)) == pytest.approx([-3, 0], abs=0.2)
 
 
-@pytest.mark.parametrize("case", ["evaluate", "evaluate without labels", "supervise", "pretrain", "distill", "adapt"])
-@pytest.mark.usefixtures("small_rehearsals")
-def test_a_command_runs(case, monkeypatch):
-    monkeypatch.setattr(
-        "mdflow.legacy._fine_tuning._network_stage.COMMITTEE", {"ladderflow": {}, "dis": {}}
-    )  # light ones
+@pytest.mark.parametrize("case", ["evaluate", "evaluate without labels", "supervise", "pretrain", "distill"])
+def test_a_command_runs(case):
     on_the_second_gpu(case)
 
 

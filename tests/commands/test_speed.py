@@ -4,7 +4,7 @@ import numpy as np
 import pytest
 
 from mdflow.commands import main
-from mdflow.commands.speed import how_long, options_at
+from mdflow.commands.speed import how_long
 from mdflow.data.io import read_flow, read_image, write_image
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import PRESETS, SKETCHERS, Preset
@@ -37,12 +37,6 @@ def test_every_speed_is_a_network_that_comes_with_mdflow():
         predictor = Predictor(speed=speed)
         assert predictor.network.name == preset.network
         assert predictor.network.options.items() >= preset.options.items()
-
-
-def test_options_that_are_given_win(presets):
-    assert options_at("fast", "fastflownet", []) == ["fine_iterations=0", "coarse_passes=1"]
-    assert options_at("fast", "fastflownet", ["fine_iterations=3"]) == ["coarse_passes=1", "fine_iterations=3"]
-    assert options_at("fast", "dis", []) == options_at(None, "fastflownet", []) == []
 
 
 def test_predict_says_its_speed_and_how_long_it_takes(presets, frames, tmp_path, capsys):

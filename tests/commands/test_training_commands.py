@@ -11,12 +11,13 @@ from films import write_moving
 from safetensors.torch import load_file
 
 from mdflow.commands import main
-from mdflow.commands.training import make_network, open_held_out, open_training_data
+from mdflow.commands.training import open_held_out, open_training_data
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 from mdflow.system.settings import build
 from mdflow.system.stopping import STATUS
+from mdflow.training._start import starting_network
 from teachers import load
 
 SMALL = [
@@ -149,14 +150,16 @@ def test_a_pretraining_from_trained_weights_takes_small_steps_and_an_anchor(tmp_
 
 def test_a_distillation_starts_from_shipped_weights_unless_told_otherwise():
     config = build(DistillConfig)
-    shipped = make_network(config.student, config).state_dict()
+    shipped = starting_network(config.student, config).state_dict()
     assert all(torch.equal(value, shipped[name]) for name, value in load("raft_small").state_dict().items())
     untrained = build(DistillConfig, student__init="untrained")
-    assert not torch.equal(next(make_network(untrained.student, untrained).parameters()), next(iter(shipped.values())))
+    assert not torch.equal(
+        next(starting_network(untrained.student, untrained).parameters()), next(iter(shipped.values()))
+    )
     new = build(DistillConfig, teacher__init="untrained")
-    assert make_network(new.teacher, new).normalize
+    assert starting_network(new.teacher, new).normalize
     strange = build(DistillConfig, student__name="gma")
-    assert make_network(strange.student, strange).name == "gma"  # from random weights
+    assert starting_network(strange.student, strange).name == "gma"  # from random weights
 
 
 @pytest.mark.parametrize("verb", ["pretrain", "distill", "supervise"])

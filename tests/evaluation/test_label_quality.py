@@ -1,11 +1,8 @@
-from dataclasses import replace
-
 import numpy as np
 import pytest
 from toy import Pairs
 
-from mdflow.evaluation._reference import is_clearly_worse, mean_distance, with_labels
-from mdflow.ops._arrays import stays_inside
+from mdflow.evaluation._reference import is_clearly_worse, mean_distance
 
 PAIR = Pairs()[0]
 
@@ -20,25 +17,9 @@ def flow_with(noise=0.0, factor=1.0):
     return flow_of
 
 
-def voted(flow_of, reference):
-    return with_labels(reference, flow_of(PAIR.image1, PAIR.image2), flow_of)
-
-
 @pytest.mark.parametrize("wrong", [flow_with(noise=0.5), flow_with(factor=0), flow_with(factor=np.nan)])
 def test_labels_that_scatter_stand_still_or_are_not_finite_are_clearly_worse(wrong):
     good, alike, bad = (
         mean_distance([one(PAIR.image1, None)], [PAIR]) for one in (flow_with(0.1), flow_with(0.11), wrong)
     )
     assert is_clearly_worse(bad, good) and not is_clearly_worse(good, bad) and not is_clearly_worse(alike, good)
-
-
-def test_right_labels_outvote_a_wrong_reference():
-    reference = voted(flow_with(), replace(PAIR, flow12=PAIR.flow12 + 3))
-    assert np.array_equal(reference.flow12, PAIR.flow12)
-
-
-def test_pixels_that_leave_the_frame_count_where_the_flows_agree():
-    leaving = ~stays_inside(PAIR.flow12)
-    agreed, scattered = (voted(flow_with(noise), PAIR).known1 for noise in (0, 20))
-    assert leaving.any() and agreed[leaving].all()
-    assert scattered[leaving].mean() < 0.5

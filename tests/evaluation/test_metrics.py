@@ -6,7 +6,7 @@ from mdflow.errors import InputError
 from mdflow.evaluation.metrics import (
     distance_to_occlusion_boundary,
     endpoint_error,
-    fl_outliers,
+    outliers,
     regions,
     summarise,
     tally,
@@ -36,7 +36,7 @@ def test_endpoint_error_refuses_flows_of_different_sizes():
     [(3.1, 10, True), (3.0, 10, False), (3.1, 100, False), (5.1, 100, True), (np.nan, 10, True)],
 )
 def test_fl_outlier_is_above_three_pixels_and_above_five_percent(error, speed, outlier):
-    assert fl_outliers(np.array([[error]]), flow_of((speed, 0)))[0, 0] == outlier
+    assert outliers(np.array([[error]]), np.array([[speed]]))[0, 0] == outlier
 
 
 def test_an_error_of_just_the_limit_is_not_above_it():

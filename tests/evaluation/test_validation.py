@@ -10,14 +10,13 @@ from noisy import panning
 from toy import Pairs, Translation
 
 from mdflow import Predictor
-from mdflow.adaptation._result import Candidate, nearest
 from mdflow.config import DistillConfig
 from mdflow.data._division import AS_IT_IS
 from mdflow.data.sample import Sample
 from mdflow.evaluation._by_reference import ByReference, Measured
 from mdflow.evaluation._reference import VIEWS, flow_in_view, inside_frame, reliable, with_median
-from mdflow.evaluation._validation import Validation, is_clear_gain
-from mdflow.evaluation.at_speed import AtSpeed
+from mdflow.evaluation._validation import digest_of
+from mdflow.inference._at_speed import AtSpeed
 from mdflow.inference.refiner._stored import with_plan
 from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.networks import create
@@ -209,15 +208,6 @@ def test_a_turn_that_loses_a_small_moving_thing_is_behind_one_that_errs_more_on_
     assert validation.error(blind) < validation.error(shifted) and validation.ratio(blind, shifted) > 1
 
 
-def test_the_reference_of_adapt_has_no_vote_of_the_presets_that_it_judges():
-    pairs = [Sample("", *panning(2, noise=10, size=(208, 224)))]
-    preset, network = AtSpeed(Predictor(speed="balanced").network, "balanced"), load("fastflownet")
-    own = Predictor(speed="balanced")(pairs[0].image1, pairs[0].image2)
-    of_distill, of_adapt = (ByReference(pairs, [network], adapted=one) for one in (None, preset))
-    assert np.mean(of_distill.references[0].flow12 == own) > 0.1 > 0.01 > np.mean(of_adapt.references[0].flow12 == own)
-    assert ByReference(pairs, [Translation(9, 9)], False, preset).labeller is None and of_adapt.labeller is network
-
-
 @pytest.mark.parametrize("view", VIEWS)
 def test_each_view_gives_the_flow_of_the_frames_as_they_are(view):
     image = panning(1, size=(400, 440))[0]
@@ -225,31 +215,12 @@ def test_each_view_gives_the_flow_of_the_frames_as_they_are(view):
     assert np.median(flow, (0, 1)) == pytest.approx([-4, 3], abs=0.1)
 
 
-def is_ahead(trained, start):
-    return nearest([Candidate("start", None, start), Candidate("trained", None, trained)]).name == "trained"
-
-
-def test_a_tie_is_no_gain_and_other_figures_veto_nothing():
-    assert not is_ahead({"reference": 1.0}, {"reference": 1.0})
-    assert is_ahead({"reference": 0.9, "rendered": 9.0}, {"reference": 1.0, "rendered": 2.0})
-
-
-def test_what_is_not_finite_is_behind_everything():
-    poor, broken = {"reference": 90.0}, {"reference": math.nan}
-    assert is_ahead(poor, broken) and not is_ahead(broken, poor)
-
-
 def test_presets_that_share_a_network_are_told_apart_by_speed_and_refiner():
-    validation, network = Validation.on_windows(["pan"], [panning(noise=10)]), load("ladderflow")
-    shipped = validation(AtSpeed(network, "fast"))
-    assert validation(AtSpeed(network, "fast")) is shipped
-    assert validation(AtSpeed(network, "balanced")) != shipped
+    network = load("ladderflow")
+    shipped = digest_of(AtSpeed(network, "fast"))
+    assert digest_of(AtSpeed(network, "fast")) == shipped
+    assert digest_of(AtSpeed(network, "balanced")) != shipped
     network._refiners = {
         "fast": with_plan(PLANS["fast"], {place: step / 2 for place, step in weights_of("fast").items()})
     }
-    assert validation(AtSpeed(network, "fast")) != shipped
-
-
-@pytest.mark.parametrize(("drift", "photometric", "clear"), [(0.94, 0.94, True), (0.91, 1, False), (0.1, 1.02, False)])
-def test_a_clear_gain_is_a_tenth_of_the_product_with_neither_figure_rising(drift, photometric, clear):
-    assert is_clear_gain({"drift": drift, "photometric": photometric}, {"drift": 1, "photometric": 1}) == clear
+    assert digest_of(AtSpeed(network, "fast")) != shipped

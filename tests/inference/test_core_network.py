@@ -2,7 +2,6 @@
 
 import copy
 import os
-import pickle
 import runpy
 import shutil
 import struct
@@ -140,11 +139,6 @@ def test_a_changed_network_runs_in_pytorch_and_says_so(change, speed, monkeypatc
     monkeypatch.setattr("mdflow.inference._core.contexts.open_context", None)
     monkeypatch.setattr("mdflow.networks.ladderflow.climb", None)
     assert "in PyTorch, since" in predictor.describe() and np.isfinite(predictor(*PAIR)).all()
-
-
-def test_what_an_earlier_release_has_pickled_in_a_predictor_opens():
-    contexts = pickle.loads(b"cmdflow.inference._core_preset\nCorePreset\n(Vmoving\ntR.")
-    assert isinstance(contexts, type(Predictor(result())._core)) and contexts.background == "moving"
 
 
 def test_predict_and_evaluate_run_an_exported_file(tmp_path, capsys):

@@ -12,15 +12,9 @@ from mdflow.training.optimiser import _with_rates, set_rate
 def test_each_part_of_a_group_has_parameters(name, options):
     network = create(name, **options)
     names = [name for name, _ in network.named_parameters()]
-    assert "slow" in network.parameter_groups
+    assert "encoder" in network.parameter_groups
     for parts in network.parameter_groups.values():
         assert all(any(name.startswith(part) for name in names) for part in parts)
-
-
-def test_each_parameter_of_fastflownet_is_frozen_with_one_group():
-    network = create("fastflownet")
-    groups = [network.parameter_groups[group] for group in ("coarse", "features", "finest")]
-    assert {sum(name.startswith(parts) for parts in groups) for name, _ in network.named_parameters()} == {1}
 
 
 @pytest.mark.parametrize("name", ["fastflownet", "ladderflow", "raft_small", "pwcnet"])
@@ -28,7 +22,7 @@ def test_the_encoder_takes_steps_of_its_own_rate(name):
     network, config = create(name), OptimiserConfig(learning_rate=1e-3, weight_decay=0, warm_up=0, decay_biases=False)
     before = {key: weight.detach().clone() for key, weight in network.named_parameters()}
     optimiser = _with_rates(network, config, {"encoder": 7})
-    set_rate(optimiser, config, 0, 100)
+    set_rate(optimiser, config, 1 / 100)
     for weight in network.parameters():
         weight.grad = torch.ones_like(weight)
     optimiser.step()

@@ -1,8 +1,7 @@
 from pathlib import Path
 
-from mdflow.config import AdaptConfig, PretrainConfig, RunConfig
-from mdflow.legacy._fine_tuning._settings import config_for
-from mdflow.reports.settings_page import VERBS, flat, groups, meanings_of, section, settings_page, shown
+from mdflow.config import PretrainConfig, RunConfig
+from mdflow.reports.settings_page import VERBS, flat, groups, meanings_of, settings_page
 from mdflow.training._turn import Size, Turn
 
 PAGE = Path(__file__).parents[2] / "docs" / "settings.md"
@@ -11,14 +10,6 @@ PAGE = Path(__file__).parents[2] / "docs" / "settings.md"
 def test_the_page_is_that_of_the_settings():
     """`make settings` writes it."""
     assert PAGE.read_text(encoding="utf-8") == settings_page()
-
-
-def test_the_defaults_of_adapt_are_those_that_it_uses(tmp_path):
-    used, page = config_for(tmp_path, False, [], None, None).model_dump(mode="json"), section("", AdaptConfig)
-    own = [key for key in meanings_of(AdaptConfig) if not isinstance(used[key], dict)]
-    assert "sparing" in own
-    assert [key for key in own if f"| `{key}` | {shown(used[key])} |" not in page] == []
-    assert "`sparing`" in settings_page().partition("## `adapt --network`")[2].partition("\n## ")[0]
 
 
 def test_pretrain_is_shown_with_the_optimiser_and_the_decoder_that_it_uses():

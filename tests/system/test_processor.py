@@ -12,27 +12,16 @@ def test_gpus_from_ampere_on_compute_in_bfloat16(monkeypatch, capability, precis
     monkeypatch.setattr(torch.cuda, "get_device_capability", lambda device: capability)
     device = torch.device("cuda")
     assert processor.has_bfloat16(device) == (precision == "bfloat16")
-    assert processor.fastest_precision(device) == precision
     if precision == "float32":
         with pytest.raises(InputError, match="This GPU has no bfloat16 arithmetic"):
             processor.require_bfloat16(device)
 
 
-@pytest.mark.parametrize(
-    ("onednn", "supported", "unit", "precision"),
-    [
-        (True, True, True, "bfloat16"),
-        (True, True, False, "float32"),
-        (True, False, True, "float32"),
-        (False, True, True, "float32"),
-    ],
-)
-def test_a_processor_is_fastest_so_where_it_has_a_unit_for_it(monkeypatch, onednn, supported, unit, precision):
+@pytest.mark.parametrize(("onednn", "supported"), [(True, True), (True, False), (False, True)])
+def test_a_processor_has_it_where_onednn_supports_it(monkeypatch, onednn, supported):
     monkeypatch.setattr(torch.backends.mkldnn, "is_available", lambda: onednn)
     monkeypatch.setattr(torch.ops.mkldnn, "_is_mkldnn_bf16_supported", lambda: supported)
-    monkeypatch.setattr(processor, "has_matrix_unit", lambda: unit)
     assert processor.has_bfloat16(CPU) == (onednn and supported)
-    assert processor.fastest_precision(CPU) == precision
 
 
 def test_on_others_it_is_refused_in_a_sentence(monkeypatch):

@@ -13,13 +13,13 @@ import torch
 import torch.distributed as dist
 from safetensors.torch import load_file
 from torch import nn
-from toy import Pairs, Translation
+from toy import Pairs, Translation, distil
 
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.errors import InputError
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
-from mdflow.training import distill, pretrain
+from mdflow.training import pretrain
 from mdflow.training.runs.folder import open_run
 
 ROOT = Path(__file__).parents[2]
@@ -65,10 +65,10 @@ def train(folder: Path) -> None:
     pretrain.run(first, network, victim, Pairs(1, 48), open_run(first, resume=True))
     second = DistillConfig(out=folder / "second", **{key: SMALL[key] for key in SMALL if key != "self_from"})
     light, strong = Tiny(), Translation(0, 3)
-    shared = open_run(second, resume=True)
-    distill.run(second, light, strong, Pairs(8, 48), Pairs(1, 48), shared)
-    for name, one in (("pretrained", network), ("teacher", light), ("student", strong)):
-        shared.save_network(name, one)
+    distil(second, light, strong, Pairs(8, 48), Pairs(1, 48))
+    with open_run(second.model_copy(update={"out": folder / "results"}), resume=True) as results:
+        for name, one in (("pretrained", network), ("teacher", light), ("student", strong)):
+            results.save_network(name, one)
 
 
 class Mortal(Pairs):
@@ -102,7 +102,7 @@ def weights(folder: Path) -> dict[str, torch.Tensor]:
     """The weights that a training wrote, by network and name."""
     return {
         f"{path.stem}/{name}": value
-        for path in sorted((folder / "second").glob("*.safetensors"))
+        for path in sorted((folder / "results").glob("*.safetensors"))
         for name, value in load_file(path).items()
     }
 

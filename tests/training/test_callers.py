@@ -12,9 +12,9 @@ import torch
 import toy
 from toy import Pairs, Translation
 
-from mdflow.config import DistillConfig, SuperviseConfig
+from mdflow.config import SuperviseConfig
 from mdflow.system._spawning import can_spawn
-from mdflow.training import distill, supervise
+from mdflow.training import supervise
 from mdflow.training.runs.folder import RunFolder, open_run
 
 SMALL = {"steps": 5, "batch_size": 1, "augment": {"crop": (32, 32), "colour": 0}}
@@ -81,13 +81,3 @@ def test_a_script_without_a_guard_trains_and_saves_when_its_terminal_is_closed(t
         finally:
             script.kill()
     assert 0 < RunFolder(tmp_path / "run").restore("last_supervise")["step"] < 500
-
-
-@pytest.mark.parametrize("offline", [False, True])
-def test_a_plain_list_of_pairs_can_be_held_out(offline, tmp_path):
-    small = {"augment": {"crop": (32, 32)}, "data": {"frame": (64, 64), "workers": 0}, "score_pairs": 1}
-    config = DistillConfig(out=tmp_path, steps=1, batch_size=1, offline=offline, **small)
-    teacher = Translation(1, 0)
-    with RunFolder(config.out, config.keep) as folder:
-        distill.run(config, teacher, Translation(2, 0), Pairs(), [Pairs()[0], Pairs()[1]], folder)
-    assert teacher.motion[0] != 1

@@ -3,15 +3,14 @@ import itertools
 import pytest
 import torch
 from pictures import constant_flow, shifted_pair
-from toy import Pairs, Stopped, Translation, captured
+from toy import Pairs, Stopped, Translation, captured, distil
 
 from mdflow.config import DistillConfig
 from mdflow.errors import InputError
 from mdflow.networks import create
 from mdflow.training import _paper, distill
-from mdflow.training.distill import teach_student, teach_teacher
+from mdflow.training._paper import teach_student, teach_teacher
 from mdflow.training.pseudo_labels.imitation import pseudo_labels
-from mdflow.training.runs.folder import open_run
 
 STILL = {"flip_horizontal": 0, "flip_vertical": 0, "zoom": (0, 0), "stretch": 0, "rotation": 0, "eraser": 0}
 SIZE = (64, 64)
@@ -183,7 +182,7 @@ def test_any_network_teaches_any_other(tmp_path, teacher, student):
     torch.manual_seed(0)
     networks = [create(name, **({"iterations": 2} if "raft" in name else {})) for name in (teacher, student)]
     before = [buffers_and_weights(network) for network in networks]
-    distill.run(config, *networks, Pairs(), Pairs(1), open_run(config))
+    distil(config, *networks, Pairs(), Pairs(1))
     for network, old in zip(networks, before, strict=True):
         assert not network.training
         state = network.state_dict()
@@ -191,12 +190,11 @@ def test_any_network_teaches_any_other(tmp_path, teacher, student):
         assert all(value.isfinite().all() for value in state.values())
 
 
-def train(tmp_path, name: str, reads: int | None = None, resume: bool = False, seed: int = 0):
+def train(tmp_path, name: str, reads: int | None = None, seed: int = 0):
     torch.manual_seed(seed)
     networks = create("fastflownet"), create("raft_small", iterations=2)
     config = settings(out=tmp_path / name)
-    folder = open_run(config, resume=resume)
-    distill.run(config, *networks, Pairs(reads=reads), Pairs(1), folder)
+    distil(config, *networks, Pairs(reads=reads), Pairs(1))
     return networks
 
 
@@ -206,7 +204,7 @@ def test_a_run_stopped_in_either_stage_goes_on_to_the_very_same_weights(tmp_path
         with pytest.raises(Stopped):
             train(tmp_path, stage, reads=reads)
         # A new process starts from the same weights (a seed, or --init).
-        resumed = train(tmp_path, stage, resume=True)
+        resumed = train(tmp_path, stage)
         for one, other in zip(whole, resumed, strict=True):
             for (name, value), found in itertools.zip_longest(one.state_dict().items(), other.state_dict().values()):
                 assert torch.equal(value, found), (stage, name)
@@ -217,15 +215,18 @@ def test_a_stage_of_no_steps_is_left_out(tmp_path, idle):
     networks = {"teacher": Translation(1, 0), "student": Translation(0, 1)}
     before = {name: network.motion.tolist() for name, network in networks.items()}
     config = settings(out=tmp_path / "run", **{f"{idle}_steps": 0})
-    distill.run(config, *networks.values(), Pairs(), Pairs(1), open_run(config))
+    distil(config, *networks.values(), Pairs(), Pairs(1))
     learned = {name: network.motion.tolist() != before[name] for name, network in networks.items()}
     assert learned == {name: name != idle for name in networks}
     stages = {path.stem.partition("round1_")[2] for path in (tmp_path / "run" / "checkpoints").glob("best_round1_*")}
     assert stages == {name for name in networks if name != idle}
 
 
-def test_each_turn_sees_other_batches(tmp_path):
-    seen = []
+def test_each_turn_sees_other_batches(tmp_path, monkeypatch):
+    seen, follow = [], distill._follow
+    monkeypatch.setattr(
+        distill, "_follow", lambda *given: seen.clear() or follow(*given)
+    )  # after the look at the video
 
     class Recorded(Pairs):
         def __getitem__(self, index):
@@ -233,7 +234,7 @@ def test_each_turn_sees_other_batches(tmp_path):
             return super().__getitem__(index)
 
     config = settings(out=tmp_path / "run", rounds=2, steps=6, student_steps=8, teacher_steps=None)
-    distill.run(config, Translation(), Translation(), Recorded(length=50), Pairs(1), open_run(config))
+    distil(config, Translation(), Translation(), Recorded(length=50), Pairs(1))
     assert len(seen) == 2 * (8 + 6)
     turns = [seen[:6], seen[8:14], seen[14:20], seen[22:28]]
     assert len({tuple(turn) for turn in turns}) == 4
@@ -242,7 +243,7 @@ def test_each_turn_sees_other_batches(tmp_path):
 def test_labels_by_sureness_need_a_student_that_foretells_before_anything_is_learned(tmp_path):
     config = settings(out=tmp_path / "run", confidence={"deviation": 1.0})
     with pytest.raises(InputError, match="does not estimate its uncertainty"):
-        distill.run(config, Translation(), Translation(), Pairs(reads=0), Pairs(), open_run(config))
+        distil(config, Translation(), Translation(), Pairs(reads=0), Pairs())
 
 
 def test_smoothness_ends_when_it_is_told_to():

@@ -164,7 +164,7 @@ def rates_of(config: OptimiserConfig, steps: int) -> list[float]:
     optimiser = torch.optim.SGD([torch.zeros(1, requires_grad=True)], lr=1)
     rates = []
     for number in range(steps):
-        set_rate(optimiser, config, number, steps)
+        set_rate(optimiser, config, (number + 1) / steps)
         rates.append(optimiser.param_groups[0]["lr"])
     return rates
 
@@ -215,7 +215,7 @@ def test_weight_decay_may_be_a_part_of_the_gradient():
 def test_a_schedule_may_lack_a_part(changes):
     optimiser = torch.optim.SGD([torch.zeros(1, requires_grad=True)], lr=1)
     for number in range(10):
-        set_rate(optimiser, OptimiserConfig(learning_rate=1.0, **changes), number, 10)
+        set_rate(optimiser, OptimiserConfig(learning_rate=1.0, **changes), (number + 1) / 10)
         assert 0 < optimiser.param_groups[0]["lr"] <= 1
 
 

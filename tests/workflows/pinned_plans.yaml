@@ -1,29 +1,3 @@
-adapt:
-  round1_teacher:
-    .augment.crop: [192, 256]
-    .batch_size: 1
-    .optimiser.learning_rate: 0.0003
-    .optimiser.orthogonal: false
-    .optimiser.soap: true
-    .supervised.exponent: 0.4
-    .supervised.gamma: 0.55
-    encoder_factor: 1.0
-    enlarged: 0.0
-    first_pairs: 24
-    head_rate: 0.0
-    least_gain: 0.0
-    network: ladderflow
-    noisy: false
-    pair_every: 16
-    photometric: false
-    plain: 0.0
-    rate_share: 0.06
-    share: 0.5
-    size.fine_iterations: null
-    size.head: null
-    size.shrink: null
-  round2_teacher: {.batch_size: 1, encoder_factor: 1.0, least_gain: 0.0, noisy: false, pair_every: 16, rate_share: 0.03, shift: 5000,
-    size.fine_iterations: null, size.head: null, size.shrink: null}
 batch_size=2 optimiser.learning_rate=5e-3:
   round1_student: {.batch_size: 2, .optimiser.learning_rate: 0.0005}
   round1_teacher: {.optimiser.learning_rate: 0.00075}

@@ -5,9 +5,6 @@ from pathlib import Path
 import pytest
 import yaml
 
-from mdflow.adaptation import _plan
-from mdflow.config import _AdaptPresetsConfig, _recipe
-from mdflow.system.settings import build
 from mdflow.training.runs.folder import flat
 from mdflow.workflows._planning import planned
 from mdflow.workflows._request import Request
@@ -18,12 +15,7 @@ USUAL = "rounds=1"
 
 
 def turns(settings):
-    if settings == "adapt":
-        config = build(_AdaptPresetsConfig, base=_recipe("adapt", _plan.RECIPE))
-        found = [one.turn for one in _plan.turns_of(config) if one.turn]
-    else:
-        request = Request({"device": "cpu"}, overrides=settings.split())
-        found = planned(request)[1]
+    found = planned(Request({"device": "cpu"}, overrides=settings.split()))[1]
     return {
         one.stage: flat(one.model_dump(mode="json", exclude={"settings", "stage"}) | {"": one.settings})
         for one in found

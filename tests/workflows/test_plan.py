@@ -218,10 +218,8 @@ def test_what_is_no_plan_is_refused(turns, tmp_path):
         planned(file=stored("", tmp_path, lambda plan: plan.update(turns=turns)))
 
 
-@pytest.mark.parametrize(
-    ("words", "rate"), [(["distill", "--student", "raft", "--data"], TEACHER[2]), (["adapt"], 1.5e-4)]
-)
-def test_a_dry_run_prints_the_plan_and_writes_nothing(words, rate, tmp_path, capsys):
+def test_a_dry_run_prints_the_plan_and_writes_nothing(tmp_path, capsys):
+    words, rate = ["distill", "--student", "raft", "--data"], TEACHER[2]
     assert main([*words, str(tmp_path), "-o", str(tmp_path / "run"), "--minutes", "10", "--dry-run"]) == 0
     assert f"at a rate of {rate}" in capsys.readouterr().out.rpartition("fastflownet")[2]
     assert not (tmp_path / "run").exists()

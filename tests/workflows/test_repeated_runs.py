@@ -7,16 +7,13 @@ import yaml
 from noisy import panning, written
 from safetensors.torch import load_file
 from tensorboard.backend.event_processing.event_accumulator import EventAccumulator
-from toy import Pairs, Translation
+from toy import Pairs
 
 import mdflow
 from mdflow.commands import main
-from mdflow.config import DistillConfig
 from mdflow.data._division import AS_IT_IS, LARGEST, bounded
-from mdflow.data.batches import _Covering, scaled
-from mdflow.data.sample import _Pairs
-from mdflow.training import distill
-from mdflow.training.runs.folder import RunFolder, open_run
+from mdflow.data.batches import scaled
+from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.history import read_metrics
 from teachers import load
 
@@ -115,15 +112,6 @@ def test_tensorboard_forgets_the_steps_that_a_stage_takes_again(tmp_path):
     assert steps == [[0, 1, 2, 3], [0, 1, 2, 3], [1, 2, 3, 4]]
 
 
-@pytest.mark.parametrize(("held_out", "training"), [("other", 8), ("same", 5)])
-def test_held_out_pairs_are_told_from_the_training_set_by_their_frames(held_out, training, tmp_path):
-    config = DistillConfig(out="run", offline=True, steps=1, augment={"crop": (32, 32)}, data={"workers": 0})
-    other = _Pairs(Pairs(16)[n] for n in range(8, 16)) if held_out == "other" else _Covering(Pairs(8), (48, 48))
-    with open_run(config) as folder:
-        distill.run(config, Translation(), Translation(), Pairs(8), other, folder)
-    assert yaml.safe_load((tmp_path / "run/plan.yaml").read_text())["split"]["training"] == training
-
-
 @pytest.mark.parametrize(
     ("setting", "side"),
     [("teacher.options.shrink=1", 128), ("teacher.options.shrink=2", 192), ("teacher_turn.size.shrink=2", 192)],
@@ -166,14 +154,3 @@ def test_the_papers_recipe_keeps_a_trained_rafts_statistics():
     after = mdflow.distill("clip", "run", steps=1, **asked).student.state_dict()
     changed = [key for key, value in load("raft").state_dict().items() if not torch.equal(value, after[key])]
     assert changed and not [key for key in changed if "running" in key]
-
-
-def test_a_run_folder_may_hold_the_programs_own_config(tmp_path):
-    config = DistillConfig(out="run", steps=1, augment={"crop": (32, 32)}, data={"frame": (64, 64), "workers": 0})
-    with RunFolder(config.out) as folder:
-        (tmp_path / "run/config.yaml").write_text(yaml.dump(config.model_dump()))
-        for steps in (1, 2):
-            distill.run(
-                config.model_copy(update={"steps": steps}), Translation(), Translation(), Pairs(8), Pairs(8), folder
-            )
-    assert 2 in read_metrics(config.out)["round1_teacher/held-out"]

@@ -20,8 +20,7 @@ from unittest.mock import patch
 import pytest
 import yaml
 
-from mdflow.adaptation._plan import turns_of
-from mdflow.config import DistillConfig, PretrainConfig, _AdaptPresetsConfig
+from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.data._division import Division
 from mdflow.errors import InputError
 from mdflow.system.settings import build
@@ -134,10 +133,8 @@ IN_LATER = """
 import sys
 from pathlib import Path
 import test_stored_runs as test
-from mdflow.adaptation._plan import Planned
 config, turns = test.planned(test.Request({}, overrides=["augment.blur=1"]))
 print(config.offline, config.fresh, turns[-1].mixed, turns[-1].values()["augment.blur"], turns[-1].plain)
-print([one.turn.values()["augment.blur"] for one in test.stored_turns(Path("adapted"), Planned) if one.turn])
 print([f"{run} {one}" for run in sorted(Path("runs").glob("*/*")) for one in test.changes(run)])
 """
 
@@ -169,12 +166,10 @@ def test_new_settings_and_changed_recipes_change_no_stored_file(runs, tmp_path):
     today = {"default": "", "new": "teacher.init=untrained student.init=untrained minutes=5", "paper": "offline=false"}
     for name, settings in today.items():
         write_meaning(begin(Request({"out": runs / "today" / name, "device": "cpu"}, overrides=settings.split())))
-    with open_run(config := _AdaptPresetsConfig(out=tmp_path / "adapted")) as folder:
-        store_plan(folder, "synthetic_pairs", turns_of(config), Division([], frozenset(), [], 0))
     later_release(tmp_path)
     variables = os.environ | {"PYTHONPATH": os.pathsep.join([str(tmp_path), str(ARCHIVE.parent)])}
     done = subprocess.run([sys.executable, "-c", IN_LATER], cwd=tmp_path, env=variables, capture_output=True, text=True)
-    assert done.stdout.splitlines() == ["True 3 0.5 1.0 0.9", "[0.0, 0.0]", "[]"], done.stderr
+    assert done.stdout.splitlines() == ["True 3 0.5 1.0 0.9", "[]"], done.stderr
 
 
 @pytest.mark.parametrize("name", ["2b92996/raft", "c763b69/default", "84157ed/untrained", "475a7d1/untrained"])

@@ -3,25 +3,16 @@
 From such footage alone a network learns where its blank surfaces go, instead of finding it out from what lies around.
 """
 
-from dataclasses import replace
-
 import cv2
 import numpy as np
 
 from mdflow.data.augment.copy_paste import placed
-from mdflow.data.sample import Dataset, Sample, spread
+from mdflow.data.sample import Sample
 from mdflow.ops._arrays import pixel_grid
 
 PACES = 1.0, 12.0  # pixels: the slowest and the fastest standard deviation of a pan
 ALONE = 0.7  # the share of shaken pairs in which nothing else moves: only their labels are exact on blank surfaces
 STEADY, LOOKED_AT = 1.0, 16  # pixels by which a camera's motion differs from pair to pair, of so many
-
-
-def is_steady(labels: Dataset) -> bool:
-    """Whether the camera of labelled pairs rests, or moves alike in most. Other footage shows enough cameras."""
-    flows = [pair.flow12[::8, ::8] for pair in spread(labels, LOOKED_AT) if pair.flow12 is not None]
-    ways = np.array([np.median(flow, (0, 1)) for flow in flows])
-    return bool(np.median(np.linalg.norm(ways - np.median(ways, 0), axis=1)) < STEADY)
 
 
 def camera(image: np.ndarray, rng: np.random.Generator) -> np.ndarray:
@@ -52,19 +43,3 @@ def filmed(pair: Sample, rng: np.random.Generator) -> Sample:
     onwards, size = camera(pair.image2, rng), pair.image2.shape[1::-1]
     image = cv2.warpAffine(pair.image2, onwards, size, flags=cv2.INTER_CUBIC, borderMode=cv2.BORDER_REFLECT)
     return Sample(pair.name, pair.image1, image, flow12=followed(pair.flow12, onwards), valid1=pair.known1)
-
-
-class CameraMotions:
-    """For each pair of a film a frame of it, twice, and the flow of a camera by which it is yet to be moved."""
-
-    def __init__(self, film: Dataset, seed: int = 0) -> None:
-        self.name, self.film, self.seed = film.name, film, seed
-
-    def __len__(self) -> int:
-        return len(self.film)
-
-    def __getitem__(self, index: int) -> Sample:
-        pair = at_rest(self.film[index])
-        assert pair.flow12 is not None
-        onwards = camera(pair.image1, np.random.default_rng([self.seed, index, 31]))
-        return replace(pair, flow12=followed(pair.flow12, onwards))

@@ -14,8 +14,8 @@ from torch.utils.data import default_collate
 
 from mdflow.config import RunConfig
 from mdflow.data.augment.distractors import add_wall, shadowed, vignetted
-from mdflow.data.batches import Batch, cut, either_way, planes
-from mdflow.data.sample import Dataset, Sample
+from mdflow.data.batches import Batch, either_way, planes
+from mdflow.data.sample import Dataset
 from mdflow.data.scenes.scenery import draw_outline, random_direction
 from mdflow.ops._arrays import pixel_grid
 from mdflow.system import ranks
@@ -133,31 +133,6 @@ class Collages(Things):
         flow = cv2.warpAffine(cv2.copyTo(pair.flow12, valid), first, size, flags=BACKWARDS)
         ends = cv2.transform(self.places, first) + flow
         return images, cv2.transform(ends, cv2.invertAffineTransform(second)) - self.places, known
-
-
-class WithThings:
-    """A labelled dataset many times over, cut to about `size` (height, width), each time with other things in front."""
-
-    name = "things"
-    TIMES = 64
-
-    def __init__(self, dataset: Dataset, size: tuple[int, int], seed: int) -> None:
-        self.dataset, self.seed = dataset, seed
-        self.collages = Collages(dataset, (-(-size[0] // 2), -(-size[1] // 2)), seed)
-
-    def __len__(self) -> int:
-        return self.TIMES * len(self.dataset)
-
-    def __getitem__(self, index: int) -> Sample:
-        rng, pair = np.random.default_rng([self.seed, index, 17]), self.dataset[index // self.TIMES]
-        pair = either_way(pair, rng)
-        pair = cut(pair, self.collages.places.shape[:2], True, rng)
-        assert pair.flow12 is not None  # the set is labelled
-        images, flow, known = [pair.image1.copy(), pair.image2.copy()], pair.flow12.copy(), pair.known1.astype(np.uint8)
-        texture, pace = cv2.flip(pair.image1, 0), np.exp(rng.uniform(np.log(3), np.log(36)))
-        for _ in range(rng.integers(THINGS + 1)):
-            self.collages.paste(images, flow, known, texture, pace, rng)
-        return Sample(pair.name, images[0], images[1], flow12=flow, valid1=known > 0, visible1=pair.visible1)
 
 
 def _pasted(image: np.ndarray, colours: np.ndarray, alpha: np.ndarray) -> np.ndarray:

@@ -66,11 +66,6 @@ def places_in(root: Path) -> list[Path]:
     return [root / name for name in ("data", *SPLIT_FOLDERS.values())] + [root]
 
 
-def chairs_folder(root: Path) -> Path:
-    """Where FlyingChairs' images lie: ROOT/data, or ROOT itself."""
-    return root / "data" if (root / "data").is_dir() else require_folder(root, FlyingChairs.expected)
-
-
 def has_chairs(folder: Path) -> bool:
     """Whether a folder has the first image of a pair."""
     return any(part_of(path)[1] == "image1" for path in entries(folder))

@@ -1,6 +1,6 @@
 """Pairs with flows of every quality to start from: behind one weak network the refiner would trust no flow at all."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 
 import cv2
 import numpy as np
@@ -22,8 +22,6 @@ STARTS = {"own": 0.5, "coarser": 0.2, "fastflownet": 0.25, "mended": 0.04, "trut
 GRAIN = 0.08  # the share of rendered pairs with strong noise
 DRAWN = (dots_in_eddies, cells_in_noise, dots_in_eddies, panelled_wall)  # by turns
 DRAWN_EVERY = 8  # rendered pairs
-
-Sketch = Callable[[np.ndarray, np.ndarray], Grid]
 
 
 def with_bends(pair: Labelled, rng: np.random.Generator) -> Labelled:

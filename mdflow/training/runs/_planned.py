@@ -11,7 +11,7 @@ from mdflow.config import _FORMAT, DistillConfig, RunConfig
 from mdflow.data._division import Division
 from mdflow.errors import InputError
 from mdflow.system import ranks
-from mdflow.system.settings import Settings, _as_yaml, _validated, read_yaml
+from mdflow.system.settings import Settings, _as_yaml, read_yaml
 from mdflow.system.storage import write_whole
 from mdflow.training._facts import Facts
 from mdflow.training._plan import OTHER
@@ -135,9 +135,3 @@ def stored_turns(run: Path, kind: type[AnyTurn]) -> list[AnyTurn]:
 def stored_facts(run: Path) -> Facts | None:
     """The facts in a run's plan.yaml, which those of release 0.4.0 and before lack."""
     return from_stored_plan(run, lambda file: Facts(**own) if (own := read_yaml(file).get("facts")) else None)
-
-
-def with_stored_recipes(config: DistillConfig, run: Path) -> DistillConfig:
-    """The config with the recipes in a run's config.yaml, which a resumed run has kept from its start."""
-    stored = ranks.from_first(read_record(run).get(RECIPES) if ranks.number() == 0 else None)
-    return _validated(DistillConfig, config.model_dump() | {RECIPES: stored}) if stored else config

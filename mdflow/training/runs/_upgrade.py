@@ -110,11 +110,7 @@ def read_turns(file: Path, folder: Path) -> list[dict[str, Any]]:
         keys = [key for key in keys if turn.get("photometric") or not key.startswith(PHOTOMETRIC)]
         return turn | {"settings": nested({key: values[key] for key in keys} | flat(turn["settings"]))}
 
-    # `adapt` has a network's turn inside one of its own, and the settings in its config.yaml are the refiners'.
-    return [
-        complete(one, run) if "role" in one else one | {"turn": one.get("turn") and complete(one["turn"], usual)}
-        for one in plan["turns"]
-    ]
+    return [complete(one, run) for one in plan["turns"]]
 
 
 def begun_without_plan(turn: Turn) -> Turn:

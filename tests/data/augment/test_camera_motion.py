@@ -5,7 +5,7 @@ import numpy as np
 import pytest
 
 from mdflow.data.augment import camera_motion as shaking
-from mdflow.data.augment.camera_motion import CameraMotions, followed, is_steady, shaken
+from mdflow.data.augment.camera_motion import followed, shaken
 from mdflow.data.sample import Sample
 from mdflow.ops.directions import warp
 
@@ -30,19 +30,3 @@ def test_the_new_flow_leads_to_the_new_frame(monkeypatch, alone, seed):
     )
     assert along < 0.6 and old > 2 * along
     assert made.known1[:, :10].all() == bool(alone)
-
-
-@pytest.mark.parametrize(("times", "steady"), [((0, 0, 0), True), ((1, 1, 1.05, -1), True), ((1, 0, -1), False)])
-def test_a_camera_is_steady_if_it_moves_alike_in_most_pairs(times, steady):
-    assert is_steady([Sample("", IMAGE, IMAGE, flow12=one * FLOW) for one in times]) == steady
-
-
-class Film(list):
-    name = "film"
-
-
-def test_every_network_is_judged_by_the_same_cameras_and_each_frame_by_another():
-    film = Film([PAIR] * 2)
-    first, again, second, other = (CameraMotions(film, seed)[place] for seed, place in [(0, 0), (0, 0), (0, 1), (1, 0)])
-    assert np.array_equal(first.flow12, again.flow12) and np.array_equal(first.image1, first.image2)
-    assert not np.allclose(first.flow12, second.flow12) and not np.allclose(first.flow12, other.flow12)

@@ -41,13 +41,6 @@ def test_a_thing_in_it(seed):
     assert fits_best(*images, flow, known > 0)
 
 
-def test_things_in_front_leave_the_dataset_as_it_is():
-    before, dataset = TEXTURE.copy(), collages.WithThings([PAIR], (223, 304), 0)
-    changed = [pair for pair in map(dataset.__getitem__, range(4)) if (pair.flow12 != (5, 0)).any()]
-    assert changed and all(fits_best(one.image1, one.image2, one.flow12, one.known1) for one in changed)
-    assert np.array_equal(PAIR.image1, before) and (PAIR.flow12 == (5, 0)).all()
-
-
 @seeds
 def test_a_wall(seed):
     images, flow = [PAIR.image1.copy(), PAIR.image2.copy()], PAIR.flow12.copy()

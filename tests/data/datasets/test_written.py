@@ -1,5 +1,6 @@
 """What a command wrote into a folder of data does not become data."""
 
+import json
 from pathlib import Path
 
 import cv2
@@ -7,10 +8,8 @@ import numpy as np
 import pytest
 from films import encode
 
-from mdflow.adaptation._curated import write_sample
 from mdflow.commands import main
 from mdflow.data import open_dataset
-from mdflow.data._division import Division, ForTraining
 from mdflow.data.decoding.levels import say_once
 from mdflow.data.io import write_flow, write_image
 from mdflow.training.runs.folder import RunFolder
@@ -40,7 +39,12 @@ def test_the_pictures_of_a_run_are_no_video(before, out):
     for name in ("before_after.png", "completed.png"):
         write_image(run.path / name, SCENE)
     (run.path / "report.html").touch()
-    write_sample(ForTraining(open_dataset(FRAMES), Division([], frozenset(), range(5), 5)), run.path / "curated")
+    sample = [f"adapt_sample/00_{frame}.png" for frame in (1, 2)]  # as the former command `adapt` left it
+    (run.path / "curated/adapt_sample").mkdir(parents=True)
+    for name in sample:
+        write_image(run.path / "curated" / name, SCENE)
+    (run.path / "curated/clips.json").write_text("[]")
+    (run.path / "curated/pairs.json").write_text(json.dumps([sample]))
     assert names() == before
 
 

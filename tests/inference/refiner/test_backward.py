@@ -6,9 +6,7 @@ import pytest
 import torch
 
 from mdflow.inference.refiner.backward import adviser, inverse, sketch_back
-from mdflow.inference.refiner.pipeline import Grid, reviewed_both_ways
 from mdflow.inference.refiner.plans import PLANS, Settle, Vote, weights_of
-from mdflow.kernels.review import has_review
 
 ONE = cv2.resize(np.random.default_rng(0).integers(0, 256, (25, 38, 3), np.uint8), (151, 99))
 TWO = np.roll(ONE, (-2, 6), (0, 1))
@@ -28,14 +26,6 @@ def test_the_sketch_goes_back_in_cells_and_draws_no_random_number():
     assert flow.shape == (2, 50, 76)
     assert np.median(flow, (1, 2)) == pytest.approx([-3, 1], abs=0.2)
     assert torch.equal(state, torch.get_rng_state())
-
-
-@pytest.mark.skipif(not has_review(), reason="needs the kernels")
-def test_both_ways_are_mended_from_sketches_that_are_pixels_off():
-    sketch = np.tile(np.float32([2, 0])[:, None, None], (1, 50, 76))
-    forth, back = reviewed_both_ways(ONE, TWO, Grid(sketch, 2), Grid(-sketch, 2))
-    for flow in (forth, -back):
-        assert np.abs(flow.transpose(1, 2, 0)[10:-10, 10:-10] - [6, -2]).mean() < 0.05
 
 
 @pytest.mark.parametrize("speed", PLANS)

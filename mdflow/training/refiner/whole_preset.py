@@ -13,7 +13,7 @@ from torch import Tensor, nn
 from mdflow.config import SupervisedConfig
 from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
-from mdflow.evaluation.at_speed import AtSpeed
+from mdflow.inference._at_speed import AtSpeed
 from mdflow.inference._core.preset import SHRINK
 from mdflow.inference.predictor import Predictor, image_tensor, shrunk_to
 from mdflow.inference.presets import SKETCHERS
@@ -24,7 +24,6 @@ from mdflow.inference.refiner.plans import Settle, Vote
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.losses import supervised_loss
-from mdflow.system.lanes import side_by_side
 from mdflow.training.refiner.train import CELLS, Lesson, Scorer, _fusion_loss, _patches, _settling_loss, examples_of
 from mdflow.training.refiner.variational import Settler
 
@@ -51,7 +50,7 @@ class Learner(AtSpeed):
         self.pair_of, self.first_place, self.steps = pair_of, first_place, nn.ModuleDict()
         ladder = cast(LadderFlow, self.network)
         self.coarse_steps, ladder.coarse_steps = ladder.coarse_steps, 1  # one decoder takes them all, so one teaches it
-        self.first = list(side_by_side(lambda number: self.samples_of(start.network, number), range(FIRST)))
+        self.first = [self.samples_of(start.network, number) for number in range(FIRST)]
         plan, weights = _plan_of(self.speed, self.network)
         for place in sorted(self.first[0].keys() - {NETWORK}, key=int):
             step, typical = plan[int(place)], torch.cat([samples[place][0] for samples in self.first]).float()

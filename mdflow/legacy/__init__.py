@@ -1,1 +1,0 @@
-"""What only older programs and stored runs reach. Nothing new builds on it."""
