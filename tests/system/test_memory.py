@@ -3,6 +3,7 @@
 import subprocess
 import sys
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -78,11 +79,14 @@ def test_maps_lie_in_huge_pages_when_asked_for():
     assert printed(FLAGS.format(first="assert keep_pages()")).strip() == "True"
 
 
-def test_addresses_that_count_as_memory_are_not_taken(monkeypatch, tmp_path):
+@pytest.mark.parametrize(("policy", "requests"), [("2", 0), ("0", 1)])
+def test_addresses_that_count_as_memory_are_not_taken(monkeypatch, tmp_path, policy, requests):
     told = tmp_path / "overcommit_memory"
-    told.write_text("2\n")
+    told.write_text(f"{policy}\n")
     monkeypatch.setattr(memory, "OVERCOMMIT", told)
-    ask_for_huge_pages(object())  # which has no malloc
+    library = Mock(**{"malloc.return_value": None})
+    ask_for_huge_pages(library)
+    assert library.malloc.call_count == requests
 
 
 def test_old_objects_are_not_looked_through():
