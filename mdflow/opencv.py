@@ -15,6 +15,7 @@ from typing import Any
 import cv2
 import numpy as np
 
+from mdflow.data.limits import check_pixels
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
 
@@ -124,6 +125,7 @@ def as_rgb(image: Any) -> np.ndarray:
         pixels = pixels[..., 0]
     if not pixels.size or not (pixels.ndim == 2 or (pixels.ndim == 3 and pixels.shape[2] == 3)):
         raise InputError(f"Expected an image (H,W) in gray or (H,W,3) in BGR, got {pixels.shape}.")
+    check_pixels(pixels.shape[1], pixels.shape[0], "The image")
     return cv2.cvtColor(pixels, cv2.COLOR_GRAY2RGB if pixels.ndim == 2 else cv2.COLOR_BGR2RGB)
 
 

@@ -5,6 +5,7 @@ from typing import Literal, overload
 import cv2
 import numpy as np
 
+from mdflow.data.limits import check_pixels
 from mdflow.errors import InputError
 
 LONGEST_SIDE = 32766  # of cv2.remap
@@ -68,6 +69,7 @@ def require_size(image: np.ndarray) -> None:
     """Raise InputError for an image that `sample` cannot take."""
     if not image.size or max(image.shape[:2]) > LONGEST_SIDE:
         raise InputError(f"Expected an image of 1 to {LONGEST_SIDE} pixels a side, got {image.shape}; resize it.")
+    check_pixels(image.shape[1], image.shape[0], "The image")
 
 
 def targets(flow: np.ndarray) -> np.ndarray:

@@ -1,7 +1,6 @@
 """Flow files that any program wrote for a video, found by the names of its frames."""
 
 import logging
-import os
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
@@ -16,6 +15,7 @@ from mdflow.data._flow_fit import contradicted, error_ratio, fault_of
 from mdflow.data.batches import _covering, nearest, reverse
 from mdflow.data.decoding.formats import READERS
 from mdflow.data.io import read_flow
+from mdflow.data.limits import files_below
 from mdflow.data.sample import Dataset, Sample, _spread_order
 from mdflow.errors import InputError
 from mdflow.system import ranks
@@ -41,7 +41,7 @@ class FlowFiles:
         self.folder = folder
         self.files: dict[Words, list[Path]] = defaultdict(list)
         self.owners: dict[Path, str] = {}
-        found = [Path(place, name) for place, _, names in os.walk(folder, followlinks=True) for name in names]
+        found = list(files_below(folder))
         found = sorted(path for path in found if path.suffix.lower() in READERS and not path.name.startswith("."))
         # Beside other flow files, PNGs are frames or pictures.
         found = [path for path in found if path.suffix.lower() != ".png"] or list(filter(is_kitti_png, found))

@@ -9,7 +9,7 @@ from mdflow.data.previous import before
 from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
 
-LISTED = 20
+LISTED = 4
 
 log = logging.getLogger(__name__)
 

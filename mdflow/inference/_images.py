@@ -5,6 +5,7 @@ import numpy as np
 import torch
 from torch import Tensor
 
+from mdflow.data.limits import check_pixels
 from mdflow.errors import InputError
 from mdflow.inference.refiner.refinement import gray_levels
 from mdflow.networks._calling import HIGHEST, LOWEST, remedy_for
@@ -24,6 +25,7 @@ def image_tensor(image: Image) -> Tensor:
         raise InputError(f"Expected an (H,W,3) uint8 array or a (B,3,H,W) tensor, got {found}.")
     if not image.numel():
         raise InputError(f"Expected images with at least one pixel, got {tuple(image.shape)}.")
+    check_pixels(image.shape[3], image.shape[2], "The image")
     if image.dtype == torch.uint8:
         return image.float().div_(255)
     if not image.is_floating_point():

@@ -12,6 +12,7 @@ from mdflow.data.datasets._written import is_written_folder, is_written_image
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES, VIDEO_SUFFIXES
 from mdflow.data.decoding.gif import is_still
 from mdflow.data.io import read_flow, read_images, read_mask
+from mdflow.data.limits import folder_entries
 from mdflow.data.sample import Sample
 from mdflow.data.sequences.stills import ImageFiles
 from mdflow.errors import InputError
@@ -202,8 +203,7 @@ def list_folders(folder: Path) -> list[Path]:
 def _all_folders(folder: Path) -> list[Path]:
     """As `list_folders`, with mdflow's results."""
     try:
-        with os.scandir(folder) as found:  # which knows what is a folder without asking for each of many frames
-            folders = [folder / entry.name for entry in found if entry.is_dir()]
+        folders = [folder / entry.name for entry in folder_entries(folder) if entry.is_dir()]
     except (FileNotFoundError, NotADirectoryError, PermissionError):
         return []
     return sorted((path for path in folders if not of_system(path)), key=natural)
@@ -221,12 +221,13 @@ def folders_below(folder: Path, deepest: int) -> Iterator[Path]:
 def entries(folder: Path) -> list[Path]:
     """What people put into a folder; nothing if it does not exist or is not ours to look into."""
     try:
-        return [entry for entry in folder.iterdir() if not of_system(entry)] if folder.is_dir() else []
+        found = folder_entries(folder) if folder.is_dir() else []
     except PermissionError:
         return []
+    return [folder / entry.name for entry in found if not of_system(entry)]
 
 
-def of_system(path: Path) -> bool:
+def of_system(path: "Path | os.DirEntry[str]") -> bool:
     """Whether a file or folder is hidden (.DS_Store, ._frame.png) or one that a system leaves for itself."""
     return path.name.startswith(".") or path.name.lower() in OF_SYSTEMS
 

@@ -11,6 +11,7 @@ from mdflow.data.curation.curate import curate as curate_clip
 from mdflow.data.datasets._left_out import frames_beside_videos, say_left_out
 from mdflow.data.datasets.files import entries, folders_below, is_film, list_folders, list_images, natural
 from mdflow.data.datasets.frames import FrameFolder, _say_if_paired
+from mdflow.data.decoding.levels import say_once
 from mdflow.data.decoding.stacks import Stack, open_film, stacks_among
 from mdflow.data.decoding.video import Video
 from mdflow.data.parts import locate, stretches
@@ -76,8 +77,9 @@ class Videos:
                 log.warning("left out: %s", error)
                 self.left_out[path] = str(error)
         if not self.clips:
-            reasons = "; ".join(self.left_out.values()) or "it holds no video file"
-            raise InputError(f"{root} gives no pair of frames: {reasons}.")
+            first, *others = self.left_out.values() or ["it holds no video file."]
+            more = f" {len(others)} more clip(s) cannot be used either." if others else ""
+            raise InputError(f"{root} gives no pair of frames: {first}{more}")
         self.stems = Counter(clip.video.path.with_suffix("") for clip in self.clips)
         self.ends = np.cumsum([len(clip.pairs) for clip in self.clips])
         self.opened: OrderedDict[int, None] = OrderedDict()
@@ -138,6 +140,8 @@ def whole_clip(path: Path, step: int) -> Clip:
         raise InputError(f"{path} has {len(video)} frame(s); a pair {step} apart needs more.")
     if isinstance(video, Stack):
         video.look_ahead()
+        if video.chosen:
+            say_once(f"{path}: {video.chosen}")
     firsts = np.arange(len(video) - step)
     return Clip(video, np.stack([firsts, firsts + step], axis=1))
 

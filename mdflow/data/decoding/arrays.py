@@ -5,6 +5,7 @@ import numpy as np
 from mdflow.data.decoding._alpha import without_alpha
 from mdflow.data.decoding.levels import choose_levels, to_8_bits
 from mdflow.data.io import in_colour
+from mdflow.data.limits import check_pixels
 from mdflow.errors import InputError
 
 CHANNELS = (1, 2, 3, 4)  # gray, gray and alpha, colour, colour and alpha
@@ -26,6 +27,7 @@ def rgb_arrays(*images: object) -> list[np.ndarray]:
 def pixels_of(image: object) -> np.ndarray:
     """The pixels (H,W) or (H,W,3) of an image, in its own depth."""
     if hasattr(image, "convert") and hasattr(image, "mode"):  # Pillow's; it need not be installed
+        check_pixels(getattr(image, "width", 0), getattr(image, "height", 0), "The image")  # before it is decoded
         mode = "RGBA" if getattr(image, "has_transparency_data", image.mode in ("RGBA", "LA")) else "RGB"
         image = np.asarray(image if image.mode.startswith(DEEP_MODES) else image.convert(mode))
     if not isinstance(image, np.ndarray):
@@ -36,6 +38,7 @@ def pixels_of(image: object) -> np.ndarray:
         raise InputError(f"Expected an (H,W,3) uint8 RGB array, got {image.shape} {image.dtype}{hint}.")
     if not image.size:
         raise InputError(f"Expected images with at least one pixel, got {image.shape}.")
+    check_pixels(image.shape[1], image.shape[0], "The image")
     if image.dtype == bool:
         image = 255 * image.astype(np.uint8)
     pixels = without_alpha(image)

@@ -7,13 +7,11 @@ import struct
 import zlib
 from collections.abc import Callable, Iterator
 
-from mdflow.data.decoding.damage import DEFLATE_RATIO, LARGEST_IMAGE, Damage, check_claim
+from mdflow.data.decoding.damage import DEFLATE_RATIO, Damage, check_claim
 from mdflow.data.decoding.gif import pictures_in
 from mdflow.data.decoding.netpbm import read_header
 from mdflow.data.decoding.strangers import name_of
 from mdflow.data.decoding.tiff import MAGICS, check_tiff
-
-__all__ = ["DEFLATE_RATIO", "LARGEST_IMAGE", "Damage", "check_image_bytes"]
 
 JPEG_BLOCKS_PER_BYTE = 8
 """A Huffman-coded JPEG spends at least one bit on each 8×8 block (ITU-T T.81, section F)."""

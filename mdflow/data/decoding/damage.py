@@ -1,7 +1,6 @@
 """What is wrong with the bytes of a file, said by whoever reads them and made a sentence by whoever knows its name."""
 
-LARGEST_IMAGE = 2**27
-"""Pixels of the largest image that is read; above 16K × 8K a header is taken for damage."""
+from mdflow.data.limits import MOST_PIXELS, SHRINK, TOO_MANY_PIXELS
 
 DEFLATE_RATIO = 1032
 """Most bytes that one byte of a deflate stream can stand for (zlib's technical details)."""
@@ -16,9 +15,11 @@ class Damage(Exception):
 
 
 def check_claim(width: int, height: int, needed: float, held: int) -> None:
-    """Raise Damage if a header claims an image of no size, of too large a one, or of more bytes than it can hold."""
+    """Raise Damage if a header claims an image of no size, of more bytes than it can hold, or beyond the limit."""
     claim = f"its header claims an image of {width}x{height} pixels"
-    if width < 1 or height < 1 or width * height > LARGEST_IMAGE:
+    if width < 1 or height < 1:
         raise Damage(claim)
     if needed > held:
         raise Damage(f"{claim}, more than the file can hold")
+    if width * height > MOST_PIXELS:
+        raise Damage(f"it is {width}x{height}, {TOO_MANY_PIXELS}", SHRINK)

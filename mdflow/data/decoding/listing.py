@@ -17,6 +17,7 @@ import numpy as np
 from tqdm import tqdm
 
 from mdflow.data.decoding.streams import film, open_video, packets
+from mdflow.data.limits import TOO_MANY_PIXELS, check_memory
 from mdflow.errors import InputError
 
 UNKNOWN = np.iinfo(np.int64).min
@@ -121,8 +122,11 @@ def list_frames(path: Path) -> Listing:
         seen = np.fromiter(rows, PACKET)
         unit, rate = float(stream.time_base), float(stream.guessed_rate or 25)
         reorders, pixels = stream.codec_context.has_b_frames, stream.codec_context.format  # .pix_fmt crashes on none
+        has_size = bool(stream.width)
     if not seen["shown"].any():
         raise InputError(f"{path} holds no frame; it is empty or truncated.")
+    if not has_size:
+        decoded_order(path, 1)  # refuses frames that are too large for FFmpeg
     streamed = kind in STREAMED
     if streamed:
         seen["torn"] |= before_pauses(seen["decoded"])
@@ -200,8 +204,11 @@ def decoded_order(path: Path, enough: int | None = None) -> tuple[np.ndarray, se
                 damaged.add(packet.pts)
             if enough and len(found) >= enough:
                 break
+        if not found:
+            check_memory(film(container).width, film(container).height, path)
+        too_large = "" if film(container).width else f", or has {TOO_MANY_PIXELS}"
     if not found:
-        raise InputError(f"No frame of {path} decodes: it is damaged, or ends before its first key frame.")
+        raise InputError(f"No frame of {path} decodes: it is damaged, or ends before its first key frame{too_large}.")
     return np.array(list(found)), damaged
 
 

@@ -2,9 +2,10 @@
 
 import json
 import re
-from collections.abc import Sequence
-from dataclasses import dataclass
-from itertools import pairwise
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import pairwise, product
 from math import isfinite, prod
 
 from mdflow.data.decoding._ome import Series, first_series
@@ -20,13 +21,15 @@ Axes = list[tuple[str, int]]
 class Order:
     """The places of the frames in the file, how many seconds lie between them, and what to say of the others.
 
-    times: the second of each frame, where the file has more than an interval.
+    times: the second of each frame, where the file has more than an interval. others: the places of the same frames
+    in each further channel, depth or position, by its name.
     """
 
     places: Sequence[int]
     interval: float = 1.0
     note: str = ""
     times: Sequence[float] = ()
+    others: Mapping[str, Sequence[int]] = field(default_factory=dict)
 
 
 def order_of(description: str, count: int, name: str = "") -> Order:
@@ -51,7 +54,19 @@ def order_of(description: str, count: int, name: str = "") -> Order:
         note = f"The stack's description does not fit its {count} pictures; all are taken as frames."
     interval = re.search(r"^finterval=(\d+(?:\.\d+)?(?:[eE][-+]?\d+)?)", description, re.MULTILINE)
     unit = re.search(r"^tunit=(.+)$", description.replace("\\u00B5", "u"), re.MULTILINE)
-    return Order(places, _seconds(float(interval[1]) if interval else 0, unit[1] if unit else "s") or 1.0, note)
+    seconds = _seconds(float(interval[1]) if interval else 0, unit[1] if unit else "s") or 1.0
+    strides = [prod(size for _, size in axes[axis + 1 :]) for axis in range(len(axes))]
+    others = {}
+    for indices in product(*(range(1 if axis == moving else size) for axis, (_, size) in enumerate(axes))):
+        if start := sum(index * stride for index, stride in zip(indices, strides, strict=True)):
+            others[_in_words(names, indices)] = range(start, count, places.step)[: len(places)]
+    return Order(places, seconds, note, (), others)
+
+
+def _in_words(names: Iterable[str], indices: Iterable[int]) -> str:
+    """A channel, depth or position other than the first, counted from 1 as ImageJ does."""
+    named = zip(names, indices, strict=True)
+    return " of ".join(f"{NAMES.get(name, 'pictures')[:-1]} {index + 1}" for name, index in named if index)
 
 
 def _repeated(description: str, possible: list[Axes], count: int) -> Axes:
@@ -77,7 +92,12 @@ def _order_of_series(series: Series) -> Order:
     times = [_seconds(*series.times[plane]) for plane in planes if plane in series.times]
     if len(times) < len(planes) or not all(before < after for before, after in pairwise(times)):
         times = [interval * plane[moving] for plane in planes]
-    return Order([series.places[plane] for plane in planes], interval, " ".join(filter(None, notes)), times)
+    further: dict[str, list[int]] = defaultdict(list)
+    for plane, place in sorted(series.places.items()):
+        further[_in_words("TZC", (0 if axis == moving else plane[axis] for axis in range(3)))].append(place)
+    own = [series.places[plane] for plane in planes]
+    whole = {name: places for name, places in further.items() if places != own and len(places) >= len(own) - 1}
+    return Order(own, interval, " ".join(filter(None, notes)), times, whole)
 
 
 def _note(others: Axes) -> str:

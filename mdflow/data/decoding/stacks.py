@@ -2,7 +2,9 @@
 
 import mmap
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from dataclasses import replace
 from functools import cached_property
 from itertools import islice
 from math import prod
@@ -14,11 +16,14 @@ import numpy as np
 from mdflow.data.decoding._alpha import without_alpha
 from mdflow.data.decoding.damage import Damage
 from mdflow.data.decoding.levels import Levels, levels_of_sequence
+from mdflow.data.decoding.noise import structure
 from mdflow.data.decoding.pixels import silent
 from mdflow.data.decoding.stack_order import order_of
 from mdflow.data.decoding.tiff import BITS, COMPRESSION, MAGICS, SAMPLES, STRIPS, Directories, Page, finished, pages_of
 from mdflow.data.decoding.video import Video
 from mdflow.data.io import as_shown
+from mdflow.data.limits import check_memory
+from mdflow.data.sample import evenly
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
 
@@ -26,6 +31,8 @@ STACK_SUFFIXES = (".tif", ".tiff")
 LARGEST_DECODED = 2**31 - 1
 """Bytes of the largest file whose pictures are found by their offsets: OpenCV counts bytes in 32 bits. In a larger one
 it looks for each picture from the first on."""
+
+MOMENTS, MOST_TRIED = 3, 32  # at which a channel is looked at; channels and depths that are, if the first is noise
 
 
 def is_stack(path: Path) -> bool:
@@ -86,7 +93,8 @@ def mapped(path: Path) -> np.ndarray:
 class Stack:
     """The frames of a TIFF file by number, (H,W,3) uint8 RGB, as a Video gives them; all by the same levels.
 
-    Of several channels, depths or positions the first is taken. Raises InputError for a file that is damaged.
+    Of several channels, depths or positions the first is taken, unless it is noise and another is not. Raises
+    InputError for a file that is damaged.
     """
 
     def __init__(self, path: Path | str) -> None:
@@ -101,12 +109,33 @@ class Stack:
                     raise Damage("it is truncated")
                 pages *= self.in_a_row
             self.order = order_of(pages[0].description if pages else "", len(pages), self.path.name)
-            self.offsets = [pages[place].offset for place in self.order.places]
+            self.offsets = [page.offset for page in pages]
         except Damage as damage:
             raise self.refused(damage) from damage
+        self.chosen = self._leave_noise() if self.order.others else ""
+
+    def _leave_noise(self) -> str:
+        """Take the clearest other channel or depth if the first shows only noise; gives a sentence if it does so."""
+        shown, _ = self._structure(self.order.places)
+        names = list(self.order.others) if shown < min(MOMENTS, len(self) - 1) else []
+        found = {names[at]: self._structure(self.order.others[names[at]]) for at in evenly(len(names), MOST_TRIED)}
+        if not found or found[best := max(found, key=found.__getitem__)][0] <= shown:
+            return ""
+        places = self.order.others[best][: len(self)]
+        note = self.order.note.replace("the first is taken", f"the first shows only noise, so {best} is taken")
+        self.order = replace(self.order, places=places, note=note, times=self.order.times[: len(places)])
+        return note
+
+    def _structure(self, places: Sequence[int]) -> tuple[int, float]:
+        """At how many of some moments the pictures at these places show more than noise, and how clearly."""
+        found = []
+        for number in evenly(len(places) - 1, MOMENTS):
+            with suppress(InputError):  # which is said when the frame's turn comes
+                found.append(structure(*(self._at(places[one], one) for one in (number, number + 1))))
+        return int(np.count_nonzero(found)), sum(found)
 
     def __len__(self) -> int:
-        return len(self.offsets)
+        return len(self.order.places)
 
     def __getitem__(self, number: int) -> np.ndarray:
         picture = self.picture(number)
@@ -133,16 +162,21 @@ class Stack:
 
     def picture(self, number: int) -> np.ndarray:
         """A frame in the file's own depth, (H,W) or (H,W,C) with reversed channels."""
-        number = range(len(self))[number]
+        return self._at(self.order.places[number], range(len(self))[number])
+
+    def _at(self, place: int, number: int) -> np.ndarray:
+        """The picture at a place in the file, which is of the frame with this number."""
         try:
             directories = Directories(self.bytes)
-            page, _ = directories.page(self.offsets[number])
+            page, _ = directories.page(self.offsets[place])
             page.check()
-            with silent():
-                found = self._behind(page, self.order.places[number]) if self.in_a_row > 1 else self.decode(page)
-        except (Damage, cv2.error) as error:
+            found = None
+            with silent(), suppress(cv2.error):
+                found = self._behind(page, place) if self.in_a_row > 1 else self.decode(page)
+        except Damage as error:
             raise self.refused(error, number) from error
         if found is None:
+            check_memory(*page.size, self.path)
             raise self.refused(Damage("its pixels do not decode"), number)
         return without_alpha(finished(found, page))
 
@@ -162,10 +196,9 @@ class Stack:
         self.bytes[first : 2 * first] = np.array([page.offset], f"{page.file.order}u{first}").view(np.uint8)
         return cv2.imdecode(self.bytes, cv2.IMREAD_UNCHANGED)
 
-    def refused(self, error: Exception, number: int | None = None) -> InputError:
+    def refused(self, damage: Damage, number: int | None = None) -> InputError:
         """What to raise for a damaged file or frame."""
         where = self.path if number is None else f"Frame {number} of {self.path}"
-        damage = error if isinstance(error, Damage) else Damage("its pixels do not decode")
         return InputError(f"{where} cannot be read: {damage}; {damage.remedy}.")
 
     def close(self) -> None:

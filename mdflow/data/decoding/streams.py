@@ -1,5 +1,6 @@
 """The film in a video file: its stream, packets and frames as FFmpeg gives them (PyAV)."""
 
+import errno
 import struct
 from collections.abc import Iterator
 from pathlib import Path
@@ -9,6 +10,7 @@ import av
 from av.stream import Disposition
 
 from mdflow.data.decoding.endings import VIDEO_ENDINGS
+from mdflow.data.limits import MOST_PIXELS, SHRINK, TOO_MANY_PIXELS, check_pixels
 from mdflow.errors import InputError
 
 # Containers that hold their frames themselves. FFmpeg also knows text files that name other files or addresses,
@@ -17,6 +19,8 @@ CONTAINERS = ",".join(VIDEO_ENDINGS)
 
 BESIDE = Disposition.attached_pic | Disposition.timed_thumbnails | Disposition.still_image | Disposition.dependent
 BOXES = 100  # kinds of them that a file has at most, or else it is another thing
+# FFmpeg decodes a few frames to learn about a stream. This keeps it from doing so far beyond the limit.
+PROBING = {"max_pixels": str(MOST_PIXELS * 9 // 8)}
 STILLS = ("mjpeg", "png", "bmp", "gif", "webp", "tiff")
 
 # Older programs write titles in their own code page. PyAV 19 reads any bytes, and no longer has this argument.
@@ -29,11 +33,33 @@ def open_input(source: Any, options: dict[str, str]) -> av.container.InputContai
 
 
 def open_video(path: Path) -> av.container.InputContainer:
-    """The file opened for decoding its film; InputError when there is none."""
+    """The file opened for decoding its film; InputError when there is none, or its frames are beyond the limit."""
+    container = open_file(path, PROBING)
+    if not film(container).width:  # which is all that some decoders say of a frame beyond PROBING
+        container.close()
+        container = open_file(path, {})
+    try:
+        check_pixels(film(container).width, film(container).height, path)
+    except InputError:
+        container.close()
+        raise
+    return container
+
+
+def refuse_unopened(source: object, error: Exception) -> None:
+    """Raise InputError if FFmpeg's error is the one for uncompressed frames that are too large for it."""
+    if getattr(error, "errno", None) == errno.EBUSY:
+        raise InputError(f"{source} is busy, or has {TOO_MANY_PIXELS}; if so, {SHRINK}.") from error
+
+
+def open_file(path: Path, options: dict[str, str]) -> av.container.InputContainer:
+    """The file opened with further options of FFmpeg; InputError when it has no video stream."""
+    options = options | {"format_whitelist": CONTAINERS, "protocol_whitelist": "file"}
     try:
         # Absolute: FFmpeg takes what stands before a colon for a protocol.
-        container = open_input(str(path.absolute()), {"format_whitelist": CONTAINERS, "protocol_whitelist": "file"})
+        container = open_input(str(path.absolute()), options)
     except (av.error.FFmpegError, OSError) as error:
+        refuse_unopened(path, error)
         if lacks_index(path):
             raise InputError(
                 f"{path} has no index: it was cut off while it was recorded or copied. Copy it again, or rebuild the "

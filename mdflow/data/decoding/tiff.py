@@ -15,11 +15,13 @@ from mdflow.data.decoding.damage import Damage, check_claim
 from mdflow.data.decoding.levels import say_once
 
 MAGICS = (b"II*\0", b"MM\0*", b"II+\0", b"MM\0+")
-TYPES = {1: "B", 2: "c", 3: "H", 4: "I", 6: "b", 7: "B", 8: "h", 9: "i", 11: "f", 12: "d", 13: "I", 16: "Q"}
+TYPES = {1: "B", 2: "c", 3: "H", 4: "I", 5: "I", 6: "b", 7: "B", 8: "h", 9: "i", 11: "f", 12: "d", 13: "I", 16: "Q"}
 """How struct reads the values of a tag, by the type that a directory gives it."""
+FRACTION = 5  # the type whose values are two numbers each
 
 SUBFILE, WIDTH, HEIGHT, BITS, COMPRESSION, PHOTOMETRIC, DESCRIPTION = 254, 256, 257, 258, 259, 262, 270
 SAMPLES, PLANAR, FORMAT, NO_DATA, DNG_VERSION = 277, 284, 339, 42113, 50706  # the last but one is GDAL's
+X_RESOLUTION, Y_RESOLUTION, RESOLUTION_UNIT = 282, 283, 296
 STRIPS, STRIP_SIZES, TILES, TILE_SIZES = 273, 279, 324, 325
 SMALLER_COPY, IN_PLANES, FLOATS, WHITE_IS_ZERO = 1, 2, 3, 0  # values of SUBFILE, PLANAR, FORMAT, PHOTOMETRIC
 
@@ -88,6 +90,7 @@ class Page:
         if form is None:
             return ()
         place += 2 + room
+        count *= 2 if kind == FRACTION else 1
         if count * struct.calcsize(form) > room:
             place = self.file.unpack(self.file.word, place)[0]
         if count * struct.calcsize(form) > len(self.file.data):

@@ -14,6 +14,7 @@ from mdflow.data.decoding.levels import Levels, levels_of_sequence
 from mdflow.data.decoding.listing import UNKNOWN, list_frames, numbered
 from mdflow.data.decoding.streams import CONTAINERS, decode, duration, film, frames_of, open_video, packets  # noqa: F401
 from mdflow.data.decoding.upright import deep_gray, is_deep_gray, turned, upright
+from mdflow.data.limits import check_memory, check_pixels
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
 
@@ -100,7 +101,9 @@ class Video:
         if number not in self.frames:
             self._decode(number)
         if number not in self.frames:
+            check_memory(film(self.container).width, film(self.container).height, self.path)
             raise InputError(f"Frame {number} of {self.path} does not decode: the file is damaged there.")
+        check_pixels(self.frames[number].width, self.frames[number].height, f"Frame {number} of {self.path}")
         self.frames.move_to_end(number)
         return self.frames[number]
 

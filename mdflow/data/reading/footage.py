@@ -4,6 +4,7 @@ import re
 import sys
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import groupby
@@ -20,6 +21,7 @@ from mdflow.data.decoding.pixels import IMAGE_SUFFIXES
 from mdflow.data.decoding.stacks import Stack, is_stack
 from mdflow.data.decoding.strangers import refuse_stranger
 from mdflow.data.decoding.video import Video
+from mdflow.data.limits import folder_entries
 from mdflow.data.reading.choice import Choice, frames_before
 from mdflow.data.sequences.films import Films, arrange, listed
 from mdflow.data.sequences.stills import ImageFiles
@@ -123,6 +125,8 @@ class Footage:
     def _read(self, number: int) -> np.ndarray | None:
         try:
             return self.frames[number]
+        except MemoryError:  # which is no fault of this frame
+            raise
         except InputError as error:
             self.unreadable.append(str(error))
             if len(self.unreadable) <= LARGEST_UNREADABLE_SHARE * len(self.names):
@@ -183,6 +187,8 @@ def expanded(path: Path) -> list[Path]:
     pattern = re.sub(r"%0?\d*d", "*", path.name)
     if path.exists() or not set("*?[") & set(pattern):
         return [path]
+    with suppress(OSError):
+        folder_entries(path.parent)  # for its limit
     return sorted(path.parent.glob(pattern)) or [path]
 
 

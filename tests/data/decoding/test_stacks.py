@@ -2,6 +2,7 @@
 
 import pickle
 
+import cv2
 import numpy as np
 import pytest
 from PIL import Image
@@ -192,3 +193,55 @@ def test_pictures_in_a_row_behind_one_directory_are_a_stack(tmp_path, monkeypatc
     path.write_bytes(path.read_bytes()[:-50])
     with pytest.raises(InputError, match="it is truncated"):
         Stack(path)
+
+
+def noise(kind, shape=(4, 60, 90)):
+    """What a camera gives of a channel without a stain."""
+    rng = np.random.default_rng(0)
+    y, x = np.indices(shape[1:])
+    fixed = {
+        "plain": 0,
+        "hot pixels": 900 * (rng.random(shape[1:]) < 0.002),
+        "uneven light": 40 * np.exp(-((x - 45) ** 2 + (y - 30) ** 2) / 3000),
+        "columns": rng.normal(0, 4, shape[2]),
+    }
+    return np.zeros(shape, np.uint16) if kind == "black" else (rng.normal(100, 3, shape) + fixed[kind]).astype("u2")
+
+
+def write_stack(path, channels, axes="TCYX", **form):
+    tifffile = pytest.importorskip("tifffile")
+    stack = np.stack(channels, axis=1 - axes.index("T"))
+    tifffile.imwrite(path, stack, photometric="minisblack", metadata={"axes": axes}, **form)
+    return path
+
+
+@pytest.mark.parametrize("kind", ["plain", "hot pixels", "uneven light", "columns", "black"])
+@pytest.mark.parametrize(
+    ("axes", "form", "taken"),
+    [
+        ("TCYX", {"imagej": True}, "channel 3"),
+        ("TCYX", {"imagej": True, "truncate": True}, "channel 3"),
+        ("TZYX", {"imagej": True}, "depth 3"),
+        ("CTYX", {"ome": True}, "channel 3"),
+        ("CTYX", {}, "channel 3"),
+    ],
+)
+def test_a_first_channel_or_depth_of_noise_is_passed_over(tmp_path, kind, axes, form, taken):
+    stack = Stack(write_stack(tmp_path / "a.tif", [noise(kind), noise("plain"), FRAMES[:4]], axes, **form))
+    assert np.array_equal([stack.picture(number) for number in range(len(stack))], FRAMES[:4])
+    assert f"the first shows only noise, so {taken} is taken" in stack.notes()[0]
+
+
+def test_training_takes_the_same_channel_and_says_so(tmp_path, caplog):
+    pair = open_dataset(write_stack(tmp_path / "a.tif", [noise("plain"), FRAMES[:4]], imagej=True))[0]
+    assert np.array_equal(pair.image1[:, 3:], pair.image2[:, :-3]) and "channel 2 is taken" in caplog.text
+
+
+@pytest.mark.parametrize("kind", ["dim", "beads", "speckle"])
+def test_a_first_channel_that_shows_something_stays(tmp_path, kind):
+    rng = np.random.default_rng(1)
+    beads = cv2.GaussianBlur(400.0 * (rng.random((60, 99)) < 0.002), (0, 0), 1.2)
+    wide = {"dim": 8 * TEXTURE[:60], "beads": beads, "speckle": rng.normal(0, 9, (60, 99))}[kind]
+    first = (noise("plain") + [wide[:, 3 * k :][:, :90] for k in range(4)]).astype(np.uint16)
+    stack = Stack(write_stack(tmp_path / "a.tif", [first, FRAMES[:4]], imagej=True))
+    assert np.array_equal(stack.picture(0), first[0]) and "the first is taken" in stack.notes()[0]
