@@ -20,6 +20,8 @@ from mdflow.system.threads import wait_asleep
 from mdflow.system.values import integer, named
 
 INTERRUPTED = 130  # 128 + SIGINT, as shells count
+NO_MEMORY = ("DefaultCPUAllocator", "bad_alloc", "Insufficient memory", "Failed to allocate", "Cannot allocate memory")
+"""What the errors of PyTorch, C++, OpenCV, ONNX Runtime and the system say when memory runs out."""
 
 VERBS = {
     "quickstart": "train and evaluate on small synthetic scenes in minutes",
@@ -100,7 +102,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
             file=sys.stderr,
         )
         return STATUS
-    except (RuntimeError, MemoryError) as error:
+    except Exception as error:
         if not (full := _out_of_memory(error)) or parsed is None or parsed.debug:
             raise
         print(f"mdflow {verb}: The {full} is out of memory. {_to_save_memory(error, parsed)}", file=sys.stderr)
@@ -113,7 +115,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 def _out_of_memory(error: Exception) -> str | None:
     """What has no memory left, "GPU" or "machine"; None for another error."""
-    if isinstance(error, MemoryError) or "DefaultCPUAllocator" in str(error) or "bad_alloc" in str(error):
+    if isinstance(error, MemoryError) or any(words in str(error) for words in NO_MEMORY):
         return "machine"
     return "GPU" if type(error).__name__ == "OutOfMemoryError" else None  # by name, since torch may not be loaded
 
