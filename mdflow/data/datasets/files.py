@@ -9,8 +9,8 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.datasets._written import is_written_folder, is_written_image
+from mdflow.data.decoding.containers import is_still
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES, VIDEO_SUFFIXES
-from mdflow.data.decoding.gif import is_still
 from mdflow.data.io import read_flow, read_images, read_mask
 from mdflow.data.limits import folder_entries
 from mdflow.data.sample import Sample

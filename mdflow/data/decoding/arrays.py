@@ -26,7 +26,7 @@ def rgb_arrays(*images: object) -> list[np.ndarray]:
 
 def pixels_of(image: object) -> np.ndarray:
     """The pixels (H,W) or (H,W,3) of an image, in its own depth."""
-    if hasattr(image, "convert") and hasattr(image, "mode"):  # Pillow's; it need not be installed
+    if hasattr(image, "convert") and hasattr(image, "mode"):  # Pillow's, which is not imported for arrays
         check_pixels(getattr(image, "width", 0), getattr(image, "height", 0), "The image")  # before it is decoded
         mode = "RGBA" if getattr(image, "has_transparency_data", image.mode in ("RGBA", "LA")) else "RGB"
         image = np.asarray(image if image.mode.startswith(DEEP_MODES) else image.convert(mode))

@@ -14,12 +14,13 @@ class Damage(Exception):
         self.remedy = remedy
 
 
-def check_claim(width: int, height: int, needed: float, held: int) -> None:
-    """Raise Damage if a header claims an image of no size, of more bytes than it can hold, or beyond the limit."""
+def check_claim(width: int, height: int, needed: float, held: float) -> tuple[int, int]:
+    """The width and height; Damage if a header claims no size, more bytes than it can hold, or too many pixels."""
     claim = f"its header claims an image of {width}x{height} pixels"
     if width < 1 or height < 1:
         raise Damage(claim)
     if needed > held:
-        raise Damage(f"{claim}, more than the file can hold")
+        raise Damage(f"it is truncated, or {claim}, more than the file can hold")
     if width * height > MOST_PIXELS:
         raise Damage(f"it is {width}x{height}, {TOO_MANY_PIXELS}", SHRINK)
+    return width, height

@@ -138,8 +138,7 @@ class Page:
             raise Damage("it is truncated")
         needed = width * height * self.one(SAMPLES, 1) * self.one(BITS, 1) / 8
         held = sum(lengths) * RATIOS.get(self.one(COMPRESSION, 1), LZW_RATIO)
-        check_claim(width, height, needed, held if lengths else len(self.file.data))
-        return width, height
+        return check_claim(width, height, needed, held if lengths else len(self.file.data))
 
 
 def finished(pixels: np.ndarray, page: Page) -> np.ndarray:
