@@ -7,47 +7,16 @@ from mdflow.data.datasets._inner_folders import keep_under
 from mdflow.data.datasets._left_out import say_left_out, say_written
 from mdflow.data.datasets.files import FileDataset
 from mdflow.data.datasets.frames import Frames
-from mdflow.data.datasets.known import (
-    DATASETS,
-    FOLDERS_OF_FRAMES,
-    LABELLED,
-    ON_DISK,
-    UNLABELLED,
-    _found_with,
-    _inner_folder,
-    known_layout,
-    place_of,
-    recognise,
-    refuse_part,
-)
+from mdflow.data.datasets.known import DATASETS, _found_with, _inner_folder, place_of
 from mdflow.data.datasets.labelled import labelled_only
-from mdflow.data.datasets.options import SEVERAL, WORDS, build, is_of, several
+from mdflow.data.datasets.options import build
 from mdflow.data.datasets.sources import read_source, split_options, split_weight
 from mdflow.data.mixture import Mixture
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.system.paths import text_at_home
 
-__all__ = [
-    "DATASETS",
-    "FOLDERS_OF_FRAMES",
-    "LABELLED",
-    "ON_DISK",
-    "SEVERAL",
-    "UNLABELLED",
-    "WORDS",
-    "build",
-    "for_source",
-    "is_of",
-    "known_layout",
-    "open_dataset",
-    "open_datasets",
-    "recognise",
-    "refuse_part",
-    "several",
-    "split_options",
-    "split_weight",
-]
+__all__ = ["DATASETS", "open_dataset", "open_datasets", "split_options", "split_weight"]
 
 
 def open_dataset(source: Path | str, **options) -> Dataset:

@@ -42,11 +42,6 @@ def read_picture(path: Path | str) -> np.ndarray:
     return decode_picture(read_bytes(at_home(path)), path)
 
 
-def decode_image(data: bytes, name: str) -> np.ndarray:
-    """As read_image, of an image file's bytes; `name` says where they are from."""
-    return alike([decode_picture(data, name)])[0]
-
-
 def alike(pictures: Sequence[np.ndarray]) -> list[np.ndarray]:
     """Pictures in their files' own depth as (H,W,3) uint8 RGB, by levels that are chosen for all of them."""
     levels = choose_levels(picture[..., :3] if picture.ndim == 3 else picture for picture in pictures)
@@ -63,13 +58,6 @@ def as_shown(picture: np.ndarray, levels: Levels | None) -> np.ndarray:
 def in_colour(pixels: np.ndarray) -> np.ndarray:
     """Pixels (H,W,3), or (H,W) as three equal channels, in a piece of memory."""
     return cv2.cvtColor(pixels, cv2.COLOR_GRAY2RGB) if pixels.ndim == 2 else np.ascontiguousarray(pixels)
-
-
-def as_rgb(pixels: np.ndarray, path: Path | str) -> np.ndarray:
-    """(H,W,3) uint8 RGB of pixels as OpenCV decodes them."""
-    if pixels.dtype.kind not in "uif":
-        raise InputError(f"{path} has {pixels.dtype} pixels; save it with 8 or 16 bits a channel.")
-    return alike([pixels])[0]
 
 
 def read_mask(path: Path | str) -> np.ndarray:

@@ -11,8 +11,6 @@ from mdflow.data.sample import Sample
 from mdflow.ops._arrays import pixel_grid
 
 PACES = 1.0, 12.0  # pixels: the slowest and the fastest standard deviation of a pan
-ALONE = 0.7  # the share of shaken pairs in which nothing else moves: only their labels are exact on blank surfaces
-STEADY, LOOKED_AT = 1.0, 16  # pixels by which a camera's motion differs from pair to pair, of so many
 
 
 def camera(image: np.ndarray, rng: np.random.Generator) -> np.ndarray:
@@ -32,13 +30,8 @@ def at_rest(pair: Sample) -> Sample:
     return Sample(pair.name, pair.image1, pair.image1, flow12=np.zeros((*pair.image1.shape[:2], 2), np.float32))
 
 
-def shaken(pair: Sample, rng: np.random.Generator) -> Sample:
-    """A labelled pair whose camera has moved on before frame 2; beyond its border that is mirrored."""
-    return filmed(at_rest(pair) if rng.random() < ALONE else pair, rng)
-
-
 def filmed(pair: Sample, rng: np.random.Generator) -> Sample:
-    """The same with all of the pair's own motion."""
+    """A labelled pair whose camera has moved on before frame 2; beyond its border that is mirrored."""
     assert pair.flow12 is not None  # it is labelled
     onwards, size = camera(pair.image2, rng), pair.image2.shape[1::-1]
     image = cv2.warpAffine(pair.image2, onwards, size, flags=cv2.INTER_CUBIC, borderMode=cv2.BORDER_REFLECT)

@@ -180,11 +180,6 @@ def is_film(path: Path) -> bool:
     return path.suffix.lower() in VIDEO_SUFFIXES and not is_still(path)
 
 
-def consecutive(images: list[Path], step: int = 1) -> list[tuple[Path, Path]]:
-    """Each image with the one `step` after it."""
-    return list(zip(images, images[step:], strict=False))
-
-
 def successive(images: list[Path]) -> list[tuple[Path, Path]]:
     """Each image with the next, where the numbers that their names end with are successive.
 

@@ -1,6 +1,5 @@
 """The datasets by name, and which of them lies at a path: told by what is in it, not by what it is called."""
 
-import logging
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
@@ -54,15 +53,7 @@ UNLABELLED = ("shards", "video", "frames")
 ON_DISK = tuple(name for name in DATASETS if name != "synthetic")
 LABELLED = tuple(name for name in ON_DISK if name not in (*UNLABELLED, "pairs"))
 PUBLISHED = tuple(name for name in ON_DISK if name not in OWN)
-FOLDERS_OF_FRAMES = ("sintel", "middlebury", "spring")  # whose folders hold the frames of one scene each, all of them
 DEEPEST, MOST_FOLDERS = 3, 100  # how far below a path, and in how many folders, the root of a dataset is looked for
-
-log = logging.getLogger(__name__)
-
-
-def recognise(path: Path) -> str:
-    """The name of the dataset at the path."""
-    return found_at(path)[0]
 
 
 def found_at(path: Path) -> tuple[str, dict[str, object]]:
@@ -164,18 +155,6 @@ def roots_below(path: Path, names: Sequence[str], deepest: int) -> dict[Path, st
         found |= {folder: name for folder, name in known.items() if name}
         folders = [inner for folder, name in known.items() if not name for inner in list_folders(folder)]
     return found
-
-
-def refuse_part(path: Path, name: str | None) -> None:
-    """Raise InputError where the root of a data set is one or two folders above the path."""
-    for root in path.absolute().parents[:2]:
-        whole = known_layout(root, LABELLED)  # the others look through all folders there
-        if whole is not None:
-            alone = name == "frames" and whole in FOLDERS_OF_FRAMES
-            or_frames = f", or frames={path} for its frames without labels" if alone else ""
-            raise InputError(
-                f"{path} is a part of a data set: {root} looks like the root of {whole}; give that{or_frames}."
-            )
 
 
 def known_layout(path: Path, among: Sequence[str] = ON_DISK) -> str | None:

@@ -9,10 +9,10 @@ from pathlib import Path
 import av
 import numpy as np
 
-from mdflow.data.decoding.endings import VIDEO_SUFFIXES  # noqa: F401 (this and others are imported from here too)
+from mdflow.data.decoding.endings import VIDEO_SUFFIXES  # noqa: F401 (the demo page imports it from here)
 from mdflow.data.decoding.levels import Levels, levels_of_sequence
 from mdflow.data.decoding.listing import UNKNOWN, list_frames, numbered
-from mdflow.data.decoding.streams import CONTAINERS, decode, duration, film, frames_of, open_video, packets  # noqa: F401
+from mdflow.data.decoding.streams import decode, duration, film, frames_of, open_video, packets  # noqa: F401
 from mdflow.data.decoding.upright import deep_gray, is_deep_gray, turned, upright
 from mdflow.data.limits import check_memory, check_pixels
 from mdflow.errors import InputError
@@ -150,13 +150,3 @@ class Video:
         self.frames.move_to_end(number)
         while len(self.frames) > max(self.remembered // sum(plane.buffer_size for plane in frame.planes), 2):
             self.frames.popitem(last=False)
-
-
-def list_time_stamps(path: Path) -> tuple[list[int], list[int]]:
-    """Time stamps of all frames in order, and the numbers of the frames where decoding can begin."""
-    listing = list_frames(path)
-    return listing.times.tolist(), listing.starts["frame"].tolist()
-
-
-def refuse_wrong_order(path: Path) -> None:
-    """Refuse nothing: films whose time stamps follow the coding order are read. For programs that still ask."""

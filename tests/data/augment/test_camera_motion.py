@@ -4,8 +4,7 @@ import cv2
 import numpy as np
 import pytest
 
-from mdflow.data.augment import camera_motion as shaking
-from mdflow.data.augment.camera_motion import followed, shaken
+from mdflow.data.augment.camera_motion import at_rest, filmed, followed
 from mdflow.data.sample import Sample
 from mdflow.ops.directions import warp
 
@@ -21,9 +20,8 @@ def test_the_camera_moves_where_a_flow_ends_not_where_it_starts():
 
 @pytest.mark.parametrize("alone", [0, 1])
 @pytest.mark.parametrize("seed", range(3))
-def test_the_new_flow_leads_to_the_new_frame(monkeypatch, alone, seed):
-    monkeypatch.setattr(shaking, "ALONE", alone)
-    made = shaken(PAIR, np.random.default_rng(seed))
+def test_the_new_flow_leads_to_the_new_frame(alone, seed):
+    made = filmed(at_rest(PAIR) if alone else PAIR, np.random.default_rng(seed))
     along, old = (
         np.abs(warp(made.image2.astype(np.float32), flow) - made.image1)[50:-50, 50:-50].mean()
         for flow in (made.flow12, FLOW * (1 - alone))

@@ -12,13 +12,18 @@ from hypothesis import strategies as st
 from PIL import Image, ImageOps
 
 from mdflow.data import open_dataset
-from mdflow.data.decoding.pixels import WRITTEN
-from mdflow.data.io import decode_image, read_image, read_images, write_image
+from mdflow.data.decoding.pixels import WRITTEN, decode_picture
+from mdflow.data.io import alike, read_image, read_images, write_image
 from mdflow.data.reading.footage import open_footage
 from mdflow.errors import InputError
 
 RANDOM = np.random.default_rng(0)
 PATCHES = np.kron(RANDOM.integers(0, 256, (3, 5, 3)), np.ones((16, 16, 1))).astype(np.uint8)  # 48x80, true after JPEG
+
+
+def decode_image(content, name):
+    """As read_image, of a file's bytes."""
+    return alike([decode_picture(content, name)])[0]
 
 
 def saved(picture, form, **options):
