@@ -74,6 +74,12 @@ def to_onnx(network: FlowNetwork, size: Size, dynamic: bool = False, kind: str =
         raise InputError(f"'{network.name}' has no weights to export; choose another network.")
     if any(isinstance(layer, RoundedConvolution) for layer in network.modules()):
         raise InputError(f"'{network.name}' with these weights is quantised; export it with --int8.")
+    if dynamic and (side := getattr(network, "seen_side", 0)):
+        raise InputError(
+            f"With these weights '{network.name}' shrinks frames to a shorter side of {side} px, which a file of "
+            "--dynamic cannot do. Give your video's --size in place of --dynamic, or add --option seen_side=0 for a "
+            "file that sees frames whole, and is less accurate on larger ones."
+        )
     longest = _longest_side(network) if dynamic else None
     if longest and max(size) > longest:
         raise InputError(

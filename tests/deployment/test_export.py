@@ -234,6 +234,13 @@ def test_the_command_exports_the_integers_of_a_quantised_network(tmp_path, capsy
     assert any(one.name.endswith("weight8") for one in onnx.load(tmp_path / "m.onnx").graph.initializer)
 
 
+@pytest.mark.parametrize("name", ["fastflownet", "raft"])
+def test_weights_that_shrink_frames_are_refused_for_any_size_before_the_export(tmp_path, capsys, monkeypatch, name):
+    monkeypatch.setattr("mdflow.deployment.export.traced", None)
+    assert main(["export", "--network", f"{name}=roads", "--dynamic", "-o", str(tmp_path / "m.onnx")]) == 2
+    assert "Give your video's --size in place of --dynamic" in capsys.readouterr().err
+
+
 def test_a_file_for_any_size_is_checked_at_two():
     sizes = [sample.image1.shape[:2] for sample in images_of("synthetic", (60, 70), any_size=True)]
     assert sizes == 3 * [(60, 70)] + 3 * [(41, 35)]
