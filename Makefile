@@ -83,7 +83,7 @@ $(REFINER)/clean/%.safetensors: | $(READY)
 sanitize: $(READY)  ## Run the tests of the C++ kernels under the address and undefined behaviour sanitizers
 	PATH="$(CURDIR)/$(BIN):$$PATH" bash scripts/sanitize.sh
 
-package: $(READY)  ## Install from a wheel, an sdist and a git URL, and predict with each
+package: $(READY)  ## Install from a wheel, an sdist and a git URL, and run each command with the newest dependencies
 	$(BIN)/python scripts/check_package.py
 
 machines:  ## Build the core for x86-64, ARM64, Windows, WebAssembly and without SIMD, and test each, the examples, threads and the fuzzer

@@ -2,10 +2,12 @@
 
 python scripts/check_package.py
 
-Only mdflow itself is installed anew: what it needs at run time is taken from the environment that runs this. The
+In these three only mdflow itself is installed anew, beside the packages of the environment that runs this. The
 kernels come compiled in the wheel. The other two are built as if there were no compiler, and give a wheel for every
-platform; one of them then finds a compiler for the core's sources, the other does not. Last, mdflow_core is built and
-tested beside NumPy and OpenCV alone.
+platform; one of them then finds a compiler for the core's sources, the other does not.
+
+Then the wheel is installed with the newest versions that setup.cfg allows, and each command runs once. Only torch keeps
+its pinned version, since another one is gigabytes. Last, mdflow_core is built and tested beside NumPy and OpenCV alone.
 """
 
 import os
@@ -33,8 +35,9 @@ def main() -> None:
         check(Path(folder) / "from_wheel", str(wheel), {"HOME": folder} | NO_COMPILER, "ladderflow")
         check(Path(folder) / "from_sdist", str(sdist), {}, "ladderflow")
         check(Path(folder) / "from_git", f"git+file://{ROOT}", NO_COMPILER, "takes another method")
+        check_newest(Path(folder) / "newest", wheel)
         check_core(Path(folder) / "core")
-    print("4 passed, 0 failed")
+    print("5 passed, 0 failed")
 
 
 def check(place: Path, source: str, environment: dict[str, str], expected: str) -> None:
@@ -51,6 +54,17 @@ def check(place: Path, source: str, environment: dict[str, str], expected: str) 
     where = run([str(python), "-c", "import mdflow; print(mdflow.__file__)"], place, environment)
     assert where.startswith(str(own)), f"{source} was not installed, but {where}"
     print(f"predicted with mdflow from {source}", flush=True)
+
+
+def check_newest(place: Path, wheel: Path) -> None:
+    """Install the wheel as pip does without constraints, first plain and then with extras, and run each command."""
+    venv.create(place, with_pip=True)
+    python, script = str(place / "bin" / "python"), str(ROOT / "scripts" / "check_commands.py")
+    (torch,) = (line for line in (ROOT / "constraints.txt").read_text().splitlines() if line.startswith("torch=="))
+    for extras, flags in (("", []), ("[demo,export,lmdb]", ["--extras"])):
+        installed = run([python, "-m", "pip", "install", f"{wheel}{extras}", torch], place)
+        print(*(line for line in installed.splitlines() if line.startswith("Successfully installed")))
+        print(run([python, script, *flags], place), end="", flush=True)
 
 
 def check_core(place: Path) -> None:
