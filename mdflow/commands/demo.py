@@ -2,6 +2,7 @@
 
 import argparse
 import os
+import shlex
 import tempfile
 from pathlib import Path
 
@@ -123,7 +124,8 @@ def write_static(arguments: argparse.Namespace) -> None:
     write_page(arguments.static, networks, arguments.size, arguments.runtime, presets, _exported=exported)
     if any(isinstance(exported_plan(network), Plan) for network in networks.values()):
         print("A FastFlowNet is much faster on the page if you export it to a .mdflow file and give that as --network.")
-    print(f"Wrote the page to {arguments.static}. Try it: python -m http.server -d {arguments.static}")
+    server = ["python", "-m", "http.server", "--bind", HOST, "-d", str(arguments.static.absolute())]
+    print(f"Wrote the page to {arguments.static}. Try it: {shlex.join(server)}")
 
 
 def _read_exported(path: Path) -> bytes:

@@ -5,7 +5,7 @@ import shutil
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
-from itertools import chain, count
+from itertools import chain, count, pairwise
 from pathlib import Path
 
 import torch
@@ -86,10 +86,19 @@ class Desk:
             rate=footage.rate or IMAGES_A_SECOND,
             total=footage.pair_count,
         )
-        with view:
-            for name, image1, image2 in footage.pairs():
-                view.write(name, image1, image2, [estimate(each, image1, image2) for each in networks.values()])
-                yield view
+        following = dict(pairwise(footage.names))
+        try:
+            with view:
+                for name, image1, image2 in footage.pairs():
+                    estimates = [estimate(each, image1, image2) for each in networks.values()]
+                    view.write((name, following[name]), image1, image2, estimates)
+                    view.notes = [without_folders(note, wish.paths) for note in (*footage.notes, *footage.unreadable)]
+                    yield view
+        finally:
+            if not view.pairs:
+                self.forget(view)
+        if not view.pairs:
+            raise InputError(" ".join(["These frames give no pair; choose others.", *footage.notes]))
         yield view
 
     def choose(self, names: Sequence[str], own: Networks) -> Networks:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
+from html import escape
 from pathlib import Path
 from typing import Any
 
@@ -14,7 +15,7 @@ from starlette.middleware import Middleware
 
 from mdflow.demo_page.desk import Desk, Networks, Wish, made_up_images
 from mdflow.demo_page.guard import LOOPBACK, Guard
-from mdflow.demo_page.upload import check_size
+from mdflow.demo_page.upload import after_drop, check_size
 from mdflow.demo_page.viewing import Viewing
 from mdflow.errors import InputError
 
@@ -26,8 +27,8 @@ KEEP_SECONDS = 3600
 GREETING = "# mdflow\nOptical flow of your own video: drop a video or images and choose a network."
 STYLE = """
 .gradio-container { max-width: 1500px !important; }
-#message { padding: 0 2px; } #message p { margin: 0; }
-#message.wrong { padding: 10px 14px; border-radius: 8px; border-left: 4px solid #dc2626; background: #dc262614; }
+#message p, #names p { margin: 0 2px; overflow-wrap: anywhere; }
+#message .wrong { padding: 10px 14px; border-radius: 8px; border-left: 4px solid #dc2626; background: #dc262614; }
 footer { display: none !important; }
 """
 SYSTEM = ("ui-sans-serif", "system-ui", "sans-serif")
@@ -38,6 +39,8 @@ class Controls:
     """What a person can set and press."""
 
     files: gradio.File
+    names: gradio.HTML
+    swap: gradio.Button
     sample: gradio.Button
     network: gradio.Dropdown
     other: gradio.Dropdown
@@ -58,7 +61,7 @@ def build_page(desk: Desk) -> gradio.Blocks:
             with gradio.Column(scale=1, min_width=290):
                 controls = make_controls(list(desk.networks), desk.limits.frames)
             with gradio.Column(scale=4, min_width=480):
-                message = gradio.Markdown("", elem_id="message")
+                message = gradio.HTML("", elem_id="message")
                 viewer = make_viewer(desk.limits.megabytes)
         wire(desk, controls, message, viewer)
     return page
@@ -67,6 +70,11 @@ def build_page(desk: Desk) -> gradio.Blocks:
 def make_controls(names: list[str], frames: int) -> Controls:
     """The left column."""
     files = gradio.File(label="Video or images", file_count="multiple", height=170, elem_id="files")
+    dropped = gradio.HTML("", elem_id="names")
+    swap = gradio.Button("Swap the frames", size="sm", visible=False, elem_id="swap")
+    with gradio.Row():
+        start = gradio.Button("Show the flow", variant="primary", scale=2, min_width=160, elem_id="start")
+        stop = gradio.Button("Stop", min_width=80, elem_id="stop")
     sample = gradio.Button("Try a synthetic scene", size="sm", elem_id="sample")
     with gradio.Group():
         network = gradio.Dropdown(names, value=names[0], label="Network", elem_id="network")
@@ -77,9 +85,7 @@ def make_controls(names: list[str], frames: int) -> Controls:
         longest = gradio.Dropdown(SIDES, value=Wish.longest, label="Longest side in pixels", elem_id="longest")
     with gradio.Accordion("Your own weights", open=False):
         weights = gradio.File(label="A .safetensors file of mdflow", height=130, elem_id="weights")
-    start = gradio.Button("Show the flow", variant="primary", elem_id="start")
-    stop = gradio.Button("Stop", size="sm", elem_id="stop")
-    return Controls(files, sample, network, other, first, count, longest, weights, start, stop)
+    return Controls(files, dropped, swap, sample, network, other, first, count, longest, weights, start, stop)
 
 
 def make_viewer(megabytes: int) -> gradio.HTML:
@@ -96,15 +102,16 @@ def make_viewer(megabytes: int) -> gradio.HTML:
     )
 
 
-def wire(desk: Desk, controls: Controls, message: gradio.Markdown, viewer: gradio.HTML) -> None:
+def wire(desk: Desk, controls: Controls, message: gradio.HTML, viewer: gradio.HTML) -> None:
     """Say what happens when something is dropped, chosen or pressed."""
 
-    def too_large(event: gradio.EventData) -> dict:  # Gradio looks at the annotation, which a partial has not
+    def too_large(event: gradio.EventData) -> str:  # Gradio looks at the annotation, which a partial has not
         return refuse_large(desk, event.name, event.megabytes)
 
+    dropped = gradio.State([], time_to_live=KEEP_SECONDS)
     brought = gradio.State({}, time_to_live=KEEP_SECONDS)
     shown = gradio.State(None, time_to_live=KEEP_SECONDS, delete_callback=desk.forget)
-    wishes = [controls.files, controls.network, controls.other, controls.first, controls.count, controls.longest]
+    wishes = [dropped, controls.network, controls.other, controls.first, controls.count, controls.longest]
     # Private: the page is for people, and offers programs no interface.
     quiet: dict[str, Any] = {"api_visibility": "private", "show_progress": "hidden"}
     look: dict[str, Any] = {
@@ -112,30 +119,39 @@ def wire(desk: Desk, controls: Controls, message: gradio.Markdown, viewer: gradi
         "inputs": [*wishes, brought, shown],
         "outputs": [viewer, message, shown],
     }
-    controls.files.change(partial(greet, desk), controls.files, message, **quiet)
-    made_up = controls.sample.click(partial(put_scene, desk), None, controls.files, **quiet)
-    running = [controls.start.click(**look, **quiet), made_up.then(**look, **quiet)]
+    # A box that holds a file takes no drop, so each is emptied as soon as its files have arrived.
+    taken = [dropped, controls.files, controls.names, controls.swap, message]
+    controls.files.upload(partial(take_files, desk), [dropped, controls.files], taken, **quiet)
+    made_up = controls.sample.click(partial(put_scene, desk), None, taken, **quiet)
+    swapped = controls.swap.click(lambda paths: take(desk, paths[::-1]), dropped, taken, **quiet)
+    running = [start(**look, **quiet) for start in (controls.start.click, made_up.then, swapped.then)]
     controls.stop.click(lambda: say("Stopped. Finished pairs are kept."), None, message, cancels=running, **quiet)
     viewer.too_large(too_large, None, message, **quiet)
     controls.weights.upload(
         partial(bring_weights, desk),
         [controls.weights, brought],
-        [controls.network, controls.other, brought, message],
+        [controls.weights, controls.network, controls.other, brought, message],
         **quiet,
     )
 
 
-def greet(desk: Desk, paths: list[str] | None) -> dict:
-    """The message line when files were dropped or taken away."""
-    if not paths:
-        return say("")
+def take_files(desk: Desk, before: list[Path], dropped: list[str] | None) -> tuple:
+    """`take` of what the input is after a drop."""
+    return take(desk, after_drop(before, [Path(path) for path in dropped or []]))
+
+
+def take(desk: Desk, paths: list[Path]) -> tuple:
+    """The new input, the emptied box, the files' names in their order, the button that swaps two, and the message."""
     try:
-        return say(desk.describe([Path(path) for path in paths]))
+        message, can_swap = say(desk.describe(paths)), len(paths) == 2
     except InputError as error:
-        return say_error(error)
+        message, can_swap = say_error(error), False
+    labels = {1: ["Input"], 2: ["Frame 1", "Frame 2"]}.get(len(paths), ["First", "Last"])
+    names = [f"{label}: {path.name}" for label, path in zip(labels, paths[:1] + paths[-1:], strict=False)]
+    return paths, None, "".join(map(say, names)), gradio.update(visible=can_swap), message
 
 
-def refuse_large(desk: Desk, name: str, megabytes: float) -> dict:
+def refuse_large(desk: Desk, name: str, megabytes: float) -> str:
     """The message line when the browser held a file back."""
     try:
         check_size(name, megabytes, desk.limits)
@@ -144,28 +160,28 @@ def refuse_large(desk: Desk, name: str, megabytes: float) -> dict:
     return say("")
 
 
-def put_scene(desk: Desk) -> list[str]:
-    """The made-up scene as if it had been dropped."""
+def put_scene(desk: Desk) -> tuple:
+    """`take` of the made-up scene, as if it had been dropped."""
     folder = desk.folder / "scene"
     folder.mkdir(exist_ok=True)
-    return [str(path) for path in made_up_images(folder)]
+    return take(desk, made_up_images(folder))
 
 
 def bring_weights(desk: Desk, path: str, brought: Networks) -> tuple:
-    """Both lists of networks, all that the person brought, and the message line."""
+    """The emptied box, both lists of networks, all that the person brought, and the message line."""
     try:
         name, network = desk.bring(Path(path), brought)
     except InputError as error:
-        return gradio.skip(), gradio.skip(), gradio.skip(), say_error(error)
+        return None, gradio.skip(), gradio.skip(), gradio.skip(), say_error(error)
     brought = {**brought, name: network}
     names = [*desk.networks, *brought]
     lists = gradio.update(choices=names, value=name), gradio.update(choices=[NOTHING, *names])
-    return *lists, brought, say(f"{name}: chosen as the network.")
+    return None, *lists, brought, say(f"{name}: chosen as the network.")
 
 
 def show_flow(
     desk: Desk,
-    paths: list[str] | None,
+    paths: list[Path],
     network: str,
     other: str,
     first: float | None,
@@ -174,32 +190,33 @@ def show_flow(
     brought: Networks,
     shown: Viewing | None,
 ) -> Iterator[tuple]:
-    """The viewer's value, the message line and the view, again and again while pairs are added."""
-    desk.forget(shown)
+    """The viewer's value, the message line and the view, again and again while pairs are added.
+
+    What is `shown` stays until the first new pair replaces it, so a refused run leaves it as it is.
+    """
     networks = [network] if other in (NOTHING, network) else [network, other]
-    wish = Wish([Path(path) for path in paths or []], networks, int(first or 0), int(count), int(longest))
-    yield gradio.skip(), say("Reading the frames ..."), None
-    view, started, told = None, time.monotonic(), 0.0
+    wish = Wish(paths, networks, int(first or 0), int(count), int(longest))
+    yield gradio.skip(), say("Reading the frames ..."), shown
+    view, started, told = None, time.monotonic(), -SECONDS_BETWEEN_VIEWS
     try:
         for view in desk.look(wish, brought):
-            now = time.monotonic()
-            if view.finished or now - told > SECONDS_BETWEEN_VIEWS:
-                told = now
-                yield address(view), say(progress(view, now - started)), view
+            seconds = time.monotonic() - started
+            if view.finished or seconds - told >= SECONDS_BETWEEN_VIEWS:
+                told = seconds
+                yield address(view), say(progress(view, seconds)), view
+                desk.forget(shown)
     except InputError as error:
-        yield gradio.skip(), say_error(error), view
+        yield address(view) if view else gradio.skip(), say_error(error), view or shown
 
 
-def say(text: str) -> dict:
-    """The message line with a plain sentence."""
-    return gradio.update(value=text, elem_classes=[])
+def say(text: str) -> str:
+    """A line of plain text as HTML: a file's name must not be taken for mark-up."""
+    return f"<p>{escape(text)}</p>"
 
 
-def say_error(error: InputError) -> dict:
+def say_error(error: InputError) -> str:
     """The message line with the sentence of an error."""
-    # A file's name is the person's own text: it must not be taken for mark-up.
-    sentence = str(error).replace("<", "&lt;").replace("_", r"\_").replace("*", r"\*")
-    return gradio.update(value=sentence, elem_classes="wrong")
+    return f'<div class="wrong">{say(str(error))}</div>'
 
 
 def address(view: Viewing) -> dict:
@@ -210,9 +227,8 @@ def address(view: Viewing) -> dict:
 def progress(view: Viewing, seconds: float) -> str:
     """A sentence on how far it is."""
     done = len(view.pairs)
-    size = f"{view.size[1]}×{view.size[0]} pixels, and vectors are in these pixels"
     if view.finished:
-        return f"{done} pair(s) in {seconds:.0f} s. The frames are shown at {size}."
+        return f"{done} pair(s) in {seconds:.0f} s."
     return f"Pair {done} of {view.total} ..."
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from mdflow.data.datasets.files import is_film, natural
+from mdflow.data.datasets.files import is_film, is_image, natural
 from mdflow.data.decoding.pixels import IMAGE_SUFFIXES
 from mdflow.data.decoding.stacks import is_stack
 from mdflow.data.decoding.video import VIDEO_SUFFIXES, duration
@@ -48,8 +48,16 @@ class Excerpt:
         return cv2.resize(frame, size, interpolation=cv2.INTER_AREA)
 
 
+def after_drop(before: Sequence[Path], dropped: Sequence[Path]) -> list[Path]:
+    """The input after a drop: the dropped files by name, or a single image behind the one that waits for it."""
+    both = [*before, *dropped]
+    if len(before) == len(dropped) == 1 and all(is_image(path) and not is_stack(path) for path in both):
+        return both
+    return sorted(dropped, key=natural)
+
+
 def open_upload(paths: Sequence[Path], limits: Limits) -> Footage:
-    """All frames of a video, or of images in the order of their names.
+    """All frames of a video, or of images in the given order.
 
     Raises InputError for nothing, another kind of file, a file or a video beyond the limits, or one frame only.
     """
@@ -59,14 +67,12 @@ def open_upload(paths: Sequence[Path], limits: Limits) -> Footage:
         check_file(path, limits)
     videos = [path for path in paths if is_film(path)]
     if videos and len(paths) > 1:
-        raise InputError(
-            f"{videos[0].name} cannot be combined with other files; keep one video, or images only (× removes a file)."
-        )
+        raise InputError(f"{videos[0].name} cannot be combined with other files; drop one video, or images only.")
     if len(paths) == 1 and not videos and not is_stack(paths[0]):
-        raise InputError(f"{paths[0].name} is a single frame; drop two images or a video.")
+        raise InputError(f"{paths[0].name} is a single frame; drop the second image, or a video.")
     if videos:
         check_duration(videos[0], limits)
-    return open_footage(sorted(paths, key=natural))
+    return open_footage(paths)
 
 
 def check_file(path: Path, limits: Limits) -> None:
@@ -76,6 +82,8 @@ def check_file(path: Path, limits: Limits) -> None:
             f"{path.name} is neither a video nor an image; "
             f"drop a video ({', '.join(VIDEO_SUFFIXES[:5])} ...) or images ({', '.join(IMAGE_SUFFIXES[:3])} ...)."
         )
+    if not path.exists():
+        raise InputError(f"{path.name} is no longer kept on the server; drop it again.")
     check_size(path.name, path.stat().st_size / MEGABYTE, limits)
 
 
@@ -101,7 +109,8 @@ def check_duration(path: Path, limits: Limits) -> None:
 def excerpt(footage: Footage, first: int, count: int, longest: int, limits: Limits) -> Footage:
     """`count` frames of the footage from number `first` on, or as many as there are, reduced to `longest` pixels.
 
-    Raises InputError when that leaves fewer than two, or asks for more than the limit.
+    Its notes say what was left out or shrunk. Raises InputError when that leaves fewer than two,
+    or asks for more than the limit.
     """
     if count > limits.frames:
         raise InputError(f"{count} frames are too many at once; choose at most {limits.frames}.")
@@ -112,9 +121,16 @@ def excerpt(footage: Footage, first: int, count: int, longest: int, limits: Limi
             "start earlier or take more."
         )
     starts = {start - first for start in footage.starts}
-    return Footage(
-        footage.source, names, Excerpt(footage.frames, first, len(names), longest), footage.rate, starts=starts
-    )
+    frames, notes = Excerpt(footage.frames, first, len(names), longest), list(footage.notes)
+    if len(names) < len(footage.names):
+        notes.append(
+            f"Only frames {first} to {first + len(names) - 1} of {len(footage.names)} are taken; "
+            'choose others under "Frames and size".'
+        )
+    whole, shrunk = (f"{frame.shape[1]}×{frame.shape[0]}" for frame in (footage.frames[first], frames[0]))
+    if shrunk != whole:
+        notes.append(f"The frames were shrunk from {whole} to {shrunk}; shown and saved vectors are in these pixels.")
+    return Footage(footage.source, names, frames, footage.rate, starts=starts, notes=notes)
 
 
 def without_folders(sentence: str, paths: Sequence[Path]) -> str:

@@ -55,8 +55,9 @@ def estimate(predictor: Predictor | _Exported, image1: np.ndarray, image2: np.nd
 class Viewing:
     """A folder of pictures and flows that the viewer reads, to be used in a `with` statement.
 
-    FOLDER/frame1, frame2/NAME.jpg; of network k flowK/NAME.flo and colourK, occlusionK, confidenceK/NAME.png; of
-    two networks difference/NAME.png; at the end film.mp4. All networks' flows of a pair share one colour scale.
+    FOLDER/frame1, frame2/N.jpg; of network k flowK/N.flo and colourK, occlusionK, confidenceK/N.png; of two networks
+    difference/N.png; at the end film.mp4. N counts the pairs from 0, so that no name of the user's is in an address.
+    All networks' flows of a pair share one colour scale. `notes` are sentences that are shown with the result.
     """
 
     folder: Path
@@ -67,6 +68,7 @@ class Viewing:
     pairs: list[dict] = field(default_factory=list)
     size: tuple[int, int] = (0, 0)
     finished: bool = False
+    notes: list[str] = field(default_factory=list)
 
     def __enter__(self) -> Self:
         make_folder(self.folder)
@@ -82,15 +84,15 @@ class Viewing:
         self.open.close()
         self.finished = kind is None
 
-    def write(self, name: str, image1: np.ndarray, image2: np.ndarray, estimates: list[Estimate]) -> None:
-        """Add a pair and what each network says of it."""
-        self.size = image1.shape[:2]
+    def write(self, names: tuple[str, str], image1: np.ndarray, image2: np.ndarray, estimates: list[Estimate]) -> None:
+        """Add a pair, with the names of its frames, and what each network says of it."""
+        self.size, place = image1.shape[:2], len(self.pairs)
         before = self.pairs[-1]["scale"] if self.pairs else 0.0
         scale = max(following_scale(each.flow12, before) for each in estimates)
         pictures = {"frame1": image1, "frame2": image2}
         for number, each in enumerate(estimates):
             make_folder(self.folder / f"flow{number}")
-            write_flow(self.folder / f"flow{number}" / f"{name}.flo", each.flow12)
+            write_flow(self.folder / f"flow{number}" / f"{place}.flo", each.flow12)
             pictures[f"colour{number}"] = flow_to_colour(each.flow12, scale)
             pictures[f"occlusion{number}"] = occlusion_image(each.visible1)
             pictures[f"confidence{number}"] = gray_image(each.confidence)
@@ -98,10 +100,10 @@ class Viewing:
             pictures["difference"] = difference_image(*estimates)
         for kind, picture in pictures.items():
             make_folder(self.folder / kind)
-            write_image(self.folder / kind / f"{name}.{'jpg' if kind.startswith('frame') else 'png'}", picture)
-        self.film.write(name, self.figure(pictures, scale))
+            write_image(self.folder / kind / f"{place}.{'jpg' if kind.startswith('frame') else 'png'}", picture)
+        self.film.write(names[0], self.figure(pictures, scale))
         scores = [{"score": each.score, "visible": 100 * float(each.visible1.mean())} for each in estimates]
-        self.pairs.append({"name": name, "scale": scale, "scores": scores})
+        self.pairs.append({"names": names, "scale": scale, "scores": scores})
 
     def figure(self, pictures: dict[str, np.ndarray], scale: float) -> np.ndarray:
         """A frame of the film: a row a network."""
@@ -129,6 +131,7 @@ class Viewing:
             "pairs": self.pairs,
             "difference": DIFFERENCE_OF_WHITE,
             "film": self.finished,
+            "notes": self.notes,
         }
 
 

@@ -11,6 +11,8 @@ from pathlib import Path
 
 import numpy as np
 import pytest
+from films import counted, encode
+from pages import MARKUP, drag, moved_by, write_before_and_after
 
 from mdflow.data.decoding.video import Video
 from mdflow.data.io import read_flow, write_image
@@ -117,7 +119,7 @@ def test_frames_are_dropped_flow_is_seen_and_downloaded(page, images, tmp_path):
     assert before[0] != before[1]
     page.locator("#viewer input[type=range]").fill("2")
     page.wait_for_selector("#viewer output:text('pair 3 of 3')")
-    page.wait_for_function("document.querySelector('#viewer .picture img').src.includes('frame2.jpg')")
+    page.wait_for_function("document.querySelector('#viewer .picture img').src.endsWith('/2.jpg')")
     page.wait_for_timeout(300)
     assert pictures.nth(0).screenshot() != before[0]
     flow, _ = read_flow(save(page, "Flow (.flo)", tmp_path))
@@ -166,7 +168,6 @@ def test_weights_can_be_brought(page, images, tmp_path):
     page.click("text=Your own weights")
     drop(page, str(tmp_path / "mine.pth"), "weights")
     wait_for_message(page, "mine.pth is not a .safetensors file")
-    page.locator("#weights button[aria-label*='lear'], #weights button[aria-label*='emove']").first.click()
     drop(page, str(tmp_path / "mine.safetensors"), "weights")
     wait_for_message(page, "fastflownet, mine: chosen")
     show_flow(page, images[:2])
@@ -193,6 +194,83 @@ def test_errors_are_sentences_on_the_page(page, tmp_path, name, sentence):
         path.write_text("some notes")
     drop(page, str(path))
     assert wait_for_message(page, sentence).startswith(sentence)
+
+
+def saved_motion(page, folder: Path) -> np.ndarray:
+    return moved_by(read_flow(save(page, "Flow (.flo)", folder))[0])
+
+
+@pytest.mark.parametrize("sentence", ["is neither a video nor an image", "differ in size"])
+def test_a_refused_run_leaves_the_result_to_be_saved(page, images, tmp_path, sentence):
+    show_flow(page, images[:2])
+    odd = tmp_path / ("odd.png" if "size" in sentence else "odd.txt")
+    write_image(tmp_path / "odd.png", np.zeros((20, 30, 3), np.uint8))
+    (tmp_path / "odd.txt").write_text("some notes")
+    drop(page, [images[0], str(odd)])
+    page.wait_for_selector(f"#names :text({odd.name!r})")
+    page.click("#stop")  # so that the next sentence is the run's, and not the drop's
+    wait_for_message(page, "Stopped")
+    page.click("#start")
+    wait_for_message(page, sentence)
+    assert saved_motion(page, tmp_path) == pytest.approx(SHIFT, abs=0.2)
+
+
+def test_a_result_that_is_gone_is_not_saved_as_an_error_text(page, images):
+    show_flow(page, images[:2])
+    link, downloads = page.locator("#viewer a.button", has_text="Flow (.flo)"), []
+    page.on("download", lambda download: downloads.append(download))
+    Path(link.get_attribute("href").partition("file=")[2]).unlink()
+    link.click()
+    page.wait_for_selector("#viewer .lost:text('no longer has this result')")
+    assert downloads == []
+
+
+def test_any_name_stays_text_and_its_flow_is_saved(page, images, tmp_path):
+    names = ["1 take #1 50%25 [a](b) &amp; 流.png", "2.png"]
+    show_flow(page, [shutil.copy(image, tmp_path / name) for image, name in zip(images, names, strict=False)])
+    assert f"Frame 1: {names[0]}" in page.inner_text("#names")
+    assert names[0].removesuffix(".png") in page.inner_text("#viewer figcaption")
+    assert saved_motion(page, tmp_path) == pytest.approx(SHIFT, abs=0.2)
+    with (large := tmp_path / f"{MARKUP}.mp4").open("wb") as file:  # Gradio takes signs out of an uploaded name
+        file.truncate(2 * 10**9)
+    drop(page, str(large))
+    assert wait_for_message(page, "has 2000 MB").startswith(large.name)
+
+
+def test_a_second_drop_is_taken(page, images):
+    drag(page, "#files button:has(input[type=file])", images)
+    wait_for_message(page, "4 frames of")
+    drag(page, "#files button:has(input[type=file])", images[3:])
+    wait_for_message(page, "frame3.png is a single frame")
+    drag(page, "#files button:has(input[type=file])", images[:1])
+    wait_for_message(page, "2 frames of")
+    assert page.locator("#names p").all_inner_texts() == ["Frame 1: frame3.png", "Frame 2: frame0.png"]
+
+
+def test_two_images_are_named_and_can_be_swapped(page, tmp_path):
+    show_flow(page, write_before_and_after(tmp_path, SHIFT))
+    assert page.locator("#names p").all_inner_texts() == ["Frame 1: after.png", "Frame 2: before.png"]
+    assert -saved_motion(page, tmp_path) == pytest.approx(SHIFT, abs=0.2)
+    page.click("#swap")
+    page.wait_for_selector("#viewer figcaption :text('before → after')")
+    assert page.locator("#names p").all_inner_texts() == ["Frame 1: before.png", "Frame 2: after.png"]
+    assert saved_motion(page, tmp_path) == pytest.approx(SHIFT, abs=0.2)
+
+
+def test_a_result_says_that_its_video_was_cut_short_and_shrunk(page, tmp_path):
+    video = encode(tmp_path / "clip.mp4", [counted(number, 64, 1024) for number in range(62)])
+    drop(page, str(video))
+    wait_for_message(page, "62 frames of")
+    page.click("#start")
+    notes = page.inner_text("#viewer .notes")
+    assert "Only frames 0 to 59 of 62 are taken" in notes and "shrunk from 1024×64 to 512×32" in notes
+    wait_for_message(page, "59 pair(s) in")
+
+
+def test_the_synthetic_scene_is_shown_at_once(page):
+    page.click("#sample")
+    wait_for_message(page, "7 pair(s) in")
+    assert page.locator("#names p").all_inner_texts() == ["First: scene_00.png", "Last: scene_07.png"]
 
 
 def test_showing_nothing_says_what_to_do(page):

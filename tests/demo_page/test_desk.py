@@ -43,7 +43,7 @@ def test_a_look_compares_two_networks_and_can_be_forgotten(desk, tmp_path):
     *_, view = desk.look(Wish(write_images(tmp_path), ["right", "left"], first=1, count=2, longest=12))
     assert view.networks == ["right", "left"]
     assert view.size == (10, 12)
-    assert [pair["name"] for pair in view.pairs] == ["1"]
+    assert [pair["names"] for pair in view.pairs] == [("1", "2")]
     assert view.folder.parent == desk.folder
     desk.forget(view)
     assert not view.folder.exists()
@@ -62,6 +62,7 @@ def test_frames_of_unlike_size_are_refused_without_naming_folders(desk, tmp_path
     with pytest.raises(InputError, match="differ in size") as caught:
         list(desk.look(Wish(write_images(tmp_path, sizes=(24, 25)), ["right"])))
     assert str(tmp_path) not in str(caught.value)
+    assert not list(desk.folder.iterdir())
 
 
 def test_a_damaged_first_image_is_said_without_naming_folders(desk, tmp_path):

@@ -4,6 +4,7 @@ import functools
 import http.server
 import importlib.util
 import json
+import shlex
 import shutil
 import socket
 import subprocess
@@ -115,6 +116,13 @@ def test_a_folder_with_something_in_it_is_not_written_into(tmp_path, capsys):
     (tmp_path / "mine.txt").write_text("mine")
     assert main(["demo", "--static", str(tmp_path)]) == 2
     assert "--overwrite" in capsys.readouterr().err
+
+
+def test_the_printed_server_command_can_be_pasted_and_serves_this_machine_alone(tmp_path, capsys):
+    folder = tmp_path / "Ann's page; $1"
+    assert main(["demo", "--static", str(folder), "--speed", "fast"]) == 0
+    command = shlex.split(capsys.readouterr().out.partition("Try it: ")[2])
+    assert command == ["python", "-m", "http.server", "--bind", "127.0.0.1", "-d", str(folder)]
 
 
 def test_a_page_may_have_networks_and_speeds(tmp_path, runtime, monkeypatch):

@@ -9,6 +9,7 @@ import cv2
 import numpy as np
 import pytest
 import torch
+from pages import MARKUP, drag, moved_by, write_before_and_after
 from test_static_page import BROWSER, MISSING, by_python
 
 from mdflow.commands import main
@@ -179,6 +180,59 @@ def test_the_camera_shows_its_motion_until_it_is_stopped(page, tmp_path):
         right, down = np.median(downloaded(page, tmp_path), axis=(0, 1))
     steps = round(right / STEP)  # a busy machine leaves frames out
     assert steps >= 1 and (right, down) == pytest.approx((steps * STEP, 0), abs=0.3)
+
+
+@pytest.fixture
+def opened(page, tmp_path):
+    """The page of one preset, ready for a drop."""
+    written(tmp_path / "page", "--speed", "fast")
+    with by_python(tmp_path / "page") as address:
+        page.goto(address)
+        page.wait_for_selector("body[data-ready]")
+        yield page
+
+
+def test_two_images_are_named_as_text_and_can_be_swapped(opened, tmp_path):
+    before, after = write_before_and_after(tmp_path, (4, -3))
+    after = after.rename(tmp_path / f"after {MARKUP}.png")
+    opened.set_input_files("#files", [before, after])
+    opened.wait_for_selector("#name2:text('before.png')")
+    assert opened.inner_text("#name1") == after.name
+    assert moved_by(downloaded(opened, tmp_path)) == pytest.approx((-4, 3), abs=0.2)
+    opened.click("#swap")
+    opened.wait_for_selector("#name1:text('before.png')")
+    assert moved_by(downloaded(opened, tmp_path)) == pytest.approx((4, -3), abs=0.2)
+    opened.set_input_files("#files", [before, after])
+    opened.wait_for_selector("#name2:text('before.png')")
+
+
+def test_images_may_be_dropped_one_by_one_and_a_refusal_keeps_the_result(opened, tmp_path):
+    for image in write_before_and_after(tmp_path, (4, -3)):
+        drag(opened, "#drop", [image])
+    opened.wait_for_selector("#name1:text('before.png')")
+    for name, size in (("a.png", (20, 2560)), ("b.png", (10, 1280))):  # both would be shrunk to the same size
+        write_image(tmp_path / name, np.zeros((*size, 3), np.uint8))
+    drag(opened, "#drop", [tmp_path / "a.png", tmp_path / "b.png"])
+    assert "a.png has 2560×20, and b.png has 1280×10" in opened.inner_text("#status.wrong")
+    assert (opened.inner_text("#name1"), opened.inner_text("#shrunk")) == ("before.png", "")
+    assert moved_by(downloaded(opened, tmp_path)) == pytest.approx((4, -3), abs=0.2)
+
+
+@pytest.mark.parametrize(("size", "shrunk"), [((1920, 1080), "1280×720"), ((600, 1600), "480×1280")])
+def test_the_flow_and_its_legend_are_on_the_first_screen_and_shrinking_is_said(opened, tmp_path, size, shrunk):
+    for name, image in zip("ab", PAIR, strict=True):
+        write_image(tmp_path / f"{name}.jpg", cv2.resize(image, size))
+    opened.set_input_files("#files", [tmp_path / "a.jpg", tmp_path / "b.jpg"])
+    opened.wait_for_selector("body[data-done]")
+    assert f"shrunk from {size[0]}×{size[1]} to {shrunk}" in opened.inner_text("#shrunk")
+    speeds = np.linalg.norm(downloaded(opened, tmp_path), axis=-1)
+    assert float(opened.inner_text("#largest")) == pytest.approx(np.percentile(speeds, 99), rel=0.1)
+    right = opened.evaluate("[...document.getElementById('wheel').getContext('2d').getImageData(159, 80, 1, 1).data]")
+    assert right == pytest.approx([255, 0, 0, 255], abs=5)
+    for width, height, parts in ((1366, 650, ("#flow", "#wheel")), (390, 750, ("#flow",))):
+        opened.set_viewport_size({"width": width, "height": height})
+        boxes = [opened.locator(part).bounding_box() for part in parts]
+        assert all(0 < box["y"] < box["y"] + box["height"] <= height for box in boxes)
 
 
 def test_a_file_that_is_lost_or_cut_is_named(page, tmp_path):

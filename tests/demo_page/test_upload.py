@@ -4,7 +4,7 @@ import numpy as np
 import pytest
 
 from mdflow.data.io import write_image
-from mdflow.demo_page.upload import Limits, check_size, excerpt, open_upload, without_folders
+from mdflow.demo_page.upload import Limits, after_drop, check_size, excerpt, open_upload, without_folders
 from mdflow.errors import InputError
 from mdflow.inference.outputs.results import VideoFile
 
@@ -27,9 +27,17 @@ def write_video(path: Path, frames: int, rate: float) -> Path:
 
 
 def test_images_are_taken_in_the_order_of_their_names(tmp_path):
-    footage = open_upload(write_images(tmp_path, 11)[::-1], LIMITS)
+    footage = open_upload(after_drop([], write_images(tmp_path, 11)[::-1]), LIMITS)
     assert footage.names == [str(number) for number in range(11)]
     assert [int(footage.frames[number].max()) for number in range(11)] == list(range(11))
+
+
+def test_a_drop_replaces_the_input_unless_it_brings_the_second_image(tmp_path):
+    first, second, third = write_images(tmp_path, 3)
+    video = write_video(tmp_path / "clip.mp4", 2, 10)
+    assert after_drop([second], [first]) == [second, first]
+    assert after_drop([first, second], [third]) == after_drop([video], [third]) == [third]
+    assert after_drop([first], [video]) == [video]
 
 
 def test_a_video_is_taken_with_its_rate(tmp_path):
@@ -56,8 +64,9 @@ def test_a_large_file_is_refused_before_it_is_opened(tmp_path):
     [
         ([], "No input yet; drop a video"),
         (["notes.txt"], r"^notes\.txt is neither a video nor an image; drop a video \(\.mp4"),
+        (["gone.mp4"], r"^gone\.mp4 is no longer kept on the server; drop it again"),
         (["0.png"], r"^0\.png is a single frame"),
-        (["0.png", "clip.mp4"], r"^clip\.mp4 cannot be combined with other files; keep one video"),
+        (["0.png", "clip.mp4"], r"^clip\.mp4 cannot be combined with other files; drop one video"),
     ],
 )
 def test_what_cannot_be_looked_at_is_refused_in_a_sentence(tmp_path, names, sentence):
@@ -79,6 +88,7 @@ def test_an_excerpt_begins_where_asked_and_is_reduced(tmp_path):
 def test_a_small_frame_is_not_enlarged(tmp_path):
     part = excerpt(open_upload(write_images(tmp_path, 2), LIMITS), 0, 5, 512, LIMITS)
     assert part.frames[0].shape == (12, 20, 3)
+    assert part.notes == []
 
 
 @pytest.mark.parametrize(("first", "count"), [(4, 3), (9, 3), (-1, 3), (0, 1)])

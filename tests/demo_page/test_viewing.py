@@ -23,8 +23,8 @@ def make_view(folder, networks: int) -> Viewing:
     estimates = [estimate(Predictor(Translation(3, -2 - k)), image1, image2) for k in range(networks)]
     view = Viewing(folder / "view", "clip", [f"network {k}" for k in range(networks)], rate=8, total=2)
     with view:
-        for name in ("000000", "000001"):
-            view.write(name, image1, image2, estimates)
+        for names in (("a#1", "b"), ("b", "c")):
+            view.write(names, image1, image2, estimates)
     return view
 
 
@@ -50,15 +50,15 @@ def test_a_view_holds_all_that_the_viewer_asks_for(tmp_path):
     assert (described["height"], described["width"], described["total"]) == (40, 60, 2)
     assert described["film"]
     kinds = ["colour0", "occlusion0", "confidence0", "colour1", "occlusion1", "confidence1", "difference"]
-    for pair in described["pairs"]:
+    for number, pair in enumerate(described["pairs"]):
         assert len(pair["scores"]) == 2
         for kind in kinds:
-            assert read_image(view.folder / kind / f"{pair['name']}.png").shape == (40, 60, 3)
+            assert read_image(view.folder / kind / f"{number}.png").shape == (40, 60, 3)
         for kind in ("frame1", "frame2"):
-            assert read_image(view.folder / kind / f"{pair['name']}.jpg").shape == (40, 60, 3)
-    flow, _ = read_flow(view.folder / "flow1" / "000001.flo")
+            assert read_image(view.folder / kind / f"{number}.jpg").shape == (40, 60, 3)
+    flow, _ = read_flow(view.folder / "flow1" / "1.flo")
     assert (flow == [3, -3]).all()
-    assert read_image(view.folder / "difference" / "000000.png").max() > 0
+    assert read_image(view.folder / "difference" / "0.png").max() > 0
     assert len(Video(view.folder / "film.mp4")) == 2
 
 
@@ -67,7 +67,7 @@ def test_pictures_of_unlike_flows_share_one_scale(tmp_path):
     still = np.ones((40, 60), bool)
     slow, fast = (Estimate(np.full((40, 60, 2), speed, np.float32), still, still * 1.0, 0.0) for speed in (1, 8))
     with Viewing(tmp_path / "view", "clip", ["slow", "fast"], rate=8, total=1) as view:
-        view.write("0", image1, image2, [slow, fast])
+        view.write(("0", "1"), image1, image2, [slow, fast])
     assert view.pairs[0]["scale"] == pytest.approx(8 * 2**0.5, rel=1e-3)
     pale, full = (read_image(view.folder / f"colour{k}" / "0.png") for k in (0, 1))
     assert pale.min() > full.min()
@@ -77,7 +77,7 @@ def test_a_view_that_was_broken_off_has_no_film(tmp_path):
     view = Viewing(tmp_path / "view", "clip", ["a"], rate=8, total=2)
     with pytest.raises(KeyboardInterrupt), view:
         image1, image2 = frames()
-        view.write("0", image1, image2, [estimate(Predictor(Translation(3, -2)), image1, image2)])
+        view.write(("0", "1"), image1, image2, [estimate(Predictor(Translation(3, -2)), image1, image2)])
         raise KeyboardInterrupt
     assert not view.describe()["film"]
 

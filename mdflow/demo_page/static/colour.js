@@ -33,3 +33,10 @@ export function colours(flow, width, height, largest) {
   }
   return picture;
 }
+
+// The legend: the colour of each direction and speed, in a disc whose rim is the speed that has full colour.
+export function wheel(size) {
+  const flow = new Float32Array(2 * size * size), middle = (size - 1) / 2;
+  for (let i = 0; i < size * size; i++) flow.set([(i % size) - middle, Math.floor(i / size) - middle], 2 * i);
+  return colours(flow, size, size, middle);
+}

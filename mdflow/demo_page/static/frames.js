@@ -6,9 +6,10 @@ const SHORTEST = 0.004, LONGEST = 2.1; // seconds that a frame of a film may las
 const NEAR = 0.0165; // seconds: in less than this no frame is expected behind a longer one
 const PATIENCE = 250; // milliseconds that a film's picture may lag behind its events
 
+// A canvas of the frame, shrunk by the scale if that is below 1; its `whole` is the size before, such as "1920×1080".
 export function drawn(source, width, height, largestScale) {
   const scale = Math.min(largestScale, 1);
-  const canvas = document.createElement("canvas");
+  const canvas = Object.assign(document.createElement("canvas"), { whole: `${width}×${height}` });
   [canvas.width, canvas.height] = [width, height].map((side) => Math.max(Math.round(side * scale), 1));
   canvas.getContext("2d", { willReadFrequently: true }).drawImage(source, 0, 0, canvas.width, canvas.height);
   return canvas;
@@ -23,20 +24,24 @@ async function image(file, longest) {
   }
 }
 
-// {pair(seconds) -> [canvas, canvas], duration}; the duration of two images is 0.
+// Frames that are there already, as `open` gives them.
+export const still = (pair, names) => ({ duration: 0, names, pair: async () => pair });
+
+// {pair(seconds) -> [canvas, canvas], duration, names of both frames}; two images last 0 seconds, and keep their order.
 export async function open(files, bins = false) {
   const longest = bins ? LARGEST_BINNED : LARGEST;
   const films = files.filter((file) => file.type.startsWith("video/"));
   if (films.length === 1 && files.length === 1) return film(films[0], longest);
   if (films.length || files.length !== 2) {
-    throw new Error(`Expected two images or one video, got ${files.length} ${files.length === 1 ? "file" : "files"}.`);
+    const got = files.length === 1 ? "1 file. If it is the first image, drop the second one" : `${files.length} files`;
+    throw new Error(`Expected two images or one video, got ${got}.`);
   }
-  const byName = [...files].sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
-  const pair = await Promise.all(byName.map((file) => image(file, longest)));
-  if (pair[0].width !== pair[1].width || pair[0].height !== pair[1].height) {
-    throw new Error("Both images must have the same size; crop or resize one of them.");
+  const pair = await Promise.all(files.map((file) => image(file, longest)));
+  if (pair[0].whole !== pair[1].whole) {
+    const sizes = files.map((file, index) => `${file.name} has ${pair[index].whole}`).join(", and ");
+    throw new Error(`Both images must have the same size, but ${sizes}; crop or resize one of them.`);
   }
-  return { duration: 0, pair: async () => pair };
+  return still(pair, files.map((file) => file.name));
 }
 
 async function film(file, longest) {
@@ -64,7 +69,8 @@ async function film(file, longest) {
     return [(await neighbour(frame, (earlier) => at(seconds - earlier))) ?? frame, frame];
   };
   let last = Promise.resolve(); // the film is at one moment at a time
-  return { duration: video.duration, pair: (seconds) => (last = last.catch(() => {}).then(() => pair(seconds))) };
+  const names = [file.name, "its next frame"];
+  return { duration: video.duration, names, pair: (seconds) => (last = last.catch(() => {}).then(() => pair(seconds))) };
 }
 
 // Whether the picture is of another time than the video's: on a busy machine "seeked" comes before the new one.

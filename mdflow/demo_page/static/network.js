@@ -31,14 +31,15 @@ function placeIn([height, width], frame) {
   return { width, height, inner, left: (width - inner[0]) >> 1, top: (height - inner[1]) >> 1 };
 }
 
-// The flow at the frames' size and in their pixels: x and y of each pixel in turn; and the network's milliseconds.
+// The flow at the frames' size and in their pixels: x and y of each pixel in turn; the network's milliseconds;
+// and the width and height at which the network saw the frames.
 export async function estimate({ file, size }, frame1, frame2) {
   const place = placeIn(size, frame1);
   const run = await session(file);
   const begin = performance.now();
   const { flow } = await run.run({ image1: planes(frame1, place), image2: planes(frame2, place) });
   const time = performance.now() - begin;
-  return { flow: enlarged(flow.data, place, frame1.width, frame1.height), time };
+  return { flow: enlarged(flow.data, place, frame1.width, frame1.height), time, seen: place.inner };
 }
 
 function enlarged(data, { width, height, inner, left, top }, outWidth, outHeight) {

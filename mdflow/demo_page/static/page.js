@@ -1,8 +1,10 @@
 import { openCamera } from "./camera.js";
-import { colours, typicalSpeed } from "./colour.js";
-import { open } from "./frames.js";
+import { colours, typicalSpeed, wheel } from "./colour.js";
+import { open, still } from "./frames.js";
 
 const SCALE_MEMORY = 0.95; // of the speed that has full colour, from one of a camera's pairs to the next
+const FROM_CAMERA = ["camera", "camera"];
+const WHEEL = 160; // pixels a side, twice as many as are shown
 
 const find = (id) => document.getElementById(id);
 const networks = await (await fetch("networks.json")).json(); // [{name, preset or weights or file, size: [height, width], bins}]
@@ -11,6 +13,7 @@ const chosen = () => networks[find("network").selectedIndex];
 const HINT = find("vector").textContent, START = find("camera").textContent;
 const runners = {};
 let source = null, camera = null, shown = null, asked = 0;
+let waiting = null; // a single image, until the second one is dropped
 
 for (const kind of new Set(networks.map(kindOf))) {
   runners[kind] = await import(`./${kind}.js`);
@@ -29,47 +32,71 @@ function say(text, wrong = false) {
 
 const complain = (error) => say(error.message, true);
 
-async function take(files) {
-  if (!files.length) return;
+// New files replace the input. Only a single image is joined by the next single one, as frame 2.
+async function take(dropped) {
+  if (!dropped.length) return;
+  const isSingle = dropped.length === 1 && dropped[0].type.startsWith("image/");
+  const byName = [...dropped].sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
+  const files = isSingle && waiting ? [waiting, ...byName] : byName;
+  waiting = isSingle && !waiting ? files[0] : null;
   stopCamera();
-  asked++;
+  const number = ++asked;
   say("Reading …");
-  source = await open([...files], networks.some((network) => network.bins));
-  find("time").max = source.duration;
-  find("time").value = 0;
-  find("moment").hidden = !source.duration;
-  find("pictures").classList.remove("camera");
-  await show();
+  const opened = await open(files, networks.some((network) => network.bins));
+  if (number === asked) await show(opened, 0);
 }
 
-async function show() {
-  const number = ++asked, seconds = Number(find("time").value);
-  find("seconds").textContent = `${seconds.toFixed(2)} s`;
-  const pair = await source.pair(seconds);
+// What is shown stays until the new flow is there, so an input that is refused leaves it as it is.
+async function show(input, seconds) {
+  const number = ++asked, pair = await input.pair(seconds);
   if (number !== asked) return; // a later moment is asked for
-  showFrames(pair);
   say("Computing the flow; the first time takes longer …");
   await new Promise((resolve) => setTimeout(resolve, 20)); // lets the browser show that
-  await showFlow(pair, number);
+  if (await showFlow(pair, number)) showFrames(input, pair, seconds);
 }
 
-function showFrames(pair) {
-  pair.forEach((frame, index) => paint(`frame${index + 1}`, frame.width, frame.height, (context) => context.drawImage(frame, 0, 0)));
+function showFrames(input, pair, seconds = 0) {
+  source = input;
+  pair.forEach((frame, index) => {
+    paint(`frame${index + 1}`, frame.width, frame.height, (context) => context.drawImage(frame, 0, 0));
+    find(`name${index + 1}`).textContent = input.names[index];
+  });
+  Object.assign(find("time"), { max: input.duration, value: seconds });
+  find("seconds").textContent = `${seconds.toFixed(2)} s`;
+  find("moment").hidden = !input.duration;
+  find("swap").hidden = Boolean(input.duration) || input.names === FROM_CAMERA;
   find("tools").hidden = find("pictures").hidden = false;
+  document.body.classList.add("shows");
+  document.body.style.setProperty("--aspect", pair[0].width / pair[0].height);
 }
 
 // Whether it is shown: not if another pair is asked for meanwhile. `least`: of the speed that has full colour.
 async function showFlow(pair, number, least = 0) {
   const network = chosen(), { width, height } = pair[0];
-  const { flow, time } = await runners[kindOf(network)].estimate(network, ...pair);
+  const { flow, time, seen } = await runners[kindOf(network)].estimate(network, ...pair);
   if (number !== asked) return false;
   find("vector").textContent = HINT;
   shown = { flow, width, height, largest: Math.max(typicalSpeed(flow), least) };
   paint("flow", width, height, (context) => context.putImageData(colours(flow, width, height, shown.largest), 0, 0));
+  find("largest").textContent = shown.largest.toFixed(1);
+  find("shrunk").textContent = shrinking(pair[0], seen);
   const took = time < 1000 ? `${time.toFixed(0)} ms` : `${(time / 1000).toFixed(2)} s`;
   say(`${network.name}: ${took} for this pair of ${width}×${height}, on this computer.`);
   document.body.dataset.done = number;
   return true;
+}
+
+// What there is to say of a frame's size. `seen`: the width and height at which an ONNX network saw it.
+function shrinking({ whole, width, height }, seen) {
+  const size = `${width}×${height}`, sentences = [];
+  if (whole !== size) sentences.push(`The frames were shrunk from ${whole} to ${size}; shown and saved vectors are in these pixels.`);
+  if (seen?.[0] < width) sentences.push(`The network saw the frames shrunk to ${seen.join("×")}, and its flow was enlarged.`);
+  return sentences.join(" ");
+}
+
+async function swap() {
+  const [frame1, frame2] = await source.pair(0), [name1, name2] = source.names;
+  await show(still([frame2, frame1], [name2, name1]), 0);
 }
 
 // Pair after pair until the camera is stopped; frames that come while one is computed are left out.
@@ -83,11 +110,7 @@ async function watch() {
   try {
     for (let pair, least = 0; (pair = await own.next()); least = SCALE_MEMORY * shown.largest) {
       if (!(await showFlow(pair, ++asked, least))) break;
-      const kept = pair;
-      source = { duration: 0, pair: async () => kept };
-      find("moment").hidden = true;
-      find("pictures").classList.add("camera");
-      showFrames(pair);
+      showFrames(still(pair, FROM_CAMERA), pair);
     }
     if (camera === own) say("The camera has stopped sending frames; connect it and start it again.", true);
   } finally {
@@ -115,8 +138,14 @@ function download(name, content) {
   setTimeout(() => URL.revokeObjectURL(link.href), 1000);
 }
 
-const again = () => source && !camera && show().catch(complain);
-find("files").addEventListener("change", (event) => take(event.target.files).catch(complain));
+const again = () => source && !camera && show(source, Number(find("time").value)).catch(complain);
+function takeChosen() {
+  const files = [...find("files").files];
+  find("files").value = ""; // or the same files could not be chosen again
+  take(files).catch(complain);
+}
+find("files").addEventListener("change", takeChosen);
+find("swap").addEventListener("click", () => swap().catch(complain));
 find("time").addEventListener("change", again);
 find("network").addEventListener("change", () => {
   find("camera").hidden = kindOf(chosen()) === "network"; // a network takes seconds
@@ -148,5 +177,6 @@ find("flo").addEventListener("click", () => {
   download("flow.flo", new Blob([head, shown.flow]));
 });
 find("png").addEventListener("click", () => find("flow").toBlob((content) => download("flow.png", content)));
+paint("wheel", WHEEL, WHEEL, (context) => context.putImageData(wheel(WHEEL), 0, 0));
 document.body.dataset.ready = "yes";
-take(find("files").files).catch(complain); // chosen while the page was loading
+takeChosen(); // chosen while the page was loading

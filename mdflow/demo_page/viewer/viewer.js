@@ -26,10 +26,10 @@ function make(tag, properties = {}, ...children) {
 
 const signed = (value) => (value < 0 ? "−" : "+") + Math.abs(value).toFixed(2);
 const pair = () => view.pairs[number];
-const address = (kind, suffix, at = number) => `${view.files}/${kind}/${view.pairs[at].name}.${suffix}`;
+const address = (kind, suffix, at = number) => `${view.files}/${kind}/${at}.${suffix}`;
 
 function kindsOfTiles() {
-  const frame = { kind: "frame1", suffix: "jpg", title: "Frame 1", note: () => "" };
+  const frame = { kind: "frame1", suffix: "jpg", title: "Frame 1", note: () => pair().names.join(" → ") };
   const ofNetwork = (name, k) => [
     { kind: `colour${k}`, title: name, note: () => (k === 0 ? `flow to ${pair().scale.toFixed(1)} px` : "flow"), wheel: k === 0 },
     { kind: `occlusion${k}`, title: "Occlusion", note: () => "white: hidden in frame 2" },
@@ -38,7 +38,7 @@ function kindsOfTiles() {
   const [first, second] = view.networks.map(ofNetwork);
   if (!second) return [frame, ...first];
   const difference = { kind: "difference", title: "Difference", note: () => `white: ${view.difference} px or more` };
-  const frame2 = { kind: "frame2", suffix: "jpg", title: "Frame 2", note: () => "" };
+  const frame2 = { kind: "frame2", suffix: "jpg", title: "Frame 2", note: () => pair().names[1] };
   return [frame, first[0], second[0], difference, first[1], second[1], frame2, first[2], second[2]];
 }
 
@@ -75,6 +75,8 @@ function build() {
     time: make("output"),
     blink: make("button", { textContent: "Blink frames", title: "alternate between frames 1 and 2", onclick: blink }),
     links: make("span"),
+    notes: make("p", { className: "notes" }),
+    lost: make("p", { className: "lost", role: "alert" }),
     table: make("tbody"),
     hint: make("div", { className: "hint" }),
     label: make("div", { className: "label" }),
@@ -89,7 +91,7 @@ function build() {
   const head = make("tr", {}, ...names.map((name) => make("th", { textContent: name })));
   [6, 7].forEach((cell) => (head.cells[cell].title = "what the flow leaves unexplained, without labels; less is better"));
   const table = make("table", {}, make("thead", {}, head), page.table);
-  element.querySelector(".stage").replaceChildren(toolbar, grid, table, page.hint);
+  element.querySelector(".stage").replaceChildren(page.notes, toolbar, page.lost, grid, table, page.hint);
 }
 
 async function show(at) {
@@ -116,19 +118,27 @@ function loaded(source) {
 
 function showLinks() {
   const link = (text, href, name) => make("a", { className: "button", textContent: text, href, onclick: (event) => save(event, href, name) });
-  const stem = (name) => `${view.title}_${name}`.replace(/[^\w.-]+/g, "_");
+  const stem = (name) => `${view.title}_${name}`.replace(/[^\p{L}\p{M}\p{N}_.-]+/gu, "_");
   page.links.replaceChildren(
     ...view.networks.map((name, k) => {
       const text = view.networks.length > 1 ? `.flo, ${name}` : "Flow (.flo)";
-      return link(text, address(`flow${k}`, "flo"), `${stem(name)}_${pair().name}.flo`);
+      return link(text, address(`flow${k}`, "flo"), `${stem(name)}_${pair().names[0]}.flo`);
     }),
     ...(view.film ? [link("Video (.mp4)", `${view.files}/film.mp4`, `${stem(view.networks.join("_"))}.mp4`)] : []),
   );
 }
 
+// A file's content; null, and a sentence on the page, if the server no longer has it.
+async function fetched(source) {
+  const content = await fetch(source).then((answer) => (answer.ok ? answer.blob() : null)).catch(() => null);
+  page.lost.textContent = content ? "" : 'The server no longer has this result; press "Show the flow" again.';
+  return content;
+}
+
 async function save(event, source, name) {
   event.preventDefault(); // the server would have it called after its place in the folder
-  const content = await (await fetch(source)).blob();
+  const content = await fetched(source);
+  if (!content) return;
   const link = make("a", { href: URL.createObjectURL(content), download: name });
   link.click();
   URL.revokeObjectURL(link.href);
@@ -137,7 +147,7 @@ async function save(event, source, name) {
 async function flowOf(k) {
   const source = address(`flow${k}`, "flo");
   if (!flows.has(source)) {
-    flows.set(source, fetch(source).then(async (answer) => new Float32Array(await answer.arrayBuffer(), FLO_HEADER)));
+    flows.set(source, fetched(source).then(async (content) => content && new Float32Array(await content.arrayBuffer(), FLO_HEADER)));
     if (flows.size > KEPT_FLOWS) flows.delete(flows.keys().next().value);
   }
   return flows.get(source);
@@ -153,16 +163,14 @@ function grayAt(kind) {
 
 async function draw() {
   const at = number, where = point;
-  const vectors = where && await Promise.all(view.networks.map(async (_, k) => {
-    const flow = await flowOf(k);
-    const first = 2 * (where.y * view.width + where.x);
-    return [flow[first], flow[first + 1]];
-  }));
+  const found = where && await Promise.all(view.networks.map((_, k) => flowOf(k)));
+  const first = where && 2 * (where.y * view.width + where.x);
+  const vectors = found?.every(Boolean) ? found.map((flow) => [flow[first], flow[first + 1]]) : null;
   if (number !== at || point !== where) return; // moved on in the meantime
   tiles.forEach((tile) => drawMarks(tile, vectors));
   page.table.replaceChildren(...view.networks.map((name, k) => row(name, k, vectors && vectors[k])));
   drawLabel(vectors);
-  page.hint.textContent = where ? placeText(vectors) : "Hover over a picture to read the flow there; click to pin the position.";
+  page.hint.textContent = vectors ? placeText(vectors) : "Hover over a picture to read the flow there; click to pin the position.";
 }
 
 function drawLabel(vectors) {
@@ -258,6 +266,7 @@ function render() {
   } else if (!element.contains(page.slider)) {
     build();
   }
+  page.notes.textContent = view.notes.join(" ");
   page.slider.max = view.pairs.length - 1;
   if (anew) show(0);
   else {
