@@ -15,15 +15,15 @@ from pathlib import Path
 
 import cv2
 
-from mdflow._labels.cache import LabelCache
-from mdflow._labels.sources import RefinedFlow, with_flow
 from mdflow.config import DataConfig, DistillConfig
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample, spread
+from mdflow.distillation.labels.cache import LabelCache
+from mdflow.distillation.labels.sources import RefinedFlow, with_flow
+from mdflow.distillation.recipe import plan_of
+from mdflow.distillation.renewal import Window
 from mdflow.networks import create
 from mdflow.reports.tables import text_table
-from mdflow.training._plan import plan_of
-from mdflow.training.pseudo_labels._renewal import Window
 
 STEP = 0.02  # seconds
 WARM_UP = 20  # steps, in which the workers start

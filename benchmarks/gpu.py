@@ -23,6 +23,7 @@ from mdflow import Predictor
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.data.batches import Batch
 from mdflow.deployment.profile import _count_operations
+from mdflow.distillation.paper import teach_teacher
 from mdflow.errors import InputError
 from mdflow.networks import create
 from mdflow.networks._sizes import size_of
@@ -31,7 +32,6 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.ops.correlation import backend, local_correlation, plain_correlation, square_displacements
 from mdflow.ops.losses import census
 from mdflow.system.settings import build
-from mdflow.training._paper import teach_teacher
 from mdflow.training.loop import make_optimiser, precision, update
 from mdflow.training.pretrain import pretrain_step
 from teachers import load

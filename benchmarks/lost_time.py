@@ -60,7 +60,7 @@ def main() -> None:
     arguments = parser.parse_args()
     out, log, chance = arguments.out, arguments.out / "steps.txt", random.Random(arguments.seed)
     context = multiprocessing.get_context("forkserver")
-    context.set_forkserver_preload(["torch._dynamo", "mdflow.workflows"])
+    context.set_forkserver_preload(["torch._dynamo", "mdflow.distillation.functions"])
     lost: list[float] = []
     trained, status = 0.0, None
     while status is None:

@@ -11,16 +11,16 @@ from collections.abc import Mapping
 import numpy as np
 import torch
 
-from mdflow._labels.confidence import reliable_mask
 from mdflow.config import ConfidenceConfig
 from mdflow.data import open_datasets
 from mdflow.data.sample import Dataset, Sample
+from mdflow.distillation.labels.confidence import reliable_mask
 from mdflow.evaluation.metrics import endpoint_error
 from mdflow.inference.predictor import image_tensor
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import text_table
+from mdflow.training.held_out import HELD_OUT_SEED
 from mdflow.training.pseudo_labels.imitation import pseudo_labels
-from mdflow.workflows._run import HELD_OUT_SEED
 from teachers import load
 
 QUANTILES = (0.95, 0.9, 0.8, 0.6)

@@ -21,10 +21,10 @@ from torch.utils._python_dispatch import TorchDispatchMode
 from torch.utils._pytree import tree_leaves
 
 from mdflow.config import DistillConfig, PretrainConfig, RunConfig
+from mdflow.distillation.paper import teach_student, teach_teacher
 from mdflow.networks import create
 from mdflow.reports.tables import text_table
 from mdflow.system.settings import build
-from mdflow.training._paper import teach_student, teach_teacher
 from mdflow.training.loop import Step
 from mdflow.training.optimiser import total
 from mdflow.training.pretrain import pretrain_step

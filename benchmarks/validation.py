@@ -24,10 +24,13 @@ from scipy.stats import spearmanr
 
 from benchmarks.shares import error, from_frames, pairs_at
 from mdflow import Predictor
-from mdflow._labels.sources import RefinedFlow
 from mdflow.data import open_dataset
 from mdflow.data._division import read_division
 from mdflow.data.sample import Sample, _Pairs
+from mdflow.distillation.labels.sources import RefinedFlow
+from mdflow.distillation.rollback import settle
+from mdflow.distillation.stored_plan import stored_turns
+from mdflow.distillation.turn import Turn
 from mdflow.evaluation._by_reference import ByReference
 from mdflow.evaluation._reference import is_clearly_worse
 from mdflow.evaluation._validation import digest_of
@@ -38,9 +41,6 @@ from mdflow.networks.checkpoint import load_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import text_table
 from mdflow.system.settings import read_yaml
-from mdflow.training._turn import Turn
-from mdflow.training._verdict import settle
-from mdflow.training.runs._planned import stored_turns
 from mdflow.training.runs._resuming import DIVISION
 from mdflow.training.runs.folder import RunFolder
 from teachers import load

@@ -14,7 +14,7 @@ from unittest.mock import patch
 import numpy as np
 
 from mdflow import Predictor, commands
-from mdflow._labels.road_network import RoadNetwork, View, on_cells
+from mdflow.distillation.drives.road_network import RoadNetwork, View, on_cells
 
 OWN_LABELS = "--set", "student_steps=0", "--set", "teacher_turn.labels=teacher"
 

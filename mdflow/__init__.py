@@ -9,11 +9,11 @@ if TYPE_CHECKING:
     from mdflow.applications._warp import warp
     from mdflow.data import open_dataset
     from mdflow.data.io import read_flow, read_image, write_flow, write_image
+    from mdflow.distillation.functions import distill, pretrain
     from mdflow.errors import InputError
     from mdflow.inference.outputs.visualize import flow_to_colour
     from mdflow.inference.predictor import Predictor
     from mdflow.opencv import DenseFlow
-    from mdflow.workflows import distill, pretrain
 
 __all__ = [
     "DenseFlow",
@@ -40,7 +40,7 @@ _HOMES = {
     "flow_to_colour": "mdflow.inference.outputs.visualize",
     "open_dataset": "mdflow.data",
     **{name: f"mdflow.applications._{name}" for name in ("interpolate", "track", "warp")},
-    **dict.fromkeys(("distill", "pretrain"), "mdflow.workflows"),
+    **dict.fromkeys(("distill", "pretrain"), "mdflow.distillation.functions"),
     **dict.fromkeys(("read_flow", "read_image", "write_flow", "write_image"), "mdflow.data.io"),
 }
 

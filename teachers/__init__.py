@@ -6,11 +6,11 @@ from types import ModuleType
 
 from mdflow.config import _ROADS, SHIPPED
 from mdflow.errors import InputError, hint
+from mdflow.migrations.weights import all_options
 from mdflow.networks import NETWORKS, create, options_of
 from mdflow.networks._own import is_code, refuse_own
 from mdflow.networks.checkpoint import _has_head, _says_fine_tuned, described_in, load_weights, read_network, restore
 from mdflow.networks.network import FlowNetwork
-from mdflow.networks.unnamed import all_options
 from mdflow.system.values import named
 from teachers import (
     _from_raft,

@@ -6,10 +6,10 @@ import torch
 import torch.nn.functional as F
 from safetensors.torch import load_file
 
+from mdflow.migrations.weights import all_options
 from mdflow.networks.checkpoint import read_network
 from mdflow.networks.raft import SIZES
 from mdflow.networks.raft_aggregation import MotionAggregation
-from mdflow.networks.unnamed import all_options
 from teachers.release import State
 
 NAMES = "gma", "deqflow"

@@ -5,10 +5,10 @@ from pathlib import Path
 
 from mdflow import networks
 from mdflow.errors import InputError, hint, missing
+from mdflow.migrations.weights import all_options
 from mdflow.networks._own import reason
 from mdflow.networks.checkpoint import load_weights
 from mdflow.networks.network import FlowNetwork
-from mdflow.networks.unnamed import all_options
 from teachers import raft, raft_small
 from teachers.release import Release, _benchmarks_in
 

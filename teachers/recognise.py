@@ -6,10 +6,10 @@ from pathlib import Path
 import torch
 import torch.nn.functional as F
 
+from mdflow.migrations.weights import all_options
 from mdflow.networks import create
 from mdflow.networks.checkpoint import load_weights
 from mdflow.networks.network import FlowNetwork
-from mdflow.networks.unnamed import all_options
 from teachers.release import Release, State
 
 MOTION = 4  # pixels, to the right

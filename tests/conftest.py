@@ -47,7 +47,6 @@ SLOW = (  # files and folders whose tests train, export, start processes or comp
 NOT_SLOW = ("commands/test_command_line.py", "networks/test_upsampling.py", "networks/test_raft_update.py")  # of those
 QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, except tests that are marked slow there
     ".": "config docs fast_paths opencv",
-    "_labels": "completion confidence label_stages travel",
     "applications": "interpolate interpolated_video points warp",
     "benchmarks": "result_tables shipped_errors",
     "commands": "command_line predict_command",
@@ -62,6 +61,9 @@ QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, exc
     "data/sequences": "*",
     "demo_page": "desk guard upload viewing",
     "deployment": "frame",
+    "distillation": "*",
+    "distillation/drives": "*",
+    "distillation/labels": "confidence label_stages",
     "evaluation": "examine label_quality metrics quality submission validation",
     "inference": "*",
     "inference/outputs": "*",
@@ -74,9 +76,8 @@ QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, exc
     "scripts": "as_typed make_environment",
     "system": "cuda on_windows paths processor stopping",
     "teachers": "load roads",
-    "training": "augment clock rounds unsupervised",
+    "training": "augment clock unsupervised",
     "training/runs": "folder",
-    "workflows": "*",
 }
 COSTLY_FIXTURES = "kept_traces", "other_registers"  # their tests stand in a row, so that one process gets them
 

@@ -11,7 +11,7 @@ import torch.nn.functional as F
 
 import mdflow
 import teachers
-from mdflow._labels.confidence import image_quantile
+from mdflow.distillation.labels.confidence import image_quantile
 from mdflow.inference.compiled import compiled
 from mdflow.inference.outputs.results import VideoFile
 from mdflow.inference.outputs.visualize import flow_to_colour

@@ -16,20 +16,27 @@ FLOORS = [
     {"errors"},
     {"system", "kernels"},
     {"config"},
-    {"ops"},
+    {"ops", "migrations"},
     {"networks", "data"},
     {"inference"},
     {"teachers"},
-    {"_labels", "applications"},
+    {"labels", "applications"},
     {"deployment"},
     {"evaluation", "opencv"},
     {"training"},
     {"reports", "demo_page"},
-    {"workflows"},
-    {"commands"},
+    {"distillation"},
+    {"commands", "settings_page"},
 ]
 # Every room above `teachers` may import it. Below it only the presets do, when they open their weights.
 UPWARD = {"mdflow/inference/_setup.py": {"teachers"}}
+# Parts of a package that have another floor. Validation makes pseudo-labels too, so those stand below `evaluation`.
+APART = {
+    "distillation.__init__": "labels",
+    "distillation.labels": "labels",
+    "distillation.drives": "labels",
+    "reports.settings_page": "settings_page",
+}
 FLOOR = {room: floor for floor, rooms in enumerate(FLOORS) for room in rooms}
 
 
@@ -61,15 +68,18 @@ def who_imports(module: str, files: list[Path]) -> list[str]:
 
 def room_of(path: Path) -> str:
     """The room that a file stands in; a file beside the rooms is one of its own."""
-    parts = path.relative_to(ROOT).with_suffix("").parts
-    return "teachers" if parts[0] == "teachers" else parts[1]
+    return room_named(".".join(path.relative_to(ROOT).with_suffix("").parts))
+
+
+def room_named(module: str) -> str:
+    """The room of a dotted name."""
+    apart = [room for name, room in APART.items() if f"{module}.".startswith(f"mdflow.{name}.")]
+    return apart[0] if apart else module.removeprefix("mdflow.").partition(".")[0]
 
 
 def known_rooms(path: Path) -> set[str]:
     """The rooms that a file imports from."""
-    names = [name.split(".") for name in imported(path)]
-    inside = {parts[1] for parts in names if parts[0] == "mdflow" and len(parts) > 1} & set(FLOOR)
-    return inside | ({"teachers"} if any(parts[0] == "teachers" for parts in names) else set())
+    return {room_named(name) for name in imported(path) if name.startswith(("mdflow.", "teachers"))} & set(FLOOR)
 
 
 @pytest.mark.parametrize("room", sorted(FLOOR))

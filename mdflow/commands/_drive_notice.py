@@ -8,7 +8,7 @@ import numpy as np
 from tqdm import tqdm
 
 if TYPE_CHECKING:
-    from mdflow._labels.road_network import RoadNetwork
+    from mdflow.distillation.drives.road_network import RoadNetwork
 
 LOOKS, NEEDED = 6, 2  # pairs of a command that are looked at, and those in which the camera must travel
 APART, APART_IN_PIPE = 3, 100  # pairs between two looks: at least, and in a video of unknown length
@@ -28,14 +28,14 @@ class DriveNotice:
     @cached_property
     def network(self) -> "RoadNetwork":
         """Opened at the first look."""
-        from mdflow._labels.road_network import RoadNetwork
+        from mdflow.distillation.drives.road_network import RoadNetwork
 
         return RoadNetwork()
 
     def __call__(self, image1: np.ndarray, image2: np.ndarray, number: int, count: int | None) -> None:
         """Take the pair of a number, from 1 on, of a clip with so many."""
-        from mdflow._labels.road_network import is_large_enough
-        from mdflow._labels.travel import seen_in
+        from mdflow.distillation.drives.road_network import is_large_enough
+        from mdflow.distillation.drives.travel import seen_in
 
         if len(self.found) == LOOKS or sum(self.found) == NEEDED or not is_large_enough(image1):
             return

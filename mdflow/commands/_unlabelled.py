@@ -4,8 +4,8 @@ import argparse
 from typing import Any
 
 from mdflow.commands.training import _flags_of
-from mdflow.workflows._request import Request
-from mdflow.workflows._run import open_labelled
+from mdflow.training.held_out import open_labelled
+from mdflow.training.request import Request
 
 
 def add_unlabelled_arguments(parser: argparse.ArgumentParser) -> None:

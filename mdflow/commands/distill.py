@@ -6,8 +6,8 @@ from pathlib import Path
 from mdflow.commands import _unlabelled
 from mdflow.commands.training import add_training_arguments
 from mdflow.config import DistillConfig, _recipes_of
-from mdflow.workflows import _distillation
-from mdflow.workflows._request import Request
+from mdflow.distillation import distill
+from mdflow.training.request import Request
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -45,7 +45,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def run(arguments: argparse.Namespace) -> None:
     """Train both, then write teacher.safetensors, student.safetensors and report.html into the run folder."""
-    (_distillation.dry_run if getattr(arguments, "dry_run", False) else _distillation.run)(_request_of(arguments))
+    (distill.dry_run if getattr(arguments, "dry_run", False) else distill.run_distillation)(_request_of(arguments))
 
 
 def _request_of(arguments: argparse.Namespace) -> Request:

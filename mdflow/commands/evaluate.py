@@ -40,7 +40,7 @@ from mdflow.evaluation.metrics import HOW_AVERAGED
 from mdflow.evaluation.submission import SUBMISSIONS, write_submission
 from mdflow.inference._resolve import resolve
 from mdflow.reports.tables import ERRORS, LABEL_FREE, REGIONS, figure_table
-from mdflow.workflows._run import HELD_OUT_SEED
+from mdflow.training.held_out import HELD_OUT_SEED
 
 if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor

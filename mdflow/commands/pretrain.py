@@ -5,8 +5,8 @@ import argparse
 from mdflow.commands import _unlabelled
 from mdflow.commands.training import add_training_arguments
 from mdflow.config import PretrainConfig, _recipes_of
-from mdflow.workflows import _pretraining
-from mdflow.workflows._request import Request
+from mdflow.distillation import pretraining
+from mdflow.training.request import Request
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -21,7 +21,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def run(arguments: argparse.Namespace) -> None:
     """Train, then write network.safetensors and report.html into the run folder."""
-    _pretraining.run(_request_of(arguments))
+    pretraining.run(_request_of(arguments))
 
 
 def _request_of(arguments: argparse.Namespace) -> Request:

@@ -4,11 +4,10 @@ import argparse
 import time
 from pathlib import Path
 
-from mdflow import workflows
-from mdflow.commands.training import open_held_out
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.data.io import write_image
 from mdflow.data.sample import Dataset
+from mdflow.distillation.functions import distill, pretrain
 from mdflow.evaluation.evaluate import evaluate
 from mdflow.evaluation.examine import Examiner
 from mdflow.networks import create
@@ -16,6 +15,7 @@ from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import Column, figure_table
 from mdflow.system.settings import build
+from mdflow.training.held_out import open_held_out
 from mdflow.training.runs.folder import open_run
 from teachers import load
 
@@ -65,14 +65,12 @@ def _train(arguments: argparse.Namespace) -> tuple[dict[str, FlowNetwork], Datas
     out, given = arguments.out, {"seed": arguments.seed, "resume": arguments.resume, "overwrite": arguments.overwrite}
     if not arguments.resume:  # an earlier run is refused or removed now, not after the pretraining
         open_run(DistillConfig(out=out), overwrite=arguments.overwrite).events.close()
-    first = workflows.pretrain(
-        "synthetic", out / "first", network="ladderflow", steps=PRETRAIN_STEPS, settings=SHARED, **given
-    )
+    first = pretrain("synthetic", out / "first", network="ladderflow", steps=PRETRAIN_STEPS, settings=SHARED, **given)
     given["settings"] = SHARED | {"student_steps": STUDENT_STEPS, "teacher_steps": TEACHER_STEPS}
     start = first.out / "network.safetensors"
-    second = workflows.distill("synthetic", out, teacher="ladderflow", init=start, student_init="teacher", **given)
+    second = distill("synthetic", out, teacher="ladderflow", init=start, student_init="teacher", **given)
     given["settings"] = SHARED | {"student_steps": 0, "teacher_steps": ADAPT_STEPS}
-    third = workflows.distill("synthetic", out / "adapt", teacher="fastflownet", **given)
+    third = distill("synthetic", out / "adapt", teacher="fastflownet", **given)
     save_network(out / "adapted.safetensors", third.network)
     networks = {
         "LadderFlow, pretrained without labels": first.network,

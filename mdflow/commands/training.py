@@ -15,23 +15,17 @@ from mdflow.config import (
     SuperviseConfig,
 )
 from mdflow.data.sample import Dataset, evenly
+from mdflow.distillation.recipe import row_of
 from mdflow.evaluation._validation import validated_size
 from mdflow.inference._binned import unwatched
 from mdflow.networks._sizes import binning_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
-from mdflow.training._plan import row_of
 from mdflow.training._start import open_training_data, start_of
+from mdflow.training.held_out import open_held_out
+from mdflow.training.messages import announce, list_left_out, say_data, write_result
+from mdflow.training.request import Request, only_network
 from mdflow.training.runs.folder import Run, RunFolder, open_run, run_config
-from mdflow.workflows._request import Request
-from mdflow.workflows._run import (
-    announce,
-    list_left_out,
-    only_network,
-    open_held_out,
-    say_data,
-    write_result,
-)
 
 _MEASURED = 8  # pairs whose size is held against a binning
 

@@ -17,12 +17,12 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from mdflow._labels.labels import FORWARD, LabelledPair, Labels, Stage
-from mdflow._labels.scale import FITS, labelling_shrink
-from mdflow._labels.sources import RefinedFlow, both_ways
-from mdflow._labels.stages import through
 from mdflow.data._large_frames import WHOLE
 from mdflow.data.sample import Sample
+from mdflow.distillation.labels.labels import FORWARD, LabelledPair, Labels, Stage
+from mdflow.distillation.labels.scale import FITS, labelling_shrink
+from mdflow.distillation.labels.sources import RefinedFlow, both_ways
+from mdflow.distillation.labels.stages import through
 from mdflow.evaluation import _reference
 from mdflow.evaluation._reference import FlowOf, finite, geometric_mean, is_clearly_worse, mean_distance, ratio_of
 from mdflow.evaluation._validation import digest_of, predictor_of

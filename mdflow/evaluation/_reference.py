@@ -7,8 +7,8 @@ from typing import Any
 import cv2
 import numpy as np
 
-from mdflow._labels.labels import Labels
 from mdflow.data.sample import Sample
+from mdflow.distillation.labels.labels import Labels
 from mdflow.ops._arrays import length, stays_inside
 
 FlowOf = Callable[[np.ndarray, np.ndarray], Any]
@@ -20,6 +20,7 @@ SMALLEST = 192  # pixels a side, below which no view is shrunk
 AGREED, AGREED_SHARE = 1.0, 0.05  # pixels, plus this share of the median's length, within which an estimate agrees
 OUTLIER = 3.0  # pixels from the median, as in KITTI's Fl
 CLEARLY, MARGIN = 1.5, 0.02  # labels are clearly worse than others with so many times their error, plus these pixels
+GAIN, LOSS = 0.95, 1.02  # times the start's figure: between these it says little of the true error on other frames
 FLOOR = 0.05  # pixels added to an error, so that a pair which is nearly exact does not decide a geometric mean
 
 

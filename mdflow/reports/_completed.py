@@ -5,7 +5,7 @@ from collections.abc import Iterable
 import cv2
 import numpy as np
 
-from mdflow._labels.labels import FORWARD, LabelledPair, Origin
+from mdflow.distillation.labels.labels import FORWARD, LabelledPair, Origin
 from mdflow.evaluation._by_reference import THINNED, ByReference
 from mdflow.evaluation.examine import shrunk
 from mdflow.inference.outputs.visualize import flow_to_colour, panel, typical_speed

@@ -3,10 +3,9 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from mdflow.evaluation._reference import REFERENCE, ratio_of
+from mdflow.evaluation._reference import GAIN, LOSS, REFERENCE, ratio_of
 from mdflow.evaluation._validation import Figures
 from mdflow.reports._last_table import DECIDING, DIS, FAST
-from mdflow.training._verdict import GAIN, LOSS
 
 TRUE_ERROR = "EPE, "  # how the column of a set with ground truth begins
 LITTLE = 0.05  # pixels: a smaller gain is called little, however large a share it is

@@ -16,8 +16,8 @@ from mdflow.config import (
     RunConfig,
     SuperviseConfig,
 )
+from mdflow.distillation.turn import FIXED, Size, Turn
 from mdflow.system.settings import Settings, build
-from mdflow.training._turn import FIXED, Size, Turn
 
 VERBS: dict[str, type[RunConfig]] = {
     "pretrain": PretrainConfig,
@@ -39,7 +39,7 @@ Values may be written as `192x256`, `2e3`, `5%` or `~/clips`. If a file has a ke
 A group such as `--set 'network.options={iterations: 6}'` is merged with the file's, and `network.options={}` clears it.
 
 The keys of `plan.yaml`, such as `share`, are listed under [A turn](#a-turn).
-This page is made from `mdflow/config.py` and `mdflow/training/_turn.py` by `make settings`.
+This page is made from `mdflow/config.py` and `mdflow/distillation/turn.py` by `make settings`.
 """
 _RECIPES = """## Recipes
 

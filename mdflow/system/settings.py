@@ -253,6 +253,14 @@ def _flat(values: dict[str, Any], above: str = "") -> dict[str, Any]:
     return found
 
 
+def nested(values: Mapping[str, Any]) -> dict[str, Any]:
+    """Values by keys such as "data.frame" as a nested mapping."""
+    found: dict[str, Any] = {}
+    for key, value in values.items():
+        put(found, key.split("."), value)
+    return found
+
+
 def explain(kind: type[BaseModel], problem: Mapping[str, Any]) -> str:
     """One clause for one of pydantic's errors."""
     place = [str(part) for part in problem["loc"]]

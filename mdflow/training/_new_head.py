@@ -12,12 +12,12 @@ import numpy as np
 import torch
 from torch.utils.data import default_collate
 
-from mdflow._labels.samples import shrunk_part
 from mdflow.config import _ROADS, AugmentConfig
 from mdflow.data.augment._hard_views import HardViews
 from mdflow.data.augment._head_crops import Example, crop_of
 from mdflow.data.augment.copy_paste import outlines_of
 from mdflow.data.sample import Sample, _Pairs
+from mdflow.distillation.labels.samples import shrunk_part
 from mdflow.networks._head import HEAD, Head
 from mdflow.networks._sizes import set_size, size_of
 from mdflow.networks.fastflownet import FastFlowNet

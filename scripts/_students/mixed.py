@@ -10,14 +10,14 @@ from torch.utils.data import default_collate
 
 from _students import Stage
 from _students.pairs import batches
-from mdflow._labels.labels import LabelledPair
-from mdflow._labels.mask import masked
 from mdflow.config import ConfidenceConfig
 from mdflow.data.augment._hard_views import HardViews
 from mdflow.data.augment._plain_crops import plain_crop
 from mdflow.data.batches import Batch, _covering
 from mdflow.data.decoding.video import Video
 from mdflow.data.sample import Sample, _Pairs
+from mdflow.distillation.labels.labels import LabelledPair
+from mdflow.distillation.labels.mask import masked
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
 from mdflow.training.devices import to_device

@@ -7,8 +7,8 @@ from noisy import panning, written
 from benchmarks import _snapshots, method
 from mdflow.commands import main
 from mdflow.data.sample import Sample
-from mdflow.workflows._planning import planned
-from mdflow.workflows._request import Request
+from mdflow.distillation.plan import planned
+from mdflow.training.request import Request
 
 CHANGED = {
     "no_mask": {"confidence.occlusion": False, "confidence.quantile": None},

@@ -32,7 +32,7 @@ def test_the_rollback_benchmark_follows_the_thresholds_of_distill(camera, monkey
     validation.main(["rollback", "run=test", "--distances", "1"])
     assert "rolled back: +0.0%\nIt sides with the truth in 1 of the 1 cases" in capsys.readouterr().out
     for threshold, verdict in (("LOSS", validation.AVERAGED), ("GAIN", validation.KEPT)):
-        monkeypatch.setattr(f"mdflow.training._verdict.{threshold}", np.inf)
+        monkeypatch.setattr(f"mdflow.distillation.rollback.{threshold}", np.inf)
         (case,) = validation.cases(Path("run"), "test", [1])
         assert case.verdict == verdict and case.tried >= case.result > 0 and not case.is_right
 

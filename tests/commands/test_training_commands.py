@@ -138,7 +138,7 @@ def test_distillation_trains_both_from_given_weights(tmp_path, capsys):
 def test_a_pretraining_from_trained_weights_takes_small_steps_and_an_anchor(tmp_path, monkeypatch):
     seen = []
     monkeypatch.setattr("mdflow.training.pretrain.run", lambda config, *_: seen.append(config))
-    monkeypatch.setattr("mdflow.workflows._run.conclude", lambda *_: None)
+    monkeypatch.setattr("mdflow.distillation.session.conclude", lambda *_: None)
     for number, more in enumerate(([], ["--init", "shipped"], ["--init", "shipped", "--set", "anchor=0.5"])):
         assert call("pretrain", "-o", tmp_path / str(number), *more) == 0
     new, trained, changed = seen

@@ -13,6 +13,9 @@ from mdflow import Predictor
 from mdflow.config import DistillConfig
 from mdflow.data._division import AS_IT_IS
 from mdflow.data.sample import Sample
+from mdflow.distillation.decide import best_size
+from mdflow.distillation.facts import Facts, candidates
+from mdflow.distillation.training_data import Material
 from mdflow.evaluation._by_reference import ByReference, Measured
 from mdflow.evaluation._reference import VIEWS, flow_in_view, inside_frame, reliable, with_median
 from mdflow.evaluation._validation import digest_of
@@ -21,9 +24,6 @@ from mdflow.inference.refiner._stored import with_plan
 from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.networks import create
 from mdflow.networks._sizes import SIZES, size_of
-from mdflow.training._decide import best_size
-from mdflow.training._facts import Facts, candidates
-from mdflow.training._material import Material
 from teachers import load
 
 

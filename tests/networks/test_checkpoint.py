@@ -7,10 +7,10 @@ from safetensors import safe_open
 from safetensors.torch import save_file
 
 from mdflow.errors import InputError
+from mdflow.migrations.weights import UNNAMED
 from mdflow.networks import NETWORKS, create, options_of
 from mdflow.networks.checkpoint import load_network, read_network, save_network
 from mdflow.networks.fastflownet import FastFlowNet
-from mdflow.networks.unnamed import UNNAMED
 
 
 @pytest.fixture

@@ -7,10 +7,10 @@ import torch
 from noisy import written
 
 import mdflow
+from mdflow.distillation.plan import planned
 from mdflow.networks import create
 from mdflow.networks._one_decoder import has_one_decoder, one_decoder, start_with_one_decoder
-from mdflow.workflows._planning import planned
-from mdflow.workflows._request import Request
+from mdflow.training.request import Request
 from teachers import load
 
 SEEDS = range(8)

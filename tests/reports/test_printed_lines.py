@@ -2,8 +2,8 @@
 
 from pathlib import Path
 
+from mdflow.distillation.plan_text import size_line
 from mdflow.reports._last_table import legend_of, outcome_of
-from mdflow.reports._plan import size_line
 
 
 def test_the_legend_explains_only_what_the_table_shows():

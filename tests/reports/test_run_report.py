@@ -9,10 +9,10 @@ import pytest
 
 from mdflow.data.io import write_image
 from mdflow.data.sample import Sample, _Pairs
+from mdflow.distillation.session import NO_MOTION
 from mdflow.networks import create
 from mdflow.reports import _sections, _training
 from mdflow.reports._last_table import DIS, FAST, Learned
-from mdflow.workflows._run import NO_MOTION
 
 FIGURES = {
     DIS: {"reference": 7.0},

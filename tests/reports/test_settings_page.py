@@ -1,8 +1,8 @@
 from pathlib import Path
 
 from mdflow.config import PretrainConfig, RunConfig
+from mdflow.distillation.turn import Size, Turn
 from mdflow.reports.settings_page import VERBS, flat, groups, meanings_of, settings_page
-from mdflow.training._turn import Size, Turn
 
 PAGE = Path(__file__).parents[2] / "docs" / "settings.md"
 

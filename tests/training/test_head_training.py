@@ -9,17 +9,17 @@ import torch
 from noisy import panning
 from torch.utils.data import default_collate
 
-from mdflow._labels.cache import LabelCache
-from mdflow._labels.samples import LabelSamples
 from mdflow.config import AugmentConfig, DistillConfig, OptimiserConfig
 from mdflow.data.augment._head_crops import CROP, crop_of
 from mdflow.data.sample import Sample
+from mdflow.distillation.labels.cache import LabelCache
+from mdflow.distillation.labels.samples import LabelSamples
+from mdflow.distillation.loss import label_terms
+from mdflow.distillation.recipe import plan_of
 from mdflow.ops.geometry import enlarge, inside_frame, warp
 from mdflow.training._head import camera_example, head_loss, learning_head
-from mdflow.training._plan import plan_of
 from mdflow.training.devices import to_device
 from mdflow.training.optimiser import _with_rates, update
-from mdflow.training.pseudo_labels._offline import label_terms
 from teachers import load
 
 

@@ -7,12 +7,12 @@ import pytest
 
 from mdflow.config import DistillConfig
 from mdflow.data._division import AS_IT_IS
+from mdflow.distillation.decide import best_size
+from mdflow.distillation.facts import Facts, binnings, candidates
+from mdflow.distillation.training_data import Material
 from mdflow.evaluation._binning import Scale
 from mdflow.networks import create
 from mdflow.networks._sizes import WITH_HEAD, best_trade
-from mdflow.training._decide import best_size
-from mdflow.training._facts import Facts, binnings, candidates
-from mdflow.training._material import Material
 
 
 @pytest.mark.parametrize(

@@ -17,7 +17,7 @@ optimiser: {learning_rate: 1.0e-3, orthogonal: true, constant: 0.3, weight_decay
 
 # A turn takes the defaults, then its role's row, then its network's, and last what you type. `trained` weights are
 # only fine-tuned: they are shipped or published, come from such, or are well ahead of DIS. All others are `new`.
-# `Turn` in mdflow/training/_turn.py explains the keys, but for these:
+# `Turn` in mdflow/distillation/turn.py explains the keys, but for these:
 #   cpu, cuda                  values for a run on that device
 #   options, student_options   the network's, unless it starts from a file
 #   default_steps              of a run without a length

@@ -11,11 +11,10 @@ from copy import deepcopy
 from pathlib import Path
 from typing import Any
 
-from mdflow.config import _FORMAT, _RECIPES, UNTRAINED, DistillConfig, _read_recipe
+from mdflow.config import _FORMAT, _RECIPES, UNTRAINED, _read_recipe
 from mdflow.errors import InputError
 from mdflow.system.settings import _flat as flat
-from mdflow.system.settings import read_yaml
-from mdflow.training._turn import PHOTOMETRIC, Size, Turn, beside_roles, is_per_turn, nested
+from mdflow.system.settings import nested, read_yaml
 
 RECIPES = "recipe_values"
 
@@ -32,9 +31,13 @@ BEFORE_ROLE_TURNS = {
 SINCE_MATCHING = "loss.smooth_native"
 RAFT_BEFORE_MATCHING = {"matching": 0.0, "plain": 0.0, "iterations": None}
 SMALL_RAFT_OPTIONS = {"normalize": False, "context_norm": "none"}
-# A run that began without a plan goes on with its losses, and with the tensors that its optimiser has.
-BEFORE_PLANS = {"size": Size(), "one_decoder": False, "frozen_update": False, "matching": 0.0}
-STUDENT_BEFORE_PLANS = {"plain": 0.0, "iterations": None}  # if untrained: all samples augmented, all iterations
+# The values of a turn that decide which tensors its checkpoint has, as they were in a run that began without a plan.
+BEFORE_PLANS: dict[str, Any] = {"size": {}, "one_decoder": False, "frozen_update": False}
+# How the keys of a config.yaml begin that the first plans state themselves.
+IN_FIRST_PLANS = (
+    *("batch_size", "augment.", "confidence.", "supervised.", "optimiser.", "multi_frame", "loss.", "unsupervised"),
+    *("labels", "steps", "student_steps", "teacher_steps", "rounds", "offline", "out"),
+)
 # How the settings begin in which the files of configs/ differ from those of release 0.2.0.
 CORRECTED = "self_weight", "self_loss.", "loss.smooth_native", "augment.flip_vertical", "augment.rotation"
 # Other recipes read these too, but a config file that has one of them has always meant the recipe paper.
@@ -95,28 +98,10 @@ def upgraded_plan(plan: dict[str, Any], file: Path) -> dict[str, Any]:
     if ("student", "raft_small", UNTRAINED) in starts:  # the plan lists its options, and in release 0.2.0 it had none
         del offline_table(recipes)["networks"]["raft_small"]["new"]["cpu"]["student_options"]
     if not plan.get("settings") and (record := file.with_name("config.yaml")).exists():  # as in the first plans
-        plan = plan | {"settings": beside_roles(read_yaml(record), [str(role) for role, *_ in starts])}
+        stated = *IN_FIRST_PLANS, *(f"{role}{key}" for role, *_ in starts for key in (".name", ".init", "_turn"))
+        others = {key: one for key, one in flat(read_yaml(record)).items() if not key.startswith(stated)}
+        plan = plan | {"settings": nested(others)}
     return {"format": _FORMAT, RECIPES: recipes} | plan
-
-
-def read_turns(file: Path, folder: Path) -> list[dict[str, Any]]:
-    """The turns in the plan of a run `folder` that is resumed, each with all the settings that it reads today."""
-    is_numbered(plan := read_yaml(file), file)
-    usual = flat(DistillConfig().model_dump(mode="json"))
-    run = usual | flat(read_record(folder))
-
-    def complete(turn: dict[str, Any], values: dict[str, Any]) -> dict[str, Any]:
-        keys = [key for key in usual if is_per_turn(key, plan.get("recipe") != "paper")]
-        keys = [key for key in keys if turn.get("photometric") or not key.startswith(PHOTOMETRIC)]
-        return turn | {"settings": nested({key: values[key] for key in keys} | flat(turn["settings"]))}
-
-    return [complete(one, run) for one in plan["turns"]]
-
-
-def begun_without_plan(turn: Turn) -> Turn:
-    """A recipe's turn as a run had it that began without a plan."""
-    is_new_student = turn.role == "student" and turn.start == UNTRAINED
-    return turn.model_copy(update=BEFORE_PLANS | (STUDENT_BEFORE_PLANS if is_new_student else {}))
 
 
 def is_numbered(values: Mapping[str, Any], file: Path) -> bool:

@@ -10,7 +10,6 @@ import numpy as np
 import pytest
 import torch
 
-from mdflow._labels.samples import LabelSamples
 from mdflow.config import AugmentConfig
 from mdflow.data.augment import _hard_views, copy_paste
 from mdflow.data.augment._hard_views import HardViews
@@ -18,6 +17,7 @@ from mdflow.data.augment._plain_crops import enlarged_crop, plain_crop
 from mdflow.data.augment.camera_motion import filmed
 from mdflow.data.batches import cut, label_planes, planes
 from mdflow.data.sample import Sample
+from mdflow.distillation.labels.samples import LabelSamples
 from mdflow.ops._arrays import pixel_grid
 from mdflow.training.augment import draw_geometry
 from mdflow.training.refiner._lessons import with_bends

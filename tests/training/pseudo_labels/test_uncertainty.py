@@ -7,11 +7,11 @@ from torch import Tensor
 from toy import Translation
 
 from mdflow.config import DistillConfig, SupervisedConfig
+from mdflow.distillation.paper import teach_teacher
 from mdflow.errors import InputError
 from mdflow.networks import create
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.losses import supervised_loss
-from mdflow.training._paper import teach_teacher
 from mdflow.training.pseudo_labels.uncertainty import SMALLEST, deviations, judged_loss, sureness, uncertainty_loss
 from teachers import load
 

@@ -1,0 +1,8 @@
+"""Pseudo-labels: where they come from, and the stages that they pass before a network learns them.
+
+To read in this order:
+- labels.py: the type, a flow with the origin of each pixel's label.
+- sources.py: a refined network or flow files make the labels of a pair. order.py says which pair comes next.
+- stages.py: the list of stages. The last one is mask.py, and those before it stand in ../drives.
+- cache.py keeps the labelled pairs on the disk, and samples.py makes training samples of them.
+"""

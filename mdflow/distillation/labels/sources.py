@@ -1,0 +1,113 @@
+"""Where pseudo-labels come from: the refined flow of a network, or files."""
+
+import copy
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from functools import partial
+
+import numpy as np
+
+from mdflow.data._division import AS_IT_IS, ForTraining, bounded
+from mdflow.data._flow_files import FlowFiles
+from mdflow.data._large_frames import WIDE_WINDOW, WINDOW, binned, windowed
+from mdflow.data.batches import _covering
+from mdflow.data.sample import Sample, _Pairs
+from mdflow.distillation.labels.labels import BothWays, LabelledPair
+from mdflow.distillation.labels.scale import FITS, labelling_shrink
+from mdflow.inference._at_speed import AtSpeed
+from mdflow.inference.predictor import Predictor
+from mdflow.kernels.review import has_review
+from mdflow.networks._sizes import for_shrunk_frames
+from mdflow.networks.network import FlowNetwork
+
+Source = Callable[[ForTraining, int], LabelledPair]  # labels the pair at an index of a video
+
+LEAST_OF_CROP = (
+    0.8  # of a training crop's sides are labelled; it is then enlarged a little, as those of small video are
+)
+
+
+class RefinedFlow:
+    """The flow of a network's present weights after the `refiner`, or else after a plain variational step.
+
+    With `own_size`, the plain step follows the network at its own input scale, on frames of the video's size.
+    """
+
+    def __init__(self, network: FlowNetwork, refiner: bool, own_size: bool = False) -> None:
+        self.refiner = refiner and has_review()
+        self.own_size = own_size and not self.refiner
+        network = for_shrunk_frames(copy.deepcopy(network), not self.own_size)
+        if isinstance(network, AtSpeed):
+            self.predictors = dict.fromkeys(FITS, Predictor(network.network, speed=network.speed))
+        elif self.refiner:
+            network.coarsen()
+            self.predictors = {by: Predictor(network, fit, speed="balanced", review=True) for by, fit in FITS.items()}
+        elif self.own_size:
+            self.predictors = dict.fromkeys(FITS, Predictor(network, refine=2))
+        else:
+            self.predictors = {by: Predictor(network, FITS[max(by // 2, 1)], refine=2) for by in FITS}
+
+    def __call__(self, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
+        """The flow (H,W,2) between two frames (H,W,3)."""
+        return np.asarray(self.predictor(image1)(image1, image2))
+
+    def both_ways(self, image1: np.ndarray, image2: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+        """That flow, and the backward one."""
+        return both_ways(self.predictor(image1), image1, image2)
+
+    def predictor(self, image: np.ndarray) -> Predictor:
+        """The predictor for frames of this size."""
+        return self.predictors[labelling_shrink(image)]
+
+
+def both_ways(predictor: Predictor, image1: np.ndarray, image2: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    """A predictor's flow (H,W,2) between two frames, and the backward one."""
+    both = predictor.both(image1, image2)
+    return np.asarray(both.flow12), np.asarray(both.flow21)
+
+
+def with_flow(pair: Sample, flow_of: RefinedFlow, size: tuple[int, int]) -> Sample:
+    """The pair, shrunk to cover `size`, with this flow both ways in place of any ground truth."""
+    pair = bounded(Sample(pair.name, pair.image1, pair.image2), size)
+    flow12, flow21 = flow_of.both_ways(pair.image1, pair.image2)
+    return replace(pair, flow12=flow12, flow21=flow21)
+
+
+@dataclass
+class FromNetwork:
+    """Labels by a network's refined flow, of frames that are shrunk to cover `size`.
+
+    Of large frames only a crop is labelled, which has room for training samples of `sample_size` in the frames' pixels.
+    With `context`, frames of up to 720p stay whole, and a pair comes with the frames before and behind it.
+    """
+
+    flow_of: RefinedFlow
+    size: tuple[int, int] = AS_IT_IS
+    sample_size: tuple[int, int] = 0, 0
+    context: bool = False
+
+    def __post_init__(self) -> None:
+        self.to_neighbours: BothWays = self.flow_of.both_ways
+        if self.context and self.flow_of.refiner:  # a run without the refiner may not open a preset's weights
+            self.to_neighbours = partial(both_ways, Predictor(speed="balanced"))
+
+    def __call__(self, video: ForTraining, index: int) -> LabelledPair:
+        pair = self.cropped(video[index]) if self.size == AS_IT_IS else with_flow(video[index], self.flow_of, self.size)
+        around = video.around(index) if self.context else (None, None)
+        image0, image3 = (one if one is None else _covering(Sample("", one, one), self.size).image1 for one in around)
+        return LabelledPair.of(replace(pair, image0=image0), image3, self.to_neighbours)
+
+    def cropped(self, pair: Sample) -> Sample:
+        """The pair with its flow, or a crop of it if its frames are large."""
+        least = (LEAST_OF_CROP * np.array(self.sample_size)).astype(int)
+        wide = tuple(np.maximum(WIDE_WINDOW, least))
+        narrow = wide if self.context else tuple(np.maximum(WINDOW, least))
+        # At quarter scale the labelling network needs more of the surroundings than the samples do.
+        seen = windowed(pair, wide if labelling_shrink(pair.image1) > 2 else narrow)
+        return windowed(with_flow(seen, self.flow_of, AS_IT_IS), narrow)
+
+
+def from_files(files: FlowFiles, size: tuple[int, int], video: ForTraining, index: int) -> LabelledPair:
+    """The pair at an index with the flow of its files, shrunk to cover `size`."""
+    pair = next(files.labelled(_Pairs([video.unbinned(index)]), [0], size))
+    return LabelledPair.of(bounded(binned(pair, video.binning), size))

@@ -1,0 +1,38 @@
+"""The stages that a pair's pseudo-labels pass, in training and in validation."""
+
+from collections.abc import Iterable
+from functools import partial
+
+import torch
+
+from mdflow.config import DistillConfig
+from mdflow.distillation.drives.frame_before import from_frame_before
+from mdflow.distillation.drives.ground import from_ground, with_still_bonnet
+from mdflow.distillation.drives.road_network import RoadNetwork
+from mdflow.distillation.drives.travel import Survey, with_ego_motion
+from mdflow.distillation.labels.labels import LabelledPair, Stage
+from mdflow.distillation.labels.mask import masked
+from mdflow.networks.raft import RAFT
+
+
+def stages_of(
+    config: DistillConfig, camera: str, survey: Survey | None, device: torch.device, student: RAFT | None = None
+) -> list[Stage]:
+    """The stages of a turn with this config and `camera`, in their order. The confidence mask is always the last.
+
+    Without a `survey` the ground is not known, and only the frame before completes a travelling camera's labels. A
+    `student` that knows roads says where the ground is, or else the shipped RAFT does.
+    """
+    stages: list[Stage] = []
+    if config.complete_labels and camera == "travels" and not config.label_folder:
+        if survey:
+            stages += [partial(with_ego_motion, survey, RoadNetwork(student, device) if student else survey.network)]
+        stages += [from_frame_before, from_ground, with_still_bonnet]
+    return [*stages, partial(masked, config.confidence, device)]
+
+
+def through(stages: Iterable[Stage], pair: LabelledPair) -> LabelledPair:
+    """The pair after each of the stages."""
+    for stage in stages:
+        pair = stage(pair)
+    return pair

@@ -1,0 +1,39 @@
+"""The loss of the recipe `offline`, whose pseudo-labels are made once for a pair."""
+
+from torch import Tensor
+
+from mdflow.config import DistillConfig
+from mdflow.data.batches import Batch
+from mdflow.distillation.labels.samples import FOR_HEAD
+from mdflow.distillation.matching import matching_loss
+from mdflow.distillation.turn import Turn
+from mdflow.networks._head import HEAD
+from mdflow.networks._modes import fewer_iterations
+from mdflow.networks.network import FlowNetwork
+from mdflow.training._head import head_loss
+from mdflow.training.pseudo_labels.uncertainty import _judged
+from mdflow.training.supervise import freeze_batch_norm
+from mdflow.training.unsupervised import _forward_terms, add_terms
+
+
+def label_terms(
+    turn: Turn, config: DistillConfig, network: FlowNetwork, batch: Batch, _: float = 0
+) -> dict[str, Tensor]:
+    """The loss of a step: the distance from masked pseudo-labels, the teacher's terms on plain crops, the head's."""
+    if turn.frozen_norm:
+        freeze_batch_norm(network)
+    image1, image2, valid, plain = batch["image1"], batch["image2"], batch["valid1"].float(), batch["plain"]
+    weight = batch.get("weight", valid)
+    features = network.encode_pair(image1, image2) if turn.matching and network._matches_all_pairs else None
+    with fewer_iterations(network, turn.most_iterations()):
+        distance, flow = _judged(network, image1, image2, batch["flow12"], weight, config.supervised, features)
+    terms = {"supervised": config.labels * distance if turn.photometric else distance}
+    if features:
+        terms["matching"] = turn.matching * matching_loss(features[0][0], features[1][0], batch["flow12"], valid)
+    if turn.photometric and config.unsupervised and plain.any():
+        visible = batch.get("own1", valid)[plain].float()  # where labels were completed, the frames mislead
+        own = _forward_terms(image1[plain], image2[plain], flow[plain], visible, config.loss)
+        add_terms(terms, own, config.unsupervised * float(plain.float().mean()))
+    if crops := {key.removeprefix(FOR_HEAD): one for key, one in batch.items() if key.startswith(FOR_HEAD)}:
+        terms["head"] = head_loss(network.get_submodule(HEAD), crops)
+    return terms

@@ -1,0 +1,140 @@
+"""A whole pretraining, from what was asked for to weights and a report."""
+
+import copy
+from collections.abc import Sequence
+from contextlib import ExitStack
+from functools import partial
+
+import numpy as np
+
+from mdflow.config import UNTRAINED, PretrainConfig, _recipe
+from mdflow.data._division import AS_IT_IS
+from mdflow.data.sample import Sample
+from mdflow.distillation import session
+from mdflow.distillation.binning import binning_for
+from mdflow.distillation.checks import long_with_one_decoder
+from mdflow.distillation.decide import best_size
+from mdflow.distillation.facts import measure
+from mdflow.distillation.plan_text import choice_line, lost_head
+from mdflow.distillation.training_data import size_for
+from mdflow.evaluation._validation import affordable_pixels
+from mdflow.networks._one_decoder import has_one_decoder, start_with_one_decoder
+from mdflow.networks._raft_start import start_as_matcher
+from mdflow.networks._sizes import binning_of, on_binned_video, set_size, size_of
+from mdflow.networks.network import FlowNetwork
+from mdflow.reports._last_table import Learned
+from mdflow.system import ranks
+from mdflow.system.settings import overlay
+from mdflow.training import pretrain
+from mdflow.training._start import open_training_data, start_of
+from mdflow.training.devices import _advice_on_memory, _training_modes
+from mdflow.training.messages import announce, list_left_out, say, say_data, say_time, warn, write_results
+from mdflow.training.request import Request, described, for_device, only_network
+from mdflow.training.runs._resuming import DIVISION
+from mdflow.training.runs._upgrade import pretraining_recipes
+from mdflow.training.runs.folder import open_run
+
+GPU_BATCH_FACTOR = 4  # of FastFlowNet, as in configs/recipes/distill/offline.yaml
+PASSES = 2.2  # both directions, and the photometric loss
+NO_GAIN = "The trained weights are not ahead of those that the run began with, checkpoints/start_network.safetensors."
+STILL, FAST = 0.5, 10  # pixels a frame: video moves too little to learn from, or further than random weights match
+
+
+@_training_modes()
+def run(request: Request) -> session.Trained:
+    """Train, then write network.safetensors and report.html into the run folder."""
+    ranks.join()
+    recipe, config = config_of(request)
+    return session.on_cores(config, request, partial(train, recipe, config, request))
+
+
+def config_of(request: Request) -> tuple[str, PretrainConfig]:
+    """The name of the recipe, by default the one that suits the start, and the settings."""
+    request = request.with_one_optimiser(PretrainConfig).as_begun(PretrainConfig)
+    asked, recipe = request.config(PretrainConfig), request.recipe
+    if not recipe:
+        for_new = "paper" if request.file_has_method() else "scratch"
+        recipe = "finetune" if session.starts_trained("network", asked, request) else for_new
+    base = _recipe("pretrain", recipe, request.name_of("network", asked), pretraining_recipes(request.file_values()))
+    if start_of(asked.network) != UNTRAINED:
+        base.pop("network", None)  # weights bring their options
+    is_light = recipe == "scratch" and request.name_of("network", asked) == "fastflownet"
+    derived = for_device(asked, recipe == "scratch", GPU_BATCH_FACTOR if is_light else 1)
+    return recipe, request.config(PretrainConfig, overlay(base, derived))
+
+
+def train(recipe: str, config: PretrainConfig, request: Request, began: float) -> session.Trained:
+    """What each rank does."""
+    network = only_network(config, request)
+    if config.one_decoder and start_of(config.network) == UNTRAINED:
+        start_with_one_decoder(network)
+    if config.matching_start and start_of(config.network) == UNTRAINED and not request.modules:
+        start_as_matcher(network)
+    if config.one_decoder and has_one_decoder(network) and not request.goes_on(config):
+        for sentence in long_with_one_decoder("one_decoder", config.steps, config.minutes):
+            warn(sentence)
+    dataset = open_training_data(config, request.goes_on(config))
+    # A run that began without a split goes on with the same batches.
+    is_older = request.goes_on(config) and ranks.from_first(not (config.out / DIVISION).exists())
+    binning = binning_for(config, "network", network, has_open_size(network, config))
+    material = session.material_of(config, dataset, request, size_for(config, [network]), binning)
+    binning = material.division.binning
+    with open_run(config, request.resume, request.overwrite) as folder, _advice_on_memory(config), ExitStack() as stack:
+        lead = announce(folder, config, [(config.network, config.steps)])
+        say(described(recipe, request, config))
+        (network,) = folder.keep_start(network=network)
+        say_time(folder, [] if config.minutes else [(network, config, config.steps)], PASSES)
+        say_data(dataset)
+        session.say_split(material, "network")
+        if folder.writes and not is_older:
+            material.division.save(folder.path / DIVISION)
+        chooses_size = config.reference_flow and has_open_size(network, config)
+        stack.enter_context(on_binned_video([network], binning))
+        if not (chooses_size or config.minutes):
+            material.division = material.division.within(affordable_pixels(config))
+        learned = Learned(copy.deepcopy(network), network)
+        validation = material.validation() if config.reference_flow else None
+        if loses_head(network, config):
+            set_size(network, {"head": False})
+            say("The result will not have the refinement head; --set network.options.head=true keeps it.")
+        clock = session.clock_of(config, folder, began, validation, {"network": learned})
+        video = dataset if is_older or dataset.name == "synthetic" else material.video
+        try:
+            pretrain.run(config, network, video, material.division.pairs, folder, clock)
+        finally:
+            list_left_out(folder, dataset)
+        if validation and chooses_size and material.size == AS_IT_IS:
+            facts = measure(material, validation, {"network": network})
+            set_size(network, best_size(facts, "network").options())
+            if folder.writes and (line := choice_line("network", network, facts, material)):
+                print(line)
+        write_results(folder, {"network": network}, request)
+        remarks = lost_head("network", learned, validation)
+        if validation and not validation.ratio(network, learned.resized) < 1:
+            remarks.append(f"{NO_GAIN} {advice_for(validation.references)}")
+        held_out = validation or material.division.pairs
+        session.conclude(folder, config, lead, remarks, {"network": learned}, held_out, request.judges, (), binning)
+    return session.Trained(config.out, network, remarks)
+
+
+def loses_head(network: FlowNetwork, config: PretrainConfig) -> bool:
+    """Whether the starting weights have a head that nobody has asked to keep."""
+    return bool(size_of(network).get("head")) and "head" not in config.network.options
+
+
+def has_open_size(network: FlowNetwork, config: PretrainConfig) -> bool:
+    """Whether a size is to be chosen: random weights have none, and an inherited one was chosen on other frames."""
+    is_inherited = size_of(network).get("shrink", 1) * binning_of(network) > 1
+    return config.one_decoder or is_inherited or loses_head(network, config)
+
+
+def advice_for(references: Sequence[Sample]) -> str:
+    """What to try after a run without gain, by how fast the reference flow of the held-out pairs moves."""
+    speeds = [np.linalg.norm(one.flow12, axis=-1).ravel() for one in references if one.flow12 is not None]
+    slow, fast = np.percentile(np.concatenate(speeds), [10, 90])
+    if slow > FAST:
+        return (
+            f"Nearly all of the video moves by {slow:.0f} px a frame or more, and an untrained network learns from "
+            "slow motion first. Add slower video, start from trained weights (--init shipped), or train for longer."
+        )
+    return f"Train for longer (--minutes){', or on video with more motion' * bool(fast < STILL)}."

@@ -1,0 +1,93 @@
+"""Batches from a window of labelled pairs that moves through the video, so that a long run sees all of it.
+
+Which pairs a step draws from depends on its number alone: not on the clock, the workers, or where a run was resumed.
+"""
+
+import math
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
+from itertools import count
+from typing import cast
+
+import numpy as np
+
+from mdflow.config import DistillConfig
+from mdflow.data.batches import Batch, _loaded
+from mdflow.data.sample import Sample
+from mdflow.distillation.labels.cache import LabelCache
+from mdflow.distillation.labels.samples import LabelSamples
+from mdflow.distillation.turn import Turn
+from mdflow.networks._sizes import size_of
+from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.network import FlowNetwork
+from mdflow.system import ranks
+
+AHEAD = 4  # batches that each worker prepares
+
+
+class Window:
+    """The latest pairs of a turn, in a `cache`. index_of(number) says where each is, and label(index) labels it.
+
+    For each loader worker a thread labels ahead; not on Apple's GPUs, which only one thread may use (pytorch#197805).
+    """
+
+    def __init__(
+        self,
+        config: DistillConfig,
+        cache: LabelCache,
+        index_of: Callable[[int], int],
+        label: Callable[[int], Sample],
+        is_whole: bool = True,
+    ) -> None:
+        self.config, self.cache, self.index_of, self.label = config, cache, index_of, label
+        self.is_whole = is_whole  # whether pairs have the video's own size
+        self.threads = 0 if config.device.lower().startswith("mps") else config.data.workers
+        self.pool = ThreadPoolExecutor(max(self.threads, 1), "pseudo-labels")
+        self.coming: dict[int, Future[None]] = {}
+
+    def batches(self, turn: Turn, learner: FlowNetwork, start: int) -> Iterator[Batch]:
+        """The endless stream from step `start` on, at the sizes at which the learner will see the video."""
+        shrink = size_of(learner).get("shrink", 1) if self.is_whole else 1
+        for_head = turn.trains_head(learner)
+        samples = LabelSamples(
+            self.cache,
+            self.config.augment,
+            self.config.seed,
+            enlarged=turn.enlarged if learner._skips_fine_iterations() else 0,
+            shrink=None if turn.halved and self.config.refiner else shrink,
+            for_head=for_head,
+            head_cell=cast(FastFlowNet, learner)._head_cell() if for_head else None,
+            fixed_camera=turn.camera == "fixed",
+            lower_edge=turn.lower_edge,
+            faster=turn.faster,
+        )
+        return _loaded(samples, self.keys(turn, start), self.config.data.workers, AHEAD)
+
+    def keys(self, turn: Turn, start: int) -> Iterator[list[tuple[int, int, bool]]]:
+        """For each step this rank's samples, once their pairs are labelled. All ranks have as many plain crops."""
+        config, size = self.config, -(-self.config.pairs // ranks.count())
+        for step in count(start):
+            end, own, keys = turn.entered(step + 1), ranks.share(config.batch_size), []
+            if (is_new := end > turn.entered(step)) or step == start:
+                oldest = max(turn.entered(step - AHEAD * config.data.workers + 1) - size, 0)  # that a worker may need
+                self.cache.keep_only(set(map(self.index_of, range(oldest, end + self.threads))))
+                for index in set(map(self.index_of, range(end, end + self.threads))) - self.coming.keys():
+                    self.coming[index] = self.pool.submit(self.store, index)
+            for counted, item in enumerate(own, step * len(own)):
+                number = (turn.shift << 32) + step * config.batch_size + item
+                first = end - 1 if is_new and item == own[0] else max(end - size, 0)  # no pair is labelled in vain
+                index = self.index_of(int(np.random.default_rng([config.seed, number]).integers(first, end)))
+                if index in self.coming:
+                    self.coming.pop(index).result()
+                self.store(index)
+                keys.append((number, index, math.ceil((counted + 1) * turn.plain) > math.ceil(counted * turn.plain)))
+            yield keys
+
+    def store(self, index: int) -> None:
+        """Label a pair, unless that is done."""
+        if index not in self.cache:
+            self.cache[index] = self.label(index)
+
+    def close(self) -> None:
+        """End the threads."""
+        self.pool.shutdown(cancel_futures=True)

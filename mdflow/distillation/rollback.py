@@ -1,0 +1,60 @@
+"""Which weights a turn of a distillation ends with."""
+
+import copy
+from collections.abc import Callable
+
+from mdflow.config import _ROADS
+from mdflow.distillation.turn import Turn
+from mdflow.evaluation._reference import GAIN, LOSS, ratio_of
+from mdflow.evaluation._validation import digest_of
+from mdflow.networks._mixing import mixed_weights
+from mdflow.networks.network import FlowNetwork
+from mdflow.system import ranks
+from mdflow.training._head import set_holding
+from mdflow.training.runs._kept import keep, was_refused
+from mdflow.training.runs.folder import RunFolder
+
+# The same from the weights for roads. Blank asphalt lets a network learn a short clip's speed by heart, and the
+# held-out pairs, which have that speed too, count it as a gain.
+ROAD_GAIN = 0.5
+
+
+def settle(
+    turn: Turn,
+    learner: FlowNetwork,
+    before: FlowNetwork,
+    earlier: FlowNetwork | None,
+    compared: Callable[[FlowNetwork, FlowNetwork], tuple[float, float]],
+    folder: RunFolder,
+) -> list[str]:
+    """Leave the learner its trained weights if they clearly gained, or else give it safer ones; a remark on that.
+
+    The mean of start and result has most of a gain, and little of what training has forgotten (Wortsman et al., CVPR
+    2022). `compared` gives validation's figures of two networks, in pixels.
+    `earlier` is what the turn had ended with before it was resumed.
+    """
+    if earlier is not None:  # a turn that took no further step is not validated again
+        if ranks.from_first(digest_of(earlier) == digest_of(learner)):
+            return []
+        if ranks.from_first(folder.writes and was_refused(folder, turn.stage, learner)):
+            learner.load_state_dict(earlier.state_dict())
+            return [f"{turn.stage}: keeps its result from before --resume, since it took no further step."]
+    chosen, what, advice = learner, "", ""
+    new, old = compared(learner, before)
+    is_unclear = ratio_of(new, old) >= GAIN or max(old - new, 0) < turn.least_gain
+    if is_unclear or (turn.start == _ROADS and ratio_of(new, old) >= ROAD_GAIN):
+        reason = "validation found no clear gain" if is_unclear else "it holds better at other speeds than those"
+        what = f"keeps the mean of the old and the new weights, since {reason}"
+        set_holding(chosen := copy.deepcopy(before), turn.held_still)  # the head's limits have no meaningful mean
+        chosen.load_state_dict(mixed_weights(chosen.state_dict(), learner.state_dict(), 0.5))
+        if ratio_of(*compared(chosen, before)) >= LOSS:
+            chosen, what = before if is_unclear else learner, "taken back, since validation found no gain"
+            advice = " Train for longer, or on more varied video." if turn.photometric else ""
+    if earlier is not None and ratio_of(*compared(chosen, earlier)) > 1:
+        chosen, what, advice = earlier, "keeps its result from before --resume, since validation found no gain", ""
+    keep(folder, turn.stage, chosen)
+    if chosen is learner:
+        return []
+    refused = folder.save_network(f"checkpoints/refused_{turn.stage}", learner)
+    learner.load_state_dict(chosen.state_dict())
+    return [f"{turn.stage}: {what} on the held-out video; the new weights are in checkpoints/{refused.name}.{advice}"]

@@ -1,0 +1,269 @@
+"""What the turns of a distillation share: networks, video, facts, validation, clock and run folder."""
+
+import math
+import shutil
+from collections import deque
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import nullcontext
+from dataclasses import dataclass, field, replace
+from functools import partial
+
+import numpy as np
+import torch
+
+from mdflow.config import _CLASSICAL, _FROM_TEACHER, DistillConfig
+from mdflow.data._division import AS_IT_IS
+from mdflow.data.batches import Batch
+from mdflow.data.sample import Sample
+from mdflow.distillation.decide import decide
+from mdflow.distillation.drive_search import Surveyed
+from mdflow.distillation.drives.travel import Survey
+from mdflow.distillation.facts import Facts, measure
+from mdflow.distillation.labels.cache import LabelCache
+from mdflow.distillation.labels.labels import LabelledPair
+from mdflow.distillation.labels.samples import packed
+from mdflow.distillation.labels.sources import FromNetwork, RefinedFlow, Source, from_files
+from mdflow.distillation.labels.stages import stages_of
+from mdflow.distillation.recipe import OTHER, recipe_of
+from mdflow.distillation.renewal import Window
+from mdflow.distillation.stored_plan import beside_turns, store_plan, stored_facts
+from mdflow.distillation.training_data import Material
+from mdflow.distillation.turn import CROP, Turn
+from mdflow.evaluation._by_reference import ByReference
+from mdflow.evaluation._reference import REFERENCE, is_clearly_worse, ratio_of
+from mdflow.evaluation._validation import examiner_of
+from mdflow.evaluation.examine import Examination
+from mdflow.networks._modes import frozen_update
+from mdflow.networks._one_decoder import one_decoder
+from mdflow.networks._sizes import WITH_HEAD, at_size, size_of
+from mdflow.networks.network import FlowNetwork
+from mdflow.networks.raft import RAFT
+from mdflow.system import ranks
+from mdflow.training._clock import Clock
+from mdflow.training._head import camera_example, learning_head
+from mdflow.training._new_head import add_new_head, add_road_head, views_of
+from mdflow.training.devices import pick_device
+from mdflow.training.loop import Step, train
+from mdflow.training.optimiser import _with_rates
+from mdflow.training.runs._resuming import LABELS
+from mdflow.training.runs.folder import RunFolder
+from teachers import _means_roads
+
+
+@dataclass
+class Run:
+    """What the turns of a run share. `remarks` tell what validation refused, `lines` what each turn learned from."""
+
+    config: DistillConfig
+    networks: dict[str, FlowNetwork]
+    material: Material
+    folder: RunFolder
+    clock: Clock | None = None
+    validation: ByReference | None = None
+    facts: Facts | None = None  # known once the run has begun
+    survey: Survey | None = None  # of a drive's clips
+    remarks: list[str] = field(default_factory=list)
+    lines: list[str] = field(default_factory=list)
+    examples: dict[str, Sample] = field(default_factory=dict)  # a labelled pair of each role, for the report
+    completed: deque[LabelledPair] = field(default_factory=lambda: deque(maxlen=3))  # for the report too
+    labelled: int = 0  # pairs of this rank in the turns so far: the next one goes on behind them
+    student_start: FlowNetwork | None = None  # of the turn that has just ended, if that hardly changed the student
+
+    def begin(self, turns: Sequence[Turn], validates: bool, drive: Surveyed) -> list[Turn]:
+        """Look at the video, unless a stored plan has its facts; decide the turns by them, and store the plan."""
+        travel, self.survey = drive
+        if validates and not self.validation:
+            *stages, _mask = stages_of(self.config, "travels" if travel else "auto", self.survey, self.device)
+            self.validation = self.material.validation(self.networks.values(), stages)
+        open_roles: set[str] = {one.role for one in turns if one.size == "auto"}
+        open_sizes = {role: self.to_size(role) for role in sorted(open_roles)}
+        stored = None if open_sizes else stored_facts(self.folder.path)
+        self.facts = stored or measure(self.material, self.validation, open_sizes, travel)
+        decided = [self.fitted(turn) for turn in decide(turns, self.facts)]
+        others = beside_turns(self.config.model_dump(mode="json"), decided)
+        store_plan(self.folder, recipe_of(self.config), decided, self.material.division, others, self.facts)
+        return decided
+
+    def to_size(self, role: str) -> FlowNetwork:
+        """The network whose sizes are measured. With a new head, the size that it came with is not preferred."""
+        network, typed = self.networks[role], getattr(self.config, role).options
+        if self.validation and self.material.size == AS_IT_IS and "head" not in typed and self.start_head(network):
+            return at_size(network, {name: value for name, value in WITH_HEAD[-1].items() if name not in typed})
+        return network
+
+    def fitted(self, turn: Turn) -> Turn:
+        """Fit a turn and its network to each other. The recipe paper takes off a head that nobody has asked for."""
+        network, asked = self.networks[turn.role], getattr(self.config, turn.role).options | turn.options()
+        if turn.options().get("head"):
+            self.start_head(network)
+        elif size_of(network).get("head") and not (self.config.offline or "head" in asked):
+            turn = turn.changed({"size.head": False})
+        return turn.fitted(network)
+
+    def start_head(self, network: FlowNetwork) -> bool:
+        """Add a head from random weights, or the one for roads, where the usual one is not meant; whether it did."""
+        is_missing = not size_of(network).get("head", True)
+        if is_missing and self.is_classical:
+            add_new_head(network, self.material.division.pairs, self.config.seed)
+        elif is_missing and self.survey and self.config.road_weights and self.config._may_add_head:
+            add_road_head(network)
+        return is_missing and bool(size_of(network)["head"])
+
+    @property
+    def shares_weights(self) -> bool:
+        """Whether both are one architecture, so that each turn can go on from the weights of the one before."""
+        return str(self.config.student.init) == _FROM_TEACHER
+
+    @property
+    def is_classical(self) -> bool:
+        """Whether validation and the head go without shipped weights."""
+        return self.config.reference_flow == _CLASSICAL
+
+    @property
+    def decides(self) -> bool:
+        """Whether validation may refuse pseudo-labels and roll a turn back."""
+        return bool(self.validation and self.config.never_worse)
+
+    def is_ahead(self, network: FlowNetwork, other: FlowNetwork) -> bool:
+        """Whether a network is nearer to the reference flow than the other; true if validation decides nothing."""
+        by = self.validation
+        return not (by and self.decides) or by.error(network) < by.error(other)
+
+    def compared(self, turn: Turn, network: FlowNetwork, other: FlowNetwork) -> tuple[float, float]:
+        """Validation's figures of two sets of weights, at the size at which they learn in a turn."""
+        assert self.validation is not None
+        return self.validation.compared(network, other, self.validation.fit(turn.halved))
+
+    def ratio(self, turn: Turn, network: FlowNetwork, other: FlowNetwork) -> float:
+        """Validation's figure of a network as a share of the other's."""
+        return ratio_of(*self.compared(turn, network, other))
+
+    def seconds_to_validate(self, turn: Turn, network: FlowNetwork) -> float:
+        """How long validating a student takes: its result, the mean of start and result, and one pair for its curve."""
+        if not (by := self.validation):
+            return 0
+        pairs = len(by.pairs if (fit := by.fit(turn.halved)) == "pad" else by.pairs[by.few])
+        return by.seconds(network, fit) * ((1 + self.decides) * math.ceil(pairs / ranks.count()) + 2)
+
+    def labelling(self, turn: Turn) -> str | None:
+        """The role whose flow is learned. The paper has no refiner, so without a better network it has no turn."""
+        if turn.labels != (other := OTHER[turn.role]) or other not in self.networks:
+            return turn.role
+        if not (self.validation and self.decides) or (self.shares_weights and other == "teacher"):
+            return other
+        if self.config.offline:
+            # The start's labels are measured already, and a change of a few percent does not make them clearly worse.
+            judged = self.networks | ({"student": self.student_start} if self.student_start is not None else {})
+            own, its = (self.validation.label_error(judged[one]) for one in (turn.role, other))
+            if not is_clearly_worse(its, own):
+                return other
+            self.remarks.append(
+                f"{turn.stage}: the {other}'s pseudo-labels are clearly worse than the {turn.role}'s own (an estimated "
+                f"{its:.2f} against {own:.2f} px), so it did not teach."
+            )
+            return turn.role
+        if self.is_ahead(self.networks["student"], self.networks["teacher"]) == (other == "student"):
+            return other
+        advice = (
+            "Give it trained weights (--student-init shipped, or --student raft_small), or many more steps on a GPU."
+        )
+        advice = "Train for longer, or on more varied video." if self.shares_weights else advice
+        advice = advice if turn.stage == "round1_teacher" else "The rounds end here; fewer --rounds may gain more."
+        behind = f"did not get ahead of the teacher, which keeps its weights. {advice}"
+        reason = behind if other == "student" else "is ahead of the teacher already."
+        self.remarks.append(f"{turn.stage}: left out, since the student {reason}")
+        return None
+
+    @property
+    def road_student(self) -> RAFT | None:
+        """The student, if it has started from RAFT's weights for roads."""
+        student = self.networks.get("student")
+        return student if isinstance(student, RAFT) and _means_roads(self.config.student.init) else None
+
+    @property
+    def device(self) -> torch.device:
+        """The run's device with its number, by which other threads find it."""
+        return torch.empty(0, device=pick_device(self.config.device)).device
+
+    def is_whole(self, flow_of: RefinedFlow) -> bool:
+        """Whether labelled pairs have the size at which the network will see the video, and not data.frame."""
+        return self.labelled_size(flow_of) != self.config.data.frame
+
+    def labelled_size(self, flow_of: RefinedFlow) -> tuple[int, int]:
+        """What frames are shrunk to cover before they are labelled."""
+        is_exact = flow_of.refiner or flow_of.own_size or self.config.label_folder
+        return self.material.size if is_exact else self.config.data.frame
+
+    def source(self, turn: Turn, flow_of: RefinedFlow, learner: FlowNetwork, context: bool) -> Source:
+        """What makes a turn's labels: the run's flow files, or else a network's flow."""
+        if files := self.material.order.files:
+            self.material.order.index_of(0)  # which checks how the files are numbered
+            return partial(from_files, files, self.material.size)
+        shrink, (height, width) = size_of(learner).get("shrink", 1), turn.values()[CROP]
+        return FromNetwork(flow_of, self.labelled_size(flow_of), (shrink * height, shrink * width), context)
+
+    def cache(self, turn: Turn) -> LabelCache:
+        """Where this rank keeps a turn's labelled pairs."""
+        return LabelCache(self.folder.path / LABELS / f"{turn.stage}_{ranks.number()}")
+
+    def keep_for_head(self, turn: Turn, network: FlowNetwork, index: int, unmasked: Sample, masked: Sample) -> None:
+        """Store what the network's head learns from the labelled pair at an index."""
+        rng = np.random.default_rng([self.config.seed, index])
+        views = views_of(network, masked, turn.config(self.config).augment, rng) if self.is_classical else []
+        # In noisy video the unmasked pseudo-labels have blotches, which a fast head learns to repeat.
+        pair = masked if self.is_classical or turn.noisy else unmasked
+        example = camera_example(network, pair, turn.camera == "fixed", rng)
+        self.cache(turn).write(f"{index}.head", packed([example, *views]))
+
+    def window(self, turn: Turn, flow_of: RefinedFlow, before: FlowNetwork, label: Callable[[int], Sample]) -> Window:
+        """The pairs of a turn, which go on behind those of the turns before."""
+        order, cache = self.material.order, self.cache(turn)
+        config = self.material.within_disk(turn, turn.config(self.config), before, cache.folder.parent)
+        return Window(config, cache, lambda count: order.index_of(self.labelled + count), label, self.is_whole(flow_of))
+
+    def train(self, turn: Turn, before: FlowNetwork, step: Step, stream: Callable[[int], Iterator[Batch]]) -> None:
+        """Take the steps of a turn, from its checkpoint if it has one."""
+        config, steps, replan = turn.config(self.config), turn.steps or 0, None
+        is_brief = config.offline and turn.role == "student" and config.turns()[1] > 0
+        examiner = examiner_of(self.material.division.pairs, config)
+        examiner = replace(examiner, pairs=1) if is_brief else examiner
+
+        def examine(network: FlowNetwork) -> Examination:
+            found = examiner(network)
+            if self.validation:
+                found.figures[REFERENCE], found.figures[f"{REFERENCE}_before"] = self.compared(turn, network, before)
+            return found
+
+        if self.clock and not steps:
+            self.clock.allot(turn.stage, turn.share, self.seconds_to_validate(turn, before) if is_brief else 0)
+            steps, replan = self.clock.plan(turn.stage)
+        learner = self.networks[turn.role]
+        head = learning_head(learner) if turn.trains_head(learner) else nullcontext()
+        with one_decoder(learner, turn.one_decoder), frozen_update(learner, turn.frozen_update), head:
+            optimiser = _with_rates(learner, config.optimiser, turn.rate_factors(learner))
+            train(
+                learner,
+                step,
+                stream,
+                examine,
+                config,
+                steps,
+                self.folder,
+                turn.stage,
+                replan=replan,
+                optimiser=optimiser,
+                _warns=not is_brief,
+                _warm_up_steps=turn.warm_up_steps,
+            )
+
+    def note(self, turn: Turn, by: str, refiner: bool) -> None:
+        """Count the pairs that a finished turn has learned from, and remove their labels."""
+        steps = self.clock.done[turn.stage] if self.clock and not turn.steps else turn.steps or 0
+        self.labelled += turn.entered(steps)
+        seen = f"{self.material.order.different(turn.entered(steps))} of the {len(self.material.video)} pairs"
+        way = "the refiner" if refiner else "a plain variational step"
+        maker = f"by the {by}, {self.networks[by].description()['network']}, through {way}"
+        maker = f"from {self.config.label_folder}" if turn.labels == "files" else maker
+        self.lines.append(f"{turn.stage}: {steps} step{'s' * (steps != 1)} on {seen}, with pseudo-labels {maker}.")
+        for cache in list(self.folder.path.glob(f"{LABELS}/{turn.stage}_*")):
+            shutil.rmtree(cache, ignore_errors=True)

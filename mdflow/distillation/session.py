@@ -1,0 +1,181 @@
+"""What surrounds a training: its processes, networks and validation data, and what it says and writes."""
+
+import math
+import time
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+
+from mdflow.config import SHIPPED, DistillConfig, NetworkConfig, PretrainConfig, RunConfig
+from mdflow.data._division import AS_IT_IS, sources_of
+from mdflow.data._frame_sizes import FrameSizes
+from mdflow.data._large_frames import WHOLE, Binned
+from mdflow.data.sample import Dataset, Sample, _Pairs, spread
+from mdflow.distillation.plan_text import binning_line
+from mdflow.distillation.recipe import is_new, owner_of_start
+from mdflow.distillation.training_data import Material, affordable, set_up
+from mdflow.distillation.turn import Turn
+from mdflow.evaluation._by_reference import ByReference
+from mdflow.evaluation._classical import ByClassicalReference
+from mdflow.evaluation._validation import examiner_of, is_well_trained
+from mdflow.networks.fastflownet import LARGE
+from mdflow.networks.network import FlowNetwork
+from mdflow.reports._last_table import Learned, figures_of, legend_of, outcome_of, seconds_to_conclude, table_of
+from mdflow.reports._sections import SHOWN_PAIRS
+from mdflow.reports._training import label_free_figures, write_report
+from mdflow.system import _local_ranks
+from mdflow.system._spawning import is_portable
+from mdflow.training._clock import Clock, compile_kernels
+from mdflow.training._start import (
+    is_trained,
+    start_of,
+)
+from mdflow.training.devices import pick_device
+from mdflow.training.held_out import open_held_out
+from mdflow.training.messages import say
+from mdflow.training.request import Request, network_of
+from mdflow.training.runs.folder import RunFolder
+from teachers import _published, _published_weights, load
+
+NO_MOTION = (
+    "The run has gained nothing of use: its result is not clearly better than zero flow on the held-out video. "
+    "Pretrain for longer, on video with some slow motion."
+)
+GPU_TIMES = "The networks' times are this GPU's. The size was chosen as for a CPU, so another may be faster here."
+TRUE_ERRORS = ", but the table's true errors are in pixels of the whole frames"
+UNTIMED = 6  # seconds for Python's start and end, and for writing the results
+
+
+@dataclass(frozen=True)
+class Trained:
+    """What a run left in the folder `out`.
+
+    network: the one to deploy, of a distillation the teacher. remarks: sentences on what did not gain.
+    """
+
+    out: Path
+    network: FlowNetwork
+    remarks: Sequence[str]
+    student: FlowNetwork | None = None
+
+
+def on_cores(
+    config: PretrainConfig | DistillConfig,
+    request: Request,
+    work: Callable[[float], Trained],
+    turns: Sequence[Turn] = (),
+) -> Trained:
+    """Call work(time of the start); by the clock on a CPU in a process for each part of the batch."""
+    if config.minutes:
+        compile_kernels()
+    for _, own in () if request.goes_on(config) else config:  # once, and before the minutes count
+        if isinstance(own, NetworkConfig) and _published.is_asked_for(own.init):
+            load(own.name, own.init)
+    return _local_ranks.run_on(processes_of(config, request, turns), partial(work, time.monotonic()))
+
+
+def processes_of(config: PretrainConfig | DistillConfig, request: Request, turns: Sequence[Turn] = ()) -> int:
+    """How many processes `on_cores` takes: a number that divides every batch size."""
+    can_divide = config.minutes and pick_device(config.device).type == "cpu" and not request.modules
+    sizes = [turn.settings.get("batch_size", config.batch_size) for turn in turns] or [config.batch_size]
+    return math.gcd(*sizes, _local_ranks.usable()) if can_divide and is_portable(request) else 1
+
+
+def starts_trained(role: str, config: PretrainConfig | DistillConfig, request: Request) -> bool:
+    """Whether the starting weights of a role are trained, so that `pretrain` and `distill` only fine-tune them."""
+    own = getattr(config, role := owner_of_start(config, role))
+    if _published.is_asked_for(own.init):
+        _published_weights(own.name, own.init)  # refuses a name without any
+    elif start_of(own) != SHIPPED:
+        if is_new(config, role):
+            return False
+        network = network_of(role, config, request)
+        if config.reference_flow is True:  # `is_trained` also compares with the shipped weights
+            return is_trained(network)
+        return network._fine_tuned or is_well_trained(network)
+    return True
+
+
+def material_of(
+    config: RunConfig,
+    dataset: Dataset,
+    request: Request,
+    size: tuple[int, int],
+    binning: int | None = 1,
+    travels: bool = False,
+) -> Material:
+    """The split of a run's data, or that which it has stored."""
+    is_other = config.data.held_out or all(source.name == "synthetic" for source, _ in sources_of(dataset))
+    other = open_held_out(config, AS_IT_IS) if is_other else None
+    resumed = config.out if request.goes_on(config) else None
+    if size != AS_IT_IS or "score_pairs" in request.typed() or not getattr(config, "minutes", None):
+        return set_up(config, dataset, other, resumed, size, binning, travels)
+    pixels = FrameSizes(other or dataset).pixels
+    count = affordable(config, WHOLE if (is_large := pixels >= LARGE) else pixels, is_large)
+    few = config.model_copy(update={"score_pairs": count})
+    material = set_up(few, dataset, other, resumed, size, binning, travels)
+    if is_large and not resumed:  # only now is it known how many pixels the binning leaves
+        pairs = material.division.pairs
+        # Each counts twice, since reading it and choosing the binning have taken as long as validation will.
+        pairs[:] = spread(pairs, affordable(config, 2 * pairs[0].image1[..., 0].size, is_large))
+    return material
+
+
+def say_split(material: Material, role: str) -> None:
+    """Say how the video is binned for the network of a `role`, and if nothing of it can be held out."""
+    if material.division.binning > 1:
+        say(binning_line(material.division.binning, role))
+    if not material.division.frames and not material.config.data.held_out:
+        say("The video is too short to hold pairs out, so validation sees pairs that are trained on.")
+
+
+def clock_of(
+    config: PretrainConfig | DistillConfig,
+    folder: RunFolder,
+    began: float,
+    validation: ByReference | None,
+    networks: Mapping[str, Learned],
+) -> Clock | None:
+    """The clock of a run by minutes; it leaves time to `conclude`."""
+    if not config.minutes:
+        return None
+    reserve = UNTIMED + (seconds_to_conclude(networks, validation) if validation else 0)
+    return Clock(config.minutes, folder, began, reserve)
+
+
+def conclude(
+    folder: RunFolder,
+    config: RunConfig,
+    lead: str,
+    remarks: Sequence[str],
+    networks: Mapping[str, Learned],
+    validation: ByReference | Sequence[Sample],
+    judges: Mapping[str, Dataset],
+    examples: Sequence[tuple[str, Sample]] = (),
+    binning: int = 1,
+) -> None:
+    """Print the table and the remarks, and write the report. `examples`: who has learned from which labelled pair.
+
+    `validation` is just the held-out pairs in a run without a reference flow.
+    """
+    figures = figures_of(networks, validation, judges, binning) if isinstance(validation, ByReference) else {}
+    if isinstance(validation, ByClassicalReference) and not validation.finds_motion(list(networks.values())[-1].result):
+        remarks = [*remarks, NO_MOTION]
+    if binning > 1:
+        remarks = [
+            f"Figures and pictures are of frames that are binned by {binning}{TRUE_ERRORS * bool(judges)}.",
+            *remarks,
+        ]
+    if folder.writes:
+        pairs = _Pairs(validation.pairs if isinstance(validation, ByReference) else validation)
+        examiner = examiner_of(pairs, config)
+        figures = figures or label_free_figures(networks, examiner, judges, binning)
+        video = _Pairs(validation.by_motion()[:SHOWN_PAIRS]) if isinstance(validation, ByReference) else pairs
+        shown = {name: Binned(one, binning) for name, one in judges.items()}
+        write_report(folder.path, lead, remarks, networks, figures, examiner, {"your video": video, **shown}, examples)
+        print("", table_of(figures), "", *legend_of(figures), "", sep="\n")
+        if isinstance(validation, ByReference) and pick_device(config.device).type != "cpu":
+            print(GPU_TIMES)
+        outcome = outcome_of(figures, folder.path / f"{list(networks)[-1]}.safetensors")
+        print(*remarks, outcome, f"Wrote {folder.path / 'report.html'}.", sep="\n")

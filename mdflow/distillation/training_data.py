@@ -1,0 +1,147 @@
+"""What a training without labels makes of its video: the split, the order of its pairs, and validation."""
+
+import logging
+import math
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import AbstractContextManager
+from dataclasses import dataclass, field
+from functools import cached_property
+from pathlib import Path
+
+from mdflow.config import _CLASSICAL, DataConfig, DistillConfig, RunConfig
+from mdflow.data._division import AS_IT_IS, Binning, Division, ForTraining, divide, read_division, sources_of
+from mdflow.data._frame_sizes import FrameSizes
+from mdflow.data.sample import Dataset
+from mdflow.distillation.binning import Chooser, for_whole_frames
+from mdflow.distillation.labels.cache import HEAD_BYTES, PIXEL_BYTES, room_at
+from mdflow.distillation.labels.labels import Stage
+from mdflow.distillation.labels.order import PairOrder
+from mdflow.distillation.renewal import AHEAD
+from mdflow.distillation.turn import Turn
+from mdflow.errors import InputError
+from mdflow.evaluation._binning import Scale
+from mdflow.evaluation._by_reference import ByReference
+from mdflow.evaluation._classical import ByClassicalReference
+from mdflow.evaluation._validation import labelled_size
+from mdflow.networks._sizes import binning_of, on_binned_video, size_of
+from mdflow.networks.network import FlowNetwork
+from mdflow.system import ranks
+from mdflow.system.memory import _release_pages
+from mdflow.training._new_head import VIEW, VIEWS
+from mdflow.training.devices import pick_device
+from mdflow.training.runs._resuming import DIVISION
+from mdflow.training.runs.folder import begun
+
+VALIDATED = 400_000  # pixels of held-out pairs for each minute of a core, which take about a sixth of it
+FEWEST, FEWEST_LARGE = 2, 3  # pairs; of large frames each shows only a window
+
+
+@dataclass
+class Material:
+    """Made by `set_up`. Frames are labelled and validated shrunk to cover `size`."""
+
+    config: RunConfig
+    video: Dataset  # to learn from
+    division: Division
+    size: tuple[int, int]
+    frames: FrameSizes
+    tried: dict[Scale, float] = field(default_factory=dict)  # the sizes by whose errors the binning was chosen
+    is_rebinned: bool = False  # whether the binning is another than that of a network's starting weights
+
+    @cached_property
+    def order(self) -> PairOrder:
+        """The order in which a distillation labels the pairs."""
+        assert isinstance(self.config, DistillConfig) and isinstance(self.video, ForTraining)
+        return PairOrder(self.video, self.config)
+
+    def validation(self, labellers: Iterable[FlowNetwork] = (), stages: Sequence[Stage] = ()) -> ByReference:
+        """On the held-out pairs, with these networks' pseudo-labels as they are now; `stages` complete the flow."""
+        kind = ByClassicalReference if getattr(self.config, "reference_flow", True) == _CLASSICAL else ByReference
+        return kind(self.division.pairs, labellers, getattr(self.config, "refiner", True), stages=stages)
+
+    def binned_for(self, networks: Mapping[str, FlowNetwork], turns: Iterable[Turn]) -> AbstractContextManager[None]:
+        """`on_binned_video` of a distillation's networks. On whole frames, one that only labels keeps its binning."""
+        roles = networks if self.division.binning > 1 else {turn.role for turn in turns}
+        own = [networks[role] for role in roles if size_of(networks[role])]
+        self.is_rebinned = any(binning_of(network) != self.division.binning for network in own)
+        return on_binned_video(own, self.division.binning)
+
+    def within_disk(self, turn: Turn, config: DistillConfig, learner: FlowNetwork, cache: Path) -> DistillConfig:
+        """A turn's config with as many pairs and workers as a folder has room for; InputError if for hardly any."""
+        sides = max((pair.image1.shape[:2] for pair in self.division.pairs), key=math.prod)
+        padded = math.prod(side + -side % learner.stride for side in sides)
+        padded += VIEWS * math.prod(VIEW) * (config.reference_flow == _CLASSICAL)  # an untrained head also has views
+        each = PIXEL_BYTES * math.prod(sides) + HEAD_BYTES * padded * turn.trains_head(learner)
+        room, least = ranks.from_first(room_at(cache)), min(config.pairs, FEWEST * ranks.count())
+        if room < least * PIXEL_BYTES * math.prod(sides):  # the head's files may then take the disk's other half
+            raise InputError(
+                f"The disk of '{cache}' has no room for pseudo-labels, which take {each / 1e6:.1f} MB a pair; free "
+                f"{math.ceil(2 * least * each / 1e6)} MB or more, and give --resume."
+            )
+        fitting, workers = max(room // each, least), config.data.workers
+        while workers and fitting - held_by(workers, turn) < min(config.pairs, fitting / 2):
+            workers -= 1
+        pairs = min(config.pairs, fitting - held_by(workers, turn))
+        if (pairs, workers) != (config.pairs, config.data.workers) and ranks.number() == 0:
+            logging.getLogger(__name__).warning(
+                "The disk has room for %d of the %d labelled pairs, with %d loader worker(s).",
+                pairs,
+                config.pairs,
+                workers,
+            )
+        return config.model_copy(update={"pairs": pairs, "data": config.data.model_copy(update={"workers": workers})})
+
+
+def held_by(workers: int, turn: Turn) -> int:
+    """The most pairs on disk beyond the setting `pairs`: those labelled ahead, and old ones that workers still read."""
+    return ranks.count() * (workers + turn.entered(AHEAD * workers) + 1) if workers else 0
+
+
+def set_up(
+    config: RunConfig,
+    video: Dataset,
+    other: Dataset | None,
+    resumed: Path | None,
+    size: tuple[int, int],
+    binning: int | None = 1,
+    travels: bool = False,
+) -> Material:
+    """With the split that the `resumed` run has stored, or else a new one, for which a `binning` of None is chosen.
+
+    `other` video validates, if there is any. If the camera `travels`, frames are binned until they can be labelled
+    whole, and held-out pairs have the frame before.
+    """
+    found, frames = None, FrameSizes(other if other is not None and is_synthetic(video) else video)
+    chooser = Chooser(getattr(config, "reference_flow", True) == _CLASSICAL, frames)
+    if ranks.number() == 0 and resumed and (resumed / DIVISION).exists():
+        found = read_division(resumed / DIVISION, video)
+    elif ranks.number() == 0:
+        has_begun = resumed is not None and begun(resumed)  # in a release that stored no split
+        way: Binning = binning or (1 if has_begun or size != AS_IT_IS else chooser)
+        way = for_whole_frames(frames) if travels and way is chooser else way
+        found = divide(video, config.score_pairs, size, other, way, travels)
+        found = chooser.on_usual_pairs(found) if other is None else found
+    _release_pages()  # of the whole frames
+    division, tried = ranks.from_first((found, chooser.tried))
+    assert division is not None
+    return Material(config, ForTraining(video, division), division, size, frames, tried)
+
+
+def is_synthetic(video: Dataset) -> bool:
+    """Whether it has only synthetic scenes."""
+    return all(source.name == "synthetic" for source, _ in sources_of(video))
+
+
+def size_for(config: RunConfig, networks: Iterable[FlowNetwork], turns: Iterable[Turn] = ()) -> tuple[int, int]:
+    """The video's own size, unless data.frame was lowered to save time and no network shrinks the frames itself."""
+    shrinks = any(size.get("shrink", 1) > 1 for size in (*map(size_of, networks), *map(Turn.options, turns)))
+    is_lowered = math.prod(config.data.frame) < math.prod(DataConfig().frame)
+    return labelled_size(config.data.frame) if is_lowered and not shrinks else AS_IT_IS
+
+
+def affordable(config: RunConfig, pixels: int, is_large: bool) -> int:
+    """How many pairs of so many pixels validate where `score_pairs` is not typed: in minutes of a CPU, only a few."""
+    if not (minutes := getattr(config, "minutes", None)) or pick_device(config.device).type != "cpu":
+        return config.score_pairs
+    fewest = ranks.count() * math.ceil(FEWEST_LARGE / ranks.count()) if is_large else FEWEST
+    return min(max(ranks.count() * round(VALIDATED * minutes / pixels), fewest), config.score_pairs)

@@ -1,0 +1,162 @@
+"""Runs of a step or two on the sample dashcam: what a drive changes before and after its training."""
+
+import copy
+from pathlib import Path
+
+import cv2
+import numpy as np
+import pytest
+import torch
+import yaml
+from noisy import written
+
+from mdflow.commands import main
+from mdflow.data.decoding.video import Video
+from mdflow.distillation import method
+from mdflow.distillation.labels import stages
+from mdflow.distillation.labels.labels import FORWARD, Origin
+from mdflow.distillation.run import Run
+from teachers import load
+
+DRIVE = Path(__file__).parents[2] / "data" / "drive.mp4"
+BRIEF = "--set student_steps=0 --set score_pairs=1 --set data.workers=0 --size 64x64 -o run"
+STUDENT_ALONE = "--teacher ladderflow --student fastflownet --set student_steps=1 --set teacher_steps=0"
+
+
+@pytest.fixture(autouse=True)
+def without_a_report(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("mdflow.distillation.session.conclude", lambda *_: None)
+
+
+def clip(size=(640, 360), count=9):
+    video = Video(DRIVE)
+    return written(Path("clip"), np.array([cv2.resize(video[number], size) for number in range(count)]))
+
+
+def run(flags):
+    assert main(f"distill --data clip --student ladderflow {BRIEF} {flags}".split()) == 0
+    return yaml.safe_load(Path("run/plan.yaml").read_text())
+
+
+def test_a_drive_is_completed_from_the_frame_before_and_the_ground_also_when_resumed(monkeypatch):
+    clip()
+    mask, learned, validated = stages.masked, set(), set()
+
+    def masked(confidence, device, pair):
+        learned.update(np.unique(pair.labels[FORWARD].origin).tolist())
+        return mask(confidence, device, pair)
+
+    def validate(run, *_):
+        validated.update(np.unique([labels.origin for labels in run.validation.completed]).tolist())
+
+    monkeypatch.setattr(stages, "masked", masked)
+    monkeypatch.setattr(method, "validate", validate)
+    travel, added = run("--teacher ladderflow --steps 2")["facts"]["travel"], {Origin.FRAME_BEFORE, Origin.GROUND}
+    assert learned >= added and Origin.GROUND in validated
+    learned, validated = set(), set()
+    monkeypatch.setattr("mdflow.distillation.drives.travel.Survey.travel", lambda _: None)
+    assert run("--teacher ladderflow --steps 4 --resume")["facts"]["travel"] == travel
+    assert learned >= added and Origin.GROUND in validated
+
+
+def test_a_large_drive_is_binned_until_its_frames_are_labelled_whole(monkeypatch):
+    clip((1920, 1080), 5)
+    monkeypatch.setattr("mdflow.distillation.binning.try_scales", lambda *_: pytest.fail("errors chose the binning"))
+    monkeypatch.setattr(method, "take", lambda *_: False)
+    monkeypatch.setattr("mdflow.distillation.training_data.Material.validation", lambda *_: None)
+    facts = run("--steps 1")["facts"]
+    assert (facts["camera"], facts["binning"]) == ("travels", 2)
+
+
+@pytest.mark.parametrize("start", ["--student ladderflow", "--student fastflownet --student-init teacher"])
+@pytest.mark.parametrize("ratios", [[0.5], [1, 1], [2, 2]], ids=["kept", "averaged", "taken back"])
+def test_a_turn_that_is_taken_back_leaves_the_start_and_any_other_holds_less_still(start, ratios, monkeypatch):
+    clip((128, 72), 4)
+    figures, starts, take = iter(ratios), [], method.take
+    monkeypatch.setattr(Run, "train", lambda *_: None)
+    monkeypatch.setattr(Run, "compared", lambda *_: (next(figures, 1), 1))
+    monkeypatch.setattr(Run, "is_ahead", lambda *_: True)
+    monkeypatch.setattr(method, "take", lambda *given: starts.append(head_of(given[0])) or take(*given))
+    size = "--set teacher.options.head=true --set teacher.options.shrink=1"
+    run(f"--steps 1 {start} {size} --set teacher_turn.held_still=0.75")
+    head = load("fastflownet", "run/teacher.safetensors").refinement
+    if ratios[0] > 1:
+        assert head.follows_camera() and all(map(torch.equal, head.state_dict().values(), starts[0].values()))
+    else:
+        assert head.still_limits[-1].tolist() == [0.75 * 0.125, 0.75 * 0.375]
+
+
+def head_of(run):
+    return copy.deepcopy(run.networks["teacher"].refinement.state_dict())
+
+
+@pytest.mark.parametrize(
+    ("flags", "advice"),
+    [
+        ("--set teacher.options.binning=1", "give --set teacher.options.binning=2."),
+        ("--teacher ladderflow", "scale the video down, or train FastFlowNet."),
+        (f"{STUDENT_ALONE} --set student.options.binning=1", "give --set student.options.binning=2."),
+        (f"{STUDENT_ALONE} --set student.options.binning=2", "--set student.options.binning=1 keeps whole frames"),
+    ],
+)
+def test_advice_on_binning_names_a_network_that_has_the_option(flags, advice, monkeypatch, capsys, caplog):
+    clip((1920, 1080), 3)
+    monkeypatch.setattr(method, "take", lambda *_: False)
+    run(f"--steps 1 --set reference_flow=false {flags}")
+    assert advice in "".join(capsys.readouterr()) + caplog.text
+
+
+def starts_of(plan):
+    return {turn["role"]: turn["start"] for turn in plan["turns"]}
+
+
+@pytest.mark.parametrize(
+    ("flags", "teacher", "student"),
+    [
+        ("", "roads", "roads"),
+        ("--init shipped", "shipped", "roads"),
+        ("--set road_weights=false", "shipped", "shipped"),
+        ("--set teacher_turn.camera=turns", "shipped", "roads"),
+    ],
+)
+def test_a_drive_starts_from_the_weights_for_roads_unless_others_are_given(flags, teacher, student, monkeypatch):
+    clip(count=5)
+    taken = []
+    monkeypatch.setattr(method, "take", lambda run, _: taken.append(run) or False)
+    plan = run(f"--steps 1 --student raft --set student_steps=1 --set reference_flow=false {flags}")
+    assert starts_of(plan) == {"student": student, "teacher": teacher}
+    assert torch.equal(taken[0].networks["teacher"].up3.weight, load("fastflownet", teacher).up3.weight)
+    assert torch.equal(
+        taken[0].networks["teacher"].decoder4.conv7.bias, load("fastflownet", teacher).decoder4.conv7.bias
+    )
+    assert (taken[0].road_student is not None) == (student == "roads")
+    assert all(turn["held_still"] == 1 for turn in plan["turns"])
+
+
+def test_a_stored_plan_keeps_its_start_and_a_config_without_the_key_the_usual_one(monkeypatch):
+    clip(count=5)
+    monkeypatch.setattr(method, "take", lambda *_: False)
+    run("--steps 1 --set reference_flow=false")
+    config = yaml.safe_load(Path("run/config.yaml").read_text())
+    del config["road_weights"], config["recipe_values"][0]["road_weights"]
+    Path("old.yaml").write_text(yaml.safe_dump(config))
+    for file, start in ("run/plan.yaml", "roads"), ("old.yaml", "shipped"):
+        assert main(f"distill --config {file} -o again --overwrite".split()) == 0
+        assert starts_of(yaml.safe_load(Path("again/plan.yaml").read_text())) == {"teacher": start}
+
+
+def test_a_run_without_shipped_weights_opens_none_on_a_drive_and_says_why_it_labels_no_ground(monkeypatch, capsys):
+    clip(count=5)
+    monkeypatch.setattr(method, "take", lambda *_: False)
+    monkeypatch.setattr("teachers._road_weights", lambda _: pytest.fail("the weights for roads were opened"))
+    plan = run("--steps 1 --set reference_flow=classical --set refiner=false --set teacher_turn.camera=travels")
+    assert "travel" not in plan["facts"] and "this run opens none" in capsys.readouterr().err
+
+
+def test_forced_travel_says_why_a_camera_that_stands_gets_no_ground(monkeypatch, capsys):
+    noise = np.random.default_rng(0).integers(-2, 3, (5, 360, 640, 3))
+    written(Path("clip"), (Video(DRIVE)[0] + noise).clip(0, 255).astype(np.uint8))
+    monkeypatch.setattr(method, "take", lambda *_: False)
+    plan = run("--steps 1 --set reference_flow=false --set teacher_turn.camera=travels")
+    assert "travel" not in plan["facts"] and "none that moves below a level horizon" in capsys.readouterr().err

@@ -1,0 +1,165 @@
+"""A recipe decides the method, and the device the sizes."""
+
+from pathlib import Path
+
+import pytest
+from pretended_gpu import pretended_gpus
+
+from mdflow.commands import main
+from mdflow.config import DistillConfig, PretrainConfig
+from mdflow.distillation import pretraining
+from mdflow.distillation.plan import planned
+from mdflow.distillation.recipe import plan_of, recipe_of
+from mdflow.errors import InputError
+from mdflow.networks.checkpoint import save_network
+from mdflow.system.settings import build, dump
+from mdflow.training.request import Request
+from teachers import load
+
+
+def config_of(request):
+    config, _ = planned(request)
+    return recipe_of(config), config
+
+
+def method(**asked):
+    recipe, config = config_of(Request({}, **asked))
+    return recipe, config.offline, config.optimiser, config.supervised, config.augment
+
+
+def test_neither_a_file_nor_torchrun_changes_the_method(tmp_path, monkeypatch):
+    (tmp_path / "mine.yaml").write_text("steps: 3\n")
+    usual = method()
+    assert usual[:2] == ("offline", True)
+    assert method(file=tmp_path / "mine.yaml") == usual
+    monkeypatch.setattr("mdflow.system.ranks.count", lambda: 8)
+    monkeypatch.setattr("mdflow.system.ranks.from_first", lambda value: value)
+    assert method() == usual
+    assert config_of(Request({}))[1].batch_size == 2 * 8
+
+
+@pytest.mark.parametrize("setting", ["augment.relative=4", "multi_frame=1", "confidence.soft=10"])
+def test_a_setting_that_only_the_paper_has_is_heeded_by_it_and_the_user_is_told(setting, capsys):
+    found = config_of(Request({}, overrides=[setting]))
+    assert found == ("paper", build(DistillConfig, overrides=[setting], never_worse=True))
+    assert f"Only the recipe paper has {setting.partition('=')[0]}" in capsys.readouterr().out
+
+
+def test_pairs_are_renewed_unless_their_number_is_given():
+    assert [config_of(Request({}, overrides=one))[1].renew for one in ([], ["pairs=96"])] == [True, False]
+
+
+def test_the_papers_recipe_is_asked_for_by_name():
+    assert method(recipe="paper") == method(overrides=["offline=false"])
+    assert method(recipe="paper")[:3] == ("paper", False, DistillConfig().optimiser)
+    with pytest.raises(InputError, match="Unknown recipe 'papr'"):
+        method(recipe="papr")
+
+
+@pytest.mark.parametrize(
+    "file", sorted((Path(__file__).parents[2] / "configs").glob("*.yaml")), ids=lambda one: one.stem
+)
+def test_a_published_training_builds_on_the_plain_defaults(file):
+    if file.stem.startswith("mdflow"):
+        assert config_of(Request({}, file=file)) == (
+            "paper",
+            build(DistillConfig, file, never_worse=True),
+        )
+    else:
+        assert pretraining.config_of(Request({}, file=file)) == ("paper", build(PretrainConfig, file))
+
+
+@pytest.mark.parametrize(("room", "pairs"), [(1 << 40, 728), (1 << 30, 91)])
+def test_a_gpu_gets_workers_by_the_cores_and_pairs_by_the_memory_and_the_disk(monkeypatch, room, pairs):
+    monkeypatch.setattr("mdflow.training.request.room_at", lambda _: room)
+    monkeypatch.setattr("os.sched_getaffinity", lambda _: range(8), raising=False)
+    monkeypatch.setattr("mdflow.training.request._shareable_bytes", lambda: 32 << 30)
+    with pretended_gpus():
+        _, config = config_of(Request({}))
+    assert (config.offline, config.batch_size, config.data.workers) == (True, 16, 7) and config.pairs == pairs
+
+
+@pytest.mark.parametrize("start", ["shipped", "untrained"])
+def test_a_new_ladderflow_has_its_options_and_beside_any_student_its_optimiser(start):
+    flags = {"teacher__name": "ladderflow", "teacher__init": "untrained", "student__init": start}
+    _, config = config_of(Request(flags))
+    assert (config.optimiser.soap, config.teacher.options) == (True, {"coarse_steps": 2})
+
+
+def test_only_a_new_raft_on_a_cpu_has_few_iterations_and_typed_options_win(tmp_path):
+    save_network(mine := tmp_path / "mine.safetensors", load("raft"))
+
+    def options(init="untrained", **asked):
+        flags = {"student__name": "raft", "student__init": init}
+        return config_of(Request(flags, **asked))[1].student.options
+
+    assert options()["iterations"] == 3 and options()["normalize"]
+    assert options(overrides=["student.options.iterations=8"]) == options() | {"iterations": 8}
+    assert options(recipe="paper") == options("auto") == options(mine) == {}
+    with pretended_gpus():
+        assert options() == {}
+
+
+@pytest.mark.parametrize(
+    ("settings", "quantile", "loss"),
+    [
+        ([], 0.9, (0.7, 0.9)),
+        (["confidence.quantile=0.8"], 0.8, (0.7, 0.9)),
+        (["teacher.init=untrained"], 0.9, (0.7, 0.7)),
+        (["teacher.name=ladderflow"], 0.9, (0.4, 0.55)),
+        (["teacher_steps=0"], 0.9, (0.4, 0.55)),
+        (["label_folder=flow"], 0.9, (0.7, 0.9)),
+    ],
+)
+def test_all_learn_with_the_census_mask_and_a_trained_fastflownet_with_its_own_loss(settings, quantile, loss):
+    recipe, config = config_of(Request({}, overrides=settings))
+    assert (recipe, config.confidence.occlusion, config.confidence.quantile) == ("offline", True, quantile)
+    assert (config.supervised.exponent, config.supervised.gamma) == loss
+
+
+def test_the_recipe_offline_drops_a_files_settings_that_it_lacks(tmp_path, capsys):
+    (file := tmp_path / "mine.yaml").write_text("augment: {rotation: 5}")
+    assert method(file=file, recipe="offline") == method()
+    assert "augment.rotation has no effect" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("text", "settings", "start"),
+    [
+        ("", "student.name=raft augment.rotation=5", "shipped"),
+        ("student: pwcnet", "confidence.soft=10", "shipped"),
+        ("augment: {rotation: 5}", "student.name=raft", "untrained"),
+        ("", "student.name=raft augment.rotation=5 student.init=untrained", "untrained"),
+        ("", "student.name=raft augment.rotation=5 student.options.context_norm=instance", "untrained"),
+        ("", "student.name=raft augment.rotation=5 offline=false", "untrained"),
+        ("{student: raft, loss: {census: 2}}", "", "untrained"),
+    ],
+)
+def test_a_change_of_recipe_that_nobody_asked_for_keeps_the_shipped_weights(text, settings, start, tmp_path):
+    (file := tmp_path / "mine.yaml").write_text(text)
+    config, turns = planned(Request({}, file=file, overrides=settings.split()))
+    assert (config.offline, turns[0].start) == (False, start)
+    file.write_text(dump(config))
+    assert planned(Request({}, file=file))[1] == turns
+
+
+@pytest.mark.parametrize(
+    ("flag", "words"), [("--set=augment.rotation=5", "neither the refiner"), ("--recipe=paper", "will gain nothing")]
+)
+def test_a_dry_run_warns_of_what_the_recipe_paper_costs(flag, words, capsys):
+    assert main(["distill", "--student", "raft", "--minutes", "5", "--dry-run", flag]) == 0
+    assert words in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("name", ["mdflow_kitti", "mdflow_sintel", "mdflow/kitti_stages2_3", "mdflow/sintel_stages2_3"])
+def test_steps_over_a_published_config_hold_for_both_networks_in_python(name):
+    config = build(DistillConfig, Path(__file__).parents[2] / "configs" / f"{name}.yaml", ["steps=2"])
+    assert [turn.steps for turn in plan_of(config, [])] == [2, 2]
+
+
+@pytest.mark.parametrize("name", ["gma", "deqflow"])
+def test_rafts_relatives_start_from_shipped_weights_but_not_by_a_file_or_the_recipe_paper(name, tmp_path):
+    (file := tmp_path / "mine.yaml").write_text(f"student: {name}")
+    flags = {"student__name": name}
+    requests = Request(flags), Request({}, file=file), Request(flags, "paper")
+    assert [planned(one)[1][0].start for one in requests] == ["shipped", "untrained", "untrained"]
