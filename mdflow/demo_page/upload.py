@@ -8,9 +8,9 @@ import cv2
 import numpy as np
 
 from mdflow.data.datasets.files import is_film, is_image, natural
-from mdflow.data.decoding.pixels import IMAGE_SUFFIXES
+from mdflow.data.decoding.endings import IMAGE_SUFFIXES, VIDEO_SUFFIXES
 from mdflow.data.decoding.stacks import is_stack
-from mdflow.data.decoding.video import VIDEO_SUFFIXES, duration
+from mdflow.data.decoding.streams import duration
 from mdflow.data.reading.footage import Footage, ImageFiles, Video, open_footage
 from mdflow.errors import InputError
 

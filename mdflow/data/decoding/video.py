@@ -9,10 +9,9 @@ from pathlib import Path
 import av
 import numpy as np
 
-from mdflow.data.decoding.endings import VIDEO_SUFFIXES  # noqa: F401 (the demo page imports it from here)
 from mdflow.data.decoding.levels import Levels, levels_of_sequence
 from mdflow.data.decoding.listing import UNKNOWN, list_frames, numbered
-from mdflow.data.decoding.streams import decode, duration, film, frames_of, open_video, packets  # noqa: F401
+from mdflow.data.decoding.streams import decode, film, frames_of, open_video, packets
 from mdflow.data.decoding.upright import deep_gray, is_deep_gray, turned, upright
 from mdflow.data.limits import check_memory, check_pixels
 from mdflow.errors import InputError

@@ -54,7 +54,10 @@ class PipedFootage(Footage):
 
     def decoded(self) -> Iterator[av.VideoFrame | None]:
         """The frames as they come, None for a damaged one, until the pipe ends or its user ends it."""
-        yield from frames_or_gaps(packets(self.container))
+        for frame in frames_or_gaps(packets(self.container)):
+            if frame:
+                check_pixels(frame.width, frame.height, SOURCE)
+            yield frame
         self.input.pass_on()
 
     @property
@@ -101,7 +104,6 @@ class PipedFootage(Footage):
                 self.unreadable.append(f"Frame {number} of the pipe does not decode: the stream is damaged there.")
                 waiting.pop(first, None)
                 continue
-            check_pixels(frame.width, frame.height, f"Frame {number} of the pipe")
             image, origin = upright(frame, self.levels), frame.time if origin is None else origin
             if first in waiting:
                 before, time = waiting.pop(first)
