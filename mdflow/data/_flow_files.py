@@ -4,25 +4,24 @@ import logging
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
 from pathlib import Path
-from statistics import mode
 
 import numpy as np
 
-from mdflow.data._flow_fit import contradicted, error_ratio, fault_of
+from mdflow.data._flow_fit import CHECKED, CHECKED_SIZE, UNEXPLAINED, contradicted, error_ratio, fault_of, refuse_faults
 from mdflow.data.batches import _covering, nearest, reverse
 from mdflow.data.decoding.formats import READERS
 from mdflow.data.io import read_flow
 from mdflow.data.limits import files_below
-from mdflow.data.sample import Dataset, Sample, _spread_order
+from mdflow.data.sample import Dataset, Sample, _spread_order, evenly
 from mdflow.errors import InputError
 from mdflow.system import ranks
 
 FORWARD, BACKWARD = {"flow", "flows", "forward", "fwd", "fw"}, {"backward", "bwd", "bw"}  # words beside a frame's name
 TRIED = 256  # pairs without a file before the first with one, after which the names are taken not to match
-CHECKED, CHECKED_SIZE = 6, (256, 256)  # pairs whose files are compared with their frames, shrunk to cover this
 BETTER = 0.9  # of the photometric error: files of other numbers that get below it are the ones meant
 
 Words = tuple[str, ...]
@@ -80,13 +79,7 @@ class FlowFiles:
             if offset and ranks.number() == 0:
                 example = f"'{self.find(found[0].name, backward, offset)}' is taken for the pair {found[0].name}"
                 log.warning("%s are numbered %+d from their pairs' first frames, so %s.", files, offset, example)
-            faults = list(filter(None, map(fault_of, found)))
-            if faults and 3 * len(faults) >= len(found):
-                raise InputError(
-                    f"{files} do not fit their frames in {len(faults)} of {len(found)} checked pairs: {mode(faults)}. "
-                    "Write the flow as (x to the right, y down) in its own pixels, from a pair's "
-                    f"{'second' if backward else 'first'} frame to its other."
-                )
+            refuse_faults(list(map(fault_of, found)), files, backward)
 
     def some_pairs(self, video: Dataset) -> list[Sample]:
         """Up to CHECKED pairs with a file, from all over the video; InputError if there are none."""
@@ -164,6 +157,18 @@ class FlowFiles:
                 f"of its own, such as '{self.folder / name}{path.suffix}'."
             )
         return path
+
+
+def check_convention(dataset: Dataset, places: Sequence[int], source: str) -> None:
+    """Raise InputError if the ground truth of the pairs at these places is reversed, or has other axes or scale.
+
+    Ground truth that is merely unlike what DIS finds is taken, since it may be of motion that DIS cannot follow.
+    """
+    faults = []
+    for at in evenly(len(places), CHECKED):
+        with suppress(InputError):  # training skips and names such a pair
+            faults.append(fault_of(_covering(dataset[places[at]], CHECKED_SIZE)))
+    refuse_faults([None if fault == UNEXPLAINED else fault for fault in faults], f"The flow files in '{source}'")
 
 
 def words_in(text: str) -> list[str]:

@@ -1,9 +1,13 @@
 """Whether a flow from a file is that of its frames, by the photometric error along it."""
 
+from collections.abc import Sequence
+from statistics import mode
+
 import cv2
 import numpy as np
 
 from mdflow.data.sample import Sample
+from mdflow.errors import InputError
 
 WINDOW = 7  # pixels over which an error is averaged
 LARGEST = 30  # gray levels: an occlusion counts no more
@@ -12,6 +16,8 @@ MOVING = 0.005  # the share of a frame that has to move visibly for it to tell a
 MOSTLY = 4  # pixels against a flow for each in its favour: fog and shadows speak against the true flow too
 ASIDE = ((4, 0), (-4, 0), (0, 4), (0, -4))  # pixels by which a flow is displaced, to see whether it then fits worse
 CLEARLY = 0.8  # of the displaced flow's error
+CHECKED, CHECKED_SIZE = 6, (256, 256)  # pairs whose files are compared with their frames, shrunk to cover this
+UNEXPLAINED = "it may be of other frames, or in other units"
 OTHER_AXES = {
     "it points the opposite way": [[-1, 0], [0, -1]],
     "its y points up": [[1, 0], [0, -1]],
@@ -85,4 +91,15 @@ def fault_of(pair: Sample) -> str | None:
         if is_as_dis and detail_error(pair, pair.flow12 @ np.array(axes)) < own:
             return cause
     displaced = np.mean([detail_error(pair, pair.flow12 + aside) for aside in ASIDE])
-    return None if own < CLEARLY * displaced else "it may be of other frames, or in other units"
+    return None if own < CLEARLY * displaced else UNEXPLAINED
+
+
+def refuse_faults(faults: Sequence[str | None], files: str, backward: bool = False) -> None:
+    """Raise InputError if a third of the checked pairs have a fault; `files` names them at the sentence's start."""
+    found = list(filter(None, faults))
+    if found and 3 * len(found) >= len(faults):
+        raise InputError(
+            f"{files} do not fit their frames in {len(found)} of {len(faults)} checked pairs: {mode(found)}. "
+            "Write the flow as (x to the right, y down) in its own pixels, from a pair's "
+            f"{'second' if backward else 'first'} frame to its other."
+        )

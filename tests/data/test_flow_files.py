@@ -3,9 +3,10 @@ import numpy as np
 import pytest
 from pictures import texture
 
+from mdflow.data import open_datasets
 from mdflow.data._flow_files import FlowFiles
 from mdflow.data._flow_fit import contradicted
-from mdflow.data.io import write_flow
+from mdflow.data.io import write_flow, write_image
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError
 
@@ -127,3 +128,16 @@ def test_the_true_flow_under_drifting_fog_is_taken_although_dis_follows_the_fog(
         write_flow(tmp_path / f"{number}.flo", flow)
     (pair,) = FlowFiles(tmp_path).labelled(video, [0], (96, 128))
     assert contradicted(pair) is not None and (pair.flow12 == flow).all()
+
+
+@pytest.mark.parametrize("sign", [1, -1])
+def test_ground_truth_of_ones_own_is_refused_for_training_if_it_is_reversed(tmp_path, sign):
+    video, flows = pan(SHAKY)
+    for number, frame in enumerate([video[0].image1, *(pair.image2 for pair in video)]):
+        write_image(tmp_path / f"{number}.png", frame)
+    write_all(tmp_path, sign * flows, 0)
+    if sign > 0:
+        assert len(open_datasets([str(tmp_path)], labelled=True)) == 7
+    else:
+        with pytest.raises(InputError, match="do not fit their frames in 6 of 6 checked pairs: it points the opposite"):
+            open_datasets([str(tmp_path)], labelled=True)
