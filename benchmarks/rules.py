@@ -21,11 +21,12 @@ from mdflow import Predictor
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample
 from mdflow.inference.predictor import image_tensor
-from mdflow.inference.refiner import _lighting, pipeline
 from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.ops.geometry import warp
 from mdflow.ops.losses import census
 from mdflow.reports.tables import text_table
+from scripts.make_weights.refiner import lighting, pipeline
+from scripts.make_weights.refiner.pipeline import sketch
 
 MOVED = 0.5  # pixels
 
@@ -36,9 +37,9 @@ def _unchanged(*arguments: object) -> object:
 
 
 SWITCHES = {
-    "exposure": (_lighting, "EXPOSURE", np.inf),
-    "bands of light": (_lighting, "BANDS", np.inf),
-    "dim frames": (_lighting, "DIM", np.inf),
+    "exposure": (lighting, "EXPOSURE", np.inf),
+    "bands of light": (lighting, "BANDS", np.inf),
+    "dim frames": (lighting, "DIM", np.inf),
     "flat colour": (pipeline, "follow_outlines", _unchanged),
     "overlays": (pipeline, "hold_overlays", _unchanged),
     "blank background": (pipeline, "with_still_ground", _unchanged),
@@ -51,9 +52,9 @@ def flows_of(predictor: Predictor, images: Sequence[np.ndarray]) -> Iterator[np.
     begun: dict[bytes, pipeline.Review] = {}
 
     def flow() -> np.ndarray:
-        lit = _lighting.evenly_lit(*images)
+        lit = lighting.evenly_lit(*images)
         if (key := np.stack(lit).tobytes()) not in begun:
-            begun[key] = pipeline.Review(*lit, predictor.sketch(*images))
+            begun[key] = pipeline.Review(*lit, sketch(predictor, *images))
             begun[key].follow(plan, weights)
         review = copy.copy(begun[key])
         review.flow = copy.deepcopy(review.flow)

@@ -18,9 +18,10 @@ from mdflow.commands.predictor import name_and_checkpoint
 from mdflow.data import open_dataset
 from mdflow.data.datasets.labelled import labelled_only
 from mdflow.data.sample import Sample
-from mdflow.inference.refiner.pipeline import Grid, Review, reviewed
+from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import PLANS
 from mdflow.reports.tables import text_table
+from scripts.make_weights.refiner.pipeline import Review, reviewed, sketch
 from teachers import load
 
 Way = Callable[[Sample], np.ndarray]  # to its flow (H,W,2)
@@ -34,10 +35,8 @@ def from_frames(predictor: Predictor) -> Way:
 def from_truth(speed: str, predictor: Predictor, pair: Sample) -> np.ndarray:
     """The refiner's result where it starts from the true flow; the network fills in where that is not known."""
     assert pair.flow12 is not None
-    sketch = predictor.sketch(pair.image1, pair.image2)
-    start = np.where(
-        pair.known1, pair.flow12.transpose(2, 0, 1), Review(pair.image1, pair.image2, sketch).on(1, sketch)
-    )
+    own = sketch(predictor, pair.image1, pair.image2)
+    start = np.where(pair.known1, pair.flow12.transpose(2, 0, 1), Review(pair.image1, pair.image2, own).on(1, own))
     return reviewed(speed, pair.image1, pair.image2, Grid(np.ascontiguousarray(start), 1)).transpose(1, 2, 0)
 
 

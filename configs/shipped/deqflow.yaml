@@ -1,5 +1,5 @@
 # The weights teachers/weights/deqflow_update.safetensors: the shipped RAFT's update block, trained towards a fixed point.
-# OMP_NUM_THREADS=1 python scripts/make_weights.py configs/shipped/deqflow.yaml --videos CLIPS
+# OMP_NUM_THREADS=1 python -m scripts.make_weights configs/shipped/deqflow.yaml --videos CLIPS
 # The minutes are those of one core of an AMD EPYC. The videos are RAFT's: see benchmarks/README.md.
 network: deqflow
 textures: [02_cups.mp4, 03_blocks.mp4, 04_coffee.mp4, aerial_clouds.mp4, bedroom.mp4, bee.mp4, box_orbit.mp4,

@@ -1,5 +1,5 @@
 # The weights teachers/weights/fastflownet.safetensors, from synthetic scenes with exact flow:
-# python scripts/make_weights.py configs/shipped/fastflownet.yaml --videos CLIPS
+# python -m scripts.make_weights configs/shipped/fastflownet.yaml --videos CLIPS
 # 17 hours on one core of a server processor (AVX-512 or AMX).
 network: fastflownet
 # The first four are from github.com/facebookresearch/sam2 (Apache-2.0), car-detection from

@@ -1,5 +1,5 @@
 # One FastFlowNet for all kinds of video:
-# OMP_NUM_THREADS=1 python scripts/make_weights.py configs/shipped/fastflownet_all_video.yaml --videos CLIPS
+# OMP_NUM_THREADS=1 python -m scripts.make_weights configs/shipped/fastflownet_all_video.yaml --videos CLIPS
 # The minutes are those of one core of an AMD EPYC. The videos: see benchmarks/README.md. None of them is a drive,
 # since the preset that labels them sees a road that stands still.
 network: fastflownet

@@ -1,5 +1,5 @@
 # The presets' LadderFlow, mdflow/inference/weights/0.1/ladderflow.safetensors, from synthetic scenes with exact flow:
-# python scripts/make_weights.py configs/shipped/ladderflow.yaml --videos CLIPS
+# python -m scripts.make_weights configs/shipped/ladderflow.yaml --videos CLIPS
 # 4 hours on one core of a server processor (AMX for the first two stages). The videos: see benchmarks/README.md.
 network: ladderflow
 textures: [02_cups.mp4, 03_blocks.mp4, 04_coffee.mp4, bedroom.mp4, car-detection.mp4, solidWhiteRight.mp4]

@@ -1,5 +1,5 @@
 # The weights teachers/weights/lightflow.safetensors, level by level from warped frames with exact flow:
-# OMP_NUM_THREADS=1 python scripts/make_weights.py configs/shipped/lightflow.yaml --videos CLIPS
+# OMP_NUM_THREADS=1 python -m scripts.make_weights configs/shipped/lightflow.yaml --videos CLIPS
 # The minutes are those of one core of an Intel Xeon at 2 GHz. The videos: see benchmarks/README.md.
 network: lightflow
 textures: [02_cups.mp4, 03_blocks.mp4, 04_coffee.mp4, aerial_clouds.mp4, bedroom.mp4, bee.mp4, box_orbit.mp4,

@@ -1,5 +1,5 @@
 # The weights teachers/weights/raft.safetensors, grown from the shipped raft_small:
-# OMP_NUM_THREADS=1 python scripts/make_weights.py configs/shipped/raft.yaml --videos CLIPS
+# OMP_NUM_THREADS=1 python -m scripts.make_weights configs/shipped/raft.yaml --videos CLIPS
 # The minutes are those of one core: an Intel Xeon at 2 GHz up to `grown`, then an AMD EPYC.
 # The videos: see benchmarks/README.md.
 network: raft

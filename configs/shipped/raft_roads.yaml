@@ -1,5 +1,5 @@
 # The weights teachers/weights/raft_roads.safetensors. The run's drives/parts.safetensors is raft_roads_parts.safetensors:
-# OMP_NUM_THREADS=1 python scripts/make_weights.py configs/shipped/raft_roads.yaml --videos CLIPS
+# OMP_NUM_THREADS=1 python -m scripts.make_weights configs/shipped/raft_roads.yaml --videos CLIPS
 # The minutes are those of one core of an AMD EPYC. The videos: see benchmarks/README.md.
 network: raft
 textures: [02_cups.mp4, 03_blocks.mp4, 04_coffee.mp4, aerial_clouds.mp4, bedroom.mp4, bee.mp4, box_orbit.mp4,

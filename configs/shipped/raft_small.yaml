@@ -1,5 +1,5 @@
 # The weights teachers/weights/raft_small.safetensors, from synthetic scenes with exact flow:
-# python scripts/make_weights.py configs/shipped/raft_small.yaml --videos CLIPS
+# python -m scripts.make_weights configs/shipped/raft_small.yaml --videos CLIPS
 # 25 hours on one core of a server processor (AVX-512 or AMX). The videos: see benchmarks/README.md.
 network: raft_small
 textures: [02_cups.mp4, 03_blocks.mp4, 04_coffee.mp4, bedroom.mp4, car-detection.mp4, solidWhiteRight.mp4]

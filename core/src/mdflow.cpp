@@ -7,10 +7,9 @@
 #include <new>
 #include <system_error>
 
+#include "context.h"
 #include "failure.h"
 #include "levels.h"
-#include "target.h"
-#include "team.h"
 
 #ifndef __OPTIMIZE__
 #pragma message "mdflow is compiled without optimisation, and will be about 20 times slower than with -O3"
@@ -24,14 +23,6 @@ extern const uint32_t PRESETS[];  // weights/presets.mdflow
 extern const size_t PRESETS_SIZE;
 }  // namespace mdflow
 #endif
-
-struct mdflow_context {
-    const Target &target;
-    const Model model;
-    const bool still_background;
-    Team team;
-    int width = 0, height = 0;  // of the frames that its memory was taken for
-};
 
 namespace {
 

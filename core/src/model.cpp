@@ -18,7 +18,7 @@ namespace mdflow {
 namespace {
 
 constexpr char MAGIC[] = "MDFLOW\r\n";
-constexpr int VERSION = 6, NAME = 16;
+constexpr int VERSION = 7, NAME = 16;
 constexpr size_t HEADER = 20, LARGEST_FILE = 64 << 20;
 
 template <class... Values> Failure bad(const char *format, Values... values)
@@ -153,6 +153,15 @@ size_t read_settings(Reader &file, Step &step)
             return 0;
         case MEET: step.last = file.within(0, 1, "the mark of the last meeting"); return 0;
         case FASTFLOWNET: step.options = read_options(file); return FastFlowNet::parameters();
+        case GIVEN: step.takes_pyramid = file.within(0, 1, "the mark of the pyramid"); return 0;
+        case SHRUNK:
+            step.options = {1, 1, 0, 1, 0, 0, file.within(0, 1, "the mark of the finest decoder"), 1, 0};
+            step.least_side = file.within(0, 1 << 16, "the least side");
+            require(step.cell <= 16, "FastFlowNet's shrink is above 16");
+            return FastFlowNet::parameters();
+        case LAST_STEP:
+            require(step.cell == 8 || step.cell == 16, "the last step's cells have neither 8 nor 16 pixels");
+            return LastStepNetwork::parameters();
         case STILL: return 8;
         case CAMERA_STEP:
         case PYRAMID: return 0;
@@ -165,7 +174,8 @@ void check_order(const std::vector<Step> &steps, bool large)
 {
     bool matches = false, back = false, back_matches = false;
     for (const Step &step : steps) {
-        require((step.kind == INITIAL) == (&step == &steps[0]), "a plan has not one initial flow, at its start");
+        const bool is_initial = step.kind == INITIAL || step.kind == GIVEN || step.kind == SHRUNK;
+        require(is_initial == (&step == &steps[0]), "a plan has not one initial flow, at its start");
         require(step.kind <= MEET || step.kind >= CAMERA_STEP, "a preset has a step of FastFlowNet");
         if (large && step.cell == 1) continue;
         if (step.kind == REVERSE) back = true, back_matches = false;
@@ -210,17 +220,19 @@ std::vector<Step> read_plan(Reader &file, const std::vector<Array> &arrays, bool
     std::vector<Step> steps(file.within(1, 128, "a count of steps"));
     std::map<int, std::shared_ptr<const Network>> networks;
     for (Step &step : steps) {
-        const Kind last = file.version > 5 ? PYRAMID : file.version > 4 ? CAMERA_STEP : file.version > 2 ? STILL : MEET;
-        step.kind = Kind(file.within<int>(INITIAL, last, "a kind of step"));
+        constexpr Kind LAST_KINDS[VERSION] = {MEET, MEET, STILL, STILL, CAMERA_STEP, PYRAMID, LAST_STEP};
+        step.kind = Kind(file.within<int>(INITIAL, LAST_KINDS[file.version - 1], "a kind of step"));
         step.cell = file.within(1, COARSEST, "a cell");
         require((step.cell & (step.cell - 1)) == 0, "a cell is no power of two");
         const int array = file.within(-1, int(arrays.size()) - 1, "an array");
         const size_t count = read_settings(file, step);
         require(count == (array < 0 ? 0 : arrays[array].count), "a step has not as many as it needs");
         if (!wanted || !count) continue;
-        if (step.kind == FASTFLOWNET) {
+        if (step.kind == FASTFLOWNET || step.kind == SHRUNK) {
             require(&step == &steps[0], "FastFlowNet is not at the start of its plan");
             step.fastflownet = std::make_shared<FastFlowNet>(arrays[array].numbers());
+        } else if (step.kind == LAST_STEP) {
+            step.last_step = std::make_shared<LastStepNetwork>(arrays[array].numbers());
         } else if (step.kind == VOTE || step.kind == SETTLE || step.kind == STILL) {
             step.weights = arrays[array].numbers();
         } else {
@@ -252,7 +264,7 @@ Model read_model(const uint8_t *bytes, size_t size, const char *name)
 {
     Reader file{bytes, size};
     check_header(file);
-    std::vector<Array> arrays(file.within(1, 1024, "a count of arrays"));
+    std::vector<Array> arrays(file.within(0, 1024, "a count of arrays"));
     for (Array &array : arrays) array = read_array(file);
     std::string others;
     for (int presets = file.within(1, 16, "a count of presets"); presets > 0; presets--) {

@@ -16,6 +16,9 @@
 // Behind a binning that step compares the frames on cells of 2, which a plan for frames that come binned names itself.
 // From version 6 on, a preset may have a PYRAMID, whose cell is the finest that it refines on smaller frames.
 // FastFlowNet's options then end with seen_side, by which the frames' size gives its shrink and its binning.
+// From version 7 on, a preset may begin with one of these, and may have a LAST_STEP on cells of 8 or more:
+//     GIVEN: the mark of a network that gets a PYRAMID's smaller frames
+//     SHRUNK, whose cell is its shrink: the mark of the finest decoder, and the shorter side below which it shrinks less
 
 #pragma once
 
@@ -28,7 +31,24 @@
 namespace mdflow {
 
 // INITIAL: LadderFlow's flow of frames that are shrunk until a pixel is a cell.
-enum Kind { INITIAL, SEARCH, VOTE, SETTLE, SOLVE, REVERSE, MEET, FASTFLOWNET, STILL, CAMERA_STEP, PYRAMID };
+// SHRUNK: FastFlowNet's flow of such frames.
+// GIVEN: the flow of a network outside the core, which Model::given_flow runs.
+enum Kind {
+    INITIAL,
+    SEARCH,
+    VOTE,
+    SETTLE,
+    SOLVE,
+    REVERSE,
+    MEET,
+    FASTFLOWNET,
+    STILL,
+    CAMERA_STEP,
+    PYRAMID,
+    GIVEN,
+    SHRUNK,
+    LAST_STEP
+};
 enum { FLOW, MATCHES, CAMERA, EARLIER, NETWORK, PLANAR, FIELDS };  // the flows that candidates are taken from
 
 constexpr int COARSEST = 256;             // cell
@@ -43,18 +63,24 @@ struct Candidate {
 struct Step {
     Kind kind;
     int cell;
-    int coarse_steps, finest_steps, sweeps, trials, hidden, depth, points, last, planar;
+    int coarse_steps, finest_steps, sweeps, trials, hidden, depth, points, last, planar, takes_pyramid, least_side;
     float calm, softness;
     std::vector<Candidate> candidates;
     std::vector<float> weights;
     std::shared_ptr<const Network> network;
     std::shared_ptr<const FastFlowNet> fastflownet;
+    std::shared_ptr<const LastStepNetwork> last_step;
     FastFlowNet::Options options;
 };
+
+// Writes the flow (2, rows, columns) between two pictures of RGB and a zero, on cells of 2 or 8 pixels and in those cells.
+// Returns the cell, or 0 after a failure.
+using GivenFlow = int (*)(const uint32_t *one, const uint32_t *two, int height, int width, float *flow);
 
 struct Model {
     std::string name;
     std::vector<Step> steps;
+    GivenFlow given_flow = nullptr;  // mdflow/kernels/core_steps.cpp sets it
 };
 
 // The preset of a name in the bytes of a file, or without a name the first. Throws Failure.

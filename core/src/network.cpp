@@ -104,23 +104,20 @@ void arrange_layer(const Shape &shape, const float *weights, float *arranged)
         }
 }
 
-}  // namespace
-
-size_t FastFlowNet::parameters()
+size_t parameters_of(const std::vector<Shape> &shapes)
 {
-    size_t count = (LEVELS - 1) * sizeof(Upsampling) / sizeof(float);
-    for (const Shape &shape : fastflownet_shapes()) count += shape.weights() + shape.outputs;
+    size_t count = 0;
+    for (const Shape &shape : shapes) count += shape.weights() + shape.outputs;
     return count;
 }
 
-FastFlowNet::FastFlowNet(const std::vector<float> &parameters)
+// The layers of the parameters `from`; their weights lie in `numbers`.
+std::vector<FloatLayer> float_layers(const std::vector<Shape> &shapes, const float *from, std::vector<float> &numbers)
 {
-    const std::vector<Shape> shapes = fastflownet_shapes();
     size_t count = LINE;
     for (const Shape &shape : shapes) count += shape.floats() + padded(shape.outputs, PANEL);
     numbers.resize(count);
     float *to = numbers.data() + -reinterpret_cast<uintptr_t>(numbers.data()) % LINE / sizeof(float);
-    const float *from = parameters.data();
     std::vector<FloatLayer> table;
     for (const Shape &shape : shapes) {
         const int outputs = padded(shape.outputs, PANEL);
@@ -129,9 +126,42 @@ FastFlowNet::FastFlowNet(const std::vector<float> &parameters)
         table.push_back({to, to + shape.floats(), shape.terms(), outputs / PANEL, shape.groups, shape.stride});
         from += shape.weights() + shape.outputs, to += shape.floats() + outputs;
     }
+    return table;
+}
+
+std::vector<Shape> last_step_shapes()
+{
+    constexpr int SIZES[][2] = {
+        {16, LAST_STEP_INPUTS}, {32, 16}, {32, 32}, {32, 32}, {32, 64}, {32, 32}, {16, 48}, {32, 64}, {32, 64},
+        {CANDIDATES, 16}};  // outputs and inputs
+    std::vector<Shape> shapes;
+    for (const auto &size : SIZES) shapes.push_back({size[0], size[1], 3, 1, 1});
+    return shapes;
+}
+
+}  // namespace
+
+size_t FastFlowNet::parameters()
+{
+    return parameters_of(fastflownet_shapes()) + (LEVELS - 1) * sizeof(Upsampling) / sizeof(float);
+}
+
+FastFlowNet::FastFlowNet(const std::vector<float> &parameters)
+{
+    const std::vector<Shape> shapes = fastflownet_shapes();
+    const std::vector<FloatLayer> table = float_layers(shapes, parameters.data(), numbers);
     std::memcpy(&encoder, table.data(), sizeof encoder);
     std::memcpy(decoders, &table[ENCODER], sizeof decoders);
-    std::memcpy(upsamplings, from, sizeof upsamplings);
+    std::memcpy(upsamplings, &parameters[parameters_of(shapes)], sizeof upsamplings);
+}
+
+size_t LastStepNetwork::parameters() { return parameters_of(last_step_shapes()); }
+
+LastStepNetwork::LastStepNetwork(const std::vector<float> &parameters)
+{
+    const std::vector<FloatLayer> table = float_layers(last_step_shapes(), parameters.data(), numbers);
+    std::copy_n(&table[0], LEVELS, down), std::copy_n(&table[LEVELS], 2, whole);
+    std::copy_n(&table[LEVELS + 2], LEVELS - 1, up), last = table.back();
 }
 
 size_t Network::parameters()

@@ -1,4 +1,4 @@
-// The weights of LadderFlow and FastFlowNet, as kernels/conv_int16.h and kernels/conv_float.h read them.
+// The weights of LadderFlow, FastFlowNet and the last step, as kernels/conv_int16.h and kernels/conv_float.h read them.
 
 #pragma once
 
@@ -12,6 +12,7 @@ constexpr int PANEL = 16;         // outputs whose sums stay in registers
 constexpr float LARGEST = 16383;  // of a map in whole numbers
 constexpr int HIDDEN = 48;        // channels of the decoder's state
 constexpr int MIXES = 9 * 4;      // of the upsampling: 3x3 neighbours for each of 2x2 pixels
+constexpr int LAST_STEP_INPUTS = 32, CANDIDATES = 4;
 
 // Also a row of the table that mdflow/kernels/ladder.py makes.
 struct Layer {
@@ -75,6 +76,20 @@ class FastFlowNet {
     // As LadderFlow's, in the order of the three members.
     explicit FastFlowNet(const std::vector<float> &parameters);
     FastFlowNet(const FastFlowNet &) = delete;
+};
+
+// The U-Net of pipeline/last_step.h. Its levels count from 0, which is the finest.
+class LastStepNetwork {
+    std::vector<float> numbers;
+
+  public:
+    static constexpr int LEVELS = 4;
+    FloatLayer down[LEVELS], whole[2], up[LEVELS - 1], last;
+
+    static size_t parameters();
+    // As LadderFlow's, in the order of the four members.
+    explicit LastStepNetwork(const std::vector<float> &parameters);
+    LastStepNetwork(const LastStepNetwork &) = delete;
 };
 
 }  // namespace mdflow

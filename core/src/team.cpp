@@ -172,7 +172,7 @@ void Team::release_memory()
     for (int share = 0; share < state->size; share++) state->shares[share].heap.release();
 }
 
-Team::Lead::Lead(Team &team) : mode(float_mode())
+Team::Lead::Lead(Team &team) : mode(float_mode()), outer(led)
 {
     if (team.inherited()) Team(team.asked).state.swap(team.state);
     led = team.state.get(), heap = &led->shares[0].heap;
@@ -181,7 +181,7 @@ Team::Lead::Lead(Team &team) : mode(float_mode())
 
 Team::Lead::~Lead()
 {
-    led = nullptr, heap = nullptr;
+    led = outer, heap = outer ? &outer->shares[0].heap : nullptr;
     set_float_mode(mode);
 }
 

@@ -24,6 +24,7 @@ class Team {
     // After a fork it starts the threads anew, and throws as the team does.
     class Lead {
         uint64_t mode;
+        State *outer;  // a GIVEN network may call the core again
 
       public:
         explicit Lead(Team &team);

@@ -1,7 +1,7 @@
 """Using a network: flow of images of any size, as arrays or tensors, on any device."""
 
 import warnings
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import replace
 from functools import partial
@@ -17,7 +17,9 @@ from mdflow.errors import InputError
 from mdflow.inference._binned import Watch
 from mdflow.inference._core.choice import core_plan
 from mdflow.inference._core.contexts import Contexts
+from mdflow.inference._core.given import FirstFlow
 from mdflow.inference._core.plan import Plan
+from mdflow.inference._core.preset import given_plan
 from mdflow.inference._host import float32_by_default, in_float32, processor_by_default
 from mdflow.inference._images import (
     Image,
@@ -34,9 +36,9 @@ from mdflow.inference._resolve import name_of, resolve
 from mdflow.inference._setup import SHRUNK_TO, Setup
 from mdflow.inference._stretching import stretch
 from mdflow.inference.compiled import compiled
-from mdflow.inference.refiner._lighting import evenly_lit
-from mdflow.inference.refiner.pipeline import Grid, _halvings, _plan_of, _pyramid_flow, grid_of, reviewed
+from mdflow.inference.refiner.cells import Grid, grid_of
 from mdflow.inference.refiner.refinement import refine_planes
+from mdflow.inference.refiner.stored import plan_of
 from mdflow.kernels._core import binding
 from mdflow.kernels.review import has_review
 from mdflow.networks._calling import HIGHEST, LOWEST  # noqa: F401 (imported from here too)
@@ -219,7 +221,7 @@ class Predictor:
         with self._predicting(image1, image2):
             pair, fit = self._prepare(image1, image2)
             if self.review and has_review():
-                flow = self._reviewed(pair, fit, before)
+                (flow,) = self._batch_by_refiner(pair, fit, ["flow"], before)
             else:
                 with self._mixed(self._device().type):
                     flows = self._forward(*(self._fitted(image, fit) for image in pair), last_only=True)
@@ -238,8 +240,7 @@ class Predictor:
             *flows, hidden1, hidden2 = found
             return JudgedDirections.of(BothDirections(*flows, hidden1 == 0, hidden2 == 0), *pair)
         if self.review and has_review():
-            forth, back = self._both_sketches(pair, fit) or (None, None)
-            flow12, flow21 = self._reviewed(pair, fit, None, forth), self._reviewed(pair[::-1], fit, None, back)
+            flow12, flow21 = self._batch_by_refiner(pair, fit, wanted[:2])
         else:
             with self._mixed(self._device().type):
                 flows12, flows21 = self._both_directions(*(self._fitted(image, fit) for image in pair), last_only=True)
@@ -252,74 +253,58 @@ class Predictor:
             return JudgedDirections.of(found, *pair)
         return JudgedDirections.of(BothDirections(*(tensor.contiguous() for tensor in both)), *pair)
 
-    def sketch(self, image1: np.ndarray, image2: np.ndarray) -> Grid:
-        """What the review of two arrays starts from."""
+    def first_flow(self, image1: np.ndarray, image2: np.ndarray) -> Grid:
+        """The network's flow of two arrays (H,W,3), on the cells from which the refiner starts."""
         with self._predicting():
-            return self._sketches(*self._prepare(image1, image2))[0]
+            fit = self._fit_for(size_of(image1))
+            with self._mixed(self._device().type):
+                flow = (self._sketch or self._running.sketch)(self._fitted(image1, fit), self._fitted(image2, fit))
+            return grid_of(flow[0].float().cpu().numpy(), fit)
 
-    def _sketches(self, pair: list[Image], fit: Fit) -> list[Grid]:
-        pair = self._evenly_lit(pair)
+    def _first_flows(self) -> FirstFlow:
+        """`first_flow` for a pair and then for its reverse; a RAFT encodes the frames once for both."""
+        network, encoded = self._running, list[Any]()
+        if type(network) is not RAFT or vars(network).keys() & {"forward", "sketch"} or self._sketch:
+            return self.first_flow
+
+        def first_flow(image1: np.ndarray, image2: np.ndarray) -> Grid:
+            fit = self._fit_for(size_of(image1))
+            with self._predicting(), self._mixed(self._device().type):
+                if encoded and all(map(np.array_equal, encoded[0], (image2, image1))):
+                    features = encoded[1][::-1]
+                else:
+                    features = network.encode_pair(self._fitted(image1, fit), self._fitted(image2, fit))
+                    encoded[:] = (image1, image2), features
+                return grid_of(network.estimate_last(*features)[-1][0].float().cpu().numpy(), fit)
+
+        return first_flow
+
+    def _by_refiner(
+        self, images: Sequence[np.ndarray], fit: Fit, wanted: list[str], before: np.ndarray | None = None
+    ) -> list[np.ndarray]:
+        """The core's outputs for two arrays. A network that the core cannot compute runs in PyTorch."""
+        if isinstance(plan := self._plan(fit), Plan):
+            return self._core(plan, images, wanted, before)
         # Another network, or one that sees whole frames, keeps the scale that was chosen for it.
-        if self.review and name_of(self._running) == "ladderflow" and fit.by_area and has_review():
-            plan, weights = _plan_of(self.review, self.network)
-            if _halvings(plan, fit.original):
-                each = zip(*map(rgb_batch, pair), strict=True)
-                return [_pyramid_flow(images, self._sketch_of_smaller, plan, weights) for images in each]
-        return self._network_sketches(pair, fit)
+        takes_pyramid = name_of(self._running) == "ladderflow" and fit.by_area
+        plan = given_plan(takes_pyramid, *plan_of(self.review, self.network, self._setup.camera_step))
+        return self._core(plan, images, wanted, before, self._first_flows() if len(wanted) > 1 else self.first_flow)
 
-    def _sketch_of_smaller(self, image1: np.ndarray, image2: np.ndarray) -> Grid:
-        return self._network_sketches([image1, image2], self._fit(size_of(image1), self.network.stride))[0]
-
-    def _network_sketches(self, pair: list[Image], fit: Fit) -> list[Grid]:
-        with self._mixed(self._device().type):
-            flows = (self._sketch or self._running.sketch)(*(self._fitted(image, fit) for image in pair))
-        return [grid_of(flow, fit) for flow in flows.float().cpu().numpy()]
-
-    def _both_sketches(self, pair: list[Image], fit: Fit) -> list[list[Grid]] | None:
-        """The `_sketches` of both directions from one run of a RAFT's encoder; None where each needs its own."""
-        network = self._running
-        is_plain = type(network) is RAFT and not vars(network).keys() & {"forward", "sketch"}
-        if not is_plain or self._sketch or isinstance(pair[0], Tensor):
-            return None
-        lit, backwards = self._evenly_lit(pair), self._evenly_lit(pair[::-1])
-        if not all(map(np.array_equal, lit, backwards[::-1])):
-            return None
-        with self._mixed(self._device().type):
-            features = network.encode_pair(*(self._fitted(image, fit) for image in lit))
-            flows = [network.estimate_last(*both)[-1][0] for both in (features, features[::-1])]
-        return [[grid_of(flow.float().cpu().numpy(), fit)] for flow in flows]
-
-    def _evenly_lit(self, pair: list[Image]) -> list[Image]:
-        """Images of `_prepare` as the review sees them; tensors keep their bits where it changes nothing."""
-        if not isinstance(pair[0], Tensor):
-            return list(evenly_lit(*pair))
-        pair = [image.clone() for image in pair]
-        for index, given in enumerate(zip(*map(rgb_batch, pair), strict=True)):
-            for batch, before, lit in zip(pair, given, evenly_lit(*given), strict=True):
-                if lit is not before:
-                    batch[index] = image_tensor(lit)[0]
-        return pair
-
-    def _reviewed(
-        self, pair: list[Image], fit: Fit, before: Image | None = None, sketches: list[Grid] | None = None
-    ) -> Tensor:
-        """The flows (B,2,H,W) of the network after their review, which is on the processor."""
+    def _batch_by_refiner(
+        self, pair: list[Image], fit: Fit, wanted: list[str], before: Image | None = None
+    ) -> list[Tensor]:
+        """The `wanted` flows (B,2,H,W) of two batches."""
         images = [rgb_batch(image) for image in pair]
         earlier = flows_before(before, (len(images[0]), 2, *fit.original))
-        if isinstance(plan := self._plan(fit), Plan):
-            each = zip(*images, earlier, strict=True)
-            found = [self._core(plan, two, ["flow"], one)[0].transpose(2, 0, 1) for *two, one in each]
-        else:
-            starts = zip(*images, sketches or self._sketches(pair, fit), earlier, strict=True)
-            options = self._core.background, self.network, self._setup.camera_step
-            found = [reviewed(self.review, *each, *options) for each in starts]
-        return torch.from_numpy(found[0][None] if len(found) == 1 else np.stack(found)).to(self._device())
+        found = [self._by_refiner(two, fit, wanted, one) for *two, one in zip(*images, earlier, strict=True)]
+        batches = (torch.from_numpy(np.stack(flows)) for flows in zip(*found, strict=True))
+        return [batch.permute(0, 3, 1, 2).to(self._device()) for batch in batches]
 
     def _by_core(self, pair: list[Image], fit: Fit, wanted: list[str], before: Image | None = None) -> list[np.ndarray]:
         """The core's outputs for two arrays; none where PyTorch runs."""
+        if self.review and has_review():
+            return self._by_refiner(pair, fit, wanted, *flows_before(before, (1, 2, *fit.original)))
         if isinstance(plan := self._plan(fit), Plan):
-            if self.review:
-                return self._core(plan, pair, wanted, *flows_before(before, (1, 2, *fit.original)))
             with suppress(InputError):  # the core refuses weights that are no numbers, which PyTorch runs
                 return self._core(plan, pair, wanted)
         return []
@@ -333,10 +318,13 @@ class Predictor:
         if pair[0].shape != pair[1].shape:
             sizes = " and ".join("x".join(map(str, size_of(image))) for image in pair)
             raise InputError(f"Both images must have the same size, got {sizes}; crop or resize one of them.")
-        is_given = self._setup.size and isinstance(self.network, FlowNetwork)
-        fit = self._fit(size_of(pair[0]), self.network._least_stride() if is_given else self.network.stride)
+        fit = self._fit_for(size_of(pair[0]))
         self._watch(self._binning, fit.inner if self._setup.size else fit.original)
         return pair, fit
+
+    def _fit_for(self, size: Size) -> Fit:
+        is_given = self._setup.size and isinstance(self.network, FlowNetwork)
+        return self._fit(size, self.network._least_stride() if is_given else self.network.stride)
 
     def _fitted(self, image: Image, fit: Fit) -> Tensor:
         """An image of `_prepare` as the network wants it."""

@@ -2,6 +2,7 @@
 // The last argument of each is the number of threads; each returns false if memory ran out.
 
 #include "baseline.cpp"
+#include "context.h"
 
 using namespace mdflow;
 
@@ -17,6 +18,24 @@ template <class Work> static bool on(int threads, Work work)
     } catch (const std::exception &) {
         return false;
     }
+}
+
+static Frame frame_of(const uint8_t *rgba, int height, int width)
+{
+    return Frame(mdflow_image{rgba, width, height, 4 * size_t(width), MDFLOW_RGBA});
+}
+
+static Grid grid_of(const float *flow, const Frame &frame, int cell)
+{
+    const Grid grid(2, parts_of(frame.height, cell), parts_of(frame.width, cell), cell);
+    std::copy_n(flow, 2 * grid.cells(), grid[0]);
+    return grid;
+}
+
+// The network of a plan that begins with GIVEN. It is called by the thread that computes.
+extern "C" MDFLOW_API void set_given_flow(mdflow_context *context, GivenFlow network)
+{
+    context->model.given_flow = network;
 }
 
 // A vote among flows (fields, 2, rows, columns), by candidates (count, 3).
@@ -119,12 +138,36 @@ STEP step_camera(const uint8_t *image1, const uint8_t *image2, const float *flow
                  int cell, int compared, int threads)
 {
     return on(threads, [&] {
-        const size_t stride = 4 * size_t(width);
-        Frame one(mdflow_image{image1, width, height, stride, MDFLOW_RGBA});
-        Frame two(mdflow_image{image2, width, height, stride, MDFLOW_RGBA});
+        Frame one = frame_of(image1, height, width), two = frame_of(image2, height, width);
         const Grid start(2, height / cell, width / cell, cell);
         std::copy_n(flow, 2 * start.cells(), start[0]);
         std::copy_n(CameraStep::of(start, one, two, compared)[0], 2 * start.cells(), result);
+    });
+}
+
+// The refined flow lies on cells of `refined_cell` pixels of the images (height, width, 4), the first one on cells of
+// `cell`.
+STEP step_last(const uint8_t *image1, const uint8_t *image2, const float *refined, const float *first, const float *weights,
+               float *result, int height, int width, int refined_cell, int cell, int takes_camera, int threads)
+{
+    return on(threads, [&] {
+        Frame one = frame_of(image1, height, width), two = frame_of(image2, height, width);
+        const LastStepNetwork network({weights, weights + LastStepNetwork::parameters()});
+        const Grid found =
+            last_step(network, one, two, grid_of(refined, one, refined_cell), grid_of(first, one, cell), takes_camera);
+        std::copy(found[0], found[2], result);
+    });
+}
+
+// To learn from: result (LAST_STEP_INPUTS + 2, rows, columns) gets the evidence and the camera's flow.
+STEP step_last_evidence(const uint8_t *image1, const uint8_t *image2, const float *refined, const float *first,
+                        float *result, int height, int width, int cell, int threads)
+{
+    return on(threads, [&] {
+        Frame one = frame_of(image1, height, width), two = frame_of(image2, height, width);
+        const LastStepEvidence evidence(one, two, grid_of(refined, one, cell / 4), grid_of(first, one, cell));
+        std::copy(evidence.camera[0], evidence.camera[2],
+                  std::copy(evidence.planes[0], evidence.planes[LAST_STEP_INPUTS], result));
     });
 }
 

@@ -30,5 +30,3 @@ def require_bfloat16(device: torch.device) -> None:
         "This processor does not compute in bfloat16 (those with AVX-512 do), and imitating it takes ten times as "
         "long or more; ask for the precision float32."
     )
-
-

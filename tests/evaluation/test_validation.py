@@ -20,8 +20,8 @@ from mdflow.evaluation._by_reference import ByReference, Measured
 from mdflow.evaluation._reference import VIEWS, flow_in_view, inside_frame, reliable, with_median
 from mdflow.evaluation._validation import digest_of
 from mdflow.inference._at_speed import AtSpeed
-from mdflow.inference.refiner._stored import with_plan
 from mdflow.inference.refiner.plans import PLANS, weights_of
+from mdflow.inference.refiner.stored import with_plan
 from mdflow.networks import create
 from mdflow.networks._sizes import SIZES, size_of
 from teachers import load

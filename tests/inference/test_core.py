@@ -12,13 +12,11 @@ import torch
 from mdflow import Predictor
 from mdflow.commands import main
 from mdflow.errors import InputError
-from mdflow.inference import predictor as predictor_module
 from mdflow.inference._core.contexts import open_context
 from mdflow.inference._core.plan import packed
-from mdflow.inference._core.preset import SHRINK, preset_plan
+from mdflow.inference._core.preset import SHRINK, given_plan, preset_plan
 from mdflow.inference.adapted import RESULT, speed_file
 from mdflow.inference.presets import SKETCHERS, shipped_network
-from mdflow.inference.refiner.pipeline import Review, reviewed
 from mdflow.inference.refiner.plans import (
     _PLANAR,
     EARLIER,
@@ -40,13 +38,14 @@ from mdflow.networks.checkpoint import save_network
 from mdflow.opencv import DenseFlow
 from mdflow.ops.confidence import confidence_of
 from mdflow.ops.directions import forward_backward
-from scripts import pack_presets
+from scripts.make_weights import pack_presets
+from scripts.make_weights.refiner.pipeline import Review, reviewed, sketch
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
 speeds = pytest.mark.parametrize("speed", SKETCHERS)
 PAIR = [cv2.imread(str(pack_presets.RECORDED / name), cv2.IMREAD_COLOR_RGB) for name in ("1.ppm", "2.ppm")]
-STALE = "run python scripts/pack_presets.py"
+STALE = "run python -m scripts.make_weights.pack_presets"
 
 
 def apart(one, other):
@@ -82,9 +81,36 @@ def test_the_recorded_flows_are_those_of_the_reference(speed):
 def test_a_predictor_computes_by_the_core_what_the_reference_does(speed, size, monkeypatch):
     one, two = (image[-size[0] :, -size[1] :] for image in PAIR)
     predict = Predictor(speed=speed)
-    expected = reviewed(speed, one, two, predict.sketch(one, two))
-    monkeypatch.setattr(predictor_module, "reviewed", None)
+    expected = reviewed(speed, one, two, sketch(predict, one, two))
+    monkeypatch.setattr(Predictor, "first_flow", None)
     assert apart(predict(one, two), expected.transpose(1, 2, 0)) < 0.01
+
+
+@pytest.mark.parametrize(("name", "fit"), [("raft_small", "half"), ("fastflownet", "pad"), ("dis", "quarter")])
+def test_the_core_refines_the_flow_of_any_network_as_the_reference_does(name, fit):
+    one, two = PAIR[0], PAIR[1] // 2  # the network must see the frames after their light was evened
+    predict = Predictor(load(name), fit, speed="fast", review=True)
+    both = predict.both(one, two)
+    for found, pair in ((both.flow12, (one, two)), (both.flow21, (two, one)), (predict(one, two), (one, two))):
+        assert apart(found, reviewed("fast", *pair, sketch(predict, *pair)).transpose(1, 2, 0)) < 0.01
+
+
+@pytest.mark.parametrize("raised", [KeyboardInterrupt, MemoryError, ValueError])
+def test_what_a_network_raises_inside_the_core_reaches_the_caller(raised, monkeypatch):
+    def fail(*images):
+        raise raised("of the network")
+
+    predict = Predictor(load("dis"), speed="fast", review=True)
+    flow = predict(*PAIR)
+    with monkeypatch.context() as patch, pytest.raises(raised, match="of the network"):
+        patch.setattr(predict.network, "sketch", fail)
+        predict(*PAIR)
+    assert np.array_equal(predict(*PAIR), flow)
+
+
+def test_a_plan_without_a_network_is_refused_where_none_is_given():
+    with pytest.raises(ValueError, match="have no network"):
+        open_context(packed({"own": given_plan(False, (), {})})).compute(PAIR, False)
 
 
 @pytest.mark.parametrize("fit", ["half", "quarter"])
@@ -101,7 +127,7 @@ def test_a_predictor_computes_by_the_core_what_the_reference_does(speed, size, m
 )
 def test_other_plans_need_no_other_code(plan, fit):
     context, weights = with_plan(plan, fit)
-    review = Review(*PAIR, Predictor(load("ladderflow"), fit).sketch(*PAIR))
+    review = Review(*PAIR, sketch(Predictor(load("ladderflow"), fit), *PAIR))
     review.follow(plan, weights)
     assert apart(context.compute(PAIR, False)[0], review.result().transpose(1, 2, 0)) < 0.01
 
@@ -127,7 +153,7 @@ def test_the_pair_before_is_a_start_as_in_the_reference():
     one, two, blind = PAIR[0], np.roll(PAIR[0], 24, axis=1), load("ladderflow").requires_grad_(False)
     blind.head2.weight.zero_()
     before = np.float32([24, 0]) * np.ones((150, 1, 1), np.float32) * (np.arange(203) % 50 < 40)[:, None]
-    review, (context, _) = Review(one, two, Predictor(blind, "quarter").sketch(one, two)), with_plan((), network=blind)
+    review, (context, _) = Review(one, two, sketch(Predictor(blind, "quarter"), one, two)), with_plan((), network=blind)
     review.recall(before.transpose(2, 0, 1))
     (flow,) = context.compute((one, two), False, before=before)
     assert apart(flow, review.result().transpose(1, 2, 0)) < 0.01
@@ -163,11 +189,11 @@ def sprites(count, ground, noise=0.0, size=(150, 203)):
     ],
 )
 def test_a_blank_background_stands_still_as_in_the_reference(frames, stilled):
-    sketch = Predictor(speed="fast").sketch(*frames)
+    start = sketch(Predictor(speed="fast"), *frames)
     for background in ("moving", "still"):
         whole = preset_plan(shipped_network("fast", "ladderflow"), 4, (), {})
         (flow,) = open_context(packed({"own": whole}), 2, background).compute(frames, False)
-        expected = Review(*frames, sketch).result(background).transpose(1, 2, 0)
+        expected = Review(*frames, start).result(background).transpose(1, 2, 0)
         assert apart(flow, expected) < 0.01 and np.array_equal(flow == 0, expected == 0)
         assert (flow == 0).any() == (stilled and background == "still")
 

@@ -6,7 +6,7 @@ import pytest
 
 from mdflow import __version__
 from mdflow.kernels import _core
-from scripts.pack_presets import WEIGHTS
+from scripts.make_weights.pack_presets import WEIGHTS
 
 CORE = WEIGHTS.parents[1]
 SIZE, MOTION = (192, 256), (5, 3)

@@ -2,7 +2,6 @@
 
 import copy
 import os
-import runpy
 import shutil
 import struct
 import sys
@@ -24,6 +23,7 @@ from mdflow.inference.predictor import image_tensor
 from mdflow.kernels._core import library
 from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import save_network
+from scripts.make_weights import pack_presets
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
@@ -107,7 +107,7 @@ def test_a_pan_by_200_pixels_is_found_at_1080p(options):
 
 
 def test_the_recorded_file_is_written_byte_for_byte():
-    networks = runpy.run_path(RECORDED.parents[2] / "scripts" / "pack_presets.py")["_fastflownets"]()
+    networks = pack_presets._fastflownets()
     recorded = (RECORDED / "fastflownet.mdflow").read_bytes()
     written = packed({name: exported_plan(network) for name, network in networks.items()})
     assert zlib.crc32(recorded) == 0x66CC4037

@@ -8,8 +8,8 @@ import torch
 
 from mdflow import Predictor
 from mdflow.commands import predict
-from mdflow.inference.refiner._stored import RELEASED, with_plan
 from mdflow.inference.refiner.plans import PLANS, weights_of
+from mdflow.inference.refiner.stored import RELEASED, with_plan
 from mdflow.kernels.native import without_kernels
 from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import save_network

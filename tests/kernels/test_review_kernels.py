@@ -7,8 +7,9 @@ import torch
 
 from mdflow.errors import InputError
 from mdflow.inference.refiner.plans import corners, own, sides
-from mdflow.kernels.review import CAMERA, FEATURES, MARGIN, Candidate, Pair, has_review
-from mdflow.training.refiner.train import Scorer
+from mdflow.kernels.review import CAMERA, FEATURES, Candidate, has_review
+from scripts.make_weights.refiner.kernels import MARGIN, Pair
+from scripts.make_weights.refiner.train import Scorer
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
 CANDIDATES = own(CAMERA) + sides(1) + corners(3) + sides(40)

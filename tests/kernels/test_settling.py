@@ -6,11 +6,12 @@ import pytest
 import torch
 
 from mdflow.errors import InputError
-from mdflow.inference.refiner.pipeline import Grid, Review
+from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import Settle
 from mdflow.kernels.review import has_review
 from mdflow.kernels.settling import CLUES, Overlay
-from mdflow.training.refiner.variational import Settler, relaxed
+from scripts.make_weights.refiner.pipeline import Review
+from scripts.make_weights.refiner.variational import Settler, relaxed
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
 

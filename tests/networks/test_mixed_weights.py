@@ -4,7 +4,7 @@ import pytest
 import torch
 
 from mdflow.networks._mixing import mixed_weights
-from scripts.ship_weights import mean_of
+from scripts.make_weights.ship_weights import mean_of
 
 
 def layer(value: int) -> torch.nn.Module:

@@ -9,6 +9,7 @@ import yaml
 
 from mdflow.networks import create
 from mdflow.networks.checkpoint import load_network, save_network
+from scripts.make_weights import borrow_encoder, recipes
 from teachers import load
 
 ROOT = Path(__file__).parents[2]
@@ -37,12 +38,10 @@ TINY = {
 @pytest.fixture
 def make(monkeypatch):
     """Call the script as a user does; its exit status."""
-    monkeypatch.syspath_prepend(ROOT / "scripts")
-    import make_weights
 
     def call(recipe, *flags):
         monkeypatch.setattr(sys, "argv", ["make_weights.py", str(recipe), *map(str, flags)])
-        return make_weights.main()
+        return recipes.main()
 
     return call
 
@@ -97,8 +96,6 @@ def test_a_wrong_recipe_ends_before_anything_is_trained(tmp_path, make, capsys, 
 
 
 def test_a_stage_can_borrow_the_encoder_of_fastflownet(tmp_path, monkeypatch):
-    monkeypatch.syspath_prepend(ROOT / "scripts")
-    import borrow_encoder
 
     save_network(tmp_path / "before.safetensors", create("ladderflow"))
     borrow_encoder.main([str(tmp_path / "before.safetensors"), "-o", str(tmp_path / "after.safetensors")])

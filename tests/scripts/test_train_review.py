@@ -7,19 +7,21 @@ import torch
 from safetensors.numpy import load_file, save_file
 
 from mdflow import Predictor
-from mdflow.inference.refiner._stored import PLAN, plan_in, read_start, released
-from mdflow.inference.refiner.pipeline import Grid, Review
+from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import PLANS, Settle, Vote, weights_of
+from mdflow.inference.refiner.stored import PLAN, plan_in, released
 from mdflow.kernels.review import FEATURES, has_review
 from mdflow.kernels.settling import CLUES
 from mdflow.ops._arrays import sampled, stays_inside
 from mdflow.ops.directions import warp
-from mdflow.training.refiner import _plain_scenes
-from mdflow.training.refiner import missed_objects as intruders
-from mdflow.training.refiner._lessons import mended, with_bends
-from mdflow.training.refiner.train import Lesson, Scorer, _most_similar
-from mdflow.training.refiner.variational import Settler
-from scripts import train_on_noise, train_review
+from scripts.make_weights import train_on_noise, train_refiner
+from scripts.make_weights.refiner import missed_objects as intruders
+from scripts.make_weights.refiner import plain_scenes
+from scripts.make_weights.refiner.files import read_start
+from scripts.make_weights.refiner.lessons import mended, with_bends
+from scripts.make_weights.refiner.pipeline import Review
+from scripts.make_weights.refiner.train import Lesson, Scorer, _most_similar
+from scripts.make_weights.refiner.variational import Settler
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
 
@@ -64,7 +66,7 @@ def test_a_training_begins_with_the_weights_it_is_given(place):
 
 
 def test_trained_weights_are_averaged_with_their_start_as_far_as_that_goes():
-    weights = train_review.averaged({"2": np.float32([4, 2, 7]), "3": np.float32([5])}, {"2": np.float32([2, 0])})
+    weights = train_refiner.averaged({"2": np.float32([4, 2, 7]), "3": np.float32([5])}, {"2": np.float32([2, 0])})
     assert {place: values.tolist() for place, values in weights.items()} == {"2": [3, 1, 7], "3": [5]}
 
 
@@ -84,17 +86,17 @@ def test_a_stopped_training_goes_on_and_brings_its_scenes_nearer_to_the_truth(tm
     (tmp_path / "start").mkdir()
     save_file({"2": first["2"]}, tmp_path / "start" / "fast.safetensors")
     flags = ["--pairs", "3", "--steps", "160", "--scenes", str(tmp_path), "--start", str(tmp_path / "start")]
-    train_review.main([str(tmp_path), "--speed", "fast", "--keep", "3", *flags])
+    train_refiner.main([str(tmp_path), "--speed", "fast", "--keep", "3", *flags])
     weights = load_file(tmp_path / "fast.safetensors")
     assert all(np.array_equal(weights[place], values) for place, values in first.items())
     assert {key: one.shape for key, one in weights.items()} == {
         key: one.shape for key, one in weights_of("fast").items()
     }
-    pairs = list(train_review.pairs_of(3, tmp_path / "no textures are needed", 0, tmp_path))
+    pairs = list(train_refiner.pairs_of(3, tmp_path / "no textures are needed", 0, tmp_path))
 
     def error(weights):
         total = 0
-        for review, truth, known in train_review.lessons_of(pairs, "fast", 0):
+        for review, truth, known in train_refiner.lessons_of(pairs, "fast", 0):
             review.follow(PLANS["fast"], weights)
             total += np.linalg.norm(review.on(1, review.flow) - truth, axis=0)[known].mean()
         return total
@@ -102,12 +104,10 @@ def test_a_stopped_training_goes_on_and_brings_its_scenes_nearer_to_the_truth(tm
     assert error(weights) < 0.8 * error({key: 0 * one for key, one in weights.items()} | first)
 
 
-@pytest.mark.parametrize(
-    "draw", [_plain_scenes.cells_in_noise, _plain_scenes.drifting_spots, _plain_scenes.panelled_wall]
-)
+@pytest.mark.parametrize("draw", [plain_scenes.cells_in_noise, plain_scenes.drifting_spots, plain_scenes.panelled_wall])
 @pytest.mark.parametrize("seed", range(2))
 def test_a_plain_scene_moves_as_its_label_says(draw, seed, monkeypatch):
-    monkeypatch.setattr(_plain_scenes, "with_noise", lambda images, *_: [np.float32(one[..., 0]) for one in images])
+    monkeypatch.setattr(plain_scenes, "with_noise", lambda images, *_: [np.float32(one[..., 0]) for one in images])
     one, two, flow, _ = draw(np.random.default_rng(seed))
     flow = flow.transpose(1, 2, 0)
     misfit, unmoved = (np.abs(sampled(two, each) - one)[stays_inside(flow)].mean() for each in (flow, 0 * flow))
@@ -116,7 +116,7 @@ def test_a_plain_scene_moves_as_its_label_says(draw, seed, monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("script", "flags"), [(train_review, ["--speed", "balanced", "--keep", "11"]), (train_on_noise, [])]
+    ("script", "flags"), [(train_refiner, ["--speed", "balanced", "--keep", "11"]), (train_on_noise, [])]
 )
 def test_weights_of_a_release_are_trained_on_with_their_own_plan(script, flags, tmp_path, monkeypatch):
     start = {place: one for place, one in released("balanced").items() if place != PLAN}
@@ -129,8 +129,7 @@ def test_weights_of_a_release_are_trained_on_with_their_own_plan(script, flags, 
     assert 0 < np.abs(weights["11"] - start["11"]).mean() < 0.01
 
     installed = load_file(tmp_path / "out/balanced.safetensors")
-    monkeypatch.setattr("mdflow.inference.refiner.pipeline.weights_of", lambda _: installed)
-    monkeypatch.setattr(Predictor, "_plan", lambda *_: "a test asks for it")
+    monkeypatch.setattr("mdflow.inference.refiner.stored.weights_of", lambda _: installed)
     image = cv2.resize(np.random.default_rng(0).integers(0, 256, (32, 32, 3), np.uint8), (128, 128))
     assert np.abs(Predictor(speed="balanced")(image, np.roll(image, 3, 1)) - (3, 0)).mean() < 0.1
 

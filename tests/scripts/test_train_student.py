@@ -11,6 +11,7 @@ from torch import nn
 
 from mdflow.networks import create
 from mdflow.networks._head import shipped_head
+from scripts.make_weights import recipes
 from teachers import load
 from teachers._from_raft import UPDATE
 from teachers.recognise import MOTION, error_of
@@ -19,15 +20,13 @@ ROOT = Path(__file__).parents[2]
 
 
 @pytest.fixture(autouse=True)
-def scripts(monkeypatch):
-    monkeypatch.syspath_prepend(ROOT / "scripts")
+def seeded():
     torch.manual_seed(0)
 
 
 @pytest.fixture
 def make(tmp_path, monkeypatch):
     """The network of a shipped recipe, from one clip and with one step for each training."""
-    import make_weights
 
     def call(name, *settings, **changes):
         recipe = yaml.safe_load((ROOT / "configs" / "shipped" / f"{name}.yaml").read_text(encoding="utf-8"))
@@ -37,7 +36,7 @@ def make(tmp_path, monkeypatch):
         words = ["make_weights.py", tmp_path / "recipe.yaml", "-o", tmp_path, "--videos", ROOT / "data"]
         words += [f"--set={one}" for one in ("minutes=0.00001", "texture_count=4", "size=[128,128]", *settings)]
         monkeypatch.setattr(sys, "argv", list(map(str, words)))
-        assert make_weights.main() == 0
+        assert recipes.main() == 0
         path = tmp_path / (UPDATE if name == "deqflow" else f"{name}.safetensors")
         return load_file(path) if name in ("head", "deqflow") else load(name.removesuffix("_roads"), path)
 
@@ -82,7 +81,7 @@ def test_two_processes_move_every_layer_though_each_optimises_only_half(make):
 
 @pytest.mark.slow
 def test_lightflow_starts_near_zero_flow_and_is_trained_on_the_flow_that_it_gives(make):
-    from _students.lightflow import partial_flow
+    from scripts.make_weights.students.lightflow import partial_flow
 
     network, images = make("lightflow", "batch_size=2"), torch.rand(2, 1, 3, 64, 128)
     assert error_of(network) == pytest.approx(MOTION, abs=1)
@@ -92,7 +91,7 @@ def test_lightflow_starts_near_zero_flow_and_is_trained_on_the_flow_that_it_give
 @pytest.mark.parametrize(("kernel", "stride", "padding"), [(3, 1, 1), (3, 2, 1), ((1, 5), 1, (0, 2))])
 @torch.no_grad()
 def test_least_squares_recover_a_convolution(kernel, stride, padding):
-    from _students.layers import fit
+    from scripts.make_weights.students.layers import fit
 
     wanted, found = (nn.Conv2d(4, 3, kernel, stride, padding) for _ in range(2))
     maps = torch.randn(3, 4, 16, 22) + 1
@@ -102,7 +101,7 @@ def test_least_squares_recover_a_convolution(kernel, stride, padding):
 
 @torch.no_grad()
 def test_pwcnet_holds_the_features_of_fastflownet():
-    from _students.pwcnet import copy_encoder, teacher, their_features
+    from scripts.make_weights.students.pwcnet import copy_encoder, teacher, their_features
 
     network, fast, images = create("pwcnet", centred=True), teacher(), torch.rand(2, 1, 3, 64, 128) / 4
     copy_encoder(network.encoder, fast)
@@ -120,9 +119,9 @@ def test_deqflows_recipe_starts_from_rafts_update_block_and_writes_only_that(mak
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["fastflownet", "raft"])
 def test_a_recipe_for_roads_gives_a_network_with_the_options_of_the_shipped_one(name, make, monkeypatch, tmp_path):
-    monkeypatch.setattr("_students.drives.FIRST", 2)
-    monkeypatch.setattr("_students.drives.TEXTURES", 4)
-    monkeypatch.setattr("_students.head.FIRST", 2)
+    monkeypatch.setattr("scripts.make_weights.students.drives.FIRST", 2)
+    monkeypatch.setattr("scripts.make_weights.students.drives.TEXTURES", 4)
+    monkeypatch.setattr("scripts.make_weights.students.head.FIRST", 2)
     network, shipped = make(f"{name}_roads", "known=0", "synthetic=0"), load(name, "roads")
     assert network.options == shipped.options and network.state_dict().keys() == shipped.state_dict().keys()
     assert (tmp_path / "drives" / "parts.safetensors").exists() == (name == "raft")

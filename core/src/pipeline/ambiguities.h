@@ -1,5 +1,5 @@
 // Motion that no patch can tell, but a whole region or a single pixel does. Flows are (height, width, 2), in pixels.
-// mdflow/inference/refiner/_ambiguities.py has the reasons for the numbers.
+// scripts/make_weights/refiner/ambiguities.py has the reasons for the numbers.
 
 #pragma once
 

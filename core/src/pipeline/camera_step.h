@@ -11,6 +11,8 @@ namespace mdflow {
 namespace {
 
 class CameraStep {
+    friend class LastStepEvidence;  // the fitted camera is one of its candidates
+
     static constexpr float TINY = 0x1p-14f;
     static constexpr int TERMS = 8, POWERS = 6;
     // For u and v, each term as a signed place, from 1 on, in (1, x, y, xx, xy, yy).
@@ -354,21 +356,7 @@ class CameraStep {
         while (fine.cell < cell) fine = coarser(fine);
         if (std::min(fine.rows, fine.columns) < 8 || cell < 2) return flow;
         const CameraStep step(one, two, fine);
-        if (!(step.trust > 0)) return flow;
-        const Grid taken = step.taken(), result = flow.alike();
-        in_bands(flow.rows, 3 * flow.columns, [&, columns = flow.columns](int first, int last) {
-            Enlarger enlarger(taken, flow.cell);
-            const float unit = float(flow.cell) / taken.cell;  // the enlarger takes the share for a length
-            for (int y = first; y < last; y++) {
-                const auto value = enlarger[y];
-                for (int part = 0; part < 2; part++) {
-                    const float *from = flow.row(part, y);
-                    float *__restrict to = result.row(part, y);
-                    for (int x = 0; x < columns; x++) to[x] = from[x] * (1 - unit * value(2, x)) + value(part, x);
-                }
-            }
-        });
-        return result;
+        return step.trust > 0 ? blended(flow, step.taken()) : flow;
     }
 };
 

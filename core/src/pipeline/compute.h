@@ -23,7 +23,7 @@ inline void compute(const Request &request)
         if (distilled) return distilled->give(&first == &two, result), result;
         auto lit = evenly_lit(first, second);
         Frame &from = lit[0] ? *lit[0] : first, &to = lit[1] ? *lit[1] : second;
-        follow(request.model.steps, from, to, before, result);
+        follow(request.model, from, to, before, result);
         follow_outlines(from.whole(), to.whole(), from.pixels(8), result);
         hold_overlays(first.whole(), second.whole(), result);
         (request.still_background ? still_background : moving_background)(first.whole(), second.whole(), result);

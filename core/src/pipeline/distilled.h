@@ -44,6 +44,15 @@ template <int shrink> Map centred_image(const Picture &picture, Four mean)
     return map;
 }
 
+// With the preprocessing "bgr" each channel has its own mean; the file's first layer takes them in the order of RGB.
+inline Four mean_colour(const Picture &first, const Picture &second, bool bgr)
+{
+    const auto one = channel_sums(first), two = channel_sums(second);
+    Four mean = {};
+    for (int c = 0; c < 3; c++) mean[c] = float((one[c] + two[c]) / (2 * 255) / first.height / first.width);
+    return bgr ? mean : (mean[0] + mean[1] + mean[2]) / 3 * Four{1, 1, 1, 0};
+}
+
 // Encodes both frames once, for the flow in either direction.
 class Distilled {
     static constexpr int LARGE = 720 * 1280, MOST_ENLARGED = 1 << 23;  // pixels, as in the reference
@@ -70,15 +79,6 @@ class Distilled {
     {
         const auto prepared = binning == 1 ? padded : binning == 2 ? binned<2> : binning == 4 ? binned<4> : binned<8>;
         return Frame(prepared(picture, height + more_rows, width + more_columns, more_rows / 2, more_columns / 2));
-    }
-
-    // With the preprocessing "bgr" each channel has its own mean; the file's first layer takes them in the order of RGB.
-    Four mean_colour() const
-    {
-        const auto one = channel_sums(frames[0].whole()), two = channel_sums(frames[1].whole());
-        Four mean = {};
-        for (int c = 0; c < 3; c++) mean[c] = float((one[c] + two[c]) / (2 * 255) / frames[0].height / frames[0].width);
-        return options.bgr ? mean : (mean[0] + mean[1] + mean[2]) / 3 * Four{1, 1, 1, 0};
     }
 
     int coarse_passes(Index pixels) const
@@ -122,7 +122,8 @@ class Distilled {
     Distilled(const std::vector<Step> &plan, const Picture &one, const Picture &two)
         : plan(plan), height(one.height), width(one.width), frames{frame_of(one), frame_of(two)}
     {
-        for_both([&, mean = mean_colour()](int which) { encode(which, mean); });
+        const Four mean = mean_colour(frames[0].whole(), frames[1].whole(), options.bgr);
+        for_both([&](int which) { encode(which, mean); });
     }
 
     // Into the caller's array (height, width, 2).

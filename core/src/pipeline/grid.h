@@ -123,6 +123,25 @@ inline Grid enlarged(const Grid &grid, int rows, int columns, int cell)
     return result;
 }
 
+// A flow of which another one on coarser cells takes a share. `taken` has the other flow times that share, and the share.
+inline Grid blended(const Grid &flow, const Grid &taken)
+{
+    const Grid result = flow.alike();
+    in_bands(flow.rows, 3 * flow.columns, [&, columns = flow.columns](int first, int last) {
+        Enlarger enlarger(taken, flow.cell);
+        const float unit = float(flow.cell) / taken.cell;  // the enlarger takes the share for a length
+        for (int y = first; y < last; y++) {
+            const auto value = enlarger[y];
+            for (int part = 0; part < 2; part++) {
+                const float *from = flow.row(part, y);
+                float *__restrict to = result.row(part, y);
+                for (int x = 0; x < columns; x++) to[x] = from[x] * (1 - unit * value(2, x)) + value(part, x);
+            }
+        }
+    });
+    return result;
+}
+
 // Into the caller's array (height, width, 2), in pixels; without so many pixels above and on the left.
 inline void give_pixels(const Grid &flow, int height, Index width, float *result, int top = 0, int left = 0)
 {

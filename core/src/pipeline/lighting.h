@@ -1,4 +1,4 @@
-// Two frames brought to the same light, and enough of it. mdflow/inference/refiner/_lighting.py has the reasons for the
+// Two frames brought to the same light, and enough of it. scripts/make_weights/refiner/lighting.py has the reasons for the
 // numbers.
 
 #pragma once

@@ -1,4 +1,4 @@
-// The interpreter of a plan. Its reference, which also trains the steps, is mdflow/inference/refiner/pipeline.py.
+// The interpreter of a plan. Its reference, which also trains the steps, is scripts/make_weights/refiner/pipeline.py.
 
 #pragma once
 
@@ -12,15 +12,27 @@
 #include "frame.h"
 #include "head.h"
 #include "initial_flow.h"
+#include "last_step.h"
 #include "special_cases.h"
 
 namespace mdflow {
 namespace {
 
+// By how much frames are shrunk, in halves, until they are smaller than 1080p.
+inline int shrink_below_1080p(const Frame &frame)
+{
+    constexpr Index LARGE = 2000000;  // pixels
+    int times = 1;
+    while (Index(parts_of(frame.height, times)) * parts_of(frame.width, times) >= LARGE) times *= 2;
+    return times;
+}
+
 // The flow from one frame to another, step by step.
 class Refiner {
     Frame &one, &two;
     Grid flow, earlier, network, matches;  // matches: those of image 1, then those of image 2
+    Grid unrefined;                        // the network's flow before a PYRAMID has refined it
+    bool takes_camera = false;             // whether a camera step has run: the last step follows a camera only then
     std::optional<Camera> cameras[9];
     static_assert(COARSEST < 1 << 9);
 
@@ -99,9 +111,17 @@ class Refiner {
     }
 
   public:
-    Refiner(Frame &one, Frame &two, const Grid &start) : one(one), two(two), flow(start), earlier(start), network(start) {}
+    Refiner(Frame &one, Frame &two, const Grid &start)
+        : one(one), two(two), flow(start), earlier(start), network(start), unrefined(start)
+    {
+    }
 
-    const Grid &found() const { return flow; }
+    // Goes on from the refiner of frames that are smaller by a factor.
+    Refiner(Frame &one, Frame &two, const Refiner &smaller, int times) : Refiner(one, two, smaller.flow)
+    {
+        unrefined = smaller.unrefined;
+        for (Grid *grid : {&flow, &earlier, &network, &unrefined}) grid->cell *= times;
+    }
 
     // Into the caller's array (height, width, 2), after a `last` solve on single pixels if that is not null.
     void give(float *result, const Step *last) const
@@ -125,6 +145,13 @@ class Refiner {
     {
         if (step.kind == CAMERA_STEP) {
             earlier = flow, flow = CameraStep::of(on(std::min(flow.cell, step.cell), flow), one, two, step.cell);
+            takes_camera = true;
+            return;
+        }
+        if (step.kind == LAST_STEP) {
+            const int cell = std::max(step.cell, 8 * shrink_below_1080p(one));
+            const Grid refined = on(std::min(flow.cell, cell / 4), flow);
+            earlier = flow, flow = last_step(*step.last_step, one, two, refined, on(cell, unrefined), takes_camera);
             return;
         }
         const Grid start = on(step.cell, flow);
@@ -148,14 +175,12 @@ class Refiner {
     }
 };
 
-// What a plan starts from: sketch(one, two), which with a PYRAMID is of smaller frames and is refined there.
-template <class Sketch> Grid first_flow(const std::vector<Step> &plan, Frame &one, Frame &two, Sketch sketch)
+// A refiner that starts from sketch(one, two), which with a PYRAMID is of smaller frames and is refined there.
+template <class Sketch> Refiner begun(const std::vector<Step> &plan, Frame &one, Frame &two, Sketch sketch)
 {
-    constexpr Index LARGE = 2000000;  // pixels, a little under 1080p
     const auto pyramid = std::find_if(plan.begin(), plan.end(), [](const Step &step) { return step.kind == PYRAMID; });
-    int times = 1;
-    while (pyramid != plan.end() && Index(parts_of(one.height, times)) * parts_of(one.width, times) >= LARGE) times *= 2;
-    if (times == 1) return sketch(one, two);
+    const int times = pyramid == plan.end() ? 1 : shrink_below_1080p(one);
+    if (times == 1) return Refiner(one, two, sketch(one, two));
     const auto smaller = [=](Frame &frame) {
         const Picture &picture = frame.pixels(2 * times);
         return Frame(padded(picture, picture.height, picture.width, 0, 0));
@@ -163,32 +188,32 @@ template <class Sketch> Grid first_flow(const std::vector<Step> &plan, Frame &on
     Frame first = smaller(one), second = smaller(two);
     Refiner refiner(first, second, sketch(first, second));
     for (const Step &step : plan) {
-        if (step.kind == INITIAL || step.kind == REVERSE) continue;
+        if (&step == &plan[0] || step.kind == REVERSE) continue;
         if (step.cell < pyramid->cell || step.kind > SOLVE) break;
         refiner.advance(step);
     }
-    Grid flow = refiner.found();
-    flow.cell *= times;
-    return flow;
+    return Refiner(one, two, refiner, times);
 }
 
 // `before`: null, or the flow of the pair before. It may be the `result`; both are (height, width, 2).
-inline void follow(const std::vector<Step> &plan, Frame &one, Frame &two, const float *before, float *result)
+inline void follow(const Model &model, Frame &one, Frame &two, const float *before, float *result)
 {
     constexpr int MOST_VOTERS = 9000000;  // in larger frames than 4K single pixels have no vote: it would take gigabytes
-    const auto initial = [&](Frame &from, Frame &to) { return initial_flow(plan[0], from.whole(), to.whole()); };
-    Refiner forth(one, two, first_flow(plan, one, two, initial));
+    const std::vector<Step> &plan = model.steps;
+    const auto initial = [&](Frame &from, Frame &to) { return initial_flow(model, from, to); };
+    const bool keeps_scale = plan[0].kind == GIVEN && !plan[0].takes_pyramid;
+    Refiner forth = keeps_scale ? Refiner(one, two, initial(one, two)) : begun(plan, one, two, initial);
     std::optional<Refiner> back;
     if (before) forth.recall(before);
     for (const Step &step : plan) {
-        if (step.kind == INITIAL || step.kind == PYRAMID) continue;
+        if (&step == &plan[0] || step.kind == PYRAMID) continue;
         if (step.cell == 1 && step.kind != SOLVE && one.height * one.width > MOST_VOTERS) continue;
         if (&step == &plan.back() && step.kind == SOLVE && step.cell == 1) return forth.give(result, &step);
         if (step.kind == REVERSE) {
             const auto backward = [&](Frame &from, Frame &to) {
                 return backward_flow(step, to.pixels(step.cell), from.pixels(step.cell));
             };
-            back.emplace(two, one, first_flow(plan, two, one, backward));
+            back.emplace(begun(plan, two, one, backward));
         } else if (step.kind == MEET) {
             forth.meet(*back, step.cell);
             step.last ? back.reset() : back->meet(forth, step.cell);

@@ -1,4 +1,4 @@
-// Two cases of made pictures and studios in which the learned steps err. mdflow/inference/refiner/special_cases.py has
+// Two cases of made pictures and studios in which the learned steps err. scripts/make_weights/refiner/special_cases.py has
 // the reasons for the numbers.
 
 #pragma once

@@ -6,7 +6,7 @@ from mdflow.inference._core.fastflownet import fastflownet_plan
 from mdflow.inference._core.plan import Plan
 from mdflow.inference._core.preset import SHRINK, preset_plan
 from mdflow.inference._setup import Setup
-from mdflow.inference.refiner.pipeline import _plan_of
+from mdflow.inference.refiner.stored import plan_of
 from mdflow.kernels import _core
 from mdflow.kernels.ladder import HIDDEN
 from mdflow.networks._unchanged import changed_part
@@ -67,4 +67,4 @@ def exported_plan(
         return fastflownet_plan(network)
     if fit not in SHRINK:
         return f"the fit {fit or 'pad'}"
-    return preset_plan(network, SHRINK[fit], *_plan_of(refiner, network, camera_step))
+    return preset_plan(network, SHRINK[fit], *plan_of(refiner, network, camera_step))

@@ -1,6 +1,7 @@
 """The core's contexts for a plan, with the weights that its network has at the time of each call."""
 
 from collections.abc import Sequence
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -9,6 +10,7 @@ import torch
 from torch import Tensor
 
 from mdflow.errors import InputError
+from mdflow.inference._core.given import FirstFlow, calling
 from mdflow.inference._core.plan import Plan, packed
 from mdflow.inference._host import float32_by_default, processor_by_default
 from mdflow.kernels import _core
@@ -32,8 +34,12 @@ class Contexts:
         images: Sequence[np.ndarray],
         wanted: Sequence[str],
         before: np.ndarray | None = None,
+        network: FirstFlow | None = None,
     ) -> list[np.ndarray]:
-        """The `wanted` fields of mdflow_outputs (core/include/mdflow.h) for two RGB images; `before` is (2,H,W)."""
+        """The `wanted` fields of mdflow_outputs (core/include/mdflow.h) for two RGB images; `before` is (2,H,W).
+
+        A plan that has no network of its own calls the given one.
+        """
         threads = min(torch.get_num_threads(), _core.binding.MAX_THREADS)
         idle = self._idle_contexts(plan, threads)
         try:
@@ -41,9 +47,9 @@ class Contexts:
         except IndexError:
             with float32_by_default(), processor_by_default():  # a plan may load a network of its own
                 context = open_context(packed({"own": plan}), threads, self.background)
-        found: list[np.ndarray] = context.compute(
-            images, False, wanted, None if before is None else before.transpose(1, 2, 0)
-        )
+        with nullcontext() if network is None else calling(context, network):
+            start = None if before is None else before.transpose(1, 2, 0)
+            found: list[np.ndarray] = context.compute(images, False, wanted, start)
         idle.append(context)
         return found
 

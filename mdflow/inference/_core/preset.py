@@ -1,16 +1,19 @@
-"""The core's plan of a preset: LadderFlow, then the refiner's steps."""
+"""The core's plan of a preset: a network, then the refiner's steps."""
 
 import struct
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import cache
 from typing import Any
 
 import numpy as np
+import torch
 from torch import Tensor
 
+from mdflow.inference._core.fastflownet import weights_of
 from mdflow.inference._core.plan import CAMERA_STEP, WITH_CAMERA_STEP, PackedStep, Plan, in_a_row, wholes
-from mdflow.inference.refiner.backward import adviser
 from mdflow.inference.refiner.plans import (
     _PLANAR,
+    LastStep,
     Meet,
     Reverse,
     Search,
@@ -22,32 +25,72 @@ from mdflow.inference.refiner.plans import (
     _PlanarSettle,
     _Pyramid,
 )
+from mdflow.inference.refiner.stored import RELEASED
 from mdflow.kernels.ladder import LAYERS
+from mdflow.networks.checkpoint import load_network
+from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.layers import Activated
+from mdflow.networks.network import FlowNetwork
 
 KINDS = (LadderFlow, Search, Vote, Settle, Solve, Reverse, Meet)
 PYRAMID, WITH_PYRAMID = 10, 6  # a kind of step, and the first version that has it
+GIVEN, SHRUNK, LAST_STEP, WITH_LAST_STEP = 11, 12, 13, 7  # three kinds, and the first version that has them
 SHRINK = {"half": 2, "quarter": 4, "eighth": 8}  # the fits that the core has
+COARSE_STEPS = 3  # of the adviser
+
+
+@cache
+def adviser() -> FlowNetwork:
+    """The LadderFlow that gives a Reverse its backward flow, on the CPU, whatever modes its first caller is in."""
+    with torch.random.fork_rng([]), torch.inference_mode(False), torch.device("cpu"):
+        return load_network(RELEASED / "ladderflow.safetensors", coarse_steps=COARSE_STEPS).float().eval()
 
 
 def preset_plan(network: LadderFlow, shrink: int, refiner: Sequence[Step], weights: Mapping[str, np.ndarray]) -> Plan:
     """A LadderFlow that sees frames at 1/shrink of their size, and behind it the refiner's steps with their weights."""
+    plan = refiner_plan(lambda: network_step(KINDS.index(LadderFlow), shrink, network), 1, refiner, weights)
+    settings = plan.settings, shrink, network.coarse_steps, network.finest_steps
+    return plan._replace(tensors=parameters_of(network), settings=settings)
+
+
+def shrunk_plan(
+    network: FastFlowNet, shrink: int, least_side: int, refiner: Sequence[Step], weights: Mapping[str, np.ndarray]
+) -> Plan:
+    """A FastFlowNet at 1/shrink of the frames' size, and the refiner; it shrinks less to keep `least_side` pixels."""
+
+    def first() -> PackedStep:
+        return PackedStep(SHRUNK, shrink, in_a_row(weights_of(network)), wholes(True, least_side))
+
+    plan = refiner_plan(first, WITH_LAST_STEP, refiner, weights)
+    return plan._replace(tensors=weights_of(network), settings=(plan.settings, shrink, least_side))
+
+
+def given_plan(takes_pyramid: bool, refiner: Sequence[Step], weights: Mapping[str, np.ndarray]) -> Plan:
+    """The refiner behind a network that runs in PyTorch. One that `takes_pyramid` gets smaller frames from 1080p on."""
+    plan = refiner_plan(lambda: PackedStep(GIVEN, 1, None, wholes(takes_pyramid)), WITH_LAST_STEP, refiner, weights)
+    return plan._replace(settings=(plan.settings, takes_pyramid))
+
+
+def refiner_plan(
+    first: Callable[[], PackedStep], version: int, refiner: Sequence[Step], weights: Mapping[str, np.ndarray]
+) -> Plan:
+    """The refiner's steps behind a first one, which needs this version of the format."""
 
     def steps(version: int) -> Iterator[PackedStep]:
-        yield network_step(KINDS.index(LadderFlow), shrink, network)
+        yield first()
         for place, step in enumerate(refiner):
             if isinstance(step, _CameraStep | _Pyramid):
                 yield PackedStep(PYRAMID if isinstance(step, _Pyramid) else CAMERA_STEP, step.cell, None)
-                continue
-            kind = KINDS.index(Settle if isinstance(step, Settle) else type(step))
-            if isinstance(step, Reverse):
-                yield network_step(kind, step.cell, adviser())
+            elif isinstance(step, LastStep):
+                yield PackedStep(LAST_STEP, step.cell, weights[str(place)])
+            elif isinstance(step, Reverse):
+                yield network_step(KINDS.index(Reverse), step.cell, adviser())
             else:
+                kind = KINDS.index(Settle if isinstance(step, Settle) else type(step))
                 yield PackedStep(kind, step.cell, weights.get(str(place)), settings_of(step, version))
 
-    settings = shrink, refiner, id(weights), network.coarse_steps, network.finest_steps
-    return Plan(max(map(version_of, refiner), default=1), steps, parameters_of(network), settings)
+    return Plan(max([version, *map(version_of, refiner)]), steps, [], (refiner, id(weights)))
 
 
 def network_step(kind: int, cell: int, network: Any) -> PackedStep:
@@ -65,6 +108,8 @@ def parameters_of(network: LadderFlow) -> list[Tensor]:
 
 def version_of(step: Step) -> int:
     """The first version of the format that has the step: 2 added local planes."""
+    if isinstance(step, LastStep):
+        return WITH_LAST_STEP
     if isinstance(step, _Pyramid):
         return WITH_PYRAMID
     if isinstance(step, _CameraStep):

@@ -8,7 +8,6 @@ import numpy as np
 WINDOW = 9  # pixels a side, over which a guess is judged
 BETTER, NOISE = 0.8, 0.3  # the carried flow is taken where it fits so many times better, beyond so many gray levels
 LARGEST = 8.0  # gray levels: what is hidden or has an edge beside it counts no more than that
-_WORSE, _MANY, _AROUND = 0.9, 0.35, 41  # as BETTER, for a vote; at that share of a square of so many pixels a side
 
 
 class Following:
@@ -64,17 +63,3 @@ def misfit(gradients1: list[np.ndarray], gray2: np.ndarray, flow: np.ndarray) ->
     pairs = zip(gradients1, gradients_of(seen), strict=True)
     across, down = (np.minimum(np.abs(one - other), LARGEST) for one, other in pairs)
     return cv2.blur(across + down, (WINDOW, WINDOW))
-
-
-def _unless_worse(gray1: np.ndarray, gray2: np.ndarray, before: np.ndarray, voted: np.ndarray) -> np.ndarray:
-    """A vote's flow (2,H,W), but the one before it where that fits better all around: votes smooth eddies away."""
-    rows, columns = np.indices(gray2.shape, np.float32)
-    old, new = (
-        cv2.blur(
-            np.abs(cv2.remap(gray2, columns + u, rows + v, cv2.INTER_LINEAR, borderMode=cv2.BORDER_REPLICATE) - gray1),
-            (WINDOW, WINDOW),
-        )
-        for u, v in (before, voted)
-    )
-    worse = (old + NOISE < _WORSE * new).astype(np.float32)
-    return np.where(cv2.blur(worse, (_AROUND, _AROUND)) > _MANY, before, voted)

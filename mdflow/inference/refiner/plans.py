@@ -3,7 +3,6 @@
 Weights belong to their plan: after a change, `make refiner` makes new ones.
 """
 
-from collections.abc import Mapping, Sequence
 from functools import cache
 from pathlib import Path
 from typing import NamedTuple
@@ -90,7 +89,13 @@ class _Pyramid(NamedTuple):
     cell: int = 4
 
 
-Step = Search | Vote | Solve | Settle | Reverse | Meet | _CameraStep | _Pyramid
+class LastStep(NamedTuple):
+    """On such cells a U-Net weighs the refined flow, the network's, the camera's and zero. Cells grow from 1080p on."""
+
+    cell: int = 8
+
+
+Step = Search | Vote | Solve | Settle | Reverse | Meet | _CameraStep | _Pyramid | LastStep
 
 
 def own(last: int, *more: int) -> tuple[Candidate, ...]:
@@ -156,15 +161,6 @@ PLANS: dict[str, tuple[Step, ...]] = {
         Solve(1, 1),
     ),
 }
-
-
-def _shared_steps(
-    plan: Sequence[Step], other: Sequence[Step], weights: Mapping[str, np.ndarray]
-) -> tuple[int, dict[str, np.ndarray]]:
-    """Up to which place a plan, behind its Reverse, goes as another does; and the other's weights for those places."""
-    same = [type(one) is type(two) and one == two for one, two in zip(plan[1:], other, strict=False)]
-    count = [*same, False].index(False)
-    return 1 + count, {str(1 + place): weights[str(place)] for place in range(count) if str(place) in weights}
 
 
 def weights_file(speed: str, folder: Path = WEIGHTS) -> Path:

@@ -20,7 +20,7 @@ from mdflow.data.sample import Sample
 from mdflow.distillation.labels.samples import LabelSamples
 from mdflow.ops._arrays import pixel_grid
 from mdflow.training.augment import draw_geometry
-from mdflow.training.refiner._lessons import with_bends
+from scripts.make_weights.refiner.lessons import with_bends
 
 FRAME, SIZE = (96, 120), (64, 80)
 LEVELS = 2  # of red and green for each pixel

@@ -5,8 +5,9 @@ import numpy as np
 import pytest
 import torch
 
-from mdflow.inference.refiner.backward import adviser, inverse, sketch_back
+from mdflow.inference._core.preset import adviser
 from mdflow.inference.refiner.plans import PLANS, Settle, Vote, weights_of
+from scripts.make_weights.refiner.backward import inverse, sketch_back
 
 ONE = cv2.resize(np.random.default_rng(0).integers(0, 256, (25, 38, 3), np.uint8), (151, 99))
 TWO = np.roll(ONE, (-2, 6), (0, 1))

@@ -15,9 +15,9 @@ from mdflow import DenseFlow, Predictor, interpolate, read_flow, track, write_im
 from mdflow.commands import main
 from mdflow.inference._core.choice import exported_plan
 from mdflow.inference.predictor import image_tensor
-from mdflow.inference.refiner._stored import plan_in, released
-from mdflow.inference.refiner.pipeline import Grid, Review, reviewed
+from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import PLANS, _CameraStep
+from mdflow.inference.refiner.stored import plan_in, released
 from mdflow.kernels._core import library
 from mdflow.kernels.native import without_kernels
 from mdflow.kernels.review import has_review
@@ -25,6 +25,7 @@ from mdflow.networks._head_frames import KernelFrames, TensorFrames
 from mdflow.networks._sizes import on_binned_video
 from mdflow.networks.checkpoint import load_network, save_network
 from mdflow.ops import _camera_step
+from scripts.make_weights.refiner.pipeline import Review, reviewed, sketch
 from teachers import load
 
 needs_core = pytest.mark.skipif(not has_review(), reason="needs a compiler")
@@ -268,7 +269,7 @@ def test_no_preset_has_a_hole_in_a_compressed_sky(speed, compressed):
     predictor, odd = Predictor(speed=speed), [np.ascontiguousarray(one[3:-2, :-5]) for one in compressed]
     flow = predictor(*odd)
     assert error(flow, np.float32([PAN, 0]), SKY) < 0.3
-    assert error(flow, reviewed(speed, *odd, predictor.sketch(*odd)).transpose(1, 2, 0)) < 0.01
+    assert error(flow, reviewed(speed, *odd, sketch(predictor, *odd)).transpose(1, 2, 0)) < 0.01
 
 
 @needs_core

@@ -7,12 +7,12 @@ import torch
 
 from mdflow import Predictor
 from mdflow.inference.presets import shipped_network
-from mdflow.inference.refiner._ambiguities import follow_outlines, hold_overlays
-from mdflow.inference.refiner._grids import halved
-from mdflow.inference.refiner._lighting import evenly_lit
-from mdflow.inference.refiner.carrying import _unless_worse
-from mdflow.inference.refiner.pipeline import reviewed
 from mdflow.kernels.review import has_review
+from scripts.make_weights.refiner.ambiguities import follow_outlines, hold_overlays
+from scripts.make_weights.refiner.grids import halved
+from scripts.make_weights.refiner.lighting import evenly_lit
+from scripts.make_weights.refiner.pipeline import reviewed, sketch
+from scripts.make_weights.refiner.special_cases import _unless_worse
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
 SIZE, INNER = (160, 224), np.s_[16:-16, 16:-16]
@@ -98,7 +98,7 @@ def test_a_preset_finds_the_motion_of_the_scene(scene, speed, request):
     predict = Predictor(speed=speed)
     flow = predict(*pair)
     assert error(flow, truth, where) < 0.8
-    assert error(flow, reviewed(speed, *pair, predict.sketch(*pair)).transpose(1, 2, 0), ...) < 0.05
+    assert error(flow, reviewed(speed, *pair, sketch(predict, *pair)).transpose(1, 2, 0), ...) < 0.05
 
 
 def test_another_network_sees_the_even_light_too():

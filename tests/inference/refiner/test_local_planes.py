@@ -5,12 +5,14 @@ import pytest
 import torch
 
 from mdflow.errors import InputError
-from mdflow.inference.refiner.pipeline import Grid, Review
+from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import Search, _PlanarSettle
-from mdflow.kernels.review import _planar_flow, has_review
+from mdflow.kernels.review import has_review
 from mdflow.kernels.settling import EVIDENCE
-from mdflow.training.refiner.train import Lesson, _patches, _settling_loss
-from mdflow.training.refiner.variational import Settler
+from scripts.make_weights.refiner.kernels import _planar_flow
+from scripts.make_weights.refiner.pipeline import Review
+from scripts.make_weights.refiner.train import Lesson, _patches, _settling_loss
+from scripts.make_weights.refiner.variational import Settler
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
 ROWS, COLUMNS = np.indices((41, 62), np.float32)

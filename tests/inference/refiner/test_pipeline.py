@@ -9,11 +9,12 @@ from mdflow import Predictor
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.errors import InputError
 from mdflow.inference.predictor import image_tensor
-from mdflow.inference.refiner.pipeline import Grid, camera_motion, grid_of, reviewed
+from mdflow.inference.refiner.cells import Grid, grid_of
 from mdflow.inference.refiner.plans import PLANS
 from mdflow.kernels.native import without_kernels
 from mdflow.kernels.review import has_review
 from mdflow.ops.padding import FITS
+from scripts.make_weights.refiner.pipeline import camera_motion, reviewed
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")

@@ -6,10 +6,10 @@ import pytest
 
 from mdflow import Predictor
 from mdflow.inference._core.choice import exported_plan
-from mdflow.inference.refiner._stored import with_plan
-from mdflow.inference.refiner.pipeline import _halvings, _plan_of, reviewed
 from mdflow.inference.refiner.plans import PLANS, _Pyramid
+from mdflow.inference.refiner.stored import plan_of, with_plan
 from mdflow.kernels.review import has_review
+from scripts.make_weights.refiner.pipeline import _halvings, reviewed, sketch
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
@@ -37,13 +37,13 @@ def error(flow, truth):
     ("size", "halvings"), [((720, 1280), 0), ((1080, 1920), 1), ((1920, 1080), 1), ((2160, 3840), 2), ((4320, 7680), 3)]
 )
 def test_frames_are_halved_until_they_are_below_1080p(size, halvings):
-    assert [_halvings(_plan_of(speed)[0], size) for speed in ("fastest", *PLANS)] == [0, *[halvings] * 3]
+    assert [_halvings(plan_of(speed)[0], size) for speed in ("fastest", *PLANS)] == [0, *[halvings] * 3]
 
 
 @pytest.mark.parametrize("speed", ["fast", "balanced"])
 def test_a_fast_thing_is_kept_at_4k_and_a_stored_plan_goes_without_the_pyramid(speed):
     pair, inside = flight(2160, 3840, 240, way := (-190, 60))
-    predictor, (plan, weights) = Predictor(speed=speed), _plan_of(speed)
+    predictor, (plan, weights) = Predictor(speed=speed), plan_of(speed)
     assert error(predictor(*pair)[inside], way) < 1
     predictor.network._refiners = {speed: with_plan([one for one in plan if not isinstance(one, _Pyramid)], weights)}
     assert exported_plan(predictor.network, speed, "half").version == 5
@@ -53,11 +53,11 @@ def test_a_fast_thing_is_kept_at_4k_and_a_stored_plan_goes_without_the_pyramid(s
 @pytest.mark.parametrize("speed", PLANS)
 def test_the_core_computes_the_reference(speed):
     (pair, _), predictor = flight(1083, 1917, 120, (90, -20)), Predictor(speed=speed)
-    apart = predictor(*pair) - reviewed(speed, *pair, predictor.sketch(*pair)).transpose(1, 2, 0)
+    apart = predictor(*pair) - reviewed(speed, *pair, sketch(predictor, *pair)).transpose(1, 2, 0)
     assert np.quantile(np.abs(apart), 0.9) < 1e-4  # on the square, rounding decides between matches
 
 
 def test_another_network_keeps_its_scale():
     (pair, _), network = flight(1080, 1920, 120, (9, 2)), load("fastflownet", fine_iterations=0)
-    sketches = (Predictor(network, fit="eighth", review=review).sketch(*pair) for review in (True, False))
+    sketches = (sketch(Predictor(network, fit="eighth", review=review), *pair) for review in (True, False))
     assert np.array_equal(*(one.flows for one in sketches))

@@ -6,8 +6,8 @@ import pytest
 
 from mdflow import Predictor
 from mdflow.inference.refiner.plans import PLANS
-from mdflow.inference.refiner.special_cases import kept_where_exact, with_still_ground
 from mdflow.kernels.review import has_review
+from scripts.make_weights.refiner.special_cases import kept_where_exact, with_still_ground
 
 reviewed = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
 SIZE = (160, 224)

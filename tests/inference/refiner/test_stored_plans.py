@@ -11,12 +11,12 @@ from mdflow.errors import InputError
 from mdflow.inference._core.contexts import open_context
 from mdflow.inference._core.plan import packed
 from mdflow.inference._core.preset import preset_plan
-from mdflow.inference.refiner._stored import PLAN, RELEASED, count_of_weights, plan_in, released, with_plan
-from mdflow.inference.refiner.pipeline import Review
 from mdflow.inference.refiner.plans import _PLANAR, PLANS, Search, Settle, Solve, Vote, _PlanarSettle, weights_of
+from mdflow.inference.refiner.stored import PLAN, RELEASED, count_of_weights, plan_in, released, with_plan
 from mdflow.kernels.review import Candidate, has_review
 from mdflow.networks.checkpoint import load_network, save_network
-from scripts.pack_presets import RECORDED
+from scripts.make_weights.pack_presets import RECORDED
+from scripts.make_weights.refiner.pipeline import Review, sketch
 
 needs_core = pytest.mark.skipif(not has_review(), reason="needs a compiler")
 PAIR = [cv2.imread(str(RECORDED / name), cv2.IMREAD_COLOR_RGB) for name in ("1.ppm", "2.ppm")]
@@ -33,7 +33,7 @@ def predictor_of(refiner, speed, folder, **options):
 def test_a_file_is_followed_by_its_own_plan(tmp_path):
     plan, weights = (*PLANS["fast"][:3], Solve(4)), {"2": weights_of("fast")["2"]}
     predict = predictor_of(with_plan(plan, weights), "fast", tmp_path)
-    review = Review(*PAIR, predict.sketch(*PAIR))
+    review = Review(*PAIR, sketch(predict, *PAIR))
     review.follow(plan, weights)
     assert np.abs(predict(*PAIR) - review.result().transpose(1, 2, 0)).mean() < 0.01
 

@@ -1,0 +1,59 @@
+"""Things put into a pair behind the network's back, so that the review learns to find what a network has missed.
+
+In rendered scenes alone that is too rare, and the votes would reject even a perfect match. Intruders shine and are lit
+unevenly, as cars are. Some are put into the network's flow too: what fits badly is not always wrong.
+"""
+
+import cv2
+import numpy as np
+
+from mdflow.data.augment.copy_paste import _pasted
+from mdflow.data.scenes.scenery import random_direction, shape
+from mdflow.inference.refiner.cells import Grid
+from scripts.make_weights.refiner.pipeline import Review, shrunk
+from scripts.make_weights.refiner.train import Lesson
+
+NOTICED = 0.5  # the share of intruders whose motion the network is said to have found
+SHINE = 0.5  # the strongest reflections, which do not move with an intruder
+
+
+def with_intruder(lesson: Lesson, texture: np.ndarray, rng: np.random.Generator) -> Lesson:
+    """A lesson that has not begun, with a shape in front that is cut from `texture`, an image of the same size."""
+    height, width = lesson.review.size
+    side = min(height, width)
+    thing = shape(rng, [texture[:side, :side]], side * np.exp(rng.uniform(np.log(0.06), np.log(0.3))))
+    way = random_direction(rng) * np.exp(rng.uniform(np.log(12), np.log(150)))
+    middle, turn = rng.uniform(0.1, 0.9, 2) * [width, height], rng.normal(0, rng.uniform(0, 0.12), (2, 2))
+    corner = middle - len(thing) / 2
+    first = np.column_stack([np.eye(2), corner])
+    second = np.column_stack([np.eye(2) + turn, corner + way + turn @ (corner - middle)])
+    shine = SHINE * rng.random()
+    (image1, covered), (image2, _) = (
+        pasted(image, cv2.warpAffine(thing, place, (width, height)), texture, shine, rng)
+        for image, place in zip(lesson.review.images, (first, second), strict=True)
+    )
+    from_middle = np.indices((height, width))[::-1] - middle[:, None, None]
+    motion = (way[:, None, None] + np.tensordot(turn, from_middle, 1)).astype(np.float32)
+    flows, cell = lesson.review.flow
+    if rng.random() < NOTICED:
+        share = cv2.GaussianBlur(shrunk(covered.astype(np.float32), cell), (0, 0), rng.uniform(3, 14) / cell)
+        share = share * min(rng.uniform(0.5, 1.5), 1)  # or only a part of the way
+        flows = flows + share * (lesson.review.on(cell, Grid(motion, 1)) - flows)
+    truth = np.where(covered, motion, lesson.truth)
+    return Lesson(Review(image1, image2, Grid(flows, cell)), truth, lesson.known | covered)
+
+
+def pasted(
+    image: np.ndarray, thing: np.ndarray, reflected: np.ndarray, shine: float, rng: np.random.Generator
+) -> tuple[np.ndarray, np.ndarray]:
+    """The image with a thing (H,W,4) in front, and the pixels (H,W) that this covers."""
+    patches = rng.standard_normal((len(image) // 24 + 1, image.shape[1] // 24 + 1, 2), np.float32)
+    there = thing[..., 3] > 0
+    light, gloss = np.split(cv2.resize(patches, image.shape[1::-1])[there], 2, axis=1)
+    colour = thing[there, :3].astype(np.float32)
+    reflection = np.roll(reflected, rng.integers(len(image), size=2), (0, 1))[there]
+    colour += np.clip(shine * (0.5 + gloss), 0, 1) * (reflection - colour)
+    colour = colour * np.exp(0.4 * shine * light) + rng.normal(0, 1.5, colour.shape)
+    colours = np.zeros_like(image)
+    colours[there] = colour.clip(0, 255).round()
+    return _pasted(image, colours, thing[..., 3] / 255), thing[..., 3] > 127

@@ -1,0 +1,95 @@
+"""FastFlowNet's weights for roads and for all video: the shipped ones, trained further on rendered scenes."""
+
+from collections import deque
+from collections.abc import Iterator
+from itertools import islice
+from typing import Any
+
+import numpy as np
+import torch
+from torch import Tensor
+
+from mdflow.data.augment._head_crops import Example
+from mdflow.data.batches import Batch
+from mdflow.data.sample import Sample
+from mdflow.networks._head import HEAD
+from mdflow.networks._modes import for_training
+from mdflow.networks._sizes import at_size, set_size
+from mdflow.training._head import example_of, head_loss
+from scripts.make_weights.students import Stage, head
+from scripts.make_weights.students.all_video import STRIDE, all_video
+from scripts.make_weights.students.descent import Losses, descend, soap
+from scripts.make_weights.students.drives import Drives, flow_loss
+from scripts.make_weights.students.pairs import batches
+
+LEVEL_WEIGHTS = 0.05, 0.1, 0.2, 0.5, 1.0  # from the coarsest level to the finest
+SMALL, LARGE = (45_000, 130_000), (130_000, 330_000)  # pixels of the frames as the network sees them
+SMALL_CROP, LARGE_CROP = 90_000, 180_000
+HEAD_PIXELS = {1: (150_000, 330_000), 2: (200_000, 700_000)}  # of the frames, by the network's `shrink`
+FULL_SCALE = 0.35  # share of the head's pairs
+
+
+def sample_loss(network: Any, batch: Batch) -> Tensor:
+    """The errors of all levels. The root keeps a fast sample from deciding a step."""
+    flows = network(batch["image1"], batch["image2"])
+    errors = [weight * flow_loss(flow, batch) for weight, flow in zip(LEVEL_WEIGHTS, flows, strict=False)]
+    return (torch.stack(errors).sum() + 0.5).sqrt()
+
+
+def for_shrunk_frames(network: Any) -> None:
+    """Let the network train on frames as it sees them after shrinking, whose sides are multiples of STRIDE."""
+    set_size(network, {"shrink": 2, "fine_iterations": 0})
+    for_training(network).stride, network.border = STRIDE, "replicate"
+    network.options["border"] = network.border
+
+
+def train_all_video(network: Any, stage: Stage) -> None:
+    """All weights, without a head. Each step has drives, general scenes or real video, and a blank scene."""
+    set_size(network, {"head": False})
+    network.seen_side = network.options["seen_side"] = 0
+    for_shrunk_frames(network)
+    steps = all_video(stage)
+    descend(lambda: {name: sample_loss(network, one) for name, one in next(steps).items()}, [soap(network)], stage)
+
+
+def train_roads(network: Any, stage: Stage) -> None:
+    """All weights. A step has a large and a small frame of a drive, and a third sample that may be a general scene."""
+    for_shrunk_frames(network)
+    drives, others = Drives(stage, reuse=5), batches(stage, 1, synthetic=0.7)
+
+    def drive(pixels: tuple[int, int], most: int) -> Batch:
+        return drives.pair().scaled(pixels, drives.rng).batch(most, STRIDE, drives.rng)
+
+    def losses() -> Losses:
+        is_drive = drives.rng.random() >= stage.synthetic
+        samples = {
+            "large": drive(LARGE, LARGE_CROP),
+            "small": drive(SMALL, SMALL_CROP),
+            "third": drive(SMALL, SMALL_CROP) if is_drive else next(others),
+        }
+        return {name: sample_loss(network, batch) for name, batch in samples.items()}
+
+    descend(losses, [soap(network)], stage)
+
+
+def examples(network: Any, stage: Stage) -> Iterator[Example]:
+    """Rendered drives and a share of the shipped head's pairs, with the network's flow, without end."""
+    sources, drives = head.Sources(stage), Drives(stage, reuse=100)
+    while True:
+        shrink = 1 if drives.rng.random() < FULL_SCALE else 2
+        if drives.rng.random() < stage.synthetic:
+            pair, weight = sources.weighted()
+        else:
+            drive = drives.pair().scaled(HEAD_PIXELS[shrink], drives.rng)
+            pair, weight = Sample("", drive.image1, drive.image2, drive.flow12), drive.valid1
+        yield example_of(at_size(network, {"shrink": shrink, "head": False}), pair, weight)
+
+
+def train_road_head(network: Any, stage: Stage) -> None:
+    """Add the shipped head without `held_still` and the camera step, and train it to keep a road by itself."""
+    set_size(network, {"head": True})
+    steps = network.get_submodule(HEAD)
+    steps.load_state_dict(steps.state_dict() | {"still_limits": torch.zeros_like(steps.still_limits)})
+    source, rng = examples(network, stage), np.random.default_rng([stage.seed, 1])
+    stream = head.batches(source, deque(islice(source, head.FIRST), stage.pairs), stage.batch_size, rng)
+    descend(lambda: {"share of the network's loss": head_loss(steps, next(stream))}, [soap(steps)], stage)
