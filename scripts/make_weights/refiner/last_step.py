@@ -1,0 +1,146 @@
+"""The last step's U-Net in PyTorch, and its loss. core/src/pipeline/last_step.h runs it, and gives its evidence."""
+
+from itertools import pairwise
+from typing import NamedTuple
+
+import cv2
+import numpy as np
+import torch
+import torch.nn.functional as F
+from torch import Tensor, nn
+
+from mdflow.inference._core.plan import in_a_row
+from mdflow.inference.refiner.cells import Grid
+from mdflow.kernels._core import call
+from mdflow.networks.convolution import Convolution
+from mdflow.networks.layers import chained, convolution
+from scripts.make_weights.refiner.pipeline import Review, shrunk
+
+INPUTS, CANDIDATES, WIDTHS = 32, 4, (16, 32, 32, 32)  # as in core/src/network.cpp
+FINER = 4  # the refined flow's cells a side in one of the step
+POWER = 0.7  # of an error, so that small ones count too
+# The other candidates' errors count so much more. The refined flow wins a tie, since real video has details that the
+# synthetic scenes lack.
+HANDICAP = 0.2
+AGAINST_SURROUNDINGS = 6  # more weight of a pixel that moves otherwise than those around it
+
+
+class Weigher(nn.Module):
+    """From the evidence (B,INPUTS,h,w) to the logits of the refined flow, the network's, the camera's and zero."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.down = nn.ModuleList(map(convolution, (INPUTS, *WIDTHS), WIDTHS))
+        self.whole = nn.ModuleList([convolution(2 * WIDTHS[-1], WIDTHS[-1]), convolution(WIDTHS[-1], WIDTHS[-1])])
+        self.up = nn.ModuleList(convolution(own + coarser, own) for own, coarser in pairwise(WIDTHS))
+        self.last = Convolution(WIDTHS[0], CANDIDATES, 3, padding=1)
+        self.last.load_state_dict({"weight": 0.1 * self.last.weight, "bias": 3 * torch.eye(CANDIDATES)[0]})
+
+    def forward(self, evidence: Tensor) -> Tensor:
+        """(B,CANDIDATES,h,w)."""
+        levels = [chained(evidence, self.down[0])]
+        for layer in self.down[1:]:
+            levels.append(chained(F.avg_pool2d(levels[-1], 2, ceil_mode=True), layer))
+        maps = levels.pop()
+        maps = chained(torch.cat([maps, maps.mean((2, 3), keepdim=True).expand_as(maps)], 1), *self.whole)
+        for layer, finer in zip(self.up[::-1], levels[::-1], strict=True):
+            maps = chained(torch.cat([finer, enlarged(maps, 2)[..., : finer.shape[2], : finer.shape[3]]], 1), layer)
+        return self.last(maps)
+
+    def packed(self) -> np.ndarray:
+        """The weights as the core reads them."""
+        return in_a_row(self.parameters())
+
+    def unpack(self, packed: np.ndarray) -> None:
+        """Take on the weights that `packed` gave."""
+        nn.utils.vector_to_parameters(torch.tensor(packed, dtype=torch.float32), self.parameters())
+
+
+def enlarged(maps: Tensor, times: int) -> Tensor:
+    """Maps (B,C,h,w) at so many times their size, bilinear."""
+    return F.interpolate(maps, scale_factor=times, mode="bilinear")
+
+
+def kernel_inputs(review: Review, refined: Grid, first: Grid) -> list[Tensor]:
+    """Both images and both flows, as the core's functions take them."""
+    return [torch.from_numpy(np.ascontiguousarray(one)) for one in (*review.pixels(2), refined.flows, first.flows)]
+
+
+def evidence_of(review: Review, first: Grid) -> tuple[Tensor, Tensor]:
+    """What the step sees (INPUTS,h,w) on the cells of the network's `first` flow, and the camera's flow (2,h,w)."""
+    refined = Grid(review.on(first.cell // FINER, review.flow), first.cell // FINER)
+    result = torch.empty(INPUTS + 2, *first.flows.shape[1:])
+    call("last_evidence", [*kernel_inputs(review, refined, first), result], [*review.size, first.cell])
+    return result[:INPUTS], result[INPUTS:]
+
+
+def after_last_step(review: Review, first: Grid, weights: np.ndarray, takes_camera: bool = True) -> Grid:
+    """A review's flow after the step, by the core."""
+    cell = min(review.flow.cell, first.cell // FINER)
+    refined = Grid(review.on(cell, review.flow), cell)
+    maps = [*kernel_inputs(review, refined, first), torch.tensor(weights, dtype=torch.float32)]
+    call("last", [*maps, result := torch.empty(refined.flows.shape)], [*review.size, cell, first.cell, takes_camera])
+    return Grid(result.numpy(), cell)
+
+
+class Example(NamedTuple):
+    """A pair for training; all lengths are in pixels.
+
+    On the step's cells: the evidence (INPUTS,h,w), and the network's and the camera's flow (4,h,w). On cells that are
+    FINER: the refined flow's error (2,H,W), the true flow (2,H,W) and each cell's weight (1,H,W).
+    """
+
+    evidence: Tensor
+    others: Tensor
+    missed: Tensor
+    truth: Tensor
+    weight: Tensor
+
+    def mirrored(self) -> "Example":
+        """With its columns reversed. No evidence and no error depends on the sign of a horizontal motion."""
+        return Example(*(one.flip(-1) for one in self))
+
+
+def example_of(review: Review, first: Grid, truth: np.ndarray, weight: np.ndarray) -> Example:
+    """That of a review before its last step, with the true flow (H,W,2) and each pixel's weight (H,W)."""
+    evidence, camera = evidence_of(review, first)
+    cell, (rows, columns) = first.cell // FINER, camera.shape[1:]
+    known = shrunk((weight > 0).astype(np.float32), cell) == 1
+    flow = shrunk(np.where(weight[..., None] > 0, truth, 0).astype(np.float32), cell)
+    unusual = np.linalg.norm(flow - cv2.blur(flow, (33, 33)), axis=2) / (1 + np.linalg.norm(flow, axis=2) / 4)
+    counts = known * shrunk(weight.astype(np.float32), cell) * (1 + AGAINST_SURROUNDINGS * (unusual - 0.5).clip(0, 1))
+    planes = flow.transpose(2, 0, 1)
+    fine = torch.from_numpy(np.concatenate([cell * review.on(cell, review.flow) - planes, planes, counts[None]]))
+    fine = F.pad(fine, (0, FINER * columns - fine.shape[2], 0, FINER * rows - fine.shape[1]))
+    others = first.cell * torch.cat([torch.from_numpy(first.flows), camera])
+    return Example(evidence.half(), others, *fine.half().split([2, 2, 1]))
+
+
+def last_step_loss(weigher: Weigher, example: Example) -> Tensor:
+    """The logarithm of the blended flow's error, and a cross-entropy towards each cell's best candidates.
+
+    By the logarithm a tenth of the error counts alike in slow and in fast video. Without the cross-entropy, a candidate
+    whose share has once fallen to zero would get no gradient any more.
+    """
+    evidence, others, missed, truth, weight = (one.float()[None] for one in example)
+    weight = weight / weight.mean().clamp(min=1e-3)
+    with torch.no_grad():
+        misses = [missed, *(flow - truth for flow in enlarged(others, FINER).chunk(2, 1)), truth]
+        errors = F.avg_pool2d(weight * torch.cat([powered(miss) for miss in misses], 1), FINER)
+        handicaps = HANDICAP * errors * (1 - torch.eye(CANDIDATES)[0].view(1, -1, 1, 1))
+        least = (errors + handicaps).amin(1, keepdim=True)
+        regret = errors + handicaps - least
+    logs = weigher(evidence).log_softmax(1).clamp(min=-30)
+    shares = logs.exp()
+    taken = torch.cat([shares[:, :1], shares[:, 1:2] * others[:, :2] + shares[:, 2:3] * others[:, 2:]], 1)
+    kept, added = enlarged(taken, FINER).split([1, 2], 1)
+    error = (
+        (weight * powered(kept * (missed + truth) + added - truth)).mean() + (shares * handicaps).sum(1).mean() + 0.15
+    )
+    matters = ((shares * regret).sum(1) / error).detach().clamp(max=3)
+    return error.log() - 0.1 * (matters * ((-regret / (0.05 + 0.1 * least)).softmax(1) * logs).sum(1)).mean()
+
+
+def powered(miss: Tensor) -> Tensor:
+    """The POWER of the lengths (B,1,H,W) of vectors (B,2,H,W)."""
+    return (miss[:, :1].square() + miss[:, 1:].square() + 1e-4).pow(POWER / 2)

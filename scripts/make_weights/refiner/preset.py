@@ -1,0 +1,50 @@
+"""A whole preset step by step: FastFlowNet, the refiner and the last step. It is the reference of the core."""
+
+from collections.abc import Sequence
+
+import cv2
+import numpy as np
+import torch
+
+from mdflow.inference._images import image_tensor
+from mdflow.inference.refiner.cells import Grid
+from mdflow.inference.refiner.plans import _Pyramid
+from mdflow.inference.refiner.stored import plan_of
+from mdflow.networks.network import FlowNetwork
+from scripts.make_weights.refiner.lighting import evenly_lit
+from scripts.make_weights.refiner.pipeline import Review, _halvings, _pyramid_flow, halved
+
+SHRINKS = {"fastest": (8, 0), "fast": (4, 0), "balanced": (2, 0), "best": (2, 0)}
+CELL, STRIDE = 8, 32  # pixels of the images that a FastFlowNet with shrink=2 is given
+
+
+def shrunk_flow(network: FlowNetwork, speed: str, image1: np.ndarray, image2: np.ndarray) -> Grid:
+    """The flow that a preset starts from, by a FastFlowNet with shrink=2."""
+    (shrink, least_side), images = SHRINKS[speed], [image1, image2]
+    while shrink > 1 and min(image1.shape[:2]) < least_side * shrink:
+        shrink //= 2
+    images = [cv2.resize(image, None, fx=2, fy=2) for image in images] if shrink == 1 else images
+    for _ in range(shrink.bit_length() - 2):
+        images = list(map(halved, images))
+    size = np.array(images[0].shape[:2])
+    (top, left), (rows, columns) = (before := -size % STRIDE // 2 // CELL), -(-size // CELL)
+    margins = [*zip(CELL * before, -size % STRIDE - CELL * before, strict=True), (0, 0)]
+    with torch.no_grad():
+        flow = network.sketch(*(image_tensor(np.pad(image, margins, "edge")) for image in images))[0].numpy()
+    return Grid(np.ascontiguousarray(flow[:, top : top + rows, left : left + columns]), CELL * shrink // 2)
+
+
+def before_last_step(network: FlowNetwork, speed: str, images: Sequence[np.ndarray]) -> tuple[Review, Grid]:
+    """A preset's review of two images up to its last step, and the network's flow on that step's cells."""
+    (plan, weights), lit, seen = plan_of(speed), evenly_lit(*images), []
+
+    def first_flow(image1: np.ndarray, image2: np.ndarray) -> Grid:
+        seen.append(shrunk_flow(network, speed, image1, image2))
+        return seen[0]
+
+    size = lit[0].shape[:2]
+    halvings = _halvings(plan, size)
+    review = Review(*lit, _pyramid_flow(lit, first_flow, plan, weights) if halvings else first_flow(*lit))
+    review.follow(plan[:-1], weights)
+    cell = max(2 * CELL if speed == "fastest" else CELL, CELL << _halvings([_Pyramid()], size))
+    return review, Grid(review.on(cell, Grid(seen[0].flows, seen[0].cell << halvings)), cell)

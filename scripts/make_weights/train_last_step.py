@@ -1,0 +1,83 @@
+"""Train the presets' last step behind their FastFlowNet and their refiner.
+
+python -m scripts.make_weights.train_last_step FOLDER --network FILE --videos CLIP... [--start FILE] [--speed SPEED ...]
+
+Writes FOLDER/last_step.safetensors, with the weights of each preset; `best` takes those of `balanced`. The folder keeps
+the scenes, so after a stop name only the presets that are left.
+"""
+
+import argparse
+from collections.abc import Sequence
+from pathlib import Path
+
+import numpy as np
+import torch
+from safetensors.numpy import load_file, save
+from tqdm import tqdm
+
+from mdflow.system.memory import keep_pages
+from mdflow.system.storage import write_whole
+from scripts.make_weights import video_textures
+from scripts.make_weights.refiner.last_step import Example, Weigher, example_of, last_step_loss
+from scripts.make_weights.refiner.preset import before_last_step
+from scripts.make_weights.students import Stage
+from scripts.make_weights.students.descent import Losses, descend, soap
+from scripts.make_weights.students.last_step_scenes import scenes
+from teachers import load
+
+SPEEDS = "balanced", "fast", "fastest"  # each starts from the one before, unless --start has its weights
+BATCH = 4  # pairs
+
+
+def trained(examples: Sequence[Example], start: np.ndarray | None, stage: Stage) -> np.ndarray:
+    """The step's weights, in half precision."""
+    torch.manual_seed(stage.seed)
+    weigher, rng = Weigher(), np.random.default_rng(stage.seed)
+    if start is not None:
+        weigher.unpack(start)
+
+    def losses() -> Losses:
+        batch = (examples[index] for index in rng.integers(len(examples), size=BATCH))
+        each = [last_step_loss(weigher, one.mirrored() if rng.random() < 0.5 else one) for one in batch]
+        return {"loss": torch.stack(each).mean()}
+
+    descend(losses, [soap(weigher)], stage)
+    return weigher.packed().astype(np.float16)
+
+
+def main(words: Sequence[str] | None = None) -> None:
+    """Write the weights."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("folder", type=Path)
+    parser.add_argument("--network", type=Path, required=True, metavar="FILE", help="the presets' FastFlowNet")
+    parser.add_argument("--videos", type=Path, nargs="+", required=True, metavar="CLIP", help="none may be a drive")
+    parser.add_argument("--start", type=Path, metavar="FILE", help="an earlier result to go on from")
+    parser.add_argument("--speed", action="append", choices=SPEEDS, help="may be repeated (default: all)")
+    parser.add_argument("--pairs", type=int, default=2100, help="each takes 4 MB of disk and 1 MB of memory")
+    parser.add_argument("--minutes", type=float, default=4, help="of processor time, for each preset")
+    parser.add_argument("--seed", type=int, default=31)
+    arguments = parser.parse_args(words)
+    folder, file = arguments.folder, arguments.folder / "last_step.safetensors"
+    if not (folder / "textures").exists():
+        video_textures.main([str(folder / "textures"), *map(str, arguments.videos)])
+    given = {"videos": arguments.videos, "seed": arguments.seed, "minutes": arguments.minutes}
+    stage = Stage(textures=folder / "textures", drives=folder / "drives", known=arguments.pairs // 4, **given)
+    stage = stage.model_copy(update={"learning_rate": 3e-3, "decay": 0.8})
+    network = load("fastflownet", arguments.network, shrink=2, fine_iterations=0, coarse_passes=0)
+    starts, weights = load_file(arguments.start) if arguments.start else {}, load_file(file) if file.exists() else {}
+    for speed in arguments.speed or SPEEDS:
+        pairs = tqdm(scenes(stage, folder / "scenes", arguments.pairs), speed, arguments.pairs, disable=None)
+        examples = [
+            example_of(*before_last_step(network, speed, (pair.image1, pair.image2)), pair.flow12, pair.valid1)
+            for pair in pairs
+        ]
+        before = [weights[other] for other in SPEEDS[: SPEEDS.index(speed)] if other in weights]
+        weights[speed] = trained(examples, starts.get(speed, [None, *before][-1]), stage)
+        write_whole(file, save(weights))
+        print(f"Wrote the weights of {speed} to {file}.", flush=True)
+
+
+if __name__ == "__main__":
+    keep_pages()
+    torch.set_flush_denormal(True)  # the shares of hopeless candidates would slow every step
+    main()
