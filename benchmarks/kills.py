@@ -99,7 +99,7 @@ def torment(work: Callable[[Path], None], folder: Path, kills: int, seconds: flo
 
 def wait_for_writing(process: multiprocessing.Process, folder: Path) -> None:
     """Until a checkpoint is being written, or the process has ended."""
-    while process.is_alive() and not list(folder.glob("*/checkpoints/*.partial")):
+    while process.is_alive() and not list(folder.glob("*/checkpoints/.*.partial")):
         time.sleep(0.0005)
 
 
@@ -109,7 +109,7 @@ def moment(folder: Path) -> tuple[str, str]:
     for metrics in (folder / "first" / "metrics.jsonl", folder / "second" / "metrics.jsonl"):
         if metrics.exists() and (lines := metrics.read_text().splitlines()):
             place = lines[-1].partition('"stage": "')[2].partition('"')[0].partition("/")[0]
-    partial = list(folder.glob("*/checkpoints/*.partial"))
+    partial = list(folder.glob("*/checkpoints/.*.partial"))
     for left in partial:
         left.unlink()  # else the next kill would take it for its own
     return "a checkpoint half written" if partial else "elsewhere", place

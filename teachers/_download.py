@@ -11,13 +11,12 @@ from threading import Thread
 from typing import Any
 from urllib.error import HTTPError, URLError
 from urllib.request import HTTPHandler, HTTPSHandler, Request, build_opener
-from uuid import uuid4
 
 import torch
 from tqdm import tqdm
 
 from mdflow.errors import InputError
-from mdflow.system.storage import _replace
+from mdflow.system.storage import write_whole
 
 CONNECT_SECONDS, ANSWER_SECONDS, STALL_SECONDS = 6.0, 60.0, 60.0
 PAUSES = 1.0, 3.0  # seconds before the second and the third try
@@ -35,7 +34,7 @@ def fetch(url: str, checksum: str) -> Path:
                 return path
             log.warning("'%s' does not have the published checksum, so it is downloaded again.", path)
         path.parent.mkdir(parents=True, exist_ok=True)
-        store(path, verified(url, checksum, path))
+        write_whole(path, verified(url, checksum, path))
     except OSError as error:
         raise InputError(
             f"Cannot keep the weights in '{path}': {error.strerror or error}; set TORCH_HOME to another folder."
@@ -143,13 +142,3 @@ def connect(url: str) -> HTTPResponse:
     if not answer.done():
         raise TimeoutError(f"no answer in {ANSWER_SECONDS:g} seconds")
     return answer.result()
-
-
-def store(path: Path, content: bytes) -> None:
-    """Write all of a file or nothing, also if the processes of a training do so at once."""
-    partial = path.with_name(f"{path.name}.{uuid4().hex}.partial")
-    try:
-        partial.write_bytes(content)
-        _replace(partial, path)
-    finally:
-        partial.unlink(missing_ok=True)

@@ -139,9 +139,10 @@ ROWS = [
     (f"{PRETRAIN} synthetic --init other.safetensors", r"'other\.safetensors' holds the network 'zero'"),
     (f"{PRETRAIN} synthetic --init code.pth", r"'code\.pth' is not a plain weight file"),
     (f"{PRETRAIN} synthetic --device quantum", r"device 'quantum' is not available here"),
+    ("pretrain -o full --data synthetic --overwrite", r"'full/report\.html' was not written by mdflow"),
     ("pretrain -o run --data synthetic", r"'run' already contains a run; use --resume to continue it, --overwrite"),
     ("pretrain -o run --data synthetic --steps 2 --resume", r"'run' was started with other settings: .* to resume"),
-    ("pretrain -o notes.txt --data synthetic", r"Cannot write to 'notes\.txt': Not a directory"),
+    ("pretrain -o notes.txt --data synthetic", r"'notes\.txt' is a file; give a folder"),
     ("distill --teacher zero --student raft -o out --data synthetic", r"'zero' has no weights to train"),
     ("distill --student nobody -o out --data synthetic", r"Unknown network 'nobody': expected one of fastflownet"),
     # The page
@@ -176,13 +177,13 @@ ROWS = [
     ("profile zero", r"'zero' has no parameters to count"),
     ("profile fastflownet --threads 0", r"--threads 1 or more"),
     ("pack missing -o out.lmdb", r"missing does not exist; expected a video"),
-    ("pack fine -o empty", r"'empty' is a folder; give a file such as clips\.lmdb"),
+    ("pack fine -o empty", r"'empty' is a folder; give a file"),
     ("pack fine -o notes.txt", r"'notes\.txt' exists and is not a packed dataset"),
     ("pack fine -o out.lmdb --workers -1", r"--workers -1 is out of range"),
     # Shards
     ("shard --data missing -o out", r"missing does not exist; expected a video, a folder of frames"),
     ("shard --data synthetic -o out --pairs 0", r"--pairs must be 1 or more, got 0"),
-    ("shard --data mixed -o sharded", r"'sharded' already contains shards; use --overwrite"),
+    ("shard --data mixed -o sharded", r"'sharded/000000\.tar' was not written by mdflow"),
     (f"{PRETRAIN} notes.tar", r"notes\.tar cannot be read as a tar file"),
     (f"{PRETRAIN} shards=notes.txt", r"some notes cannot be read as a tar file"),
     (f"{PRETRAIN} synthetic --config alias.yaml", r"alias\.yaml' is not valid YAML: it has an alias"),
@@ -233,8 +234,9 @@ def make_files() -> None:
     Path("alias.yaml").write_text("a: &a 1\nb: *a")
     Path("blocked").mkdir()
     Path("blocked/flow").write_text("no folder")
+    Path("full/report.html").write_text("mine")
     Path("run").mkdir()
-    Path("run/config.yaml").write_text("steps: 3")
+    Path("run/config.yaml").write_text("checkpoint_every: 3\npanel_every: 3")
     Path("run/metrics.jsonl").touch()
     Path("text.mp4").write_text("no video at all")
     Path("script.mp4").write_text("ffconcat version 1.0\nfile one.mp4\n")

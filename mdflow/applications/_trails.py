@@ -3,16 +3,16 @@
 import csv
 from collections import deque
 from collections.abc import Iterable, Sequence
-from contextlib import closing
 from pathlib import Path
 
 import cv2
 import numpy as np
 
 from mdflow.applications._track import Points
-from mdflow.applications._videos import whole_file
 from mdflow.data.reading.footage import Footage
 from mdflow.inference.outputs.results import VideoFile
+from mdflow.system.storage import whole_file
+from mdflow.system.text import as_cell
 
 TRAIL = 16  # frames
 
@@ -20,7 +20,7 @@ TRAIL = 16  # frames
 def write_names(names: Sequence[str], path: Path) -> None:
     """Write the name of each track beside its number."""
     with whole_file(path) as partial, partial.open("w", encoding="utf-8", newline="") as table:
-        csv.writer(table).writerows([("point", "name"), *enumerate(names)])
+        csv.writer(table).writerows([("point", "name"), *enumerate(map(as_cell, names))])
 
 
 def write_tracks(
@@ -31,9 +31,8 @@ def write_tracks(
     index = 0
     with (
         whole_file(path) as table_path,
-        whole_file(mp4) as video_path,
+        VideoFile(mp4, rate, lambda: round(footage.ticks[index])) as video,
         table_path.open("w", encoding="utf-8") as table,
-        closing(VideoFile(video_path, rate, lambda: round(footage.ticks[index]))) as video,
     ):
         table.write("frame,point,x,y,visible\n")
         for index, frame, points in tracks:

@@ -1,10 +1,8 @@
 """From frames at their own times to evenly spaced ones, a frame at a time."""
 
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
 from fractions import Fraction
 from itertools import pairwise, repeat
-from pathlib import Path
 
 import cv2
 import numpy as np
@@ -13,7 +11,6 @@ from mdflow.applications._inputs import Predict
 from mdflow.applications._interpolate import Interpolator, ToRGB
 from mdflow.data.decoding._times import differ, usual_gap
 from mdflow.data.decoding.arrays import rgb_arrays
-from mdflow.system.storage import writing
 
 Timed = tuple[float, np.ndarray]  # seconds, and a frame
 Say = Callable[[str], object]
@@ -24,18 +21,6 @@ LONGEST_REPEAT, MOST_REPEATS = 0.17, 10  # seconds, and frames: what is shown fo
 CODING_NOISE = 8.0  # gray levels by which compression may change a block of a repeated frame
 LEAST_STEP = 3.0  # gray levels by which motion changes some block
 SMALL_SHARE = 0.25  # of the steps before and after it: a change below this is no motion
-
-
-@contextmanager
-def whole_file(path: Path) -> Iterator[Path]:
-    """A file to write to, which becomes `path` once it is complete."""
-    partial = path.with_suffix(f".partial{path.suffix}")
-    with writing(path):
-        try:
-            yield partial
-            partial.replace(path)
-        finally:
-            partial.unlink(missing_ok=True)
 
 
 def frame_rate(seconds: np.ndarray) -> Fraction:

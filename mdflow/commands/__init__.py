@@ -15,7 +15,7 @@ from typing import Any, NoReturn
 from mdflow.errors import InputError, hint
 from mdflow.system.memory import keep_objects, keep_pages
 from mdflow.system.paths import text_at_home
-from mdflow.system.stopping import STATUS, Stopped
+from mdflow.system.stopping import STATUS, Stopped, Terminated, terminate_as_interrupt
 from mdflow.system.threads import wait_asleep
 from mdflow.system.values import integer, named
 
@@ -87,7 +87,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
         parsed = verb_parser.parse_args(arguments[1:])
         keep_pages()
         keep_objects()
-        module.run(parsed)
+        with terminate_as_interrupt():
+            module.run(parsed)
     except BrokenPipeError:
         # Whoever read our output has seen enough (`| head`); what is left in the buffer must not fail once more.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
@@ -107,9 +108,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
             raise
         print(f"mdflow {verb}: The {full} is out of memory. {_to_save_memory(error, parsed)}", file=sys.stderr)
         return 2
-    except KeyboardInterrupt:
+    except KeyboardInterrupt as stop:
         print(f"\nmdflow {verb}: interrupted.", file=sys.stderr)
-        return INTERRUPTED
+        return STATUS if isinstance(stop, Terminated) else INTERRUPTED
     return 0
 
 
@@ -131,8 +132,8 @@ def _to_save_memory(error: Exception, parsed: argparse.Namespace) -> str:
 
 
 def _print_anything() -> None:
-    """Let a sign that the output's encoding lacks be escaped, not end the command: on Windows a pipe's has few."""
-    if isinstance(sys.stdout, io.TextIOWrapper) and not sys.stdout.encoding.lower().startswith("utf"):
+    """Escape what the output cannot encode: a file's name that is not UTF-8, or most letters in a pipe on Windows."""
+    if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")
 
 

@@ -1,4 +1,4 @@
-"""The clips that `mdflow predict` has still to do, for an early warning that their results will not fit the disk."""
+"""The clips that `mdflow predict` has still to do, for an early refusal if their results will not fit the disk."""
 
 from collections.abc import Callable, Sequence
 from contextlib import suppress
@@ -15,7 +15,7 @@ class Waiting:
     """`pixels`: of all pairs of the clips that are not taken yet. `choose` selects the pairs of a footage."""
 
     def __init__(self, choose: Callable[[Footage], object]) -> None:
-        self.choose, self.pixels, self.is_warned = choose, 0.0, False
+        self.choose, self.pixels, self.is_checked = choose, 0.0, False
         self.opened: dict[Path, Footage] = {}
         self.shares: dict[Path, float] = {}
 
@@ -38,6 +38,13 @@ class Waiting:
         return 0
 
     def take(self, clip: Path) -> Footage:
-        """The footage of a clip whose turn has come."""
+        """The footage of a clip whose turn has come, with its pairs chosen."""
         self.pixels -= self.shares.pop(clip, 0)
-        return self.opened.pop(clip, None) or open_footage([clip])
+        footage = self.opened.pop(clip, None) or open_footage([clip])
+        self.choose(footage)
+        return footage
+
+    def later(self) -> float:
+        """The pixels of the waiting clips, once: a later clip's first pair need not be like the others."""
+        pixels, self.is_checked = 0 if self.is_checked else self.pixels, True
+        return pixels

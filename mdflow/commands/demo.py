@@ -2,7 +2,6 @@
 
 import argparse
 import os
-import shlex
 import tempfile
 from pathlib import Path
 
@@ -29,6 +28,8 @@ from mdflow.inference._resolve import has_core, resolve
 from mdflow.inference.adapted import is_run
 from mdflow.inference.predictor import Predictor
 from mdflow.networks.network import FlowNetwork
+from mdflow.system.ownership import own_folder
+from mdflow.system.text import quoted
 from mdflow.training.loop import pick_device
 
 NETWORKS = ("dis",)
@@ -67,7 +68,9 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         metavar="FOLDER",
         help="with --static and --network: unpacked onnxruntime-web package (default: downloaded by npm)",
     )
-    parser.add_argument("--overwrite", action="store_true", help="with --static: write into a folder that is not empty")
+    parser.add_argument(
+        "--overwrite", action="store_true", help="with --static: replace an earlier page; other files stay"
+    )
     add_speed_argument(parser, "offer this preset; may be repeated", action="append", default=[])
     parser.add_argument(
         "--checkpoint", metavar="FILE", help="weights of the presets: a folder of mdflow adapt, or a .safetensors file"
@@ -103,7 +106,7 @@ def run(arguments: argparse.Namespace) -> None:
 
 def write_static(arguments: argparse.Namespace) -> None:
     """Write the page that runs in the visitor's browser."""
-    from mdflow.demo_page.static_page import write_page
+    from mdflow.demo_page.static_page import PAGE, write_page
 
     networks: dict[str, FlowNetwork] = {}
     exported: dict[str, bytes] = {}
@@ -120,18 +123,21 @@ def write_static(arguments: argparse.Namespace) -> None:
     usual = _ADAPTED_SPEEDS if checkpoint else _STATIC_SPEEDS
     speeds = arguments.speed or (() if networks or exported else usual)
     presets = {speed: _recipe_at(speed, checkpoint) for speed in speeds}
-    require_empty_folder(arguments.static, arguments.overwrite)
-    write_page(arguments.static, networks, arguments.size, arguments.runtime, presets, _exported=exported)
+    inputs = [text.partition("=")[2] or text for text in arguments.network or []]
+    with own_folder(arguments.static, PAGE, arguments.overwrite, vars(arguments), inputs):
+        require_empty_folder(arguments.static, arguments.overwrite)
+        write_page(arguments.static, networks, arguments.size, arguments.runtime, presets, _exported=exported)
     if any(isinstance(exported_plan(network), Plan) for network in networks.values()):
         print("A FastFlowNet is much faster on the page if you export it to a .mdflow file and give that as --network.")
-    server = ["python", "-m", "http.server", "--bind", HOST, "-d", str(arguments.static.absolute())]
-    print(f"Wrote the page to {arguments.static}. Try it: {shlex.join(server)}")
+    server = f"python -m http.server --bind {HOST} -d {quoted(arguments.static.absolute())}"
+    print(f"Wrote the page to {arguments.static}. Try it: {server}")
 
 
 def _read_exported(path: Path) -> bytes:
     """The bytes of a .mdflow file; InputError if it is missing, or the core refuses it."""
     if not path.is_file():
-        raise InputError(f"'{path}' does not exist; `mdflow export --network fastflownet=FILE -o {path}` writes it.")
+        command = f"mdflow export --network fastflownet=FILE -o {quoted(path)}"
+        raise InputError(f"'{path}' does not exist; `{command}` writes it.")
     if has_core():
         open_context(path)
     return path.read_bytes()

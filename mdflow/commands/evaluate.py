@@ -2,6 +2,7 @@
 
 import argparse
 import json
+import os
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -23,12 +24,10 @@ from mdflow.commands.predictor import (
     add_predictor_arguments,
     parse_option,
     require_empty_folder,
-    require_new_file,
 )
 from mdflow.commands.speed import add_speed_argument
 from mdflow.data import DATASETS, for_source, open_dataset, split_options
 from mdflow.data.datasets.known import _found_with, _was_read_as_frames, place_of
-from mdflow.data.decoding.pixels import write_bytes
 from mdflow.data.io import write_image
 from mdflow.data.packing.packed import Packed
 from mdflow.data.sample import Dataset
@@ -37,9 +36,11 @@ from mdflow.errors import InputError
 from mdflow.evaluation._error_maps import Method, error_maps, stacked
 from mdflow.evaluation.evaluate import PairResult, evaluate_pairs, figures_of
 from mdflow.evaluation.metrics import HOW_AVERAGED
-from mdflow.evaluation.submission import SUBMISSIONS, write_submission
+from mdflow.evaluation.submission import SUBMISSIONS, SUBMITTED, write_submission
 from mdflow.inference._resolve import resolve
 from mdflow.reports.tables import ERRORS, LABEL_FREE, REGIONS, figure_table
+from mdflow.system.ownership import own_file, own_folder
+from mdflow.system.storage import write_whole
 from mdflow.training.held_out import HELD_OUT_SEED
 
 if TYPE_CHECKING:
@@ -144,13 +145,14 @@ def run(arguments: argparse.Namespace) -> None:
     if arguments.submission:
         submit(arguments)
         return
-    if arguments.json:
-        require_new_file(arguments.json, arguments.overwrite)
     picture = getattr(arguments, "picture", None)
-    if picture:
-        if picture.suffix.lower() not in (".png", ".jpg", ".jpeg"):
-            raise InputError(f"--picture is '{picture}'; give a name that ends in .png or .jpg.")
-        require_new_file(picture, arguments.overwrite)
+    if picture and picture.suffix.lower() not in (".png", ".jpg", ".jpeg"):
+        raise InputError(f"--picture is '{picture}'; give a name that ends in .png or .jpg.")
+    with own_file(arguments.json, arguments.overwrite, arguments.data), own_file(picture, arguments.overwrite):
+        _evaluate(arguments, picture)
+
+
+def _evaluate(arguments: argparse.Namespace, picture: Path | None) -> None:
     sets = list(chosen_sets(arguments))
     if not sets:
         flags = " ".join(f"--{name}" for name in ROOTS)
@@ -162,7 +164,7 @@ def run(arguments: argparse.Namespace) -> None:
     for source in dict.fromkeys(one.labels[1] for one in measured if is_brief and "epe" not in figures_of(one.results)):
         print(f"No ground truth was found in '{source}', so it has no EPE.", file=sys.stderr)
     if arguments.json:
-        write_bytes(arguments.json, json.dumps(as_json(measured, arguments.per_pair), indent=2).encode() + b"\n")
+        write_whole(arguments.json, json.dumps(as_json(measured, arguments.per_pair), indent=2).encode() + b"\n")
     if picture:
         if not panels:
             raise InputError("--picture needs ground truth, and no pair has any; mdflow predict draws the flow alone.")
@@ -183,14 +185,14 @@ def chosen_sets(arguments: argparse.Namespace) -> Iterator[tuple[str, str, Datas
             unseen = for_source(source, {"length": SYNTHETIC_PAIRS, "seed": HELD_OUT_SEED})
             yield "synthetic", source, open_dataset(source, **unseen)
             continue
-        name, _, root = source.partition("=")
-        named = bool(root) and name in DATASETS  # else a folder of that name, or an option's = behind the path
+        name, _, root = source.partition("=")  # the = may also be part of a path, or of an option behind it
+        named = bool(root) and name in DATASETS and not os.path.lexists(source)
         yield from sets_at(name, root) if named else sets_at(recognise_source(source), source)
 
 
 def recognise_source(source: str) -> str:
     """The name of the dataset at a path, behind which options may stand."""
-    path = source.partition("?")[0]
+    path = split_options(source)[0]
     if not Path(path).exists():
         raise InputError(f"'{path}' does not exist; expected a data set's root, a video, or a folder of frames.")
     return _found_with(Path(path), split_options(source)[1])[0]
@@ -229,7 +231,7 @@ def measure(
     for set_name, source, dataset in sets:
         usual = FITS_OF_SETS.get(set_name, "pad")
         # Programs read the label-free scores of a data set's scene, which earlier releases took for plain frames.
-        is_scene = arguments.json and source in arguments.data and _was_read_as_frames(Path(source.partition("?")[0]))
+        is_scene = arguments.json and source in arguments.data and _was_read_as_frames(Path(split_options(source)[0]))
         methods, label_free = [], arguments.label_free or bool(is_scene)
         for (label, name, setup), network in networks:
             predictor = _predictor_of(setup, network, arguments.device, usual)
@@ -322,12 +324,14 @@ def submit(arguments: argparse.Namespace) -> None:
     if not roots or len(networks) > 1:
         flags = " ".join(f"--{name} ROOT" for name in SUBMISSIONS)
         raise InputError(f"A submission needs one --network and some of {flags}.")
-    require_empty_folder(arguments.submission, arguments.overwrite)
-    network = _open(networks[0])
-    for benchmark, root in roots.items():
-        predictor = _predictor_of(networks[0], network, arguments.device, FITS_OF_SETS.get(benchmark, "pad"))
-        announce(predictor)
-        print(f"Wrote {write_submission(predictor, benchmark, Path(root), arguments.submission)}.")
+    with own_folder(arguments.submission, SUBMITTED, arguments.overwrite, vars(arguments)) as folder:
+        require_empty_folder(folder.path, arguments.overwrite)
+        folder.require_free(folder.path / f"{benchmark}.zip" for benchmark in roots)
+        network = _open(networks[0])
+        for benchmark, root in roots.items():
+            predictor = _predictor_of(networks[0], network, arguments.device, FITS_OF_SETS.get(benchmark, "pad"))
+            announce(predictor)
+            print(f"Wrote {write_submission(predictor, benchmark, Path(root), folder.path)}.")
 
 
 def submission_roots(arguments: argparse.Namespace) -> dict[str, str]:

@@ -14,12 +14,11 @@ from mdflow.commands.predictor import (
     open_weights,
     parse_option,
     parse_size,
-    require_new_file,
 )
 from mdflow.commands.speed import add_speed_argument
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample, spread
-from mdflow.deployment.export import Difference, _difference, _longest_side, compare, to_onnx, write_model
+from mdflow.deployment.export import Difference, _difference, _longest_side, compare, to_onnx
 from mdflow.deployment.frame import WHITE
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.errors import InputError
@@ -32,7 +31,8 @@ from mdflow.networks._head import without_camera_step
 from mdflow.networks._sizes import binning_of, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.padding import Size
-from mdflow.system.storage import write_whole
+from mdflow.system.ownership import own_file
+from mdflow.system.storage import whole_file, write_whole
 
 SIZE = (448, 1024)
 # Largest and mean, of the largest flow.
@@ -75,13 +75,16 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def run(arguments: argparse.Namespace) -> None:
-    """Export, compare with PyTorch, and only then say that it is done; a file that differs is removed."""
-    if getattr(arguments, "speed", None):  # a program may have made the arguments itself
-        _export_preset(arguments)
-        return
-    if not arguments.network:
+    """Export and compare with PyTorch. An earlier file stays until the new one has passed the comparison."""
+    speed = getattr(arguments, "speed", None)  # a program may have made the arguments itself
+    if not (speed or arguments.network):
         raise InputError("Nothing to export; give --network NAME=FILE for a network, or --speed for a preset.")
-    require_new_file(arguments.out, arguments.overwrite)
+    weights = arguments.checkpoint, (arguments.network or "").partition("=")[2]
+    with own_file(arguments.out, arguments.overwrite, weights):
+        (_export_preset if speed else _export_network)(arguments)
+
+
+def _export_network(arguments: argparse.Namespace) -> None:
     name, checkpoint = name_and_checkpoint(arguments.network, arguments.checkpoint)
     network = open_weights(name, checkpoint, arguments.option)
     if not _takes_camera_step(arguments):
@@ -102,14 +105,14 @@ def run(arguments: argparse.Namespace) -> None:
         say_binning(binning_of(network), [size], "give --option binning=1, and otherwise your video's --size")
     print(f"Exporting {name}, which may take minutes.", flush=True)
     to_model = to_integer_onnx if arguments.int8 else to_onnx
-    write_model(to_model(network, size, arguments.dynamic, arguments.images), arguments.out)
-    difference = compare(network, arguments.out, samples)
-    scale = max(difference.largest_flow, 1)
-    in_floats = _HEAD_DIFFERENCES if size_of(network).get("head") else DIFFERENCES
-    largest, mean = INTEGER_DIFFERENCES if arguments.int8 else in_floats
-    if not (difference.largest <= largest * scale and difference.mean <= mean * scale):  # NaN too
-        arguments.out.unlink()
-        raise InputError(f"The exported '{name}' differs from PyTorch by {in_words(difference)}.")
+    with whole_file(arguments.out, ".onnx") as partial:
+        partial.write_bytes(to_model(network, size, arguments.dynamic, arguments.images).SerializeToString())
+        difference = compare(network, partial, samples)
+        scale = max(difference.largest_flow, 1)
+        in_floats = _HEAD_DIFFERENCES if size_of(network).get("head") else DIFFERENCES
+        largest, mean = INTEGER_DIFFERENCES if arguments.int8 else in_floats
+        if not (difference.largest <= largest * scale and difference.mean <= mean * scale):  # NaN too
+            raise InputError(f"The exported '{name}' differs from PyTorch by {in_words(difference)}.")
     takes = "any size" if arguments.dynamic else f"{size[0]}x{size[1]}"
     if arguments.dynamic and (longest := _longest_side(network)):
         takes += f" up to {longest}x{longest}"
@@ -130,7 +133,6 @@ def _export_preset(arguments: argparse.Namespace) -> None:
     if out.suffix != ".mdflow":
         raise InputError(f"A --speed is exported to a .mdflow file, not to '{out}'; for ONNX give --network alone.")
     _refuse_onnx_flags(arguments)
-    require_new_file(out, arguments.overwrite)
     name, checkpoint = name_and_checkpoint(arguments.network or "", arguments.checkpoint)
     if checkpoint and not name and not Path(checkpoint).exists():
         raise InputError(f"'{checkpoint}' does not exist; give a folder of mdflow adapt, or a .safetensors file.")

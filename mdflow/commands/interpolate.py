@@ -11,15 +11,16 @@ import numpy as np
 from mdflow.applications._encoding import write_video
 from mdflow.applications._interpolate import SPEED
 from mdflow.applications._source import Source
-from mdflow.applications._videos import frame_rate, whole_file
+from mdflow.applications._videos import frame_rate
 from mdflow.commands._applications import add_common_arguments, numbered_frames, predictor_of
-from mdflow.commands.outputs import FRAMES_PER_SECOND
-from mdflow.commands.predictor import require_new_file
+from mdflow.commands.outputs import FRAMES_PER_SECOND, input_files
 from mdflow.data.decoding.stacks import Stack
 from mdflow.data.decoding.video import Video
 from mdflow.data.io import read_picture
 from mdflow.data.reading.footage import Footage, open_footage
 from mdflow.errors import InputError
+from mdflow.system.ownership import own_file
+from mdflow.system.storage import whole_file
 
 _SUFFIXES = (".mp4", ".mov", ".mkv")
 _LOWEST, _HIGHEST = 0.01, 1000  # frames a second; Matroska counts milliseconds
@@ -54,8 +55,6 @@ def run(arguments: argparse.Namespace) -> None:
     if out.suffix.lower() not in _SUFFIXES:
         raise InputError(f"'{out}' is not a video's name; expected one that ends in {', '.join(_SUFFIXES)}.")
     footage = open_footage(arguments.inputs)
-    if out.exists() and out.samefile(footage.source):
-        raise InputError(f"'{out}' is the input; give the new video another name.")
     if isinstance(footage.frames, Video) and footage.rate:
         footage.notes.clear()  # they are about measuring flow; here times and the shape of pixels are kept
         with closing(Source(footage.frames)) as source:
@@ -80,10 +79,9 @@ def _write(arguments: argparse.Namespace, footage: Footage, seconds: np.ndarray,
     if not _LOWEST <= rate <= _HIGHEST:
         raise InputError(f"{float(rate):g} frames a second are out of range; expected {_LOWEST} to {_HIGHEST}.")
     predict = predictor_of(arguments)
-    require_new_file(out, arguments.overwrite)
     frames = numbered_frames(footage)
     try:
-        with whole_file(out) as partial:
+        with own_file(out, arguments.overwrite, input_files(footage)), whole_file(out, out.suffix) as partial:
             notes = write_video(partial, frames, seconds, rate, predict, source, arguments.keep_repeats)
     except av.FFmpegError as error:
         raise InputError(

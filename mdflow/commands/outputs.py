@@ -1,7 +1,9 @@
 """What `mdflow predict` writes: the flags that say so, and the files that they stand for."""
 
 import argparse
+import os
 from contextlib import ExitStack
+from pathlib import Path
 
 import numpy as np
 from tqdm import tqdm
@@ -63,7 +65,7 @@ def check_outputs(arguments: argparse.Namespace) -> None:
     """Raise InputError for flags that are out of range, or do not go with the format of the flow files."""
     if arguments.scale is not None and not arguments.scale > 0:
         raise InputError(f"The scale {arguments.scale} is out of range; expected a speed above 0 pixels.")
-    if arguments.out.suffix.lower() in OF_FILES and not arguments.out.exists():
+    if arguments.out.suffix.lower() in OF_FILES and not os.path.lexists(arguments.out):
         raise InputError(f"'{arguments.out}' looks like a file; give a folder for the results.")
     if arguments.half and arguments.format != MOTION:
         raise InputError("--half is for the files of --format exr; add that, or leave --half out.")
@@ -86,6 +88,11 @@ def check_gray(arguments: argparse.Namespace) -> None:
     flags = [f"--{name}" for name, value in others.items() if value]
     if arguments.format == GRAY and flags:
         raise InputError(f"--format jpg writes the forward flow alone; leave out {', '.join(flags)}.")
+
+
+def input_files(footage: Footage) -> list[Path]:
+    """The files that a footage is read from, which no result may replace."""
+    return list(getattr(footage.frames, "paths", [Path(footage.source)]))
 
 
 def open_results(footage: Footage, arguments: argparse.Namespace) -> Results | GrayFlow:

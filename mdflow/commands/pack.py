@@ -5,10 +5,10 @@ import time
 from pathlib import Path
 
 from mdflow.data import open_dataset
-from mdflow.data.packing.pack import pack
+from mdflow.data.packing.pack import pack, require_room_for, require_unchanged
 from mdflow.data.packing.packed import Packed
 from mdflow.errors import InputError
-from mdflow.inference.outputs.results import make_folder
+from mdflow.system.ownership import own_file
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -28,14 +28,14 @@ def run(arguments: argparse.Namespace) -> None:
     """Pack what is not in the file yet."""
     if arguments.workers < 0:
         raise InputError(f"--workers {arguments.workers} is out of range; expected 0 or more.")
-    if arguments.out.is_dir():
-        raise InputError(f"'{arguments.out}' is a folder; give a file such as clips.lmdb.")
-    if arguments.out.exists() and not Packed.recognises(arguments.out):
-        raise InputError(f"'{arguments.out}' exists and is not a packed dataset; choose another -o.")
-    dataset = open_dataset(arguments.source)
-    make_folder(arguments.out.parent)
-    start = time.monotonic()
-    written = pack(dataset, arguments.source, arguments.out, arguments.workers)
+    with own_file(arguments.out, overwrite=True, inputs=[arguments.source]):  # the same command continues the file
+        is_begun = arguments.out.exists() and arguments.out.stat().st_size > 0
+        if is_begun and not Packed.recognises(arguments.out):
+            raise InputError(f"'{arguments.out}' exists and is not a packed dataset; choose another -o.")
+        dataset = open_dataset(arguments.source)
+        (require_unchanged if is_begun else require_room_for)(dataset, arguments.out)
+        start = time.monotonic()
+        written = pack(dataset, arguments.source, arguments.out, arguments.workers)
     size = arguments.out.stat().st_size / 2**20
     print(f"Wrote {written} of {len(dataset)} pairs of {dataset.name} to {arguments.out}, {size:.1f} MiB, ", end="")
     print(f"in {time.monotonic() - start:.1f} s. Use this file in place of {arguments.source}.")

@@ -12,7 +12,7 @@ from tqdm import tqdm
 from mdflow.commands._binned import announce
 from mdflow.commands._drive_notice import DriveNotice
 from mdflow.commands._waiting import Waiting
-from mdflow.commands.many import each_clip
+from mdflow.commands.many import content_of, each_clip, files_of
 from mdflow.commands.outputs import (
     FORMATS,  # noqa: F401 (imported from here too, as the next)
     FRAMES_PER_SECOND,  # noqa: F401
@@ -20,6 +20,7 @@ from mdflow.commands.outputs import (
     STACK,
     add_output_arguments,
     check_outputs,
+    input_files,
     open_results,
 )
 from mdflow.commands.predictor import (
@@ -45,9 +46,11 @@ from mdflow.inference._resolve import PLAIN_NETWORK
 from mdflow.inference.adapted import is_run
 from mdflow.inference.outputs._disk import DiskUse
 from mdflow.inference.outputs.gray_flow import GrayFlow
+from mdflow.inference.outputs.layout import PREDICTIONS
 from mdflow.inference.outputs.results import Results
 from mdflow.inference.presets import DEFAULT
 from mdflow.inference.refiner.carrying import Following
+from mdflow.system.ownership import OutputFolder, own_folder
 
 if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor
@@ -97,7 +100,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument("--to", dest="last", metavar="WHEN", help="last frame, likewise")
     parser.add_argument(
-        "--overwrite", action="store_true", help="write into a non-empty folder; other files in it are kept"
+        "--overwrite", action="store_true", help="remove the earlier results in the folder; other files are kept"
     )
 
 
@@ -114,9 +117,7 @@ def run(arguments: argparse.Namespace) -> None:
         return
     clips = clips_among([path for given in arguments.inputs for path in expanded(Path(given))])
     if clips:
-        waiting = Waiting(partial(_choose, arguments=arguments))
-        work = partial(one, arguments, choose_predictor(arguments), _waiting=waiting)
-        each_clip(clips, arguments.out, settings_of(arguments), arguments.overwrite, work, waiting.measure)
+        predict_many(clips, arguments)
         return
     predict_one(open_footage(arguments.inputs), arguments)
 
@@ -130,12 +131,41 @@ def open_pipe(arguments: argparse.Namespace) -> PipedFootage:
 
 def predict_one(footage: Footage, arguments: argparse.Namespace) -> None:
     """Write the results of one footage and say how many there are."""
-    footage = choose_pairs(footage, arguments)
+    choose_pairs(footage, arguments)
     predictor = choose_predictor(arguments)
-    if not goes_beside(footage, arguments.out):
-        require_empty_folder(arguments.out, arguments.overwrite)
-    pairs = write_results(footage, predictor, arguments)
+    job = {} if arguments.inputs == [PIPE] else settings_of(arguments) | {"inputs": arguments.inputs}
+    with own_folder(arguments.out, PREDICTIONS, arguments.overwrite, job, input_files(footage)) as folder:
+        if not goes_beside(footage, arguments.out):
+            require_empty_folder(arguments.out, arguments.overwrite)
+        pairs = write_results(footage, predictor, arguments, folder)
     print(f"Wrote the flow of {pairs} pair(s) to {arguments.out}.")
+
+
+def predict_many(clips: dict[str, Path], arguments: argparse.Namespace) -> None:
+    """Write the results of each clip that is not finished into a folder of its own."""
+    predictor, waiting = choose_predictor(arguments), Waiting(partial(choose_pairs, arguments=arguments))
+
+    def work(footage: Footage, out: Path) -> int:
+        own = argparse.Namespace(**(vars(arguments) | {"out": out, "overwrite": True}))
+        with own_folder(out, PREDICTIONS, True, {}, input_files(footage)) as inner:
+            return write_results(footage, predictor, own, inner, waiting.later())
+
+    inputs = (file for clip in clips.values() for file in files_of(clip))
+    with own_folder(arguments.out, PREDICTIONS, arguments.overwrite, {}, inputs) as folder:
+        disk = DiskUse(folder, arguments.format, arguments.both, arguments.overwrite)
+        settings = settings_of(arguments) | {"weights": weights_of(predictor, arguments)}
+        each_clip(clips, disk, settings, waiting, work)
+
+
+def weights_of(predictor: "Predictor | _Exported", arguments: argparse.Namespace) -> list[str]:
+    """Hashes of the files that the flags name, or else of the network's weights."""
+    named = [arguments.onnx, arguments.checkpoint, (arguments.network or "").partition("=")[2]]
+    hashes = [content_of(Path(file)) for file in named if file and Path(file).is_file()]
+    if isinstance(predictor, _Exported):
+        return hashes
+    from mdflow.networks.checkpoint import digest
+
+    return hashes or [digest({name: one.cpu() for name, one in predictor.network.state_dict().items()})]
 
 
 def goes_beside(footage: Footage, out: Path) -> bool:
@@ -154,27 +184,8 @@ def settings_of(arguments: argparse.Namespace) -> dict[str, object]:
     return {name: value for name, value in vars(arguments).items() if name not in others}
 
 
-def one(
-    arguments: argparse.Namespace,
-    predictor: "Predictor | _Exported",
-    clip: Path,
-    out: Path,
-    _waiting: Waiting | None = None,
-) -> int:
-    """Write the results of one clip of many; return the number of pairs."""
-    own = argparse.Namespace(**(vars(arguments) | {"out": out}))
-    footage = _waiting.take(clip) if _waiting else open_footage([clip])
-    return write_results(choose_pairs(footage, own), predictor, own, _waiting)
-
-
-def choose_pairs(footage: Footage, arguments: argparse.Namespace) -> Footage:
-    """The footage with the pairs that the flags ask for; InputError if there are none. What was decided is printed."""
-    for note in footage.notes:
-        tqdm.write(note)
-    return _choose(footage, arguments)
-
-
-def _choose(footage: Footage, arguments: argparse.Namespace) -> Footage:
+def choose_pairs(footage: Footage, arguments: argparse.Namespace) -> None:
+    """Choose the footage's pairs that the flags ask for; InputError if there are none."""
     first = 0 if arguments.first is None else footage.frames_before(arguments.first)
     end = None if arguments.last is None else footage.frames_before(arguments.last, at_it_too=True)
     footage.choice = Choice(first, end, arguments.step, arguments.every)
@@ -183,19 +194,28 @@ def _choose(footage: Footage, arguments: argparse.Namespace) -> Footage:
             f"{footage.source} has {len(footage.names)} frames, but no pair {arguments.step} apart in the selected "
             "range; widen --from and --to, or make --step smaller."
         )
-    return footage
 
 
 def write_results(
-    footage: Footage, predictor: "Predictor | _Exported", arguments: argparse.Namespace, _waiting: Waiting | None = None
+    footage: Footage,
+    predictor: "Predictor | _Exported",
+    arguments: argparse.Namespace,
+    folder: OutputFolder,
+    later: float = 0,
 ) -> int:
-    """Write the results of every pair and say which frames were left out; return the number of pairs."""
+    """Write the results of every pair and say which frames were left out; return the number of pairs.
+
+    `later`: the pixels of other clips, whose results must fit the disk too.
+    """
+    for note in footage.notes:
+        tqdm.write(note)
+    disk = DiskUse(folder, arguments.format, arguments.both, arguments.overwrite, footage.pair_count, later)
     if arguments.format != STACK:  # whose planes all have one size
         footage._on_other_size = lambda fault: tqdm.write(f"Warning: {fault}, so that pair is left out.", sys.stderr)
     with open_results(footage, arguments) as results:
         backward = arguments.both or arguments.format == MOTION
         notice = getattr(arguments, "_notice", None)
-        pairs = predict(predictor, footage, results, backward, arguments.confidence, _waiting, notice)
+        pairs = predict(predictor, footage, results, disk, backward, arguments.confidence, notice)
     if not pairs and not footage.unreadable:
         raise InputError(f"{footage.source} has no pair of frames of the same size; crop or resize them.")
     for sentence in footage.unreadable:
@@ -239,40 +259,30 @@ def predict(
     predictor: "Predictor | _Exported",
     footage: Footage,
     results: Results | GrayFlow,
+    disk: DiskUse,
     both: bool,
     confidence: bool = False,
-    _waiting: Waiting | None = None,
     _notice: DriveNotice | None = None,
 ) -> int:
     """Write the results of every pair; return how many there were."""
     count, start, following = 0, 0.0, Following(predictor)
-    disk = DiskUse(getattr(results, "folder", None), footage.pair_count)
     for name, image1, image2 in tqdm(footage.pairs(), total=footage.pair_count, unit="pair", leave=False):
-        if both or confidence:
-            found = predictor.both(image1, image2)
-            if both:
-                results.write_both(name, image1, image2, found)
-            else:
-                results.write_forward(name, found.flow12)
-            if confidence:
-                results.write_confidence(name, found, backward=both)
+        found = predictor.both(image1, image2) if both or confidence else None
+        flow = found.flow12 if found else following(image1, image2)
+        if not count:
+            disk.before_first_pair(image1[..., 0].size)
+        if both:
+            results.write_both(name, image1, image2, found)
         else:
-            results.write_forward(name, following(image1, image2))
+            results.write_forward(name, flow)
+        if confidence:
+            results.write_confidence(name, found, backward=both)
         count += 1
         if count == 1:  # which also made ready what the others find
-            _warn_of_disk(disk, getattr(results, "form", None), image1[..., 0].size, _waiting)
+            disk.after_first_pair(image1[..., 0].size)
             start = time.perf_counter()
         elif count == 2 and footage.pair_count != 2:
             tqdm.write(how_long(time.perf_counter() - start, footage.pair_count) + disk.in_words())
         if _notice:
             _notice(image1, image2, count, footage.pair_count)
     return count
-
-
-def _warn_of_disk(disk: DiskUse, form: str | None, pixels: int, waiting: Waiting | None) -> None:
-    """After a clip's first pair, of so many pixels, warn if the rest will not fit; of many clips only once."""
-    warning = disk.after_first_pair(form, waiting.pixels / pixels if waiting else 0)
-    if warning and not (waiting and waiting.is_warned):
-        tqdm.write(warning, sys.stderr)
-        if waiting:
-            waiting.is_warned = True

@@ -17,7 +17,6 @@ from mdflow.deployment.runtime import OnnxPredictor, _Exported
 from mdflow.errors import InputError
 from mdflow.inference._resolve import resolve
 from mdflow.inference._setup import Setup
-from mdflow.inference.outputs.results import make_folder
 from mdflow.system.values import several
 
 if TYPE_CHECKING:
@@ -270,18 +269,9 @@ def parse_size(text: str) -> list[int]:
     return size
 
 
-def require_new_file(path: Path, overwrite: bool) -> None:
-    """Raise InputError unless a file can be written there; done before the work, not after."""
-    if path.exists() and (path.is_dir() or not overwrite):
-        what = "is a folder; give a file" if path.is_dir() else "exists; use --overwrite to replace it"
-        raise InputError(f"'{path}' {what}.")
-    make_folder(path.parent)
-
-
 def require_empty_folder(path: Path, overwrite: bool) -> None:
-    """Make the folder; raise InputError if that fails, or if it holds something that may not be replaced."""
-    if path.is_file():
-        raise InputError(f"'{path}' is a file; give a folder for the results.")
-    make_folder(path)
+    """Raise InputError if an output folder holds something, unless it is to be overwritten."""
     if not overwrite and entries(path):
-        raise InputError(f"'{path}' is not empty; use --overwrite to write into it anyway, or choose another folder.")
+        raise InputError(
+            f"'{path}' is not empty; use --overwrite to replace mdflow's results in it, or another folder."
+        )

@@ -6,8 +6,7 @@ from pathlib import Path
 
 import torch
 
-from mdflow.commands.predictor import UNTRAINED, open_network, parse_option, parse_size, require_new_file
-from mdflow.data.decoding.pixels import write_bytes
+from mdflow.commands.predictor import UNTRAINED, open_network, parse_option, parse_size
 from mdflow.deployment.latency import measure_latency
 from mdflow.deployment.profile import _count_operations, block_costs, measure_cost
 from mdflow.deployment.runtime import OnnxPredictor
@@ -16,7 +15,9 @@ from mdflow.inference._binned import unwatched
 from mdflow.inference.predictor import Predictor
 from mdflow.ops.padding import Size
 from mdflow.reports.tables import text_table
+from mdflow.system.ownership import own_file
 from mdflow.system.processor import has_bfloat16
+from mdflow.system.storage import write_whole
 from teachers import blueprint
 
 SIZE = (448, 1024)
@@ -43,8 +44,11 @@ def run(arguments: argparse.Namespace) -> None:
     """Print the tables."""
     if arguments.rounds < 0 or arguments.threads < 1:
         raise InputError("--rounds must be 0 or more, --threads 1 or more.")
-    if arguments.json:
-        require_new_file(arguments.json, arguments.overwrite)
+    with own_file(arguments.json, arguments.overwrite):
+        _profile(arguments)
+
+
+def _profile(arguments: argparse.Namespace) -> None:
     size = tuple(arguments.size)
     ways = ways_to_run(arguments, size) if arguments.rounds else {}
     name, options = blueprint(arguments.network)
@@ -68,7 +72,7 @@ def run(arguments: argparse.Namespace) -> None:
         figures = cost._asdict() | {"blocks": blocks, "activation_bytes": memory, "size": size}
         figures["operations"] = operations
         figures["latency_ms"] = {name: one._asdict() for name, one in taken.items()}
-        write_bytes(arguments.json, json.dumps(figures, indent=2).encode() + b"\n")
+        write_whole(arguments.json, json.dumps(figures, indent=2).encode() + b"\n")
 
 
 def ways_to_run(arguments: argparse.Namespace, size: Size) -> dict[str, object]:

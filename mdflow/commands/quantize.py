@@ -1,6 +1,7 @@
 """Quantise a network to 8-bit integers: calibration, quantisation-aware training, ONNX export."""
 
 import argparse
+import copy
 from pathlib import Path
 
 from mdflow.commands._binned import say_binning, warn
@@ -10,18 +11,19 @@ from mdflow.config import QuantizeConfig
 from mdflow.data._large_frames import part_of
 from mdflow.data.sample import Sample, spread
 from mdflow.deployment.calibration import calibrate, choose_floats, distance
-from mdflow.deployment.export import compare, write_model
+from mdflow.deployment.export import compare
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.deployment.profile import shares_of_modules
 from mdflow.errors import InputError
 from mdflow.inference._binned import unwatched
-from mdflow.inference.outputs.results import make_folder
 from mdflow.inference.predictor import Predictor
 from mdflow.networks._sizes import binning_of
-from mdflow.networks.checkpoint import save_network
+from mdflow.networks.checkpoint import read_network, save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.quantized import convolutions, fold_normalization, quantize
 from mdflow.reports.tables import text_table
+from mdflow.system.ownership import Layout, OutputFolder
+from mdflow.system.storage import whole_file
 from mdflow.training import qat
 from mdflow.training.runs.folder import open_run
 
@@ -29,6 +31,18 @@ PAIRS = 16
 COMPARED = 3  # pairs, between the integers' file and their simulation
 FLOATS = 22.0  # percent; more costs time, less costs slow motion (docs/deployment.md, measured)
 SIZE = (448, 1024)
+
+
+def stages_without_record(folder: Path) -> list[Path]:
+    """The files of all stages, if the first stage's is mdflow's."""
+    try:
+        read_network(folder / STAGES["float"])
+    except InputError:
+        return []
+    return [folder / name for name in STAGES.values() if (folder / name).is_file()]
+
+
+QUANTIZED = Layout("quantize", stages_without_record)
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -68,20 +82,14 @@ def run(arguments: argparse.Namespace) -> None:
         raise InputError(f"--floats {arguments.floats} is out of range; expected a percentage from 0 to 100.")
     path = arguments.out / STAGES[arguments.stage]
     goes_on = arguments.resume and arguments.stage == "qat"
-    if path.exists() and not (arguments.overwrite or goes_on):
-        raise InputError(f"'{path}' exists; use --overwrite to replace it, or another -o.")
-    make_folder(arguments.out)
-    with unwatched():
+    with OutputFolder(arguments.out, QUANTIZED) as folder, unwatched():
+        folder.require_free(arguments.out / name for name in STAGES.values())
+        if path.exists() and not (arguments.overwrite or goes_on):
+            raise InputError(f"'{path}' exists; use --overwrite to replace it, or another -o.")
         {"calibration": run_calibration, "qat": run_qat, "int": run_integers}[arguments.stage](arguments)
-    remove_later(arguments.out, arguments.stage)
+        later = list(STAGES)[list(STAGES).index(arguments.stage) + 1 :]  # were made of what has been replaced
+        folder.remove(arguments.out / STAGES[stage] for stage in later)
     print(f"Wrote {path}, {path.stat().st_size / 2**20:.2f} MiB.")
-
-
-def remove_later(folder: Path, stage: str) -> None:
-    """Remove the files of the stages after this one: they were made of what has been replaced."""
-    stages = list(STAGES)
-    for later in stages[stages.index(stage) + 1 :]:
-        (folder / STAGES[later]).unlink(missing_ok=True)
 
 
 def run_calibration(arguments: argparse.Namespace) -> None:
@@ -90,7 +98,7 @@ def run_calibration(arguments: argparse.Namespace) -> None:
     network = open_weights(name, checkpoint, arguments.option)
     if not convolutions(network):
         raise InputError(f"'{name}' has no convolutions to quantise; choose another network.")
-    save_network(arguments.out / STAGES["float"], network)
+    original = copy.deepcopy(network)
     fold_normalization(network)
     samples = spread(open_training_data(config_of(arguments)), arguments.pairs)
     say_binning(binning_of(network), (one.image1.shape[:2] for one in samples))
@@ -103,6 +111,7 @@ def run_calibration(arguments: argparse.Namespace) -> None:
     if not integers:
         raise InputError(f"--floats {arguments.floats} leaves no convolution to quantise; choose a lower percentage.")
     quantized = quantize(network, ranges, integers)
+    save_network(arguments.out / STAGES["float"], original)
     save_network(arguments.out / STAGES["calibration"], quantized)
     flows = [Predictor(network)(sample.image1, sample.image2) for sample in samples]
     print(
@@ -140,8 +149,8 @@ def run_qat(arguments: argparse.Namespace) -> None:
     teacher, learner = (stage_network(arguments, stage) for stage in ("float", "calibration"))
     dataset, held_out = open_training_data(config), open_held_out(config)
     say_binning(binning_of(learner), [dataset[0].image1.shape[:2]])
-    folder = open_run(config, arguments.resume, arguments.overwrite)
-    qat.run(config, teacher, learner, dataset, held_out, folder)
+    with open_run(config, arguments.resume, arguments.overwrite) as folder:
+        qat.run(config, teacher, learner, dataset, held_out, folder)
     save_network(arguments.out / STAGES["qat"], learner)
 
 
@@ -159,8 +168,9 @@ def run_integers(arguments: argparse.Namespace) -> None:
             f"on parts of them. For whole frames give --size {height}x{width}."
         )
     say_binning(binning_of(network), [size], "give --option binning=1, and otherwise your video's --size")
-    write_model(to_integer_onnx(network, size), path)
-    found = compare(network, path, [_middle(one, size) for one in samples])
+    with whole_file(path, ".onnx") as partial:
+        partial.write_bytes(to_integer_onnx(network, size).SerializeToString())
+        found = compare(network, partial, [_middle(one, size) for one in samples])
     print(f"The integer model of {stage}, for images up to {size[0]}x{size[1]}, differs from its simulation by ")
     print(f"{found.largest:.2g} px at most, {found.mean:.2g} px on average.")
 

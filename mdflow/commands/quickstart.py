@@ -14,9 +14,12 @@ from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import Column, figure_table
+from mdflow.system.ownership import Layout, OutputFolder
 from mdflow.system.settings import build
+from mdflow.system.storage import write_whole
 from mdflow.training.held_out import open_held_out
 from mdflow.training.runs.folder import open_run
+from mdflow.training.runs.layout import files_without_record
 from teachers import load
 
 # Small scenes with little motion, so that minutes are enough. Their ground truth is used to measure alone.
@@ -38,6 +41,8 @@ COLUMNS = [
     Column("epe_unmatched", "occluded", ".2f"),
     Column("fl", "Fl-all %", ".1f"),
 ]
+FILES = "result.txt", "adapted.safetensors", "panels/result.png"  # beside those of its three runs
+QUICKSTART = Layout("quickstart", lambda out: [out / name for name in FILES if files_without_record(out / "first")])
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -51,11 +56,13 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 def run(arguments: argparse.Namespace) -> None:
     """Train from nothing, then print one table of the EPE after each stage."""
     begin, out = time.time(), arguments.out
-    networks, test = _train(arguments)
-    write_image(out / "panels" / "result.png", Examiner(test, TEST_PAIRS)(list(networks.values())[-1]).panel)
-    networks = {"zero flow": create("zero"), **networks, "DIS (OpenCV), for comparison": create("dis")}
-    table = figure_table(["network"], [measured(*row, test) for row in networks.items()], COLUMNS)
-    (out / "result.txt").write_text(table + "\n", encoding="utf-8")
+    with OutputFolder(out, QUICKSTART) as folder:
+        folder.require_free(out / name for name in FILES)
+        networks, test = _train(arguments)
+        write_image(out / "panels" / "result.png", Examiner(test, TEST_PAIRS)(list(networks.values())[-1]).panel)
+        networks = {"zero flow": create("zero"), **networks, "DIS (OpenCV), for comparison": create("dis")}
+        table = figure_table(["network"], [measured(*row, test) for row in networks.items()], COLUMNS)
+        write_whole(out / "result.txt", f"{table}\n".encode())
     print(f"\nEPE in pixels on {len(test)} synthetic pairs not used for training:\n\n{table}\n")
     print(f"{(time.time() - begin) / 60:.1f} minutes. Pictures, curves and weights: {out}")
 
@@ -64,7 +71,8 @@ def _train(arguments: argparse.Namespace) -> tuple[dict[str, FlowNetwork], Datas
     """From nothing, then from shipped weights; the networks, and scenes that neither trained nor validated them."""
     out, given = arguments.out, {"seed": arguments.seed, "resume": arguments.resume, "overwrite": arguments.overwrite}
     if not arguments.resume:  # an earlier run is refused or removed now, not after the pretraining
-        open_run(DistillConfig(out=out), overwrite=arguments.overwrite).events.close()
+        with open_run(DistillConfig(out=out), overwrite=arguments.overwrite):
+            pass
     first = pretrain("synthetic", out / "first", network="ladderflow", steps=PRETRAIN_STEPS, settings=SHARED, **given)
     given["settings"] = SHARED | {"student_steps": STUDENT_STEPS, "teacher_steps": TEACHER_STEPS}
     start = first.out / "network.safetensors"

@@ -5,15 +5,28 @@ Images alone: labels are not stored (mdflow pack keeps them).
 
 import argparse
 import re
+from collections.abc import Iterator
 from pathlib import Path
 
 from mdflow.data import open_datasets
 from mdflow.data._training_sets import without_labels
+from mdflow.data.datasets._written import beginning
 from mdflow.data.mixture import Mixture
 from mdflow.data.packing.ranges import is_url
 from mdflow.data.packing.shards import Shards, index_of, write_shards
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
+from mdflow.system.ownership import Layout, own_folder
+
+
+def shards_without_record(folder: Path) -> Iterator[Path]:
+    """The numbered shards and their indices. Other programs number theirs too, but name the first member otherwise."""
+    for path in folder.glob("*.tar"):
+        if re.fullmatch(r"\d{6,}", path.stem) and re.match(rb"\d{9}\.image1\.", beginning(path)):
+            yield from (path, Path(index_of(str(path))))
+
+
+SHARDS = Layout("shards", shards_without_record, taken=("[0-9]*.tar",))
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -29,12 +42,12 @@ def run(arguments: argparse.Namespace) -> None:
     """Write the shards and their indices, and say how many."""
     if arguments.pairs < 1:
         raise InputError(f"--pairs must be 1 or more, got {arguments.pairs}.")
-    if list(arguments.out.glob("*.tar")) and not arguments.overwrite:
-        raise InputError(f"'{arguments.out}' already contains shards; use --overwrite, or choose another -o.")
-    dataset = open_datasets([without_labels(source) for source in arguments.data])
-    refuse_own_sources(dataset, arguments.out)
-    written = write_shards(dataset, arguments.out, arguments.pairs, f".{arguments.images}")
-    remove_older(arguments.out, written)
+    with own_folder(arguments.out, SHARDS, arguments.overwrite, vars(arguments)) as folder:
+        if any(arguments.out.glob("*.tar")) and not arguments.overwrite:
+            raise InputError(f"'{folder.path}' already contains shards; use --overwrite, or choose another -o.")
+        dataset = open_datasets([without_labels(source) for source in arguments.data])
+        refuse_own_sources(dataset, arguments.out)
+        written = write_shards(dataset, arguments.out, arguments.pairs, f".{arguments.images}")
     print(f"Wrote {len(dataset)} pairs to {len(written)} shards in {arguments.out}.")
     if dataset[0].flow12 is not None:
         print("Ground truth was left out: shards store images only. Use `mdflow pack` to keep it.")
@@ -49,11 +62,3 @@ def refuse_own_sources(dataset: Dataset, folder: Path) -> None:
         raise InputError(
             f"'{own}' is one of the inputs and lies in '{folder}', where new shards are written; choose another -o."
         )
-
-
-def remove_older(folder: Path, written: list[Path]) -> None:
-    """Remove the shards of an earlier call beyond those written now, with their indices; other files stay."""
-    for path in folder.glob("*.tar"):
-        if re.fullmatch(r"\d{6,}\.tar", path.name) and path not in written:
-            path.unlink()
-            Path(index_of(str(path))).unlink(missing_ok=True)

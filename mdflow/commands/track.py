@@ -12,12 +12,26 @@ from mdflow.applications._queries import checked_queries, grid_points
 from mdflow.applications._track import SPEED, Numbered, both_ways
 from mdflow.applications._trails import write_names, write_tracks
 from mdflow.commands._applications import add_common_arguments, numbered_frames, predictor_of
-from mdflow.commands.outputs import FRAMES_PER_SECOND
-from mdflow.commands.predictor import require_new_file
+from mdflow.commands.outputs import FRAMES_PER_SECOND, input_files
+from mdflow.data.datasets._written import TRACKS_HEADER, beginning
 from mdflow.data.reading.footage import Footage, open_footage
 from mdflow.errors import InputError
+from mdflow.system.ownership import Layout, own_folder
+from mdflow.system.storage import require_room
 
 _REVERSED_BYTES = 2**27
+FILES = "tracks.csv", "tracks.mp4", "track_names.csv"
+ROW_BYTES = 24  # of a point in a frame, in the table
+
+
+def tracks_without_record(folder: Path) -> list[Path]:
+    """The files of an earlier release, told by the first lines of the tables."""
+    table, video, legend = (folder / name for name in FILES)
+    own = [table, video] if beginning(table).startswith(TRACKS_HEADER) else []
+    return [*own, legend] if own and beginning(legend).startswith(b"point,name") else own
+
+
+TRACKS = Layout("track", tracks_without_record)
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -50,21 +64,25 @@ def run(arguments: argparse.Namespace) -> None:
     for number in np.unique(queries.frames).tolist():  # other frames may be unreadable, these may not
         footage._check_sizes((0, number), first, footage.frames[number])
     predict = predictor_of(arguments)
-    table, video, legend = (arguments.out / name for name in ("tracks.csv", "tracks.mp4", "track_names.csv"))
-    for path in (table, video):
-        require_new_file(path, arguments.overwrite)
-    for note in notes:
-        print(note)
-    backwards = _backwards(footage, int(queries.earliest().frames.max()), first)
-    tracks = both_ways(numbered_frames(footage), backwards, queries, predict)
-    write_tracks(tracks, table, video, footage, footage.steady_rate or FRAMES_PER_SECOND)
+    table, video, legend = (arguments.out / name for name in FILES)
+    inputs = [*input_files(footage), arguments.points]
+    with own_folder(arguments.out, TRACKS, arguments.overwrite, vars(arguments), inputs) as folder:
+        folder.require_free([table, video, legend] if any(names) else [table, video])
+        if folder.files() and not arguments.overwrite:
+            raise InputError(f"'{folder.files()[0]}' exists; use --overwrite to replace it.")
+        rows = queries.track_count * len(footage.names)
+        require_room(arguments.out, ROW_BYTES * rows, "Give a larger --grid, fewer --points, or -o on another disk.")
+        for note in notes:
+            print(note)
+        backwards = _backwards(footage, int(queries.earliest().frames.max()), first)
+        tracks = both_ways(numbered_frames(footage), backwards, queries, predict)
+        write_tracks(tracks, table, video, footage, footage.steady_rate or FRAMES_PER_SECOND)
+        if any(names):
+            write_names(names, legend)
     length = len(footage.names) - len(footage.unreadable)
     print(f"Wrote {queries.track_count} track(s) through {length} frames to {table} and {video}.")
     if any(names):
-        write_names(names, legend)
         print(f"Their names are in {legend}.")
-    else:
-        legend.unlink(missing_ok=True)  # of the tracks that were overwritten
 
 
 def _backwards(footage: Footage, last: int, first: np.ndarray) -> Numbered:

@@ -5,6 +5,7 @@ makes), other networks in ONNX Runtime's web build.
 """
 
 import json
+import re
 import shutil
 import subprocess
 import tarfile
@@ -17,8 +18,9 @@ from mdflow.deployment._core_binning import binning_in
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.errors import InputError
 from mdflow.inference._core.plan import Plan, packed
-from mdflow.inference.outputs.results import make_folder
 from mdflow.networks.network import FlowNetwork
+from mdflow.system.ownership import Layout
+from mdflow.system.storage import make_folder, write_whole
 
 PACKAGE, VERSION = "onnxruntime-web", "1.31.1"
 RUNTIME = ("ort.wasm.min.mjs", "ort-wasm-simd-threaded.mjs", "ort-wasm-simd-threaded.wasm")
@@ -27,6 +29,19 @@ LICENSE = "LICENSE-onnxruntime"
 LICENSE_TEXT = (
     f"{PACKAGE} {VERSION}: MIT License, Copyright (c) Microsoft Corporation, https://github.com/microsoft/onnxruntime"
 )
+
+
+def page_without_record(folder: Path) -> list[Path]:
+    """The files of a page that an earlier release wrote, which has a list of networks beside its scripts."""
+    if not all((folder / name).is_file() for name in ("networks.json", "page.js", "colour.js")):
+        return []
+    parts = [part.name for kind in ("static", "presets") for part in files("mdflow.demo_page").joinpath(kind).iterdir()]
+    names = [*parts, *RUNTIME, *map(_served_as, RUNTIME), LICENSE, "networks.json", "presets.mdflow"]
+    networks = [file for file in folder.iterdir() if re.fullmatch(r"network\d+\.(onnx|mdflow)", file.name)]
+    return [file for file in (*networks, *(folder / name for name in names)) if file.is_file()]
+
+
+PAGE = Layout("page", page_without_record, taken=("index.html",))
 
 
 def write_page(
@@ -53,20 +68,20 @@ def write_page(
         write_model(to_onnx(network, size), folder / file)
         listed.append({"name": name, "file": file, "size": list(size)})
     for number, (name, content) in enumerate((_exported or {}).items(), start=1):
-        (folder / (file := f"network{number}.mdflow")).write_bytes(content)
+        write_whole(folder / (file := f"network{number}.mdflow"), content)
         listed.append({"name": name, "weights": file, "size": list(size), "bins": binning_in(content) > 1})
     if presets:
         listed += [{"name": speed, "preset": speed, "size": list(size)} for speed in presets]
-        (folder / "presets.mdflow").write_bytes(packed(presets))
+        write_whole(folder / "presets.mdflow", packed(presets))
     if presets or _exported:
         _copy_parts("presets", folder)
-    (folder / "networks.json").write_text(json.dumps(listed), encoding="utf-8")
+    write_whole(folder / "networks.json", json.dumps(listed).encode())
     _copy_parts("static", folder)
 
 
 def _copy_parts(name: str, folder: Path) -> None:
     for part in files("mdflow.demo_page").joinpath(name).iterdir():
-        (folder / part.name).write_bytes(part.read_bytes())
+        write_whole(folder / part.name, part.read_bytes())
 
 
 def copy_runtime(folder: Path, runtime: Path | None) -> None:
@@ -79,8 +94,8 @@ def copy_runtime(folder: Path, runtime: Path | None) -> None:
             found = sorted(runtime.rglob(name))
             if not found:
                 raise InputError(f"'{runtime}' has no {name}; give an unpacked {PACKAGE} package.")
-            shutil.copyfile(found[0], folder / _served_as(name))
-    (folder / LICENSE).write_text(LICENSE_TEXT + "\n", encoding="utf-8")
+            write_whole(folder / _served_as(name), found[0].read_bytes())
+    write_whole(folder / LICENSE, f"{LICENSE_TEXT}\n".encode())
 
 
 def _served_as(name: str) -> str:
@@ -109,5 +124,4 @@ def unpack(archive: Path, folder: Path) -> None:
         for name in RUNTIME:
             content = packed.extractfile(f"package/dist/{name}")
             assert content is not None
-            with content, (folder / _served_as(name)).open("wb") as file:
-                shutil.copyfileobj(content, file)
+            write_whole(folder / _served_as(name), content.read())

@@ -12,10 +12,11 @@ from torch import Tensor
 from mdflow.data.io import write_flow, write_image
 from mdflow.deployment.runtime import _Exported
 from mdflow.evaluation.quality import label_free_scores
-from mdflow.inference.outputs.results import VideoFile, following_scale, make_folder
+from mdflow.inference.outputs.results import ColourScale, VideoFile
 from mdflow.inference.outputs.visualize import error_image, flow_to_colour, gray_image, occlusion_image, panel
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.ops.confidence import confidence
+from mdflow.system.storage import make_folder
 
 DIFFERENCE_OF_WHITE = 3.0
 """Pixels between two flows that are shown white: KITTI's bound between right and wrong."""
@@ -68,6 +69,7 @@ class Viewing:
     pairs: list[dict] = field(default_factory=list)
     size: tuple[int, int] = (0, 0)
     finished: bool = False
+    scale: ColourScale = field(default_factory=ColourScale)
     notes: list[str] = field(default_factory=list)
 
     def __enter__(self) -> Self:
@@ -87,8 +89,7 @@ class Viewing:
     def write(self, names: tuple[str, str], image1: np.ndarray, image2: np.ndarray, estimates: list[Estimate]) -> None:
         """Add a pair, with the names of its frames, and what each network says of it."""
         self.size, place = image1.shape[:2], len(self.pairs)
-        before = self.pairs[-1]["scale"] if self.pairs else 0.0
-        scale = max(following_scale(each.flow12, before) for each in estimates)
+        scale = self.scale(*(each.flow12 for each in estimates))
         pictures = {"frame1": image1, "frame2": image2}
         for number, each in enumerate(estimates):
             make_folder(self.folder / f"flow{number}")

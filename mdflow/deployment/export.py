@@ -15,7 +15,6 @@ import torch.fx.config
 from torch import Tensor, nn
 from torch.export import Dim, ExportedProgram
 
-from mdflow.data.decoding.pixels import write_bytes
 from mdflow.data.sample import Sample
 from mdflow.deployment import _steps
 from mdflow.deployment.frame import _LONGEST_SIDE, CORE_INPUTS, CORE_OUTPUT, put_in_frame
@@ -28,6 +27,7 @@ from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.quantized import RoundedConvolution
 from mdflow.ops.padding import Size
+from mdflow.system.storage import write_whole
 
 if TYPE_CHECKING:
     from onnx import ModelProto
@@ -214,7 +214,7 @@ def obstacle(error: BaseException, network: FlowNetwork) -> str:
 
 def write_model(model, path: Path) -> None:
     """Write an onnx.ModelProto to one file."""
-    write_bytes(path, model.SerializeToString())
+    write_whole(path, model.SerializeToString())
 
 
 def compare(network: FlowNetwork, path: Path, samples: Iterable[Sample]) -> Difference:

@@ -18,6 +18,7 @@ from mdflow.errors import InputError, missing
 from mdflow.inference._binned import BY_EXPORT, Watch
 from mdflow.inference.refiner.refinement import refine
 from mdflow.ops.directions import BothDirections, JudgedDirections, checked
+from mdflow.system.paths import utf8_name
 
 if TYPE_CHECKING:
     from torch import Tensor
@@ -138,7 +139,8 @@ def open_session(path: Path, threads: int = 0):  # onnxruntime is optional: no t
     options.log_severity_level = 3
     options.add_session_config_entry("session.intra_op.allow_spinning", "0")  # as mdflow.system.threads has it
     try:
-        return onnxruntime.InferenceSession(str(path), options, providers=["CPUExecutionProvider"])
+        with utf8_name(path) as name:
+            return onnxruntime.InferenceSession(name, options, providers=["CPUExecutionProvider"])
     except Exception as error:  # its exceptions have no common class below Exception
         raise InputError(f"'{path}' cannot be run by ONNX Runtime: {str(error).splitlines()[0]}.") from error
 

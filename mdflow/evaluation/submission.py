@@ -14,9 +14,10 @@ from mdflow.data.datasets.known import place_of
 from mdflow.data.io import write_flow
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
-from mdflow.inference.outputs.results import make_folder
 from mdflow.inference.predictor import Predictor
+from mdflow.system.ownership import Layout
 from mdflow.system.paths import at_home
+from mdflow.system.storage import make_folder, require_room, whole_file
 
 KITTI_LARGEST = 511.0
 """The largest displacement in pixels that KITTI's 16-bit PNG holds, rounded down (its development kit)."""
@@ -60,19 +61,33 @@ SUBMISSIONS: dict[str, Callable[[Path], Iterator[Part]]] = {
 }
 
 
+def submissions_without_record(folder: Path) -> Iterator[Path]:
+    """The files of an earlier release: an archive that stands beside its folder, and the files that it lists."""
+    for benchmark in SUBMISSIONS:
+        if (folder / benchmark).is_dir() and zipfile.is_zipfile(archive := folder / f"{benchmark}.zip"):
+            with zipfile.ZipFile(archive) as file:
+                listed = {folder / benchmark / name for name in file.namelist()}
+            yield from (archive, *listed.intersection((folder / benchmark).rglob("*.*")))
+
+
+SUBMITTED = Layout("submission", submissions_without_record)
+
+
 def write_submission(predictor: Predictor, benchmark: str, root: Path, folder: Path) -> Path:
     """Predict the benchmark's test set at `root` into folder/BENCHMARK and its zip, which is returned.
 
     Raises InputError if the test split is not there or the folder cannot be written.
     """
     target = folder / benchmark
-    written = [
-        _write_flow(predictor, dataset, index, target, layout)
-        for dataset, layout in SUBMISSIONS[benchmark](root)
-        for index in tqdm(range(len(dataset)), desc=layout.format(benchmark), unit="pair", leave=False)
-    ]
+    parts, written = list(SUBMISSIONS[benchmark](root)), []
+    for dataset, layout in parts:
+        for index in tqdm(range(len(dataset)), desc=layout.format(benchmark), unit="pair", leave=False):
+            written.append(_write_flow(predictor, dataset, index, target, layout))
+            if len(written) == 1:  # the archive has each file once more
+                needed = 2 * written[0].stat().st_size * sum(len(part) for part, _ in parts)
+                require_room(folder, needed, "Give --submission on another disk.")
     archive = folder / f"{benchmark}.zip"
-    with zipfile.ZipFile(archive, "w", zipfile.ZIP_DEFLATED) as file:
+    with whole_file(archive) as partial, zipfile.ZipFile(partial, "w", zipfile.ZIP_DEFLATED) as file:
         for path in written:
             file.write(path, path.relative_to(target))
     return archive

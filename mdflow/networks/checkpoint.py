@@ -22,6 +22,7 @@ from mdflow.networks._own import OWN, holder_of_weights, is_code, refuse_own
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import NOTE, FlowNetwork
 from mdflow.networks.quantized import quantized_like
+from mdflow.system.paths import utf8_name
 from mdflow.system.storage import write_whole
 
 _FINE_TUNED = {"training": "fine-tuned"}
@@ -74,7 +75,7 @@ def _says_fine_tuned(path: Path) -> bool:
     """Whether a file that could be loaded was written of a network that is `_fine_tuned`."""
     if path.suffix != ".safetensors" or not path.is_file():
         return False
-    with safe_open(path, framework="pt") as file:
+    with utf8_name(path) as name, safe_open(name, framework="pt") as file:
         return _FINE_TUNED.items() <= (file.metadata() or {}).items()
 
 
@@ -133,7 +134,7 @@ def _has_head(state: dict[str, Tensor]) -> bool:
 def _read_file(path: Path) -> tuple[dict[str, str], dict[str, Tensor]]:
     """The metadata and tensors of any .safetensors file."""
     try:
-        with safe_open(path, framework="pt") as file:
+        with utf8_name(path) as name, safe_open(name, framework="pt") as file:
             description = file.metadata() or {}
             state = {key: file.get_tensor(key) for key in file.keys()}  # noqa: SIM118
     except (OSError, SafetensorError) as error:

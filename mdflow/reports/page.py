@@ -8,7 +8,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from mdflow.errors import InputError
+from mdflow.system.storage import write_whole
 
 QUALITY = 85
 STYLE = """
@@ -91,7 +91,4 @@ def picture(image: np.ndarray, caption: str) -> str:
 
 def write_page(path: Path, text: str) -> None:
     """Write the page; InputError when that fails."""
-    try:
-        path.write_text(text, encoding="utf-8")
-    except OSError as error:
-        raise InputError(f"Cannot write the report '{path}': {error.strerror}.") from error
+    write_whole(path, text.encode(errors="backslashreplace"))  # a file's name need not be UTF-8

@@ -3,6 +3,8 @@
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
+from mdflow.system.text import printable
+
 
 class Column(NamedTuple):
     """A figure in a table: its key, its heading and its format."""
@@ -60,6 +62,7 @@ def figure_table(heads: Sequence[str], rows: Sequence[Row], columns: Sequence[Co
 
 def text_table(heading: Sequence[str], lines: Sequence[Sequence[str]], left: int = 1) -> str:
     """Aligned columns under a rule, the first `left` of them to the left, the others to the right."""
+    heading, *lines = ([printable(text) for text in line] for line in (heading, *lines))
     widths = [max(len(line[i]) for line in [heading, *lines]) for i in range(len(heading))]
 
     def aligned(line: Sequence[str]) -> str:

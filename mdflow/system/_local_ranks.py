@@ -115,7 +115,7 @@ def _serve(folder: Path, rank: int) -> None:
         try:
             work()
         except InputError as error:
-            (folder / f"refused{rank}").write_text(str(error), encoding="utf-8")
+            (folder / f"refused{rank}").write_bytes(str(error).encode(errors="backslashreplace"))
 
 
 if __name__ == "__main__":

@@ -1,6 +1,9 @@
 """Paths as people write them."""
 
 import re
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 
@@ -16,6 +19,17 @@ def at_home(path: Path | str) -> Path:
         return path.expanduser()
     except RuntimeError:
         return path
+
+
+@contextmanager
+def utf8_name(path: Path) -> Iterator[str]:
+    """A name of a file or folder for libraries that take only UTF-8: its own, or else that of a link to it."""
+    if not re.search("[\ud800-\udfff]", str(path)):
+        yield str(path)
+        return
+    with tempfile.TemporaryDirectory() as folder:
+        (link := Path(folder, "link")).symlink_to(path.absolute())
+        yield str(link)
 
 
 def text_at_home(text: str) -> str:

@@ -6,7 +6,7 @@ import signal
 import stat
 import sys
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 
 STATUS = 128 + signal.SIGTERM
@@ -20,33 +20,58 @@ class Stopped(Exception):
     """A run was asked to stop and has saved what it needs to go on; the message says where it stands."""
 
 
+class Terminated(KeyboardInterrupt):
+    """A command got SIGTERM, or its terminal was closed."""
+
+
 @contextmanager
 def stop_signal() -> Iterator[Callable[[], bool]]:
     """Within, a signal ends nothing: the function that is given says whether one has come. A second Ctrl+C does.
 
     Clusters may send SIGTERM twice. A signal that was ignored still is, as jobs in the background ignore Ctrl+C.
     """
-    asked = threading.Event()
-    if threading.current_thread() is not threading.main_thread():
-        yield asked.is_set  # Python delivers signals to the main thread alone
-        return
-    before = {number: signal.getsignal(number) for number in SIGNALS}
-    before = {number: handler for number, handler in before.items() if handler is not signal.SIG_IGN}
+    asked, earlier = threading.Event(), signal.getsignal(signal.SIGINT)
 
     def note(number: int, _: object) -> None:
         asked.set()
         if number in _HANG_UP:
             _leave_terminal()
         if number == signal.SIGINT:
-            signal.signal(number, before[number])
+            signal.signal(number, earlier)
 
-    for number in before:
-        signal.signal(number, note)
-    try:
+    with _handled(SIGNALS, note):
         yield asked.is_set
-    finally:
-        for number, handler in before.items():
+
+
+@contextmanager
+def terminate_as_interrupt() -> Iterator[None]:
+    """Within, SIGTERM and a closed terminal raise Terminated, once, so that files are closed as after Ctrl+C."""
+    asked = threading.Event()
+
+    def stop(number: int, _: object) -> None:
+        if number in _HANG_UP:
+            _leave_terminal()
+        if not asked.is_set():
+            asked.set()
+            raise Terminated
+
+    with _handled((signal.SIGTERM, *_HANG_UP), stop):
+        yield
+
+
+@contextmanager
+def _handled(numbers: Iterable[int], handler: Callable[[int, object], None]) -> Iterator[None]:
+    """Within, the handler gets those of the signals that are not ignored."""
+    is_main = threading.current_thread() is threading.main_thread()  # Python delivers signals to no other thread
+    heeded = [number for number in numbers if is_main and signal.getsignal(number) is not signal.SIG_IGN]
+    before = {number: signal.getsignal(number) for number in heeded}
+    try:
+        for number in heeded:
             signal.signal(number, handler)
+        yield
+    finally:
+        for number, earlier in before.items():
+            signal.signal(number, earlier)
 
 
 def _leave_terminal() -> None:

@@ -10,6 +10,7 @@ from mdflow.data.tolerant import left_out_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.storage import write_whole
+from mdflow.system.text import printable
 from mdflow.training._clock import seconds_of_step
 from mdflow.training._start import (
     origin_of,
@@ -53,7 +54,7 @@ def list_left_out(folder: RunFolder, dataset: Dataset) -> None:
     sentences = left_out_of(dataset)
     if sentences and folder.writes:
         path = folder.path / "left_out.txt"
-        write_whole(path, "".join(f"{sentence}.\n" for sentence in sentences).encode())
+        write_whole(path, "".join(f"{printable(sentence)}.\n" for sentence in sentences).encode())
         print(f"{len(sentences)} files or pairs could not be read and were left out; '{path}' lists them.")
 
 

@@ -62,7 +62,7 @@ def test_the_gray_pictures_are_read_as_flow(clips):
     """By the steps of MMAction2's RawFrameDecode and of TSN's dataset: the template, x and y, counted from 1."""
     assert predict("clips/a.mp4", "-o", "flow") == 0
     assert predict("clips/a.mp4", "-o", "gray", "--format", "jpg", "--bound", "10") == 0
-    assert len(list((clips / "gray").iterdir())) == 8
+    assert len(list((clips / "gray").glob("[!.]*"))) == 8
     for number in range(1, 5):
         names = [clips / "gray" / f"flow_{letter}_{number:05d}.jpg" for letter in "xy"]
         read = np.stack([cv2.imread(str(name), cv2.IMREAD_UNCHANGED) for name in names], axis=-1)

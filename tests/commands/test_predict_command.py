@@ -33,7 +33,7 @@ def test_a_video_gives_flow_files_and_videos(tmp_path):
     video.close()
     command = ["predict", "--network", "zero", str(tmp_path / "clip.mp4"), "--both", "--format", "png"]
     assert main([*command, "-o", str(tmp_path / "out")]) == 0
-    found = {path.name for path in (tmp_path / "out").iterdir()}
+    found = {path.name for path in (tmp_path / "out").glob("[!.]*")}
     folders = {"flow", "flow_backward", "occlusion1", "occlusion2"}
     assert found == folders | {"colour.mp4", "colour_backward.mp4", "figure.mp4"}
     assert sorted(path.name for path in (tmp_path / "out" / "flow").iterdir()) == ["000000.png", "000001.png"]
@@ -46,7 +46,7 @@ def test_frames_can_become_a_video(tmp_path):
         write_image(frames / f"{number}.png", noise(20, 30, 3))
     command = ["predict", "--network", "zero", str(frames), "--pictures", "mp4", "--format", "none"]
     assert main([*command, "-o", str(tmp_path / "out")]) == 0
-    assert [path.name for path in (tmp_path / "out").iterdir()] == ["colour.mp4"]
+    assert [path.name for path in (tmp_path / "out").glob("[!.]*")] == ["colour.mp4"]
 
 
 def test_overwriting_is_asked_for(tmp_path, capsys):
@@ -131,7 +131,7 @@ def test_confidence_is_written_as_gray_pictures(tmp_path):
     paths = [str(tmp_path / f"{name}.png") for name in ("a", "b")]
     command = ["predict", "--network", "dis", *paths, "--confidence"]
     assert main([*command, "-o", str(tmp_path / "one")]) == 0
-    assert {path.name for path in (tmp_path / "one").iterdir()} == {"flow", "colour", "confidence"}
+    assert {path.name for path in (tmp_path / "one").glob("[!.]*")} == {"flow", "colour", "confidence"}
     assert cv2.imread(str(tmp_path / "one" / "confidence" / "a.png"), cv2.IMREAD_UNCHANGED).shape == (33, 47)
     assert main([*command, "--both", "-o", str(tmp_path / "two")]) == 0
     assert (tmp_path / "two" / "confidence_backward" / "a.png").exists()
@@ -178,5 +178,5 @@ def test_a_film_from_a_pipe_replaces_no_results(tmp_path, monkeypatch, capsys):
     with (tmp_path / "film.y4m").open("rb") as pipe:
         monkeypatch.setattr("sys.stdin", pipe)
         assert main(["predict", "--network", "zero", "-", "-o", str(tmp_path / "out")]) == 2
-    assert "is not empty" in capsys.readouterr().err
+    assert "was not written by mdflow" in capsys.readouterr().err
     assert (tmp_path / "out" / "flow" / "000000.flo").read_bytes() == b"mine"

@@ -177,7 +177,7 @@ def test_kitti_refuses_what_its_16_bits_cannot_hold(tmp_path):
 
 @pytest.mark.parametrize("suffix", [*EXACT_FORMATS, ".png"])
 def test_a_folder_that_is_not_there_is_said(tmp_path, suffix):
-    with pytest.raises(InputError, match="cannot be written"):
+    with pytest.raises(InputError, match="Cannot write to"):
         write_flow(tmp_path / "nowhere" / f"a{suffix}", np.zeros((1, 1, 2)))
 
 

@@ -215,7 +215,7 @@ def test_the_command_exports_checks_and_says_what_the_file_takes(tmp_path, capsy
     monkeypatch.setattr("mdflow.commands.export.to_onnx", lambda *_: other)
     assert main([*command, "--overwrite"]) == 2
     assert "'fastflownet' differs from PyTorch by" in capsys.readouterr().err
-    assert not (tmp_path / "m.onnx").exists()
+    assert [file.read_bytes() for file in tmp_path.iterdir()] == [model.SerializeToString()]
 
 
 def test_the_command_exports_the_integers_of_a_quantised_network(tmp_path, capsys, monkeypatch, exported):

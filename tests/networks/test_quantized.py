@@ -6,7 +6,7 @@ from torch import nn
 from toy import Pairs
 
 from mdflow.commands import main
-from mdflow.commands.quantize import fits
+from mdflow.commands.quantize import QUANTIZED, fits
 from mdflow.deployment.calibration import calibrate
 from mdflow.kernels.native import without_kernels
 from mdflow.networks import create
@@ -25,6 +25,8 @@ from mdflow.networks.quantized import (
     weight_scales,
     with_float_convolutions,
 )
+from mdflow.system.ownership import OutputFolder
+from mdflow.system.storage import write_whole
 
 
 @pytest.mark.parametrize(("low", "high"), [(-1.0, 3.0), (0.5, 2.0), (-3.0, -1.0), (0.0, 0.0)])
@@ -263,12 +265,17 @@ def test_the_stages_follow_one_another(tmp_path, capsys, monkeypatch):
     table = capsys.readouterr().out
     assert all(f"lightflow {stage}" in table for stage in ("float", "calibration", "qat"))
     # What was made of a stage goes when that is replaced: the stage int would take it.
-    (tmp_path / "stages" / "int.onnx").write_bytes(b"of before")
+    with OutputFolder(tmp_path / "stages", QUANTIZED):
+        write_whole(tmp_path / "stages" / "int.onnx", b"of before")
     assert main([*command, "--stage", "qat", "--steps", "1", "--batch-size", "1", "--overwrite"]) == 0
     assert not (tmp_path / "stages" / "int.onnx").exists()
-    (tmp_path / "stages" / "int.onnx").write_bytes(b"of before")
+    with OutputFolder(tmp_path / "stages", QUANTIZED):
+        write_whole(tmp_path / "stages" / "int.onnx", b"of before")
     assert main([*command, "--stage", "calibration", "--pairs", "1", "--overwrite"]) == 0
-    assert {path.name for path in (tmp_path / "stages").glob("*.*")} == {"float.safetensors", "calibration.safetensors"}
+    assert {path.name for path in (tmp_path / "stages").glob("[!.]*.*")} == {
+        "float.safetensors",
+        "calibration.safetensors",
+    }
 
 
 def test_the_integer_stage_names_its_size_and_is_checked_on_larger_data(tmp_path, capsys, monkeypatch):
@@ -314,6 +321,7 @@ def test_what_is_no_start_is_refused(tmp_path, capsys, monkeypatch, verb, flags)
 
 def test_a_stage_that_is_there_is_replaced_only_if_asked_for(tmp_path, capsys):
     (tmp_path / "calibration.safetensors").write_bytes(b"")
+    save_network(tmp_path / "float.safetensors", create("lightflow", width=0.1))
     command = ["quantize", "--network", "fastflownet", "--stage", "calibration", "-o", str(tmp_path), "--resume"]
     assert main(command) == 2
     assert "use --overwrite" in capsys.readouterr().err

@@ -29,5 +29,5 @@ def test_the_marked_line_of_a_table_stands_out():
 
 
 def test_a_place_that_cannot_be_written_is_said(tmp_path):
-    with pytest.raises(InputError, match="Cannot write the report"):
+    with pytest.raises(InputError, match="Cannot write to"):
         page.write_page(tmp_path / "missing" / "report.html", "")

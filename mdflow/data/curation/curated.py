@@ -4,19 +4,22 @@ import json
 from itertools import chain, count
 from pathlib import Path
 
+import cv2
 from tqdm import tqdm
 
 from mdflow.data.curation.contact import contact_sheet
 from mdflow.data.curation.curate import Curation, open_clip
 from mdflow.data.datasets.files import FileDataset, PairFiles, require_folder
-from mdflow.data.decoding.pixels import write_bytes
 from mdflow.data.io import write_image
 from mdflow.errors import InputError
+from mdflow.system.ownership import Layout, own_folder
 from mdflow.system.paths import at_home
+from mdflow.system.storage import make_folder, require_room, with_ending, write_whole
 from mdflow.system.text import read_text
 
 PAIRS_FILE = "pairs.json"
 RESERVED = ("pairs", "clips")  # files that stand beside the clips, that of mdflow adapt included
+CURATED = Layout("curate")
 
 
 class Curated(FileDataset):
@@ -64,22 +67,32 @@ def pair_files(root: Path, pair: list[str]) -> PairFiles:
 def extract(curations: list[Curation], folder: Path | str) -> None:
     """Write the frames of all pairs, cropped, pairs.json, and for each clip its report and contact sheet.
 
-    Raises InputError as require_new does, or when the folder cannot be written.
+    Raises InputError as require_new does, or when the results cannot be written or will not fit the disk. What a
+    stopped curation has left in the folder is removed.
     """
     folder, sources = at_home(folder), [curation.source for curation in curations]
-    require_new(folder, sources)
-    pairs = []
-    for curation, clip in zip(curations, clip_names(sources), strict=True):
-        try:
-            (folder / clip).mkdir(parents=True, exist_ok=True)
-        except OSError as error:
-            raise InputError(f"{folder / clip} cannot be made: {error.strerror or error}.") from error
-        write_frames(curation, folder / clip)
-        write_bytes(folder / f"{clip}.json", json.dumps(curation.as_dict(), indent=1).encode())
-        write_image(folder / f"{clip}.png", contact_sheet(curation))
-        pairs += [[f"{clip}/{number:06d}.png" for number in pair] for pair in curation.pairs]
-    # Last, so that a folder with this file is a whole one.
-    write_bytes(folder / PAIRS_FILE, json.dumps(pairs).encode())
+    clips, pairs = clip_names(sources), list[list[str]]()
+    with own_folder(folder, CURATED, True, {}) as output:
+        require_new(folder, sources)
+        output.require_free(with_ending(folder / clip, ending) for clip in clips for ending in (".json", ".png"))
+        output.remove_earlier()
+        require_room(folder, sum(map(bytes_of, curations)), "Give fewer videos, or -o on another disk.")
+        for curation, clip in zip(curations, clips, strict=True):
+            make_folder(folder / clip)
+            write_frames(curation, folder / clip)
+            write_whole(with_ending(folder / clip, ".json"), json.dumps(curation.as_dict(), indent=1).encode())
+            write_image(with_ending(folder / clip, ".png"), contact_sheet(curation))
+            pairs += [[f"{clip}/{number:06d}.png" for number in pair] for pair in curation.pairs]
+        write_whole(folder / PAIRS_FILE, json.dumps(pairs).encode())  # last, so that a folder with this file is whole
+
+
+def bytes_of(curation: Curation) -> int:
+    """What the frames of a clip's pairs take as PNG, judged by the first."""
+    if not curation.pairs:
+        return 0
+    top, bottom, left, right = curation.crop
+    first = open_clip(curation.source)[curation.pairs[0][0]][top:bottom, left:right]
+    return len(cv2.imencode(".png", first)[1]) * len({number for pair in curation.pairs for number in pair})
 
 
 def require_new(folder: Path, sources: list[Path]) -> None:

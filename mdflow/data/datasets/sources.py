@@ -9,6 +9,7 @@
 What exists on the disk as it is written is a path, whatever signs it holds.
 """
 
+import os
 import re
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -34,24 +35,35 @@ def read_source(text: str, names: frozenset[str]) -> Source:
         return Source("synthetic", "", options)
     name, _, path = place.partition("=")
     name = named(name, names)
-    return Source(name, path, options) if path and name in names else Source(None, place, options)
+    return (
+        Source(name, path, options)
+        if path and name in names and not os.path.lexists(place)
+        else Source(None, place, options)
+    )
+
+
+def is_on_disk(text: str) -> bool:
+    """Whether a text, or what follows its NAME=, is a path that exists."""
+    return os.path.lexists(text) or os.path.lexists(re.sub(r"^[\w-]+=", "", text))
 
 
 def split_weight(source: str) -> tuple[str, float | None]:
     """ "path:0.5" as path and weight; a path that exists as written has none."""
     match = re.fullmatch(r"(.+):(\d*\.?\d+)", source)
-    return (match[1], float(match[2])) if match and not Path(source).exists() else (source, None)
+    return (match[1], float(match[2])) if match and not is_on_disk(source) else (source, None)
 
 
 def split_options(source: str) -> tuple[str, dict]:
     """ "path?split=training&step=2" as path and options; a path that exists as written has none."""
-    path, mark, query = source.partition("?")
+    marks = [place for place, sign in enumerate(source) if sign == "?"]
+    end = next(
+        (end for end in (len(source), *reversed(marks)) if is_on_disk(source[:end])), min(marks, default=len(source))
+    )
+    path, mark, query = source[:end], source[end : end + 1], source[end + 1 :]
     if path.lower() == "synthetic" and not Path(path).exists():
         path = "synthetic"
     if not mark:
         return path, {}
-    if Path(source).exists():
-        return source, {}
     pairs = [pair.partition("=") for pair in query.split("&")]
     try:
         options = {key: yaml.safe_load(value) for key, _, value in pairs}

@@ -12,7 +12,8 @@ import numpy as np
 from mdflow.data.decoding._alpha import without_alpha
 from mdflow.data.decoding.damage import Damage, check_claim
 from mdflow.data.decoding.levels import say_once
-from mdflow.errors import InputError, missing
+from mdflow.errors import missing
+from mdflow.system.storage import write_whole
 
 MAGIC = b"v/1\x01"
 COLOURS = ("BGRA", "bgra", ("blue", "green", "red", "alpha"), "YA")
@@ -111,8 +112,6 @@ def write_exr(path: Path, channels: Mapping[str, np.ndarray]) -> None:
     """Write named channels (H,W), float32 or float16; InputError when the file cannot be written."""
     package = openexr()
     header = {"compression": package.ZIP_COMPRESSION, "type": package.scanlineimage}
-    try:
-        with package.File(header, {name: np.ascontiguousarray(one) for name, one in channels.items()}) as file:
-            file.write(str(path))
-    except (RuntimeError, OSError) as error:
-        raise InputError(f"{path} cannot be written: {error}.") from error
+    with package.File(header, {name: np.ascontiguousarray(one) for name, one in channels.items()}) as file:
+        file.write(content := io.BytesIO())
+    write_whole(path, content.getvalue(), sync=False)

@@ -3,6 +3,7 @@
 A reader returns (flow, valid) or raises Damage; a writer gets a checked flow and mask.
 """
 
+import io
 from collections.abc import Callable
 from pathlib import Path
 
@@ -96,11 +97,9 @@ def _hdf5_flow(file) -> np.ndarray:
 def _write_flo5(path: Path, flow: np.ndarray, valid: np.ndarray) -> None:
     import h5py
 
-    try:
-        with h5py.File(path, "w") as file:
-            file.create_dataset("flow", data=_marked(flow, valid, np.nan), compression="gzip", compression_opts=5)
-    except OSError as error:
-        raise InputError(f"{path} cannot be written: {error}.") from error
+    with h5py.File(content := io.BytesIO(), "w") as file:
+        file.create_dataset("flow", data=_marked(flow, valid, np.nan), compression="gzip", compression_opts=5)
+    write_bytes(path, content.getvalue())
 
 
 def _read_npy(path: Path) -> tuple[np.ndarray, np.ndarray]:
@@ -117,11 +116,8 @@ def _read_npy(path: Path) -> tuple[np.ndarray, np.ndarray]:
 
 
 def _write_npy(path: Path, flow: np.ndarray, valid: np.ndarray) -> None:
-    try:
-        with path.open("wb") as file:
-            np.save(file, _marked(flow, valid, np.nan))
-    except OSError as error:
-        raise InputError(f"{path} cannot be written: {error.strerror or error}.") from error
+    np.save(content := io.BytesIO(), _marked(flow, valid, np.nan))
+    write_bytes(path, content.getvalue())
 
 
 def _read_kitti(path: Path) -> tuple[np.ndarray, np.ndarray]:

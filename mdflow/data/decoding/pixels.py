@@ -16,6 +16,7 @@ from mdflow.data.decoding.exr import MAGIC, decode_exr
 from mdflow.data.decoding.netpbm import decode_netpbm
 from mdflow.data.decoding.tiff import MAGICS, Directories, finished
 from mdflow.errors import InputError
+from mdflow.system.storage import write_whole
 
 AS_SHOWN = cv2.IMREAD_COLOR | cv2.IMREAD_ANYDEPTH
 WRITTEN = tuple(ending for ending in IMAGE_SUFFIXES if ending != ".exr")
@@ -34,24 +35,8 @@ def read_bytes(path: Path) -> bytes:
 
 
 def write_bytes(path: Path, data: bytes) -> None:
-    """Write the whole file; InputError when that fails, and no half of it stays. What does not open is left alone."""
-    try:
-        with path.open("wb") as file, whole_or_gone(path):
-            file.write(data)
-            file.flush()
-    except OSError as error:
-        raise InputError(f"{path} cannot be written: {error.strerror or error}.") from error
-
-
-@contextmanager
-def whole_or_gone(path: Path) -> Iterator[None]:
-    """Remove an open file that cannot be written to its end, but no device."""
-    try:
-        yield
-    except OSError:
-        if path.is_file():
-            path.unlink()
-        raise
+    """Write an image or a flow whole. Of so many files none waits for the disk."""
+    write_whole(path, data, sync=False)
 
 
 def read_pixels(path: Path) -> np.ndarray:

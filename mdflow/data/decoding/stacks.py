@@ -25,7 +25,7 @@ from mdflow.data.io import as_shown
 from mdflow.data.limits import check_memory
 from mdflow.data.sample import evenly
 from mdflow.errors import InputError
-from mdflow.system.paths import at_home
+from mdflow.system.paths import at_home, utf8_name
 
 STACK_SUFFIXES = (".tif", ".tiff")
 LARGEST_DECODED = 2**31 - 1
@@ -190,7 +190,8 @@ class Stack:
         """Let OpenCV take the picture for the first of the file, which it decodes without looking at the others."""
         if len(self.bytes) > LARGEST_DECODED:
             place = [one.offset for one in page.file].index(page.offset)
-            found, pictures = cv2.imreadmulti(str(self.path), place, 1, flags=cv2.IMREAD_UNCHANGED)
+            with utf8_name(self.path) as name:
+                found, pictures = cv2.imreadmulti(name, place, 1, flags=cv2.IMREAD_UNCHANGED)
             return pictures[0] if found else None
         first = page.file.first
         self.bytes[first : 2 * first] = np.array([page.offset], f"{page.file.order}u{first}").view(np.uint8)

@@ -11,14 +11,18 @@ from typing import TYPE_CHECKING, Any
 
 from tqdm import tqdm
 
+from mdflow.data.order import runs_of
 from mdflow.data.packing.packed import DESCRIPTION, arrays_of, open_store, sample_key
-from mdflow.data.sample import Dataset, Sample
+from mdflow.data.sample import Dataset, Sample, evenly, spread
 from mdflow.errors import InputError
 from mdflow.system._spawning import ByFile, can_spawn, spawning
+from mdflow.system.storage import require_room
 
 if TYPE_CHECKING:
     import lmdb
 
+COMPARED = 200  # clips at most, before a file is continued
+MEASURED = 3  # samples, from which the size of all is estimated
 WAITING = 4  # samples a process that may wait to be written
 
 
@@ -47,8 +51,25 @@ def pack(dataset: Dataset, source: str, path: Path, workers: int) -> int:
             ) from error
         finally:
             bar.close()
-    Path(f"{path}-lock").unlink(missing_ok=True)
     return len(missing)
+
+
+def require_room_for(dataset: Dataset, path: Path) -> None:
+    """Raise InputError if the samples will not fit the disk, even where each shares a frame with the next."""
+    sizes = [sum(map(len, arrays_of(one)[1].values())) - one.image2.nbytes for one in spread(dataset, MEASURED)]
+    advice = "Give less data or -o on another disk, or take `mdflow shard`, which compresses the frames."
+    require_room(path.parent, sum(sizes) / len(sizes) * len(dataset), advice)
+
+
+def require_unchanged(dataset: Dataset, path: Path) -> None:
+    """Raise InputError if the first sample of a clip is in the file with other pixels than it has now."""
+    firsts = [int(run[0]) for run in runs_of(dataset) if len(run)]
+    with open_store(path, readonly=False) as store, store.begin() as transaction:
+        for index in (firsts[place] for place in evenly(len(firsts), COMPARED)):
+            if held := transaction.get(sample_key(index)):
+                record = json.loads(json.dumps(arrays_of(sample := dataset[index])[0]))
+                if json.loads(held)["arrays"]["image1"] != record["arrays"]["image1"]:
+                    raise InputError(f"{path} holds other frames than those of {sample.name}; give another -o.")
 
 
 def begin(store: "lmdb.Environment", description: dict[str, object], path: Path) -> None:

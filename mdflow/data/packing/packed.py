@@ -1,6 +1,7 @@
 """Any dataset in one memory-mapped file (LMDB): decoded once, read without decoding, every array with a checksum."""
 
 import json
+import os
 import platform
 import zlib
 from collections.abc import Iterator, Sequence
@@ -118,10 +119,10 @@ def open_store(path: Path, readonly: bool) -> "lmdb.Environment":
         raise missing(f"{path} is for LMDB", "lmdb") from error
     try:
         store = lmdb.open(
-            str(path),
+            os.fsencode(path),
             subdir=False,
             readonly=readonly,
-            lock=not readonly,
+            lock=False,  # the command holds a lock of its own, which leaves no file behind
             map_size=_map_size(path, readonly),
             metasync=False,  # a power cut may cost the last sample, never the file
             readahead=False,  # a random order of samples would read neighbours that nobody wants

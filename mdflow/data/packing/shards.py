@@ -7,9 +7,9 @@ batches a function of (seed, step): shared out among ranks and workers, and resu
 
 import io
 import tarfile
-import uuid
 from collections import OrderedDict
 from collections.abc import Iterator
+from contextlib import ExitStack
 from pathlib import Path
 
 import cv2
@@ -23,13 +23,14 @@ from mdflow.data.io import alike
 from mdflow.data.order import runs_of
 from mdflow.data.packing.ranges import Ranges, beside, is_url, whole, without_query
 from mdflow.data.parts import locate, stretches
-from mdflow.data.sample import Dataset, Sample
+from mdflow.data.sample import Dataset, Sample, spread
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
-from mdflow.system.storage import _replace, write_whole, writing
+from mdflow.system.storage import make_folder, require_room, whole_file, write_whole, writing
 from mdflow.system.text import decoded
 
 INDICES_AT_ONCE = 64
+MEASURED = 3  # pairs, from which the size of all is estimated
 PARTS = ("image1", "image2")
 
 
@@ -166,41 +167,38 @@ def save_index(source: str, rows: np.ndarray) -> None:
     """Write the index beside its shard; several processes may do so at once."""
     buffer = io.BytesIO()
     np.save(buffer, rows)
-    path = Path(index_of(source))
-    own = path.with_name(f"{path.name}.{uuid.uuid4().hex}")
-    write_whole(own, buffer.getvalue())
-    with writing(path):
-        _replace(own, path)
+    write_whole(Path(index_of(source)), buffer.getvalue())
 
 
 def write_shards(dataset: Dataset, folder: Path, pairs: int = 1000, suffix: str = ".jpg") -> list[Path]:
     """Pack a dataset's pairs into shards of `pairs` each, with their indices; the shards that were written.
 
     suffix: how images are encoded, ".jpg" (quality 95), ".webp" or ".png" (as they are). Shards of these names stay
-    until all new ones are whole.
+    until all new ones are whole. Raises InputError before it writes if they will not fit the disk.
     """
-    with writing(folder):
-        folder.mkdir(parents=True, exist_ok=True)
+    make_folder(folder)
+    sizes = [sum(len(content) for _, content in encoded(pair, 0, suffix)) for pair in spread(dataset, MEASURED)]
+    advice = "Give --images jpg, or less data." if suffix != ".jpg" else "Give less data, or -o on another disk."
+    require_room(folder, float(np.mean(sizes)) * len(dataset), advice)
     order = np.concatenate([np.asarray(run) for run in runs_of(dataset)])  # as they lie: no far jumps
     parts = np.split(order, range(pairs, len(order), pairs))
     paths = [folder / f"{number:06d}.tar" for number in range(len(parts))]
-    partials = [path.with_name(path.name + ".partial") for path in paths]
-    try:
-        for partial, places in zip(partials, parts, strict=True):
+    with ExitStack() as stack:
+        for path, places in zip(paths, parts, strict=True):
+            index = stack.enter_context(whole_file(Path(index_of(str(path)))))  # takes its place after the shard
+            partial = stack.enter_context(whole_file(path))
             write_shard(dataset, places.tolist(), partial, suffix)
-        for partial, path in zip(partials, paths, strict=True):
-            Path(index_of(str(path))).unlink(missing_ok=True)  # an old index would point anywhere in the new shard
-            partial.replace(path)
-            save_index(str(path), make_index(str(path)))
-    finally:
-        for partial in partials:
-            partial.unlink(missing_ok=True)
+            with index.open("wb") as file:
+                np.save(file, make_index(str(partial)))
+        for path in paths:  # an old index would point anywhere in the new shard
+            with writing(path):
+                Path(index_of(str(path))).unlink(missing_ok=True)
     return paths
 
 
 def write_shard(dataset: Dataset, places: list[int], path: Path, suffix: str) -> None:
     """Pack the pairs at these places into one file."""
-    with writing(path), tarfile.open(path, "w") as archive:
+    with tarfile.open(path, "w") as archive:
         for place in places:
             for name, content in encoded(dataset[place], place, suffix):
                 member = tarfile.TarInfo(name)

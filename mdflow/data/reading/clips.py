@@ -12,6 +12,7 @@ from mdflow.data.datasets.known import LABELLED, known_layout
 from mdflow.data.datasets.videos import list_videos, videos_below
 from mdflow.data.decoding.stacks import is_stack
 from mdflow.errors import InputError
+from mdflow.system.storage import full_path
 
 
 def clips_of(source: Path) -> list[Path]:
@@ -44,7 +45,7 @@ def clips_among(paths: Sequence[Path]) -> dict[str, Path]:
     """The clips that are given, or lie in the one folder given, by name; none where what is given is one footage."""
     if len(paths) > 1:
         films = all(path.is_dir() or (path.is_file() and (not is_image(path) or is_stack(path))) for path in paths)
-        clips, folder = (list(paths), Path(commonpath([path.parent for path in paths]))) if films else ([], Path())
+        clips, folder = list(paths) if films else [], Path(commonpath([full_path(path).parent for path in paths]))
     else:
         clips, folder = clips_in(paths[0]), paths[0]
     return dict(zip(clip_names(clips, folder), clips, strict=True))
@@ -68,7 +69,7 @@ def only_stacks(folder: Path) -> bool:
 
 def clip_names(clips: Sequence[Path], folder: Path) -> list[str]:
     """What results of clips in a folder are called: their paths there, with endings only where two are alike."""
-    whole = [clip.relative_to(folder) for clip in clips]
+    whole = [full_path(clip).relative_to(full_path(folder)) for clip in clips]
     short = [name if clip.is_dir() else name.with_suffix("") for clip, name in zip(clips, whole, strict=True)]
     alike = Counter(short)
     return [(one if alike[one] == 1 else name).as_posix() for one, name in zip(short, whole, strict=True)]

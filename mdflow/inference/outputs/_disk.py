@@ -1,54 +1,53 @@
-"""How much of the disk the results of `predict` will take, judged by those of the first pair."""
+"""Whether the results of `predict` fit the disk: by their format first, and then by the files of the first pair."""
 
-import shutil
-from contextlib import suppress
-from pathlib import Path
+from dataclasses import dataclass
 
-KINDS = "flow", "colour", "occlusion", "confidence", "figure", "stmap", "vectors"  # how the results' names begin
+from mdflow.system.ownership import OutputFolder
+from mdflow.system.storage import amount, require_room
+
+PIXEL_BYTES = {"flo": 8, "npy": 8, "pfm": 12, "tif": 8}  # of the formats without compression
 
 
+@dataclass
 class DiskUse:
-    """Made before the first of so many `pairs` is written into a folder; None: nobody knows how many come."""
+    """The results of so many `pairs` in a folder; None: nobody knows how many come.
 
-    def __init__(self, folder: Path | None, pairs: int | None) -> None:
-        self.folder, self.pairs, self.before, self.each = folder, pairs, files_in(folder), 0
+    `form` is the flow files' format, and `later` the pixels of all pairs of the clips after this one. With `overwrite`
+    the folder's earlier results make way.
+    """
 
-    def after_first_pair(self, form: str | None, later: float = 0) -> str | None:
-        """Measure what was written; a warning if the other pairs will not fit.
+    folder: OutputFolder
+    form: str
+    both: bool
+    overwrite: bool
+    pairs: int | None = None
+    later: float = 0
+    before: int = 0  # bytes in the folder
+    each: int = 0  # bytes of a pair
 
-        `form`: the flow files' format. `later`: as how many pairs of this size the clips after this one count.
-        """
-        self.each = sum(now[0] for file, now in files_in(self.folder).items() if now != self.before.get(file))
-        if not (self.folder and self.pairs and self.each):
-            return None
-        needed, free = self.each * (self.pairs - 1 + later), shutil.disk_usage(self.folder).free
-        if needed <= free:
-            return None
-        smaller = "--format png (steps of 1/64 px), " * (form != "png")
-        return (
-            f"Warning: the results need {amount(needed)} more, and the disk of '{self.folder}' has {amount(free)} "
-            f"free. Give {smaller}--format jpg (8 bits) or --format none (pictures only), or fewer pairs by --every."
-        )
+    def before_first_pair(self, pixels: float) -> None:
+        """Raise NoRoom if flow files of so many pixels cannot fit. Only if they can are earlier results removed."""
+        directions = 2 if self.both and self.form != "tif" else 1
+        needed = PIXEL_BYTES.get(self.form, 0) * directions * (pixels * (self.pairs or 1) + self.later)
+        require_room(self.folder.path, needed, self.advice(), self.folder.size() if self.overwrite else 0)
+        if self.overwrite:
+            self.folder.remove_earlier()
+        self.before = self.folder.size()
+
+    def after_first_pair(self, pixels: int) -> None:
+        """Measure what was written, and raise NoRoom if the other pairs will not fit."""
+        self.each = self.folder.size() - self.before
+        if self.pairs:
+            require_room(self.folder.path, self.each * (self.pairs + self.later / pixels), self.advice(), self.each)
+
+    def advice(self) -> str:
+        """What takes less room."""
+        smaller = ["--format png (steps of 1/64 px)", "--format jpg (8 bits)", "--format none (pictures only)"]
+        smaller = smaller[{"png": 1, "jpg": 2, "none": 3}.get(self.form, 0) :] or ["--pictures mp4"]
+        return f"Give {', '.join(smaller)}, fewer pairs by --every, or -o on another disk."
 
     def in_words(self) -> str:
         """The size, as a sentence that follows another one; nothing if only a video is written, which is small."""
         if self.each < 100:  # bytes, the header of a video
             return ""
         return f" The files take about {amount(self.each * (self.pairs or 1))}{' a pair' * (not self.pairs)}."
-
-
-def files_in(folder: Path | None) -> dict[Path, tuple[int, int]]:
-    """The size and the time of each file of results in a folder, which may also hold much else."""
-    found = {}
-    for top in (one for kind in KINDS for one in folder.glob(f"{kind}*")) if folder else ():
-        for file in (top, *top.rglob("*")):
-            with suppress(OSError):
-                if file.is_file():
-                    found[file] = (about := file.stat()).st_size, about.st_mtime_ns
-    return found
-
-
-def amount(count: float) -> str:
-    """A number of bytes for people."""
-    power = min((len(str(int(count))) - 1) // 3, 4)
-    return f"{round(count / 1000**power, 1):g} {('bytes', 'kB', 'MB', 'GB', 'TB')[power]}"

@@ -10,7 +10,7 @@ from typing import Self
 import numpy as np
 
 from mdflow.data.io import write_image
-from mdflow.inference.outputs.results import make_folder
+from mdflow.system.storage import make_folder
 
 BOUND = 20.0
 """The displacement in pixels that is white, by common use."""

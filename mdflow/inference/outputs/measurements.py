@@ -2,6 +2,7 @@
 
 import csv
 import re
+from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 from types import ModuleType
@@ -10,7 +11,7 @@ from typing import Any
 import numpy as np
 
 from mdflow.errors import InputError, missing
-from mdflow.system.storage import writing
+from mdflow.system.storage import make_folder, whole_file, writing
 
 LARGEST_PLAIN_TIFF = 2**32 - 2**25  # bytes of pixels, with room for what describes them
 
@@ -74,6 +75,7 @@ class FlowStack:
         self.path, self.expected, self.scale, self.pairs = path, pairs, scale, 0
         self.spacing = (spacing or scale.interval) if even else None
         self.file: Any = None
+        self.open = ExitStack()
         self.shape: tuple[int, ...] = ()
 
     def write(self, name: str, flow12: np.ndarray, place: int = 0, time: float = 0.0) -> None:
@@ -85,8 +87,9 @@ class FlowStack:
     def _add(self, name: str, flow12: np.ndarray) -> None:
         with writing(self.path):
             if self.file is None:
-                self.path.parent.mkdir(parents=True, exist_ok=True)
-                self.file, self.shape = self.package.TiffWriter(self.path, imagej=True), flow12.shape
+                make_folder(self.path.parent)
+                self.partial = self.open.enter_context(whole_file(self.path))
+                self.file, self.shape = self.package.TiffWriter(self.partial, imagej=True), flow12.shape
             if flow12.shape != self.shape:
                 raise InputError(
                     f"'{name}' has another size than the frames before, and a stack has one; give each video alone."
@@ -105,9 +108,9 @@ class FlowStack:
     def close(self) -> None:
         """Finish the file, and say in it what its pictures are."""
         if self.file:
-            with writing(self.path):
+            with self.open:
                 self.file.close()
-                self.package.tiffcomment(self.path, self.description())
+                self.package.tiffcomment(self.partial, self.description())
             self.file = None
 
     def description(self) -> str:
@@ -131,11 +134,14 @@ class VectorTable:
     def __init__(self, path: Path, cell: int, scale: Scale, even: bool = True) -> None:
         self.path, self.cell, self.scale, self.pairs = path, cell, scale, 0
         self.times = [] if even or not scale.interval else [f"t [{scale.interval.unit}]"]
-        with writing(path):
-            path.parent.mkdir(parents=True, exist_ok=True)
-            self.file = path.open("w", newline="", encoding="utf-8")
+        self.rows: Any = None
+        self.open = ExitStack()
+
+    def _begin(self) -> None:
+        make_folder(self.path.parent)
+        partial, scale = self.open.enter_context(whole_file(self.path)), self.scale
+        self.rows = csv.writer(self.open.enter_context(partial.open("w", newline="", encoding="utf-8")))
         place, speed = scale.length.unit, scale.speed.unit
-        self.rows = csv.writer(self.file)
         self.rows.writerow(["pair", f"x [{place}]", f"y [{place}]", f"u [{speed}]", f"v [{speed}]", *self.times])
 
     def write(self, name: str, flow12: np.ndarray, place: int = 0, time: float = 0.0) -> None:
@@ -151,10 +157,11 @@ class VectorTable:
         rows, columns = (np.indices((height, width)) + 0.5) * self.cell * self.scale.length.value
         table = np.stack([columns, rows, flow[..., 0], flow[..., 1]], axis=-1).reshape(-1, 4)
         with writing(self.path):
+            if self.rows is None:
+                self._begin()
             self.rows.writerows([self.pairs, *(f"{value:.6g}" for value in row), *times] for row in table.tolist())
         self.pairs += 1
 
     def close(self) -> None:
         """Finish the file."""
-        with writing(self.path):
-            self.file.close()
+        self.open.close()

@@ -13,7 +13,7 @@ import numpy as np
 
 from mdflow.data.decoding.exr import openexr, write_exr
 from mdflow.ops.directions import BothDirections, JudgedDirections
-from mdflow.system.storage import writing
+from mdflow.system.storage import make_folder, with_ending
 
 
 class MotionFiles:
@@ -90,7 +90,6 @@ class StMaps:
 
 def new_file(folder: Path, name: str) -> Path:
     """The file of a frame, in a folder that is there."""
-    path = folder / f"{name}.exr"
-    with writing(path):
-        path.parent.mkdir(parents=True, exist_ok=True)
+    path = with_ending(folder / name, ".exr")
+    make_folder(path.parent)
     return path

@@ -1,9 +1,11 @@
 """What a prediction leaves on disk: flow files, occlusion maps, and pictures as PNG files or a video."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import ExitStack, contextmanager
+from collections import deque
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import ExitStack
 from fractions import Fraction
 from pathlib import Path
+from statistics import median_high
 from types import TracebackType
 from typing import Protocol, Self
 
@@ -12,29 +14,34 @@ import cv2
 import numpy as np
 from av.video.reformatter import ColorRange, Colorspace
 
-from mdflow.data.decoding.pixels import whole_or_gone
 from mdflow.data.io import write_flow, write_image
-from mdflow.errors import InputError
 from mdflow.inference.outputs.motion_files import MotionFiles
 from mdflow.inference.outputs.visualize import flow_to_colour, gray_image, occlusion_image, panel, typical_speed
 from mdflow.ops.directions import BothDirections, JudgedDirections
+from mdflow.system.storage import make_folder, whole_file, with_ending, writing
 
 _BT709 = 1  # as a matrix, as primaries and as a curve (ITU-T H.273)
 SCALE_MEMORY = 0.95
 """How much of its colour scale a sequence keeps a frame: colours change slowly instead of flickering."""
+RECENT_PAIRS, LARGEST_LAG = 5, 1.5  # the scale lags behind the median speed of so many pairs by at most this factor
 
 
-def make_folder(path: Path) -> None:
-    """Make a folder and those above it; InputError when that fails."""
-    try:
-        path.mkdir(parents=True, exist_ok=True)
-    except OSError as error:
-        raise InputError(f"The folder '{path}' cannot be made: {error.strerror}.") from error
+class ColourScale:
+    """The speed in pixels that has full colour in the pictures of a sequence.
 
+    It falls slowly, so that colours do not flicker. But it stays near the speed of most of the last pairs, since
+    neither the flow across a cut nor the shot before it says anything about the next shot.
+    """
 
-def following_scale(flow: np.ndarray, before: float) -> float:
-    """The speed in pixels that has full colour in the next picture of a sequence; `before` is the last one's."""
-    return max(typical_speed(flow), SCALE_MEMORY * before)
+    def __init__(self) -> None:
+        self.recent: deque[float] = deque(maxlen=RECENT_PAIRS)
+        self.scale = 0.0
+
+    def __call__(self, *flows: np.ndarray) -> float:
+        """The scale for the flows (H,W,2) of the next pair."""
+        self.recent.append(speed := max(map(typical_speed, flows)))
+        self.scale = max(speed, min(SCALE_MEMORY * self.scale, LARGEST_LAG * median_high(self.recent)))
+        return self.scale
 
 
 class Pictures(Protocol):
@@ -66,7 +73,7 @@ class PngFolder:
 
     def write(self, name: str, picture: np.ndarray) -> None:
         """Write folder/name.png; a name may have folders in it."""
-        path = self.folder / f"{name}.png"
+        path = with_ending(self.folder / name, ".png")
         make_folder(path.parent)
         write_image(path, picture)
 
@@ -78,17 +85,19 @@ class VideoFile:
     """Pictures as the frames of an .mp4 (H.264; the last row or column is doubled where a size is odd).
 
     `clock` gives the number of the frame that is being written; the picture before is held through skipped numbers.
+    The file gets its name when it is closed. A `with` block that ends in an error leaves an earlier file as it was.
     """
 
     _options: Mapping[str, str] = {"crf": "18"}
 
     def __init__(self, path: Path, rate: float, clock: Callable[[], int] = int) -> None:
         self.path, self.clock, self.tick = path, clock, -1
-        with self._says_why_not():
-            path.open("wb").close()  # FFmpeg itself would notice at the first frame only
-            self.container = av.open(
-                str(path.absolute()), "w"
-            )  # FFmpeg takes what stands before a colon for a protocol
+        with ExitStack() as stack:
+            partial = stack.enter_context(whole_file(path, path.suffix, sync=False))
+            partial.touch()  # FFmpeg itself would notice at the first frame only that it cannot write
+            # FFmpeg takes what stands before a colon for a protocol.
+            self.container = stack.enter_context(av.open(str(partial.absolute()), "w"))
+            self.file = stack.pop_all()
         self.stream = self.container.add_stream("libx264", Fraction(rate).limit_denominator(1001))
         codec = self.stream.codec_context
         codec.options, codec.pix_fmt = dict(self._options), "yuv420p"
@@ -113,21 +122,24 @@ class VideoFile:
             threads=1,
         )
         frame.pts = self.tick = max(self.clock(), self.tick + 1) if self.tick >= 0 else 0
-        with self._says_why_not(), whole_or_gone(self.path):
+        with writing(self.path):
             self.container.mux(self.stream.encode(frame))
 
     def close(self) -> None:
         """Write what the encoder still holds."""
-        with self._says_why_not(), whole_or_gone(self.path):
+        with self.file:
             self.container.mux(self.stream.encode())
-            self.container.close()
 
-    @contextmanager
-    def _says_why_not(self) -> Iterator[None]:
-        try:
-            yield
-        except OSError as error:
-            raise InputError(f"{self.path} cannot be written: {error.strerror}.") from error
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
+        if error is None:
+            self.close()
+        else:
+            self.file.__exit__(kind, error, trace)
 
 
 class _FlowVideo(VideoFile):
@@ -161,7 +173,7 @@ class Results:
         self.form = form
         self.rate, self.clock = rate, clock
         self.fixed_scale = scale
-        self.scale = 0.0
+        self.scale, self.following = 0.0, ColourScale()
         self.pictures: dict[str, Pictures] = {}
         self.also = also
         self.motion = motion
@@ -179,7 +191,7 @@ class Results:
 
     def write_forward(self, name: str, flow12: np.ndarray) -> np.ndarray:
         """Write the forward flow (H,W,2) of a pair; return its picture."""
-        self.scale = self.fixed_scale or following_scale(flow12, self.scale)
+        self.scale = self.fixed_scale or self.following(flow12)
         for output in self.also:
             output.write(name, flow12)
         return self._write_flow("", name, flow12)
@@ -209,7 +221,7 @@ class Results:
 
     def _write_flow(self, direction: str, name: str, flow: np.ndarray) -> np.ndarray:
         if self.form:
-            path = self.folder / f"flow{direction}" / f"{name}.{self.form}"
+            path = with_ending(self.folder / f"flow{direction}" / name, f".{self.form}")
             make_folder(path.parent)
             write_flow(path, flow)
         colour = flow_to_colour(flow, self.scale)

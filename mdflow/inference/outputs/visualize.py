@@ -125,7 +125,7 @@ def _resized(picture: np.ndarray, size: tuple[int, int]) -> np.ndarray:
 def _write(strip: np.ndarray, text: str) -> None:
     # The built-in font has no accents or Greek: a caption is plain ASCII. Drawn on a copy, since a slice of
     # the canvas is not contiguous.
-    drawn = np.ascontiguousarray(strip)
+    drawn, text = np.ascontiguousarray(strip), text.encode("ascii", "replace").decode()
     height, width = strip.shape[:2]
     place, font, scale = (2, round(0.7 * height)), cv2.FONT_HERSHEY_SIMPLEX, height / 42
     (taken, _), _ = cv2.getTextSize(text, font, scale, 1)

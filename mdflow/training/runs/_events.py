@@ -6,6 +6,7 @@ from pathlib import Path
 from tensorboard.compat.proto.event_pb2 import Event
 from tensorboard.summary.writer.record_writer import RecordWriter
 
+from mdflow.system.paths import utf8_name
 from mdflow.system.storage import write_whole
 
 
@@ -19,7 +20,8 @@ def forget_events(run: Path, stage: str, step: int) -> None:
         return any(event.step >= step + tag.startswith(("held-out/", "panel")) for tag in tags)
 
     for file in run.glob("events.out.tfevents.*"):
-        records = list(RawEventFileLoader(str(file)).Load())
+        with utf8_name(file) as name:
+            records = list(RawEventFileLoader(name).Load())
         if len(kept := [record for record in records if not is_later(record)]) < len(records):
             writer = RecordWriter(content := io.BytesIO())
             for record in kept:

@@ -4,6 +4,7 @@ import hashlib
 import io
 import json
 from collections.abc import Callable
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, Self, TypeVar, cast
 
@@ -20,13 +21,15 @@ from mdflow.networks._sizes import set_size, size_of
 from mdflow.networks.checkpoint import load_weights, read_network, save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
-from mdflow.system._lock import Lock, locked
+from mdflow.system.ownership import OutputFolder
+from mdflow.system.paths import utf8_name
 from mdflow.system.pickled import read_pickled
 from mdflow.system.settings import _as_yaml, _flat, _typed, build
 from mdflow.system.storage import write_whole, writing
 from mdflow.training.runs._events import forget_events
-from mdflow.training.runs._resuming import FINGERPRINTS, LABELS, PLAN, may_change, note_changes
+from mdflow.training.runs._resuming import may_change, note_changes
 from mdflow.training.runs._upgrade import RECIPES, read_config
+from mdflow.training.runs.layout import EVENTS_SUFFIX, LOGS, RESULTS, RUN
 
 Run = TypeVar("Run", bound=RunConfig)
 
@@ -41,27 +44,31 @@ class RunFolder:
     """
 
     writes = True
-    _lock: Lock | None = None
+    output: OutputFolder | None = None
     _after_save: Callable[[], None] | None = None  # the run's clock notes the time of each checkpoint
 
     def __init__(self, path: Path, keep: int = 2) -> None:
         self.path, self.keep = path, keep
         (path / "panels").mkdir(parents=True, exist_ok=True)
         (path / "checkpoints").mkdir(exist_ok=True)
-        self.events = SummaryWriter(str(path))
+        self.open = ExitStack()
+        self.events = SummaryWriter(self.open.enter_context(utf8_name(path)), filename_suffix=EVENTS_SUFFIX)
 
     def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
-        if self._lock:
-            self._lock.release()
         if self.writes:
             self.events.close()
+            self.open.close()
+        if self.output:
+            self.output.close()
 
     def log(self, stage: str, step: int, figures: dict[str, float]) -> None:
         """Append figures to metrics.jsonl and TensorBoard."""
         metrics = self.path / "metrics.jsonl"
+        if self.output:
+            self.output.claim(metrics)
         with writing(metrics):
             with metrics.open("a", encoding="utf-8") as file:
                 file.write(json.dumps({"stage": stage, "step": step, **figures}) + "\n")
@@ -236,39 +243,38 @@ def run_config(
 def open_run(config: RunConfig, resume: bool = False, overwrite: bool = False) -> RunFolder:
     """The run folder config.out, with the resolved config in it.
 
-    Raises InputError if another process trains in it, or if it holds a run already, unless that is to be resumed (with
-    the same config) or overwritten. What torchrun has restarted is resumed.
+    Raises InputError if another process writes to it, if a run would replace files there that mdflow did not write,
+    or if it holds a run already, unless that is to be resumed (with the same config) or overwritten. What torchrun has
+    restarted is resumed.
     """
-    path, record = config.out, config.out / "config.yaml"
     if ranks.number() > 0:
-        return Onlooker(path)
+        return Onlooker(config.out)
     resume = resume or ranks.restarted()
-    check_run(config, resume, overwrite)
-    lock = _claim(path)
-    with writing(path):
-        if (overwrite and not resume) or (record.exists() and not begun(path)):
-            clear(path)
-        folder = RunFolder(path, config.keep)
-    folder._lock = lock
+    with ExitStack() as stack:
+        # After a restart, a rank of the group before may linger.
+        output = stack.enter_context(OutputFolder(config.out, RUN, exclusive=not ranks.restarted()))
+        weights = [f"{role}.safetensors" for role, group in config if isinstance(group, NetworkConfig)]
+        others = [name for name in RESULTS if not name.endswith(".safetensors")]
+        output.require_free(config.out / name for name in (*LOGS, *weights, *others))
+        check_run(config, resume, overwrite)
+        if (overwrite and not resume) or not begun(config.out):  # results stay until new ones replace them
+            output.remove(file for file in output.files() if file.name not in RESULTS)
+        _write_config(config)
+        with writing(config.out):
+            folder = RunFolder(config.out, config.keep)
+        folder.output = output
+        stack.pop_all()
+    return folder
+
+
+def _write_config(config: RunConfig) -> None:
+    path, record = config.out, config.out / "config.yaml"
     before = flat(read_config(record)) if record.exists() and begun(path) else {}
     values = config.model_dump(mode="json")
     note_changes(before, flat(values), path)
     if RECIPES in before and RECIPES in values:  # a run keeps the recipes that it began with
         values[RECIPES] = before[RECIPES]
     write_whole(record, _as_yaml(values).encode())
-    return folder
-
-
-def _claim(path: Path) -> Lock | None:
-    """Make a run folder and lock it; InputError if it is in use."""
-    with writing(path):
-        (path / "checkpoints").mkdir(parents=True, exist_ok=True)
-        try:
-            return locked(path / ".lock")
-        except BlockingIOError:
-            if ranks.restarted():  # a rank of the group before may linger
-                return None
-            raise InputError(f"'{path}' is in use by another training; wait for its end, or give another -o.") from None
 
 
 def check_run(config: RunConfig, resume: bool = False, overwrite: bool = False) -> None:
@@ -288,18 +294,9 @@ def check_run(config: RunConfig, resume: bool = False, overwrite: bool = False) 
         )
 
 
-def clear(path: Path) -> None:
-    """Remove what a run wrote, but for its results; what is somebody else's stays."""
-    patterns = ("checkpoints/*", "panels/*", "bad_batches/*", "events.*", "metrics.jsonl", "left_out.txt", FINGERPRINTS)
-    for old in [
-        file for pattern in (*patterns, PLAN, f"{LABELS}/*/*") for file in path.glob(pattern) if file.is_file()
-    ]:
-        old.unlink(missing_ok=True)
-
-
 def begun(path: Path) -> bool:
     """Whether a step was done in the run folder: a start that failed before leaves settings and weights alone."""
-    learned = [file for file in path.glob("checkpoints/*") if not file.name.startswith("start_")]
+    learned = [file for file in path.glob("checkpoints/[!.]*") if not file.name.startswith("start_")]
     return bool(learned) or (path / "metrics.jsonl").exists()
 
 

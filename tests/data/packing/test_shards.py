@@ -254,7 +254,7 @@ def test_overwriting_leaves_what_is_not_the_verbs_own(folder, tmp_path):
     for number in range(3):
         write_image(frames / f"{number}.png", np.full((8, 8, 3), number, np.uint8))
     assert main(["shard", "--data", str(frames), "-o", str(folder), "--overwrite"]) == 0
-    assert {path.name for path in folder.iterdir()} == {"000000.tar", "000000.tar.npy", "backup.tar"}
+    assert {path.name for path in folder.glob("[!.]*")} == {"000000.tar", "000000.tar.npy", "backup.tar"}
     assert len(Shards(folder / "000000.tar")) == 2
 
 

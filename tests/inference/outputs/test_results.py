@@ -7,9 +7,10 @@ import av
 import numpy as np
 import pytest
 
+from mdflow.data.decoding.video import Video
 from mdflow.data.io import read_flow, read_image, write_flow
 from mdflow.errors import InputError
-from mdflow.inference.outputs.results import Results, VideoFile
+from mdflow.inference.outputs.results import ColourScale, Results, VideoFile
 from mdflow.ops.directions import BothDirections
 
 FLOW = np.full((21, 31, 2), (3, 0), np.float32)
@@ -78,7 +79,26 @@ def test_the_colour_scale_fades_slowly_and_spares_still_scenes(tmp_path):
 
 
 def test_a_video_without_frames_closes(tmp_path):
-    VideoFile(tmp_path / "empty.mp4", 25).close()
+    video = VideoFile(tmp_path / "empty.mp4", 25)
+    video.close()
+    assert [file.name for file in tmp_path.iterdir()] == ["empty.mp4"]
+    with pytest.raises(InputError, match=r"empty\.mp4"):
+        Video(video.path)
+
+
+def test_a_video_that_ends_in_an_error_leaves_the_earlier_one(tmp_path):
+    (tmp_path / "one.mp4").write_bytes(b"earlier")
+    with pytest.raises(KeyError), VideoFile(tmp_path / "one.mp4", 25) as video:
+        video.write("", np.zeros((16, 16, 3), np.uint8))
+        raise KeyError
+    assert [file.read_bytes() for file in tmp_path.iterdir()] == [b"earlier"]
+
+
+@pytest.mark.parametrize("before", [[1] * 6 + [80], [1] * 6 + [80, 60], [20] * 9, [80]], ids=str)
+def test_the_colours_of_a_shot_do_not_depend_on_a_cut_a_flash_or_the_shot_before(before):
+    scale = ColourScale()
+    scales = [scale(np.full((4, 4, 2), (speed, 0), np.float32)) for speed in before + [2] * 12]
+    assert scales[len(before) + 2] <= 3 and scales[-1] == 2
 
 
 class FullDisk(io.BytesIO):
@@ -90,7 +110,7 @@ class FullDisk(io.BytesIO):
 
 
 def test_what_cannot_be_written_to_its_end_does_not_stay(tmp_path, monkeypatch):
-    def half(path, mode):
+    def half(path, mode=None):
         path.touch()
         return FullDisk()
 

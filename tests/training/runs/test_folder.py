@@ -13,6 +13,7 @@ from mdflow.config import PretrainConfig
 from mdflow.errors import InputError
 from mdflow.networks import create
 from mdflow.system.settings import build
+from mdflow.system.storage import write_whole
 from mdflow.training.runs.folder import open_run, run_config
 
 
@@ -130,7 +131,7 @@ def test_overwriting_leaves_what_is_not_the_runs(tmp_path):
     folder.log("stage", 1, {"loss": 2.0})
     folder.picture("stage", 1, np.zeros((4, 4, 3), np.uint8))
     (folder.path / "notes.txt").write_text("mine")
-    (folder.path / "left_out.txt").write_text("of the run before")
+    write_whole(folder.path / "left_out.txt", b"of the run before")
     open_run(config(tmp_path, steps=9), overwrite=True)
     assert not (folder.path / "metrics.jsonl").exists()
     assert not (folder.path / "left_out.txt").exists()
@@ -138,9 +139,36 @@ def test_overwriting_leaves_what_is_not_the_runs(tmp_path):
     assert (folder.path / "notes.txt").read_text() == "mine"
 
 
+@pytest.mark.parametrize("flags", [{}, {"overwrite": True}, {"resume": True}])
+@pytest.mark.parametrize("name", ["config.yaml", "checkpoints/epoch=3.ckpt", "network.safetensors", "report.html"])
+def test_another_programs_folder_is_refused_untouched(tmp_path, name, flags):
+    theirs = tmp_path / "run" / name
+    theirs.parent.mkdir(parents=True)
+    theirs.write_text("seed: 1")
+    with pytest.raises(InputError, match=f"{name}' was not written by mdflow"):
+        open_run(config(tmp_path), **flags)
+    assert [file for file in tmp_path.rglob("*") if file.is_file()] == [theirs] and theirs.read_text() == "seed: 1"
+
+
+@pytest.mark.parametrize("has_record", [True, False], ids=["today", "earlier release"])
+def test_overwriting_leaves_files_that_were_put_among_the_runs(tmp_path, has_record):
+    with open_run(config(tmp_path)) as folder:
+        folder.save({"step": 1}, "last_pretrain")
+        folder.picture("pretrain", 1, np.zeros((4, 4, 3), np.uint8))
+    if not has_record:
+        (folder.path / ".mdflow-run").unlink()
+    names = "events.csv", "panels/figure.png", "checkpoints/best_copy.safetensors", "checkpoints/last_pretrain.bak"
+    for name in names:
+        (folder.path / name).write_text("mine")
+    with open_run(config(tmp_path), overwrite=True):
+        left = {file.relative_to(folder.path).as_posix() for file in folder.path.glob("*/*")}
+    assert left == set(names[1:]) and (folder.path / "events.csv").read_text() == "mine"
+    assert len(list(folder.path.glob("events.out.*"))) == 1
+
+
 def test_a_place_that_cannot_be_written_to_is_named(tmp_path):
     (tmp_path / "run").write_text("a file")
-    with pytest.raises(InputError, match=r"Cannot write to '.*run': "):
+    with pytest.raises(InputError, match=r"'.*run' is a file; give a folder"):
         open_run(config(tmp_path))
 
 
@@ -165,7 +193,7 @@ def test_what_cannot_be_written_is_said_and_the_one_before_stays(tmp_path, monke
 
     with monkeypatch.context() as patch:
         patch.setattr("os.fsync", refuse)
-        with pytest.raises(InputError, match=rf"Cannot write to '.*last': {os.strerror(error)}; free some space"):
+        with pytest.raises(InputError, match=rf"Cannot write to '.*last': {os.strerror(error)}; .*choose another"):
             folder.save({"step": 2})
     assert not list(folder.path.rglob("*.partial"))
     assert folder.restore()["step"] == 1
@@ -249,7 +277,7 @@ def test_a_folder_in_use_is_refused_even_to_overwrite(tmp_path):
     with ThreadPoolExecutor(1) as other:
         with open_run(config(tmp_path)) as folder:
             folder.save({"step": 1})
-            with pytest.raises(InputError, match="in use by another training"):
+            with pytest.raises(InputError, match="in use by another command"):
                 other.submit(open_run, config(tmp_path), overwrite=True).result()
         assert other.submit(open_run, config(tmp_path), resume=True).result().restore() == {"step": 1}
 

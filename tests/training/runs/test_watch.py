@@ -50,6 +50,9 @@ def test_good_steps_break_the_row(tmp_path):
     one = watch(tmp_path)
     for number in range(3 * LARGEST_BAD_ROW):
         one.step(number, number % LARGEST_BAD_ROW == 0, {}, Translation())
+    assert not (tmp_path / "run" / "checkpoints" / "good_stage.safetensors").exists()
+    with pytest.raises(InputError, match=f"{LARGEST_BAD_ROW} steps in a row"):  # counted from the last good step
+        one.step(3 * LARGEST_BAD_ROW, False, {}, Translation())
 
 
 @pytest.mark.parametrize(
