@@ -1,6 +1,6 @@
 """Text files as people's editors and shells save them, and people's text in tables and commands."""
 
-import codecs
+import locale
 import re
 import shlex
 import subprocess
@@ -9,23 +9,21 @@ from pathlib import Path
 
 from mdflow.errors import InputError
 
+ENCODINGS = ["utf_8", "utf_16", "utf_16_le", "utf_16_be", "utf_32", "cp1252", locale.getencoding()]
+"""Unicode, and the code pages in which Excel saves CSV: the Western one and this machine's.
+
+Among all encodings that there are, a short table with one "°" would be taken for Japanese.
+"""
+
 
 def decoded(content: bytes, path: Path | str) -> str:
-    """The text of a file in UTF-8, or in UTF-16 as Windows PowerShell writes it; never in the system's own encoding.
+    """The text of a file in one of the ENCODINGS; InputError, with the `path`, for another."""
+    from charset_normalizer import from_bytes
 
-    `path` is for the error's sentence. Raises InputError for another encoding.
-    """
-    encoding = "utf-8-sig"
-    if content.startswith((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE)):
-        encoding = "utf-32"
-    elif content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        encoding = "utf-16"
-    elif content[:2].count(0) == 1:  # a Latin letter in UTF-16 without its mark
-        encoding = "utf-16-le" if content[0] else "utf-16-be"
-    try:
-        return content.decode(encoding).replace("\ufeff", "")  # files that were joined have a mark each
-    except UnicodeDecodeError as error:
-        raise InputError(f"'{path}' is not UTF-8 text; save it as UTF-8.") from error
+    text = from_bytes(content, cp_isolation=ENCODINGS, threshold=1, preemptive_behaviour=False).best()
+    if text is None:
+        raise InputError(f"'{path}' is not UTF-8 text; save it as UTF-8.")
+    return str(text).replace("\ufeff", "")  # files that were joined have a mark each
 
 
 def printable(text: str) -> str:
