@@ -83,6 +83,8 @@ def _write(arguments: argparse.Namespace, footage: Footage, seconds: np.ndarray,
     try:
         with own_file(out, arguments.overwrite, input_files(footage)), whole_file(out, out.suffix) as partial:
             notes = write_video(partial, frames, seconds, rate, predict, source, arguments.keep_repeats)
+    except MemoryError:  # PyAV's is an FFmpegError too
+        raise
     except av.FFmpegError as error:
         raise InputError(
             f"FFmpeg cannot make '{out}' of {footage.source}: {error.strerror}; convert the input to .mp4 first."

@@ -14,7 +14,7 @@ import numpy as np
 from mdflow.data.decoding.damage import Damage
 from mdflow.data.decoding.formats import READERS, WRITERS
 from mdflow.data.decoding.levels import Levels, choose_levels, to_8_bits
-from mdflow.data.decoding.pixels import decode_picture, read_bytes, read_pixels, write_pixels
+from mdflow.data.decoding.pixels import decode_picture, read_image_bytes, read_pixels, write_pixels
 from mdflow.data.sample import known_pixels
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
@@ -39,7 +39,7 @@ def read_images(paths: Sequence[Path | str]) -> list[np.ndarray]:
 
 def read_picture(path: Path | str) -> np.ndarray:
     """The picture in its file's own depth, (H,W) or (H,W,C) with reversed channels."""
-    return decode_picture(read_bytes(at_home(path)), path)
+    return decode_picture(read_image_bytes(at_home(path)), path)
 
 
 def alike(pictures: Sequence[np.ndarray]) -> list[np.ndarray]:

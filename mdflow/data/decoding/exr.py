@@ -85,12 +85,6 @@ def _layers(channels: Sequence[Iterable[str]], parts: Sequence[str]) -> list[_La
     return sorted(found, key=lambda layer: (layer.rank, len(layer.channels) < 3))
 
 
-def colours_among(channels: Iterable[str]) -> list[str]:
-    """Blue, green and red of the main layer (B, or ViewLayer.Combined.B), else its luminance, if there is one."""
-    colours = next((layer.channels for layer in _layers([channels], [""])), [])
-    return colours[: 3 if len(colours) > 2 else 1]
-
-
 def in_display(stored: np.ndarray, data: Window, display: Window) -> np.ndarray:
     """The pixels where the picture has them: a program may store only what is not empty, or more than is shown."""
     (left, top), (right, bottom) = display[0].tolist(), display[1].tolist()

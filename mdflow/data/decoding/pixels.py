@@ -1,8 +1,9 @@
 """Encoded images and their bytes: between files and the arrays that OpenCV gives."""
 
+import mmap
 import re
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import cv2
@@ -15,6 +16,7 @@ from mdflow.data.decoding.endings import IMAGE_SUFFIXES
 from mdflow.data.decoding.exr import MAGIC, decode_exr
 from mdflow.data.decoding.netpbm import decode_netpbm
 from mdflow.data.decoding.tiff import MAGICS, Directories, finished
+from mdflow.data.limits import check_memory
 from mdflow.errors import InputError
 from mdflow.system.storage import write_whole
 
@@ -24,6 +26,7 @@ ENCODED_AS = {".jfif": ".jpg", ".ppm": ".pnm", ".pgm": ".pnm"}
 """Endings that OpenCV does not write, or for colour or gray alone."""
 
 NETPBM = re.compile(rb"P[1-6]")
+LARGE_FILE = 2**27  # bytes from which an image is checked before it is read, since it may be far beyond the limit
 
 
 def read_bytes(path: Path) -> bytes:
@@ -32,6 +35,16 @@ def read_bytes(path: Path) -> bytes:
         return path.read_bytes()
     except OSError as error:
         raise InputError(f"{path} cannot be read: {error.strerror or error}.") from error
+
+
+def read_image_bytes(path: Path) -> bytes:
+    """The whole of an image file; InputError when it cannot be read, or is large and its header is refused."""
+    with suppress(OSError):  # which the reading reports
+        if path.stat().st_size > LARGE_FILE:
+            with path.open("rb") as file, as_image(path):
+                if (data := mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ))[:4] != MAGIC:
+                    check_image_bytes(data)
+    return read_bytes(path)
 
 
 def write_bytes(path: Path, data: bytes) -> None:
@@ -44,7 +57,7 @@ def read_pixels(path: Path) -> np.ndarray:
 
     Raises InputError when the file is missing, damaged, or claims more pixels than it can hold.
     """
-    return decode_pixels(read_bytes(path), path)
+    return decode_pixels(read_image_bytes(path), path)
 
 
 def decode_pixels(data: bytes, path: Path | str) -> np.ndarray:
@@ -71,25 +84,30 @@ def silent() -> Iterator[None]:
         logging.setLogLevel(before)
 
 
-def decode(data: bytes, path: Path | str, flags: int) -> np.ndarray:
-    """Check an image's bytes and decode them; InputError names the path, what is wrong, and the way out."""
+@contextmanager
+def as_image(path: Path | str) -> Iterator[None]:
+    """Turn Damage into an InputError that names the path, what is wrong, and the way out."""
     try:
+        yield
+    except Damage as damage:
+        raise InputError(f"{path} cannot be read as an image: {damage}; {damage.remedy}.") from damage
+
+
+def decode(data: bytes, path: Path | str, flags: int) -> np.ndarray:
+    """Check an image's bytes and decode them; InputError if that fails."""
+    with as_image(path):
         if data.startswith(MAGIC):
             return decode_exr(data)
-        check_image_bytes(data)
+        size, pixels = check_image_bytes(data), None
         if NETPBM.match(data):
             return decode_netpbm(data)
-        with silent():
+        with silent(), suppress(cv2.error):
             pixels = with_alpha(data) if flags == AS_SHOWN and may_have_alpha(data) else None
             pixels = cv2.imdecode(np.frombuffer(data, np.uint8), flags) if pixels is None else pixels
         if pixels is None:
+            check_memory(*size, path)
             raise Damage("its pixels do not decode")
-        if data[:4] in MAGICS:
-            return finished(pixels, next(iter(Directories(data))))
-    except (Damage, cv2.error) as error:
-        damage = error if isinstance(error, Damage) else Damage("its pixels do not decode")
-        raise InputError(f"{path} cannot be read as an image: {damage}; {damage.remedy}.") from error
-    return pixels
+        return finished(pixels, next(iter(Directories(data)))) if data[:4] in MAGICS else pixels
 
 
 def write_pixels(path: Path, pixels: np.ndarray) -> None:
