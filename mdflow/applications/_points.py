@@ -11,6 +11,10 @@ import numpy as np
 from mdflow.applications._imagej import frame_in_label, is_centre_of_area
 from mdflow.applications._queries import Queries
 from mdflow.applications._table import EXPECTED, Pair, Table, cell
+from mdflow.applications._warp import LONGEST_SIDE
+from mdflow.applications.numbers import number_in
+from mdflow.applications.units import PIXELS, as_pixels, chosen_scale, fitting_scale, scale_in
+from mdflow.data.decoding.calibration import Calibration
 from mdflow.errors import InputError
 
 FRAME_COLUMNS = ("frame", "frame_idx", "frame_index", "frame_number", "frame number", "slice", "slice n°")
@@ -31,17 +35,24 @@ class Given(NamedTuple):
 
 
 def read_points(
-    path: Path, frame_names: Sequence[str], size: Sequence[int] | None = None, numbers: Sequence[int] = ()
+    path: Path,
+    frame_names: Sequence[str],
+    size: Sequence[int] | None = None,
+    numbers: Sequence[int] = (),
+    stored: Calibration | None = None,
+    typed: Calibration | None = None,
 ) -> Given:
     """All points of a table, for footage with these frames; InputError names a line that cannot be read.
 
     A body part or a named track that is given in several frames is one track. Any other point is a track of its own.
     With the frames' `size` (height, width), DeepLabCut's points outside them are moved to the edge or left out.
     `numbers` are those of the frames, where files are missing; programs that open the folder count without gaps.
+    `stored` is the calibration in the images' file, and `typed` the one that the user gave for the table.
     """
     reader = _Reader(path, frame_names, numbers)
     if not (points := list(reader.points())):
         raise InputError(f"{path} has no points; {EXPECTED}.")
+    reader.to_pixels(points, size or (LONGEST_SIDE, LONGEST_SIDE), stored, typed)
     if size and reader.table.deeplabcut:
         points = reader.within(points, size)
     positions, frames, names = zip(*points, strict=True)
@@ -60,7 +71,9 @@ class _Reader:
         self.length = len(frame_names)
         self.numbers = {name: number for number, name in reversed(list(enumerate(frame_names)))}
         self.folders: set[str] = set()
-        self.centres = self.moved = self.outside = 0
+        self.moved = self.outside = 0
+        self.centres: list[bool] = []  # for each point, whether it counts from a pixel's corner
+        self.of_units: list[str] = []
         self.time = self._frame_column()
         imagej = "X" in self.table.header or "XM" in self.table.header
         label = self.table.column("label") if imagej and self.time is None else None
@@ -105,12 +118,32 @@ class _Reader:
                 if (wide and all(text in MISSING for text in texts)) or self._is_unseen(cells, pair):
                     self.left_out += 1
                     continue
-                position = list(map(_number, texts))
+                position = [table.number(line, pair.x), table.number(line, pair.y)]
                 if any(cells[len(table.keys) :]) or not all(map(math.isfinite, position)):
                     raise InputError(f"Line {line} of {self.path} is not a point; {EXPECTED}.")
-                if is_centre_of_area(table, cells):
-                    position, self.centres = [value - 0.5 for value in position], self.centres + 1
+                self.centres.append(is_centre_of_area(table, cells))
                 yield position, self._frame(line, cells), f"{cell(cells, track)} {pair.name}".strip()
+
+    def to_pixels(
+        self, points: list[Point], size: Sequence[int], stored: Calibration | None, typed: Calibration | None
+    ) -> None:
+        """Make the positions pixels, counted from the centre of the first; InputError if their unit is in doubt."""
+        table, positions = self.table, np.array([point[0] for point in points])
+        scale = chosen_scale(stored, typed) if typed else stored
+        # ImageJ measures in the image's unit, but its Manual Tracking in pixels.
+        is_measured = table.header[table.pairs[0].x] in ("X", "XM", "POSITION_X") and "slice n°" not in table.keys
+        if table.unit:
+            scale = scale_in(table.unit, scale, self.path)
+        elif stored and not typed:
+            scale = fitting_scale(positions, stored, size, self.path) if is_measured else PIXELS
+        if scale and scale != PIXELS:
+            self.of_units = [f"The positions are read in {scale.unit}, with {scale.size[0]:g} {scale.unit} a pixel."]
+        elif stored and not (typed or table.unit):
+            flag = f"--unit {stored.size[0]:g}{stored.unit}"
+            self.of_units = [f"The positions are read as pixels; if they are in {stored.unit}, give {flag}."]
+        positions = as_pixels(positions, scale or PIXELS) - 0.5 * np.array(self.centres)[:, None]
+        for point, position in zip(points, positions, strict=True):
+            point[0][:] = position.tolist()
 
     def within(self, points: list[Point], size: Sequence[int]) -> list[Point]:
         """The points in or NEAR the frame. If most are not, the table is of another video: all stay, to be refused."""
@@ -131,9 +164,7 @@ class _Reader:
             no_point = math.isnan(_number(cell(cells, x)) + _number(cell(cells, y)))
             return no_point or keys[0] in ("", "index", *FRAME_COLUMNS) or bool(re.match(r"#( \D|$)", cells[0]))
         if keys[x] == "position_x":
-            if re.fullmatch(r"\((?!pixel).+\)", unit := cell(cells, x)):
-                raise InputError(f"The positions of {self.path} are in {unit[1:-1]}; expected pixels, so convert them.")
-            return unit.startswith(("X", "("))
+            return cell(cells, x).startswith(("X", "("))
         return not keys[0] and bool({cells[0], cell(cells, self.table.column("label"))} & {"Mean", "SD", "Min", "Max"})
 
     def _is_unseen(self, cells: list[str], pair: Pair) -> bool:
@@ -145,7 +176,7 @@ class _Reader:
         if self.time is None:
             return 0
         text = cell(cells, self.time)
-        frame = _number(text) - self.first
+        frame = self.table.number(line, self.time) - self.first
         if math.isfinite(frame):
             frame += self.indices.get(round(frame), -1) - round(frame)
         if self.by_label:
@@ -170,7 +201,7 @@ class _Reader:
 
     def notes(self) -> list[str]:
         """What was decided about the table."""
-        notes, header = [], self.table.header
+        notes, header = [*self.of_units], self.table.header
         if self.time is None:
             times = [at for at, key in enumerate(self.table.keys) if re.search(r"^[tz]\b|time|frame|slice", key)]
             unread = [header[column] for column in times if self._values(column) != {0}]
@@ -187,8 +218,8 @@ class _Reader:
             notes.append(f"The column '{header[self.time]}' gives each point's frame, counted from {self.first}.")
         if self.left_out:
             notes.append(f"Left out {self.left_out} position(s): empty, hidden, or of a likelihood below {LIKELY}.")
-        if self.centres:
-            notes.append(f"Took 0.5 px off {self.centres} centre(s), which ImageJ counts from a pixel's corner.")
+        if any(self.centres):
+            notes.append(f"Took 0.5 px off {sum(self.centres)} centre(s), which ImageJ counts from a pixel's corner.")
         if self.moved:
             notes.append(f"Moved {self.moved} position(s) from just outside the frame to its edge.")
         if self.outside:
@@ -197,8 +228,5 @@ class _Reader:
 
 
 def _number(text: str) -> float:
-    """With a decimal point or comma; NaN for other text."""
-    try:
-        return float(text.replace(",", "."))
-    except ValueError:
-        return math.nan
+    """A number of which only the rough size matters; NaN for other text."""
+    return number_in(text, "," if "," in text else ".")

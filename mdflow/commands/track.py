@@ -12,9 +12,12 @@ from mdflow.applications._queries import checked_queries, grid_points
 from mdflow.applications._track import SPEED, Numbered, both_ways
 from mdflow.applications._trails import write_names, write_tracks
 from mdflow.commands._applications import add_common_arguments, numbered_frames, predictor_of
-from mdflow.commands.outputs import FRAMES_PER_SECOND, input_files
+from mdflow.commands.outputs import FRAMES_PER_SECOND, input_files, quantity
 from mdflow.data.datasets._written import TRACKS_HEADER, beginning
+from mdflow.data.decoding.calibration import Calibration, calibration_of, unit_named
+from mdflow.data.limits import check_points
 from mdflow.data.reading.footage import Footage, open_footage
+from mdflow.data.sequences.stills import ImageFiles
 from mdflow.errors import InputError
 from mdflow.system.ownership import Layout, own_folder
 from mdflow.system.storage import require_room
@@ -45,6 +48,9 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         metavar="CSV",
         help="follow these: columns x, y and optionally frame; or a table of ImageJ, napari or DeepLabCut",
     )
+    parser.add_argument(
+        "--unit", type=quantity, metavar="SIZE", help="pixel size in the unit of --points, such as 0.32um or 1px"
+    )
     add_common_arguments(parser, SPEED)
 
 
@@ -54,12 +60,11 @@ def run(arguments: argparse.Namespace) -> None:
         raise InputError(f"--grid {arguments.grid} is out of range; expected 1 pixel or more.")
     if arguments.out.suffix.lower() in (".csv", ".mp4"):
         raise InputError(f"'{arguments.out}' looks like a file; give a folder for tracks.csv and tracks.mp4.")
+    if arguments.unit and not arguments.points:
+        raise InputError("--unit is for the positions of --points; add that, or leave --unit out.")
     footage = open_footage(arguments.inputs)
     first = footage.frames[0]
-    if arguments.points:
-        queries, names, notes = read_points(arguments.points, footage.names, first.shape[:2], footage.numbers)
-    else:
-        queries, names, notes = Given(checked_queries(grid_points(first, arguments.grid or 32)), [], [])
+    queries, names, notes = _points_of(arguments, footage, first)
     queries.require_inside(first)
     for number in np.unique(queries.frames).tolist():  # other frames may be unreadable, these may not
         footage._check_sizes((0, number), first, footage.frames[number])
@@ -83,6 +88,18 @@ def run(arguments: argparse.Namespace) -> None:
     print(f"Wrote {queries.track_count} track(s) through {length} frames to {table} and {video}.")
     if any(names):
         print(f"Their names are in {legend}.")
+
+
+def _points_of(arguments: argparse.Namespace, footage: Footage, first: np.ndarray) -> Given:
+    """The points of the table, or of the grid."""
+    if not arguments.points:
+        spacing = arguments.grid or 32
+        check_points((len(first) // spacing) * (first.shape[1] // spacing), f"--grid {spacing}")
+        return Given(checked_queries(grid_points(first, spacing)), [], [])
+    frames, unit = footage.frames, arguments.unit
+    stored = calibration_of(frames.paths[0] if isinstance(frames, ImageFiles) else frames.path)
+    typed = unit and Calibration(unit_named(unit.unit), (unit.value, unit.value))
+    return read_points(arguments.points, footage.names, first.shape[:2], footage.numbers, stored, typed)
 
 
 def _backwards(footage: Footage, last: int, first: np.ndarray) -> Numbered:

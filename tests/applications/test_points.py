@@ -2,9 +2,13 @@
 
 import numpy as np
 import pytest
+import tifffile
+from noisy import panning
 
 from mdflow import InputError
 from mdflow.applications._points import read_points
+from mdflow.commands import main
+from mdflow.data.decoding.calibration import Calibration
 
 LABELS = "scorer,,,me,me,me,me\nbodyparts,,,Nose,Nose,ear,ear\ncoords,,,x,y,x,y\n"
 TRACKMATE = "TRACK_ID,POSITION_X,POSITION_Y,FRAME\nTrack ID,X,Y,Frame\nTrack ID,X,Y,Frame\n"
@@ -76,7 +80,7 @@ def test_a_time_that_is_not_read_is_named(tmp_path):
         (LABELS + "data,clip,z.png,1,2,3,4", "frame 'z.png'"),
         (LABELS + "data,one,a.png,1,2,3,4\ndata,two,b.png,1,2,3,4", "several videos"),
         ("axis-0,axis-1,axis-2,axis-3\n1,2,3,4", "axis-0 and axis-1"),
-        (TRACKMATE + ",(micron),(micron),\n7,1,2,0", "in micron"),
+        (TRACKMATE + ",(micron),(micron),\n7,1,2,0", "are in um"),
     ],
 )
 def test_what_is_unclear_is_not_guessed_at(tmp_path, text, sentence):
@@ -117,3 +121,85 @@ def test_deeplabcuts_table_of_a_larger_video_is_refused(tmp_path):
     queries = read(tmp_path, LABELS + "data,clip,a.png,1,2,80,60\ndata,clip,b.png,90,5,70,5").queries
     with pytest.raises(InputError, match=r"\(80, 60\) is outside"):
         queries.require_inside(np.zeros((30, 40)))
+
+
+def positions(folder, text, **calibrations):
+    (folder / "points.csv").write_text(text, encoding="utf-8")
+    return read_points(folder / "points.csv", list("ab"), (2000, 3000), **calibrations).queries.positions.tolist()
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        'x,y\n"1,250",30\n64.5,20',
+        'x,y\n"1,250.0",30\n64.500,20',
+        "x\ty\n1,250\t30\n64.5\t20",
+        "x;y\n1.250;30\n64,5;20",
+        "x;y\n1.250,00;30,00\n64,50;20,00",
+        "x;y\n1250,000;30,000\n64,500;20,000",
+        "x;y\n1\u00a0250;30\n64,5;20",
+        "x;y\n1'250;30\n64.5;20",
+    ],
+)
+def test_a_sign_between_thousands_is_no_decimal_sign(tmp_path, text):
+    assert positions(tmp_path, text) == [[1250, 30], [64.5, 20]]
+
+
+@pytest.mark.parametrize("text", ["x,y\n1.250,30\n64.500,20", "x;y\n1,250;30\n64,500;20", "x;y\n1,250;30\n64,5;20"])
+def test_three_decimals_are_no_thousands(tmp_path, text):
+    assert positions(tmp_path, text) == [[1.25, 30], [64.5, 20]]
+
+
+@pytest.mark.parametrize("text", ['x,y\n"1,250",30', "x;y\n1.250;30", "x;y\n1,250;1,030", "x;y;frame\n5;5;1,000"])
+def test_a_number_that_can_be_read_in_two_ways_is_refused(tmp_path, text):
+    with pytest.raises(InputError, match=r"In line 2 of .* can be 1\d{3} or 1\.\d+; .* thousands"):
+        positions(tmp_path, text)
+
+
+MICRONS = Calibration("um", (0.5, 0.25))
+
+
+@pytest.mark.parametrize(
+    ("text", "typed"),
+    [
+        ("x [µm],y [µm]\n1000,20", None),
+        ("x_um,y_um\n1000,20", None),
+        ("nose_x (mm),nose_y (mm)\n1,0.02", None),
+        (TRACKMATE + ",(micron),(micron),\n7,1000,20,0", None),
+        (" ,Area,X,Y\n1,0,1000,20", Calibration("um", (0.5, 0.5))),
+        (" ,Area,X,Y\n1,9,1000.25,20.125", Calibration("um", (0.5, 0.5))),  # a centre, from the pixel's corner
+        (" ,Area,X,Y\n1,0,2000,80", None),  # as micrometres it would be outside
+        ("X (px),Y (px)\n2000,80", None),
+        ("x,y\n2000,80", None),
+    ],
+)
+def test_positions_on_a_calibrated_stack_become_pixels(tmp_path, text, typed):
+    assert positions(tmp_path, text, stored=MICRONS, typed=typed) == [[2000, 80]]
+
+
+@pytest.mark.parametrize("header", ["x_um,y_um", "X (microns),Y (microns)", "x [mm],y [mm]"])
+def test_a_unit_is_not_taken_for_pixels_where_the_images_have_no_scale(tmp_path, header):
+    with pytest.raises(InputError, match=r"are in [um]m, and the size of a pixel is not known; .*--unit"):
+        positions(tmp_path, f"{header}\n10,20")
+
+
+@pytest.mark.parametrize("form", ["imagej", "ome", "files"])
+def test_imagejs_table_of_a_calibrated_stack_needs_its_unit(tmp_path, monkeypatch, capsys, form):
+    monkeypatch.chdir(tmp_path)
+    frames, imagej = panning(2)[..., 0], {"imagej": True, "resolution": (2.5, 2.5), "metadata": {"unit": "micron"}}
+    ome = {"ome": True, "metadata": {"axes": "TYX", "PhysicalSizeX": 0.4, "PhysicalSizeY": 0.4}}
+    files = {"0.tif": frames[0], "1.tif": frames[1]} if form == "files" else {"cells.tif": frames}
+    for name, pixels in files.items():
+        tifffile.imwrite(name, pixels, **(ome if form == "ome" else imagej))
+    (tmp_path / "points.csv").write_text(" ,Area,X,Y\n1,0,40,12\n")
+    command = ["track", *files, "--points", "points.csv", "--speed", "fastest"]
+    assert main([*command, "-o", "none"]) == 2 and "--unit 0.4um if so, or --unit 1px" in capsys.readouterr().err
+    for unit, start in (("0.4um", [100, 30]), ("1px", [40, 12])):
+        assert main([*command, "-o", unit, "--unit", unit]) == 0
+        assert np.loadtxt(f"{unit}/tracks.csv", delimiter=",", skiprows=1)[0, 2:4].tolist() == start
+
+
+@pytest.mark.parametrize("encoding", ["cp1252", "utf-8-sig", "utf-16"])
+def test_a_table_opens_as_excel_saves_it_on_windows(tmp_path, encoding):
+    given = read(tmp_path, "Name;x;y\r\nKäfer;1,5;2\r\ntête;3;4\r\n".encode(encoding))
+    assert given.names == ["Käfer", "tête"] and given.queries.positions.tolist() == [[1.5, 2], [3, 4]]
