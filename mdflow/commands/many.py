@@ -19,7 +19,7 @@ from mdflow.inference.outputs.layout import CLIPS, read_clips
 from mdflow.system.ownership import OutputFolder
 from mdflow.system.storage import NoRoom, write_whole, writing
 
-NO_PLACE = {errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EACCES, errno.EPERM}
+NO_PLACE = {errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EROFS, errno.EACCES, errno.EPERM}
 """What the system says of a disk or folder where no other clip's results will go either."""
 
 

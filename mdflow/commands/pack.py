@@ -29,7 +29,7 @@ def run(arguments: argparse.Namespace) -> None:
     if arguments.workers < 0:
         raise InputError(f"--workers {arguments.workers} is out of range; expected 0 or more.")
     with own_file(arguments.out, overwrite=True, inputs=[arguments.source]):  # the same command continues the file
-        is_begun = arguments.out.exists() and arguments.out.stat().st_size > 0
+        is_begun = arguments.out.exists()
         if is_begun and not Packed.recognises(arguments.out):
             raise InputError(f"'{arguments.out}' exists and is not a packed dataset; choose another -o.")
         dataset = open_dataset(arguments.source)

@@ -3,6 +3,7 @@
 import argparse
 import sys
 import time
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -147,7 +148,7 @@ def predict_many(clips: dict[str, Path], arguments: argparse.Namespace) -> None:
 
     def work(footage: Footage, out: Path) -> int:
         own = argparse.Namespace(**(vars(arguments) | {"out": out, "overwrite": True}))
-        with own_folder(out, PREDICTIONS, True, {}, input_files(footage)) as inner:
+        with own_folder(out, replace(PREDICTIONS, taken=()), True, vars(own), input_files(footage)) as inner:
             return write_results(footage, predictor, own, inner, waiting.later())
 
     inputs = (file for clip in clips.values() for file in files_of(clip))

@@ -216,7 +216,7 @@ def own_folder(
         try:
             yield folder
         except NoRoom:
-            folder.remove(path / name for name in folder.new if key)
+            folder.remove(path / name for name in folder.new if job)
             raise
         if overwrite:
             folder.remove_earlier()

@@ -62,6 +62,7 @@ def whole_file(path: Path, suffix: str = "", previous: Sequence[Path] = (), sync
     there to previous[1], and so on. `sync` brings the file to the disk, so that it outlives a loss of power. An open
     output folder records the files below it. Raises InputError when the file cannot be written.
     """
+    given = str(path)
     with writing(path):
         above = full_path(path).parents
         owners = [owner for owner in reversed(list(OWNERS.values())) if owner.root in above]
@@ -79,6 +80,9 @@ def whole_file(path: Path, suffix: str = "", previous: Sequence[Path] = (), sync
         try:
             yield partial
             _put_in_place(partial, [path, *previous], sync)
+        except InputError as error:  # the hidden name tells the user nothing
+            error.args = (str(error).replace(str(partial), given),)
+            raise
         finally:
             with suppress(OSError):
                 partial.unlink()

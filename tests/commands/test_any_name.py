@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 from noisy import panning, written
 
-from mdflow import read_flow, write_flow
+from mdflow import read_flow, write_flow, write_image
 from mdflow.commands import main
 from mdflow.inference.outputs.results import VideoFile
 from mdflow.networks import create
@@ -18,7 +18,7 @@ from mdflow.networks.checkpoint import save_network
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="other systems allow fewer names")
 
 SIGNS = os.fsdecode(b"-caf\xe9 \n'\"#%d?*[a]{b}<i>=c:1&$\\|")
-TRAIN = "--steps 1 --size 64x64 --batch-size 1 --set data.workers=0 --set score_pairs=1 --set data.frame=[64,64]"
+TRAIN = "--steps 1 --size 64x64 --batch-size 2 --set data.workers=0 --set score_pairs=1 --set data.frame=[64,64]"
 
 
 def odd(word, ending=""):
@@ -56,6 +56,10 @@ def inputs(tmp_path, monkeypatch):
     for word in "ab":
         Path(NAMES["CLIPS"], odd(word, ".mp4")).hardlink_to(NAMES["VIDEO"])
     save_network(Path(NAMES["WEIGHTS"]), create("lightflow", width=0.1))
+    Path(NAMES["PAIRS"]).mkdir()
+    for number in 1, 2:
+        write_image(Path(NAMES["PAIRS"], f"{SIGNS}_img{number}.png"), frames[number])
+    write_flow(Path(NAMES["PAIRS"], f"{SIGNS}_flow.flo"), np.ones((64, 96, 2)))
     Path(NAMES["POINTS"]).write_text("x,y\n20,20\n")
 
 
@@ -77,6 +81,12 @@ def run(monkeypatch, line):
         ("curate CLIPS FRAMES -o OUT", "pairs.json"),
         ("shard --data CLIPS FRAMES -o OUT", "000000.tar"),
         (f"pretrain --network lightflow --init WEIGHTS --data CLIPS {TRAIN} -o OUT", "report.html"),
+        (f"supervise --network lightflow --init WEIGHTS --data PAIRS {TRAIN} -o OUT", "network.safetensors"),
+        ("quantize --network lightflow --checkpoint WEIGHTS --data VIDEO --pairs 1 --stage calibration -o OUT", "cal*"),
+        ("demo --speed fastest --static OUT", "index.html"),
+        pytest.param(
+            f"distill --data CLIPS {TRAIN} --set student_steps=0 -o OUT", "report.html", marks=pytest.mark.slow
+        ),
     ],
     ids=lambda text: text[:40],
 )
@@ -88,7 +98,7 @@ def test_folders_of_results(monkeypatch, line, result):
     if line.startswith(("curate", "shard")):
         run(monkeypatch, "evaluate --network dis --data OUT")
     else:
-        run(monkeypatch, f"{line} {'--resume' if line.startswith('pretrain') else '--overwrite'}")
+        run(monkeypatch, f"{line} {'--resume' if '--steps' in line else '--overwrite'}")
 
 
 @pytest.mark.parametrize(
@@ -121,10 +131,6 @@ def test_a_stack(monkeypatch):
 
 
 def test_pairs_with_ground_truth(monkeypatch):
-    for number, frame in enumerate(sorted(Path(NAMES["FRAMES"]).iterdir())[:2], 1):
-        frame.parent.with_name(NAMES["PAIRS"][2:]).mkdir(exist_ok=True)
-        frame.rename(Path(NAMES["PAIRS"], f"{SIGNS}_img{number}.png"))
-    write_flow(Path(NAMES["PAIRS"], f"{SIGNS}_flow.flo"), np.ones((64, 96, 2)))
     run(
         monkeypatch,
         "evaluate --network lightflow --checkpoint WEIGHTS --data PAIRS --per-pair --json OUT.json --picture OUT.png",

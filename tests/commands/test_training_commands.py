@@ -18,6 +18,7 @@ from mdflow.networks.checkpoint import save_network
 from mdflow.system.settings import build
 from mdflow.system.stopping import STATUS
 from mdflow.training._start import starting_network
+from mdflow.training.runs.layout import files_without_record
 from teachers import load
 
 SMALL = [
@@ -55,6 +56,8 @@ def test_pretraining_on_a_folder_of_frames_leaves_a_run_that_others_can_use(tmp_
     stages = {json.loads(line)["stage"] for line in (run / "metrics.jsonl").read_text().splitlines()}
     assert stages == {"pretrain", "pretrain/held-out"}
     assert list(run.glob("events.*"))
+    written = {file for file in run.rglob("*") if file.is_file()} - {run / ".mdflow-run"}
+    assert set(files_without_record(run)) == written  # as a copy without the record is recognised
     assert [path.name for path in (run / "panels").iterdir()] == ["pretrain_0000002.png"]
     assert {path.name for path in (run / "checkpoints").iterdir()} >= {"last_pretrain", "best_pretrain.safetensors"}
     network = load("fastflownet", run / "network.safetensors")

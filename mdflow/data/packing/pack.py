@@ -16,7 +16,7 @@ from mdflow.data.packing.packed import DESCRIPTION, arrays_of, open_store, sampl
 from mdflow.data.sample import Dataset, Sample, evenly, spread
 from mdflow.errors import InputError
 from mdflow.system._spawning import ByFile, can_spawn, spawning
-from mdflow.system.storage import require_room
+from mdflow.system.storage import require_room, whole_file
 
 if TYPE_CHECKING:
     import lmdb
@@ -31,6 +31,9 @@ def pack(dataset: Dataset, source: str, path: Path, workers: int) -> int:
 
     `source` is recorded: InputError if the file was begun with another one, or cannot be written.
     """
+    if not path.exists():  # half of a new file could not be continued
+        with whole_file(path) as new:
+            open_store(new, readonly=False).close()
     with open_store(path, readonly=False) as store:  # which says so if LMDB is not there
         import lmdb
 

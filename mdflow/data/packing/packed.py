@@ -116,7 +116,7 @@ def open_store(path: Path, readonly: bool) -> "lmdb.Environment":
     try:
         import lmdb
     except ImportError as error:
-        raise missing(f"{path} is for LMDB", "lmdb") from error
+        raise missing("A packed dataset needs LMDB", "lmdb") from error
     try:
         store = lmdb.open(
             os.fsencode(path),

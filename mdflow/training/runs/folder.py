@@ -29,7 +29,7 @@ from mdflow.system.storage import write_whole, writing
 from mdflow.training.runs._events import forget_events
 from mdflow.training.runs._resuming import may_change, note_changes
 from mdflow.training.runs._upgrade import RECIPES, read_config
-from mdflow.training.runs.layout import EVENTS_SUFFIX, LOGS, RESULTS, RUN
+from mdflow.training.runs.layout import EVENTS_SUFFIX, LOGS, REPORT, RESULTS, RUN
 
 Run = TypeVar("Run", bound=RunConfig)
 
@@ -59,10 +59,8 @@ class RunFolder:
 
     def __exit__(self, *_: object) -> None:
         if self.writes:
-            self.events.close()
-            self.open.close()
-        if self.output:
-            self.output.close()
+            with self.open, writing(self.path):
+                self.events.close()
 
     def log(self, stage: str, step: int, figures: dict[str, float]) -> None:
         """Append figures to metrics.jsonl and TensorBoard."""
@@ -93,7 +91,8 @@ class RunFolder:
     def picture(self, stage: str, step: int, panel: np.ndarray) -> None:
         """Keep a panel (H,W,3) uint8 as PNG and in TensorBoard."""
         write_image(self.path / "panels" / f"{stage}_{step:07d}.png", panel)
-        self.events.add_image(f"{stage}/panel", panel, step, dataformats="HWC")
+        with writing(self.path):
+            self.events.add_image(f"{stage}/panel", panel, step, dataformats="HWC")
 
     def save(self, state: dict[str, Any], name: str = "last") -> None:
         """Write a checkpoint with its checksum; the ones before it stay until the new one is whole."""
@@ -254,8 +253,7 @@ def open_run(config: RunConfig, resume: bool = False, overwrite: bool = False) -
         # After a restart, a rank of the group before may linger.
         output = stack.enter_context(OutputFolder(config.out, RUN, exclusive=not ranks.restarted()))
         weights = [f"{role}.safetensors" for role, group in config if isinstance(group, NetworkConfig)]
-        others = [name for name in RESULTS if not name.endswith(".safetensors")]
-        output.require_free(config.out / name for name in (*LOGS, *weights, *others))
+        output.require_free(config.out / name for name in (*LOGS, *weights, *REPORT))
         check_run(config, resume, overwrite)
         if (overwrite and not resume) or not begun(config.out):  # results stay until new ones replace them
             output.remove(file for file in output.files() if file.name not in RESULTS)
@@ -263,7 +261,7 @@ def open_run(config: RunConfig, resume: bool = False, overwrite: bool = False) -
         with writing(config.out):
             folder = RunFolder(config.out, config.keep)
         folder.output = output
-        stack.pop_all()
+        folder.open.enter_context(stack.pop_all())
     return folder
 
 

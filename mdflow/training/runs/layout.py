@@ -6,7 +6,8 @@ from pathlib import Path
 from mdflow.system.ownership import Layout
 
 EVENTS_SUFFIX = ".mdflow"  # tells a run's TensorBoard files from those of other programs
-RESULTS = ("network.safetensors", "teacher.safetensors", "student.safetensors", "report.html", "completed.png")
+REPORT = ("report.html", "before_after.png", "completed.png")
+RESULTS = ("network.safetensors", "teacher.safetensors", "student.safetensors", *REPORT)
 LOGS = ("config.yaml", "plan.yaml", "metrics.jsonl", "left_out.txt", ".fingerprints.json")
 
 _STAGE = r"(pretrain|supervise|qat|round\d+_(teacher|student))"

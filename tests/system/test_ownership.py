@@ -1,0 +1,142 @@
+"""Whole files, and folders that know what mdflow wrote."""
+
+import json
+import os
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+
+from mdflow.errors import InputError
+from mdflow.system.ownership import Layout, OutputFolder, own_file, own_folder
+from mdflow.system.storage import make_folder, whole_file, with_ending, write_whole
+from mdflow.system.text import as_cell
+
+LAYOUT = Layout("test")
+
+
+@pytest.fixture(autouse=True)
+def here(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def command(*names, overwrite=False, job="job", layout=LAYOUT, stop=False):
+    with own_folder(Path("out"), layout, overwrite, {"job": job}):
+        for name in names:
+            make_folder(Path("out", name).parent)
+            write_whole(Path("out", name), job.encode())
+        if stop:
+            raise KeyboardInterrupt
+
+
+def files(folder="out"):
+    found = (file for file in Path(folder).rglob("[!.]*") if file.is_file())
+    return {file.relative_to(folder).as_posix(): file.read_text() for file in found}
+
+
+def test_the_earlier_file_stays_until_the_new_one_has_passed_its_check():
+    (path := Path("net")).write_text("old")
+    path.chmod(0o600)
+    with pytest.raises(InputError, match="differs"), whole_file(path) as partial:
+        partial.write_text("bad")
+        raise InputError("differs")
+    assert list(Path().iterdir()) == [path] and path.read_text() == "old"
+    write_whole(path, b"new")
+    assert path.read_text() == "new" and path.stat().st_mode & 0o777 == 0o600
+
+
+def test_a_named_link_stays_a_link_and_a_pipe_a_pipe():
+    Path("link").symlink_to("real")
+    write_whole(Path("link"), b"new")
+    assert Path("link").is_symlink() and Path("real").read_text() == "new"
+    os.mkfifo("pipe")
+    with ThreadPoolExecutor(1) as reader, own_file(Path("pipe"), overwrite=False):
+        read = reader.submit(Path("pipe").read_bytes)
+        write_whole(Path("pipe"), b"figures")
+        assert read.result() == b"figures"
+
+
+def test_overwriting_removes_what_mdflow_wrote_and_nothing_else():
+    command("flow/0", "flow/1", "both/0")
+    command("weights", layout=Layout("other"))
+    Path("out/flow/truth").write_text("mine")
+    command("flow/0", overwrite=True, job="new")
+    assert files() == {"flow/0": "new", "flow/truth": "mine", "weights": "job"} and not Path("out/both").exists()
+
+
+def test_a_name_that_mdflow_has_given_up_is_the_users_again():
+    command("0", "1")
+    command("0", overwrite=True)
+    Path("out/1").write_text("mine")
+    with pytest.raises(InputError, match="'out/1' was not written by mdflow"):
+        command("0", "1", overwrite=True)
+    assert files()["1"] == "mine"
+
+
+def test_only_a_stopped_job_of_the_same_words_makes_way():
+    command("earlier", job="earlier")
+    with pytest.raises(KeyboardInterrupt):
+        command("0", "1", stop=True)
+    command(job="another")
+    assert files().keys() == {"earlier", "0", "1"}
+    command("0")
+    command()  # it has ended this time
+    assert files().keys() == {"earlier", "0"}
+
+
+def test_links_lead_to_no_file_of_the_user():
+    command("flow/0", "picture")
+    Path("out/flow").rename("moved")
+    Path("moved/0").write_text("mine")
+    Path("out/flow").symlink_to("../moved")
+    Path("out/picture").unlink()
+    Path("out/picture").symlink_to("../moved/0")
+    command("picture", overwrite=True)
+    assert files("moved") == {"0": "mine"} and not Path("out/picture").is_symlink()
+
+
+def test_a_folder_may_be_a_link_to_another_disk():
+    Path("out").mkdir()
+    Path("disk").mkdir()
+    Path("out/flow").symlink_to("../disk")
+    command("flow/0", "flow/1")
+    command("flow/0", overwrite=True)
+    assert files("disk").keys() == {"0"}
+
+
+def test_a_damaged_record_names_nothing_outside_its_folder():
+    command("0")
+    Path("mine").write_text("mine")
+    lines = [["../mine", str(Path.cwd())], [str(Path("mine").absolute()), str(Path.cwd())], 3]
+    with Path("out/.mdflow-test").open("a") as record:
+        record.write("".join(f"\n{json.dumps(line)}" for line in lines) + '\n["hal')
+    command("1", overwrite=True)
+    command("2", overwrite=True)
+    assert Path("mine").exists() and files().keys() == {"2"}
+
+
+@pytest.mark.parametrize("own", [lambda: OutputFolder(Path("out"), LAYOUT), lambda: own_file(Path("out"), True)])
+def test_an_output_has_one_writer(own):
+    def write():
+        with own():
+            return True
+
+    with ThreadPoolExecutor(1) as other:
+        with own(), pytest.raises(InputError, match="'out' is in use by another command"):
+            other.submit(write).result()
+        assert other.submit(write).result() and not list(Path().rglob(".*"))
+
+
+def test_names_that_are_cut_stay_apart():
+    names = {with_ending(Path("ä" * 125 + end), ".json").name for end in ("ab", "ac")}
+    assert len(names) == 2 and all(len(name.encode()) <= 255 and name.endswith(".json") for name in names)
+
+
+def test_a_cell_is_no_formula():
+    assert [as_cell(text) for text in ("=1+1", " @cmd", "-2+3", "-12", "tail")] == [
+        "'=1+1",
+        "' @cmd",
+        "'-2+3",
+        "-12",
+        "tail",
+    ]
