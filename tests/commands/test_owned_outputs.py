@@ -143,6 +143,14 @@ def test_clips_stay_inside_the_output_folder_wherever_they_lie(monkeypatch):
     assert names("*.mp4") == {"clips/a/colour.mp4", "clips/b/colour.mp4", "c/colour.mp4"}
 
 
+def test_results_inside_the_input_folder_are_no_clips(capsys):
+    line = f"{PREDICT} clips --format png -o clips/out"
+    assert run(line) == 0
+    Path("clips/out/b/colour.mp4").unlink()  # as after SIGKILL
+    assert run(line) == 0 and "0 clip(s) to clips/out, 2 were finished before." in capsys.readouterr().out
+    assert run(f"{line} --overwrite") == 0 and "of 2 clip(s) to clips/out." in capsys.readouterr().out
+
+
 def test_a_clip_is_finished_only_with_the_same_content(capsys):
     line = f"{PREDICT} clips -o out"
     assert run(line) == 0

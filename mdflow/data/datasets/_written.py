@@ -37,7 +37,7 @@ def is_written_folder(folder: Path) -> bool:
         return all(re.fullmatch(r"flow_[xy]_\d+", stem) for stem in stems_in(folder))
     if beginning(folder / "tracks.csv").startswith(TRACKS_HEADER):
         return stems_in(folder) <= TRACKED and not (folder / "tracks").is_dir()
-    return has_flow_pictures(folder) and stems_in(folder) <= PREDICTED
+    return (exists(folder / ".mdflow-predict") or has_flow_pictures(folder)) and stems_in(folder) <= PREDICTED
 
 
 def has_flow_pictures(folder: Path) -> bool:
