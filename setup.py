@@ -23,7 +23,7 @@ X86 = platform.machine().lower() in ("x86_64", "amd64")
 
 
 class WithKernels(build_py):
-    """Python files, recipes, the core's sources, and libraries for each kind of processor that the compiler knows."""
+    """Python files, recipes, the core's files, and libraries for each kind of processor that the compiler knows."""
 
     def run(self) -> None:
         """Editable installations have no library: it would be old after the first change of a kernel."""
@@ -31,7 +31,7 @@ class WithKernels(build_py):
             return super().run()
         shutil.rmtree(self.build_lib, ignore_errors=True)  # or files that are gone would come back from there
         super().run()
-        for file in (*building._core_files(), building._CORE / building._BINDING):
+        for file in (*building._core_files(), building._CORE / building._BINDING, building.PRESETS):
             copy = Path(self.build_lib, "mdflow", "kernels", "core", file.relative_to(building._CORE))
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(file, copy)

@@ -20,7 +20,7 @@ import numpy as np
 from benchmarks.shares import error, pairs_at
 from mdflow.data._h264 import after_h264
 from mdflow.data.sample import Sample
-from mdflow.inference._core.contexts import open_context
+from mdflow.kernels._core import open_context
 from mdflow.reports.tables import text_table
 
 ROOT = Path(__file__).parents[1]

@@ -14,7 +14,8 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from mdflow.commands.predictor import UNTRAINED, open_network
+from mdflow.commands.predictor import open_network
+from mdflow.config import UNTRAINED
 from mdflow.data.batches import planes
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.networks.layers import PIXELS, normalize_features, subtract_mean

@@ -34,15 +34,20 @@ class DriveNotice:
 
     def __call__(self, image1: np.ndarray, image2: np.ndarray, number: int, count: int | None) -> None:
         """Take the pair of a number, from 1 on, of a clip with so many."""
-        from mdflow.distillation.drives.road_network import is_large_enough
-        from mdflow.distillation.drives.travel import seen_in
-
-        if len(self.found) == LOOKS or sum(self.found) == NEEDED or not is_large_enough(image1):
+        if len(self.found) == LOOKS or sum(self.found) == NEEDED:
             return
         if not (self.frames and np.array_equal(self.frames[-1], image1)):
             self.frames = deque([image1], 3)
         self.frames.append(image2)
         if number % (max(count // LOOKS, APART) if count else APART_IN_PIPE) == 0:
+            self.look()
+
+    def look(self) -> None:
+        """Look at the last pair. Only this needs PyTorch, so a single pair never imports it."""
+        from mdflow.distillation.drives.road_network import is_large_enough
+        from mdflow.distillation.drives.travel import seen_in
+
+        if is_large_enough(self.frames[-1]):
             self.found.append(seen_in(self.network, list(self.frames), len(self.frames) - 2).travels())
             if sum(self.found) == NEEDED:
                 tqdm.write(NOTICE)

@@ -22,11 +22,11 @@ from mdflow.demo_page.upload import Limits
 from mdflow.deployment.runtime import _Exported
 from mdflow.errors import InputError, missing
 from mdflow.inference._core.choice import exported_plan
-from mdflow.inference._core.contexts import open_context
 from mdflow.inference._core.plan import Plan
 from mdflow.inference._resolve import has_core, resolve
 from mdflow.inference.adapted import is_run
 from mdflow.inference.predictor import Predictor
+from mdflow.kernels._core import open_context
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.ownership import own_folder
 from mdflow.system.text import quoted

@@ -23,9 +23,9 @@ from mdflow.deployment.frame import WHITE
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.errors import InputError
 from mdflow.inference._core.choice import exported_plan
-from mdflow.inference._core.contexts import open_context
 from mdflow.inference._core.plan import packed
 from mdflow.inference._resolve import resolve
+from mdflow.kernels._core import open_context
 from mdflow.kernels.review import has_review
 from mdflow.networks._head import without_camera_step
 from mdflow.networks._sizes import binning_of, size_of

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING
 
 import yaml
 
-from mdflow.config import UNTRAINED
 from mdflow.data.datasets.files import entries
 from mdflow.deployment.runtime import OnnxPredictor, _Exported
 from mdflow.errors import InputError
@@ -154,7 +153,7 @@ def open_weights(name: str, checkpoint: str | None, options: list[str]) -> "Flow
 def _open(setup: Setup) -> "FlowNetwork | _Exported":
     if _is_for_core(setup.weights):
         from mdflow.deployment._core_binning import binning_in
-        from mdflow.deployment._core_file import CoreFile  # it needs PyTorch
+        from mdflow.deployment._core_file import CoreFile
 
         file = CoreFile(path := Path(str(setup.weights)), setup.speed, setup.background, setup.camera_step)
         file._binning = binning_in(path.read_bytes())
@@ -170,6 +169,7 @@ def _open_weights(setup: Setup) -> "FlowNetwork":
         )
     import torch
 
+    from mdflow.config import UNTRAINED
     from teachers import untrained
 
     for sentence in setup.warnings:

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import torch
 
-from mdflow.commands.predictor import UNTRAINED, open_network, parse_option, parse_size
+from mdflow.commands.predictor import open_network, parse_option, parse_size
+from mdflow.config import UNTRAINED
 from mdflow.deployment.latency import measure_latency
 from mdflow.deployment.profile import _count_operations, block_costs, measure_cost
 from mdflow.deployment.runtime import OnnxPredictor

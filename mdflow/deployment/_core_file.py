@@ -1,14 +1,18 @@
-"""A .mdflow file as the commands run it: in the C library."""
+"""A .mdflow file as the commands run it: in the C library, without PyTorch."""
 
+import os
+from collections.abc import Sequence
 from pathlib import Path
+from typing import Any
 
 import numpy as np
-import torch
 
+from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.deployment.runtime import _Exported
 from mdflow.errors import InputError
-from mdflow.inference._core.contexts import open_context
 from mdflow.kernels import _core
+from mdflow.kernels.building import PRESETS
+from mdflow.ops.directions import BothDirections, JudgedDirections
 
 
 class CoreFile(_Exported):
@@ -17,11 +21,31 @@ class CoreFile(_Exported):
     def __init__(self, path: Path, speed: str | None, background: str, camera_step: bool = True) -> None:
         if _core.library() is None:
             raise InputError(f"'{path}' needs the C library; install g++, or give the .safetensors file in its place.")
-        threads = min(torch.get_num_threads(), _core.binding.MAX_THREADS)
-        self.context = open_context(path, threads, background, speed, camera_step)
+        asked = os.environ.get("OMP_NUM_THREADS", "")  # as PyTorch takes it
+        threads = min(int(asked), _core.binding.MAX_THREADS) if asked.isdecimal() else 0  # 0: one a core
+        self.context = _core.open_context(path, threads, background, speed, camera_step)
 
     def _flow(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None) -> np.ndarray:
+        return self._compute([image1, image2], ["flow"], before)[0]
+
+    def _compute(
+        self, images: Sequence[np.ndarray], wanted: list[str], before: np.ndarray | None = None
+    ) -> list[np.ndarray]:
         try:
-            return np.asarray(self.context.compute([image1, image2], False, before=before)[0])
+            return list(self.context.compute(images, False, wanted, before))
         except ValueError as error:
             raise InputError(str(error)) from error
+
+
+class ShippedPreset(CoreFile):
+    """A preset from the core's own file. For arrays it gives what mdflow.Predictor gives."""
+
+    def __init__(self, speed: str, background: str, camera_step: bool) -> None:
+        super().__init__(PRESETS, speed, background, camera_step)
+
+    def both(self, image1: Any, image2: Any) -> JudgedDirections:
+        """As mdflow.Predictor.both of two arrays, in one call of the core."""
+        frames = rgb_arrays(image1, image2)
+        wanted = ["flow", "backward_flow", "occlusion", "backward_occlusion"]
+        flow12, flow21, hidden1, hidden2 = self._compute(frames, wanted)
+        return JudgedDirections.of(BothDirections(flow12, flow21, hidden1 == 0, hidden2 == 0), *frames)

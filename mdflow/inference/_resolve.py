@@ -8,7 +8,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
-from mdflow.config import SHIPPED
 from mdflow.errors import InputError
 from mdflow.inference._setup import Setup
 from mdflow.inference.adapted import file_at, is_run, speed_file
@@ -86,8 +85,10 @@ def resolve(
     """
     if speed is not None and refine is True:  # which leaves it to the preset; False and numbers do not
         refine = None
-    if str(checkpoint) == SHIPPED and not Path(SHIPPED).exists():
-        checkpoint = None
+    if checkpoint is not None:
+        from mdflow.config import SHIPPED  # here, since the settings' models take long to import
+
+        checkpoint = None if str(checkpoint) == SHIPPED and not Path(SHIPPED).exists() else checkpoint
     fallback = None
     if network is not None:
         name, weights = name_of(network), checkpoint
@@ -165,9 +166,15 @@ def why_fallback(speed: str, flags: list[str]) -> str | None:
 
 def has_core() -> bool:
     """Whether the refiner can run here; the first call on a machine compiles it."""
-    from mdflow.kernels.review import has_review
+    from mdflow.kernels._core import available
 
-    return has_review()
+    return available()
+
+
+def is_shipped_preset(setup: Setup) -> bool:
+    """Whether a setup is a preset as the core's own file has it, which takes any background and camera step."""
+    plain = replace(setup, background="still", camera_step=True)
+    return bool(setup.speed and setup.refiner) and plain == resolve(setup.speed)
 
 
 def network_in(file: Path | str | None, otherwise: str) -> str:

@@ -6,13 +6,14 @@ import importlib.util
 import subprocess
 import warnings
 from collections.abc import Sequence
-from typing import Any
-
-import torch
-from torch import Tensor
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
 
 from mdflow.errors import InputError
-from mdflow.kernels import building, native
+from mdflow.kernels import building, loading
+
+if TYPE_CHECKING:
+    from torch import Tensor
 
 
 def _load_binding() -> Any:
@@ -30,14 +31,14 @@ binding = _load_binding()
 @functools.cache
 def library() -> ctypes.CDLL | None:
     """The wheel's library for this processor, else one that is compiled once and kept; None without a compiler."""
-    flags = building.FLAGS.get(torch.backends.cpu.get_cpu_capability(), [])
-    found = native.load(building.PREBUILT / building._core_name(flags))
+    flags = loading.core_flags()
+    found = loading.load(building.PREBUILT / building._core_name(flags))
     compiler = None if found else building.compiler_command()
     if compiler is None:
         return found
     try:
         name = building._core_name([*compiler, *flags])
-        return native._kept(name, building._core_command(compiler, flags), building._core_sources())
+        return loading.kept(name, building._core_command(compiler, flags), building._core_sources())
     except (OSError, subprocess.CalledProcessError) as error:
         warnings.warn(f"mdflow's core could not be compiled: {getattr(error, 'stderr', None) or error}", stacklevel=2)
         return None
@@ -45,11 +46,27 @@ def library() -> ctypes.CDLL | None:
 
 def available() -> bool:
     """Whether there is a core, and kernels are allowed."""
-    return native.allowed and library() is not None
+    return loading.allowed and library() is not None
 
 
-def call(step: str, tensors: Sequence[Tensor], sizes: Sequence[int], *numbers: float) -> None:
+def open_context(
+    weights: bytes | Path,
+    threads: int = 1,
+    background: str = "still",
+    preset: str | None = None,
+    camera_step: bool = True,
+) -> Any:
+    """A context of the core for a .mdflow file or its bytes; InputError if it refuses them."""
+    try:
+        return binding.Context(library(), preset, weights, threads, background, camera_step=camera_step)
+    except ValueError as error:
+        raise InputError(str(error)) from error
+
+
+def call(step: str, tensors: Sequence["Tensor"], sizes: Sequence[int], *numbers: float) -> None:
     """A function of core_steps.cpp, on as many threads as PyTorch takes."""
+    import torch  # here, since a .mdflow file runs without it
+
     found = library()
     if found is None:
         raise InputError("mdflow's core is not compiled for this machine; install g++, or name a compiler in $CXX.")

@@ -4,7 +4,6 @@ import ctypes
 import functools
 import platform
 import subprocess
-import sys
 import warnings
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
@@ -14,13 +13,12 @@ import torch
 from torch import Tensor
 
 from mdflow.errors import InputError
+from mdflow.kernels import loading
 from mdflow.kernels.building import (
     FLAGS,
     MATRIX_FLAGS,
     OPTIONS,
     SOURCES,
-    cache_folders,
-    compile_library,
     compiler_command,
     library_name,
     prebuilt_library,
@@ -29,7 +27,6 @@ from mdflow.kernels.building import (
 
 known_panel: int | None = None  # set by `panel`
 known_unit = False  # set by `panel` too
-allowed = True  # set by `without_kernels`
 PIECE = 32  # channels that the kernels of costs take at once
 EITHER = (torch.float32, torch.bfloat16)  # types of numbers that most kernels read
 
@@ -45,7 +42,7 @@ def native_library(folder: Path = SOURCES) -> ctypes.CDLL | None:
     flags = processor_flags()
     if flags is None:
         return None
-    library = load(prebuilt_library(folder, flags))
+    library = loading.load(prebuilt_library(folder, flags))
     compiler = None if library else compiler_command()
     if compiler is None:
         return library
@@ -65,48 +62,19 @@ def processor_flags() -> list[str] | None:
     return [*flags, *(MATRIX_FLAGS if torch.cpu._init_amx() else [])]  # which asks the system for its tiles, too
 
 
-def load(file: Path) -> ctypes.CDLL | None:
-    """A library; None if it is missing, or made for another system."""
-    try:
-        return ctypes.CDLL(str(file)) if file.exists() else None
-    except OSError:
-        return None
-
-
 def kept_library(folder: Path, command: list[str]) -> ctypes.CDLL:
     """The library that a command makes of a folder, kept for the next process; OSError says what went wrong."""
-    return _kept(library_name(folder, command), command, sources_of(folder))
-
-
-def _kept(name: str, command: list[str], sources: list[str]) -> ctypes.CDLL:
-    failure = OSError("no folder to keep it in")
-    for cache in cache_folders("native"):
-        file = cache / name
-        try:
-            if not file.exists():
-                file.parent.mkdir(parents=True, exist_ok=True)
-                _say_compiling()
-                compile_library(command, sources, file)
-            return ctypes.CDLL(str(file))
-        except OSError as error:
-            failure = error
-    raise failure
-
-
-@functools.cache
-def _say_compiling() -> None:
-    print("mdflow: compiling kernels for this processor, a minute or two; they are kept.", file=sys.stderr)
+    return loading.kept(library_name(folder, command), command, sources_of(folder))
 
 
 @contextmanager
 def without_kernels() -> Iterator[None]:
     """Within, everything is computed by PyTorch's own operations."""
-    global allowed
-    before, allowed = allowed, False
+    before, loading.allowed = loading.allowed, False
     try:
         yield
     finally:
-        allowed = before
+        loading.allowed = before
 
 
 def panel() -> int | None:
@@ -122,7 +90,7 @@ def panel() -> int | None:
         library = native_library()
         known_panel = None if library is None else library.panel()
         known_unit = library is not None and bool(library.has_matrix_unit())
-    return known_panel if allowed else None
+    return known_panel if loading.allowed else None
 
 
 def has_matrix_kernels() -> bool:

@@ -12,7 +12,6 @@ import torch
 from mdflow import Predictor
 from mdflow.commands import main
 from mdflow.errors import InputError
-from mdflow.inference._core.contexts import open_context
 from mdflow.inference._core.plan import packed
 from mdflow.inference._core.preset import SHRINK, given_plan, preset_plan
 from mdflow.inference.adapted import RESULT, speed_file
@@ -32,6 +31,7 @@ from mdflow.inference.refiner.plans import (
     sides,
 )
 from mdflow.kernels import _core
+from mdflow.kernels._core import open_context
 from mdflow.kernels.review import CAMERA, FEATURES, SECOND, has_review
 from mdflow.kernels.settling import CLUES, VERDICTS
 from mdflow.networks.checkpoint import save_network

@@ -17,10 +17,9 @@ from noisy import panning
 from mdflow import DenseFlow, InputError, Predictor, read_flow, read_image
 from mdflow.commands import main
 from mdflow.inference._core.choice import exported_plan
-from mdflow.inference._core.contexts import open_context
 from mdflow.inference._core.plan import packed
 from mdflow.inference.predictor import image_tensor
-from mdflow.kernels._core import library
+from mdflow.kernels._core import library, open_context
 from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import save_network
 from scripts.make_weights import pack_presets

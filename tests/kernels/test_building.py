@@ -8,7 +8,7 @@ import warnings
 import pytest
 import torch
 
-from mdflow.kernels import building, native
+from mdflow.kernels import building, loading, native
 from mdflow.kernels.building import SOURCES, cache_folders, compiler_command, writable_cache
 from mdflow.kernels.native import panel
 from mdflow.networks.convolution import Convolution
@@ -61,6 +61,10 @@ def test_without_a_compiler_or_for_other_processors_there_is_no_library(missing,
         assert "Winograd" not in type(layer(x).grad_fn).__name__
 
 
+def test_the_core_is_built_for_the_processor_that_pytorch_sees():
+    assert loading.core_flags() == building.FLAGS.get(torch.backends.cpu.get_cpu_capability(), [])
+
+
 def test_a_compiler_that_fails_is_a_warning_with_its_words(monkeypatch, tmp_path):
     compiler = tmp_path / "compiler"
     compiler.write_text("#!/bin/sh\necho 'out of luck' >&2\nexit 1\n")
@@ -84,7 +88,7 @@ def test_a_library_is_compiled_once_and_then_read(monkeypatch, tmp_path):
     library = native.native_library(sources)
     assert isinstance(library, ctypes.CDLL) and library.one() == 1
     native.native_library.cache_clear()
-    monkeypatch.setattr(native, "compile_library", lambda *_: pytest.fail("compiled again"))
+    monkeypatch.setattr(loading, "compile_library", lambda *_: pytest.fail("compiled again"))
     assert native.native_library(sources).one() == 1
     native.native_library.cache_clear()
 
@@ -122,6 +126,6 @@ def test_the_wheels_own_library_is_taken_if_it_can_be(damaged, monkeypatch, tmp_
     building.compile_library([*compiler_command(), *building.OPTIONS, *flags], building.sources_of(sources), file)
     if damaged:
         file.write_bytes(b"for another system")
-    native._say_compiling.cache_clear()  # a process says it once
+    loading.say_compiling.cache_clear()  # a process says it once
     assert native.native_library(sources).one() == 1
     assert ("compiling" in capsys.readouterr().err) == damaged

@@ -61,7 +61,7 @@ def test_one_exported_file_gives_pytorchs_flow_at_every_size(size, pair, exporte
 
 @pytest.fixture(scope="module")
 def exported(tmp_path_factory):
-    from mdflow.inference._core.contexts import open_context
+    from mdflow.kernels._core import open_context
 
     file = tmp_path_factory.mktemp("roads") / "roads.mdflow"
     assert main(["export", "--network", "fastflownet=roads", "-o", str(file)]) == 0

@@ -3,11 +3,9 @@
 import inspect
 from collections.abc import Sequence
 
-from mdflow.config import SyntheticConfig
 from mdflow.data.datasets.known import DATASETS
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
-from mdflow.system.settings import build as read_settings
 from mdflow.system.values import as_meant
 
 WORDS = {int: "an integer", float: "a number", str: "a word", bool: "true or false", range: "an integer or several"}
@@ -27,6 +25,9 @@ def build(name: str, options: dict) -> Dataset:
             raise InputError(f"The option {key} of the dataset {name} must be {WORDS[kind]}, got {value}.")
     options = {key: several(value) if known[key].annotation in SEVERAL else value for key, value in options.items()}
     if name == "synthetic":
+        from mdflow.config import SyntheticConfig  # here, since the settings' models take long to import
+        from mdflow.system.settings import build as read_settings
+
         checked = read_settings(SyntheticConfig, **options)
         options = {key: getattr(checked, key) for key in options}
     return DATASETS[name](**options)

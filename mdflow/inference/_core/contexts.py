@@ -2,14 +2,12 @@
 
 from collections.abc import Sequence
 from contextlib import nullcontext
-from pathlib import Path
 from typing import Any
 
 import numpy as np
 import torch
 from torch import Tensor
 
-from mdflow.errors import InputError
 from mdflow.inference._core.given import FirstFlow, calling
 from mdflow.inference._core.plan import Plan, packed
 from mdflow.inference._host import float32_by_default, processor_by_default
@@ -46,7 +44,7 @@ class Contexts:
             context = idle.pop()
         except IndexError:
             with float32_by_default(), processor_by_default():  # a plan may load a network of its own
-                context = open_context(packed({"own": plan}), threads, self.background)
+                context = _core.open_context(packed({"own": plan}), threads, self.background)
         with nullcontext() if network is None else calling(context, network):
             start = None if before is None else before.transpose(1, 2, 0)
             found: list[np.ndarray] = context.compute(images, False, wanted, start)
@@ -61,17 +59,3 @@ class Contexts:
 
 
 CorePreset = Contexts  # its name in Predictors that earlier releases have pickled
-
-
-def open_context(
-    weights: bytes | Path,
-    threads: int = 1,
-    background: str = "still",
-    preset: str | None = None,
-    camera_step: bool = True,
-) -> Any:
-    """A context of the core for a .mdflow file or its bytes; InputError if it refuses them."""
-    try:
-        return _core.binding.Context(_core.library(), preset, weights, threads, background, camera_step=camera_step)
-    except ValueError as error:
-        raise InputError(str(error)) from error
