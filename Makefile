@@ -62,8 +62,9 @@ format: $(READY)  ## Rewrite files in the project's format
 	$(BIN)/ruff format .
 	$(BIN)/clang-format -i $(CPP)
 
-settings: $(READY)  ## Write docs/settings.md anew, after a change of mdflow/config.py
-	$(BIN)/python -m mdflow.reports.settings_page > docs/settings.md
+settings: $(READY)  ## Write docs/settings.md and the pinned plans anew, after a change of a setting or recipe
+	$(BIN)/python scripts/settings_page.py > docs/settings.md
+	OMP_NUM_THREADS=1 PYTHONPATH=.:tests $(BIN)/python tests/distillation/test_pinned_plans.py
 
 # A stopped training goes on. For a trial: REFINER=runs/trial FLAGS="--pairs 9 --steps 8".
 REFINER ?= runs/refiner

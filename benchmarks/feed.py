@@ -20,10 +20,11 @@ from mdflow.data import open_dataset
 from mdflow.data.sample import Sample, spread
 from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.labels.sources import RefinedFlow, with_flow
-from mdflow.distillation.recipe import plan_of
+from mdflow.distillation.recipe import recipe_turn
 from mdflow.distillation.renewal import Window
 from mdflow.networks import create
 from mdflow.reports.tables import text_table
+from mdflow.training.runs.folder import flat
 
 STEP = 0.02  # seconds
 WARM_UP = 20  # steps, in which the workers start
@@ -42,7 +43,8 @@ def fed(labels: Sequence[Sample], config: DistillConfig, folder: Path) -> list[f
 
     A new pair enters in every step, so the labels grow as in sixteen times as many steps of a training.
     """
-    turn = plan_of(config, [])[0].model_copy(update={"pair_every": 1})
+    values = flat(config.model_dump(mode="json"))
+    turn = recipe_turn(config, "student", False, values, values).model_copy(update={"pair_every": 1})
     with closing(Window(config, LabelCache(folder), int, lambda place: labels[place % len(labels)])) as window:
         list(islice(batches := window.batches(turn, create("zero"), 0), WARM_UP))
         began, cpu, waited, memory = time.monotonic(), time.process_time(), 0.0, []

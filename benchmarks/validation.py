@@ -78,7 +78,7 @@ def cases(run: Path, test: str, distances: Sequence[float]) -> Iterator[Case]:
         verdicts[digest_of(network)] = KEPT
         compared = partial(validation.compared, fit=validation.fit(turn.halved))
         with tempfile.TemporaryDirectory() as out, RunFolder(Path(out)) as folder:
-            settle(turn, network, start, None, compared, folder)
+            settle(turn, network, start, None, compared, folder, turn.start == "roads")
         result = error(from_frames(Predictor(network)), pairs)
         yield Case(verdicts.get(digest_of(network), AVERAGED), tried / before - 1, result / before - 1)
 

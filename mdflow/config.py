@@ -1,4 +1,8 @@
-"""Every setting of a run, with its default and, below it, its meaning; `make settings` makes docs/settings.md of it."""
+"""Every setting of a run, with its default and, below it, its meaning; `make settings` makes docs/settings.md of it.
+
+A run's config.yaml has all of its values, and that of `distill` also its recipes. So a new setting or a changed recipe
+needs no migration. To rename a key or to change its meaning, raise the format's number and extend mdflow/migrations.
+"""
 
 from collections.abc import Sequence
 from copy import deepcopy
@@ -6,7 +10,15 @@ from functools import cache
 from pathlib import Path
 from typing import Annotated, Any, Literal, TypeVar
 
-from pydantic import AfterValidator, Field, NonNegativeInt, ValidationError, ValidatorFunctionWrapHandler, WrapValidator
+from pydantic import (
+    AfterValidator,
+    Field,
+    NonNegativeInt,
+    ValidationError,
+    ValidatorFunctionWrapHandler,
+    WrapValidator,
+    model_validator,
+)
 from pydantic_core import PydanticCustomError
 
 from mdflow.errors import InputError, hint
@@ -353,6 +365,8 @@ class QuantizeConfig(RunConfig):
 class PretrainConfig(RunConfig):
     """`mdflow pretrain`: training without labels; with `self_weight` also against the network's own flow."""
 
+    recipe: str | None = None
+    """The recipe, as by `--recipe`; none: `finetune` from trained weights, and else `scratch`."""
     network: NetworkConfig = NetworkConfig()
     loss: UnsupervisedConfig = UnsupervisedConfig()
     self_weight: Weight = 0.1
@@ -401,7 +415,7 @@ class DistillConfig(RunConfig):
     reference_flow: _Reference = True
     """As in `pretrain`; false: every turn is taken and kept; classical: an added head starts from random weights."""
     offline: bool = False
-    """Whether pseudo-labels are made once for a pair, refined, and learned many times under augmentation."""
+    """Whether pseudo-labels are made once for a pair and learned many times. `recipe: paper` is the same as false."""
     pairs: _OnlyOffline[Count] = 256
     """Most pairs that get pseudo-labels in an offline turn; with `renew`, the most that are kept at once."""
     renew: _OnlyOffline[bool] = False
@@ -422,6 +436,15 @@ class DistillConfig(RunConfig):
         default_factory=lambda: _installed("distill"), repr=False
     )
     """The recipes, which a run stores so that its files mean the same after an update. Delete it for today's."""
+
+    @model_validator(mode="before")
+    @classmethod
+    def by_recipe(cls, values: Any) -> Any:
+        """The values with `offline` in place of the name of a `recipe`."""
+        if not (isinstance(values, dict) and "recipe" in values):
+            return values
+        others = {key: one for key, one in values.items() if key != "recipe"}
+        return others | {"offline": _named_recipe("distill", str(values["recipe"]))["offline"]}
 
     def turns(self) -> tuple[int, int]:
         """The steps of a round in which the student learns, and the teacher."""

@@ -92,7 +92,14 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     network._trained_on = network._trained_on or benchmarks
     is_trained = _says_fine_tuned(Path(checkpoint)) if checkpoint else has_shipped(name)
     network._fine_tuned = is_published or knows_roads or is_trained
+    network.knows_roads = knows_roads
     return network.eval()
+
+
+def start_for_drives(name: str, options: dict[str, object]) -> str | None:
+    """The shipped weights that a training on a drive starts from; None if the network has none for these options."""
+    others = {key: one for key, one in options.items() if key not in ("shrink", "binning")}
+    return _ROADS if name in _KNOW_ROADS and _fits_shipped(name, others) else None
 
 
 def _means_roads(checkpoint: str | Path | None) -> bool:

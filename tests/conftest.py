@@ -73,7 +73,7 @@ QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, exc
     "networks": "checkpoint create one_decoder raft_update recorded sizes upsampling",
     "ops": "*",
     "reports": "*",
-    "scripts": "as_typed make_environment",
+    "scripts": "as_typed make_environment settings_page",
     "system": "cuda on_windows paths processor stopping",
     "teachers": "load roads",
     "training": "augment clock unsupervised",

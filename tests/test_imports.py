@@ -26,7 +26,7 @@ FLOORS = [
     {"training"},
     {"reports", "demo_page"},
     {"distillation"},
-    {"commands", "settings_page"},
+    {"commands"},
 ]
 # Every room above `teachers` may import it. Below it only the presets do, when they open their weights.
 UPWARD = {"mdflow/inference/_setup.py": {"teachers"}}
@@ -35,7 +35,6 @@ APART = {
     "distillation.__init__": "labels",
     "distillation.labels": "labels",
     "distillation.drives": "labels",
-    "reports.settings_page": "settings_page",
 }
 FLOOR = {room: floor for floor, rooms in enumerate(FLOORS) for room in rooms}
 

@@ -83,11 +83,11 @@ def distil(config, teacher, student, pairs, held_out) -> None:
     settings |= {"reference_flow": False, "never_worse": False}
     asked = {"teacher": teacher, "student": student, "recipe": "offline" if config.offline else "paper"}
     with (
-        patch("mdflow.distillation.distill.open_training_data", lambda *_: pairs),
+        patch("mdflow.distillation.drive_search.open_training_data", lambda *_: pairs),
         patch("mdflow.distillation.session.open_held_out", lambda *_: held_out),
         patch("mdflow.distillation.session.conclude"),
         patch("mdflow.distillation.distill.say_time"),
-        patch("mdflow.distillation.session.starts_trained", lambda *_: False),
+        patch("mdflow.distillation.plan.starts_trained", lambda *_: False),
     ):
         settings["data"] = settings.get("data", {}) | {"held_out": ["synthetic"]}
         mdflow.distill("synthetic", config.out, settings=settings, resume=True, **asked)

@@ -1,4 +1,5 @@
 # More of stage1.yaml. A pair in both directions gives two flows a step, as the other rows have.
+recipe: paper
 steps: 1800
 batch_size: 1
 precision: float32

@@ -1,4 +1,5 @@
 # The start of all rows: FastFlowNet from random weights, for `mdflow pretrain`.
+recipe: paper
 steps: 900
 batch_size: 1
 precision: float32

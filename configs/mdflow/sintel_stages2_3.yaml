@@ -2,7 +2,7 @@
 # The authors report: clean pass, EPE 2.53 on the training split and 4.73 on the test split.
 # Values marked `release` are from https://github.com/ltkong218/MDFlow; all others are this project's choice.
 out: runs/sintel_stages2_3
-offline: false  # the recipe paper, whose losses and masks follow the release's figure
+recipe: paper  # its losses and masks follow the release's figure
 steps: 100000
 batch_size: 4
 reference_flow: false  # so no shipped weights validate or choose a size

@@ -1,5 +1,5 @@
 # What a stored config.yaml or plan.yaml means by a value that it lacks, unless it has recipes of its own.
-# These are the recipes of release 0.3.0, but without matching_start. Never change this file.
+# These are the recipes of release 0.3.0. Never change this file.
 distill:
 - name: offline
   offline: true
@@ -62,28 +62,3 @@ distill:
         new: {photometric: true}
         trained: {photometric: true}
     networks: {}
-pretrain:
-- name: finetune
-  loss:
-    reduced: []
-    mask_from: 0.0
-    forward_backward_from: 0.0
-  optimiser: {learning_rate: 0.0001}
-  anchor: 1.0
-  labels: 0.2
-- {name: paper}
-- name: scratch
-  score_every: 1000
-  panel_every: 1000
-  self_weight: 0.0
-  loss: {census_radius: 2, smooth1: 2.0, edge: 20.0, gamma: 0.4}
-  optimiser: {learning_rate: 0.001, orthogonal: true}
-  networks:
-    ladderflow: {network: {options: {coarse_steps: 2}}, optimiser: {learning_rate: 0.003, orthogonal: false, soap: true}}
-    fastflownet: {one_decoder: true, network: {options: {border: replicate}}, optimiser: {learning_rate: 0.002,
-        orthogonal: false, soap: true}}
-    raft: {loss: {outputs: 12, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}
-    raft_small: {loss: {outputs: 12, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}
-    gma: {loss: {outputs: 12, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}
-    deqflow: {loss: {occlusion: range_map, reduced_until: 1.0}}
-    pwcnet: {loss: {outputs: 4, gamma: 0.8, occlusion: range_map, reduced_until: 1.0}}

@@ -17,8 +17,8 @@ def add_unlabelled_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def request_of(arguments: argparse.Namespace, **flags: Any) -> Request:
-    """What the command line asks for. A program's own namespace may lack the newer flags."""
-    flags |= _flags_of(arguments) | {"minutes": getattr(arguments, "minutes", None)}
-    judges = {root: open_labelled(root) for root in getattr(arguments, "judge", [])}
-    recipe = getattr(arguments, "recipe", None)
+    """What the command line asks for."""
+    flags |= _flags_of(arguments) | {"minutes": arguments.minutes}
+    judges = {root: open_labelled(root) for root in arguments.judge}
+    recipe = arguments.recipe
     return Request(flags, recipe, arguments.config, arguments.set, arguments.resume, arguments.overwrite, judges)

@@ -37,7 +37,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--dry-run",
         action="store_true",
-        help="print the plan, and train nothing; --set student_turn.KEY=VALUE or teacher_turn.KEY=VALUE changes it",
+        help="look at the video and print the plan; --set student_turn.KEY=VALUE or teacher_turn.KEY=VALUE changes it",
     )
     add_training_arguments(parser, DistillConfig, "shipped where there are such")
     _unlabelled.add_unlabelled_arguments(parser)
@@ -45,10 +45,10 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def run(arguments: argparse.Namespace) -> None:
     """Train both, then write teacher.safetensors, student.safetensors and report.html into the run folder."""
-    (distill.dry_run if getattr(arguments, "dry_run", False) else distill.run_distillation)(_request_of(arguments))
+    (distill.dry_run if arguments.dry_run else distill.run_distillation)(_request_of(arguments))
 
 
 def _request_of(arguments: argparse.Namespace) -> Request:
     flags = {"teacher__name": arguments.teacher, "teacher__init": arguments.init, "rounds": arguments.rounds}
     flags |= {"student__name": arguments.student, "student__init": arguments.student_init}
-    return _unlabelled.request_of(arguments, **flags, label_folder=getattr(arguments, "labels", None))
+    return _unlabelled.request_of(arguments, **flags, label_folder=arguments.labels)

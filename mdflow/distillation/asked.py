@@ -6,16 +6,16 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from mdflow.config import _FROM_TEACHER, SHIPPED, DistillConfig, _recipe
-from mdflow.distillation.paper import without_effect
-from mdflow.distillation.recipe import OTHER
-from mdflow.distillation.starts import resolved
+from mdflow.distillation.checks import check_settings
+from mdflow.distillation.recipe import OTHER, recipe_of, steps_of
+from mdflow.distillation.stored_plan import stored_turns
 from mdflow.distillation.turn import RATE, Turn, is_per_turn
 from mdflow.errors import InputError
 from mdflow.system.settings import _validated, nested, overlay
 from mdflow.training._start import start_of
-from mdflow.training.messages import say, warn
+from mdflow.training.messages import warn
 from mdflow.training.request import Request
-from mdflow.training.runs._upgrade import lists_last_role, upgraded_config, upgraded_plan
+from mdflow.training.runs._upgrade import lists_last_role, migrated
 from mdflow.training.runs.folder import flat
 from teachers import _fits_shipped, _from_raft
 
@@ -25,30 +25,43 @@ class Asked(NamedTuple):
 
     request: Request  # with plain settings in place of its file's
     base: dict[str, Any]  # the defaults that its flags imply
+    config: DistillConfig  # the settings of the whole run, before a role's rows of the recipe apply
     typed: dict[str, Any]  # what is laid over the turns: the file's settings, then the flags
     stored: list[Turn]  # the turns of the file, if that is a plan
     of_last_role: bool  # whether the file's settings are the last role's, of which the other has only changed ones
+    resumed: list[Turn] | None  # the turns in the folder of a run that goes on
+
+    def cameras(self, role: str) -> set[str]:
+        """What was given as the `camera` of a role's turns."""
+        if role not in steps_of(self.config):
+            return set()
+        if (key := f"{role}_turn.camera") in self.typed:
+            return {str(self.typed[key]).lower()}
+        return {turn.camera for turn in self.resumed or self.stored if turn.role == role}
 
 
-def translated(request: Request) -> Asked:
-    """Read the flags and the file of a request."""
+def read_request(request: Request) -> Asked:
+    """Read the flags and the file of a request; InputError for settings that do not go together."""
     if request.recipe:
         request = replace(request, flags=request.flags | {"offline": _recipe("distill", request.recipe)["offline"]})
     values, implied, stored = request.file_values(), dict[str, Any](), list[Turn]()
-    of_last_role = lists_last_role(values)
+    of_last_role, values = lists_last_role(values), migrated(values, request.file) if request.file else values
     if request.file and "turns" in values:
-        plan = upgraded_plan(values, request.file)
-        values, implied, stored = read_plan(plan, request.file, "steps" in request.typed_flags())
-    elif request.file:
-        values = upgraded_config(values, request.file)
+        values, implied, stored = read_plan(values, request.file, "steps" in request.typed_flags())
+    elif "recipe" in values:
+        values["offline"] = _recipe("distill", str(values.pop("recipe")))["offline"]
     request = replace(request, values=values).with_one_optimiser(DistillConfig)
     values, flags = flat(request.file_values()), request.typed_flags()
     if len(left := {key: one for key, one in values.items() if not is_beaten(key, flags)}) < len(values):
         request = replace(request, values=nested(left))
     request = request.as_begun(DistillConfig)
-    typed = request.typed()
-    request = replace(request, values=overlay(implied, request.file_values()))
-    return Asked(request, base_of(request), typed, stored, of_last_role)
+    typed, request = request.typed(), replace(request, values=overlay(implied, request.file_values()))
+    plain = request.config(DistillConfig, {"offline": True})
+    base, recipe = base_of(request, plain), _recipe("distill", recipe_of(plain), stored=plain.recipe_values)
+    config = request.config(DistillConfig, overlay(recipe, base))
+    check_settings(config, flags.keys() if typed.keys() & {"offline", "recipe"} else ())
+    resumed = stored_turns(config.out, Turn) if request.goes_on(config) else None
+    return Asked(request, base, config, typed, stored, of_last_role, resumed)
 
 
 def is_beaten(key: str, flags: Mapping[str, Any]) -> bool:
@@ -62,38 +75,23 @@ def is_beaten(key: str, flags: Mapping[str, Any]) -> bool:
     return bool(found) and any(flag in rivals or flag.startswith(f"{key}.") for flag in flags)
 
 
-def base_of(request: Request) -> dict[str, Any]:
+def base_of(request: Request, asked: DistillConfig) -> dict[str, Any]:
     """The defaults that follow from a request: its recipe, who learns from --labels, and the student's network."""
-    base: dict[str, Any] = {"offline": not request.file_has_method()}
-    asked, typed = request.config(DistillConfig, base), request.typed()
-    may_switch = "offline" not in typed and not (asked.label_folder or request.goes_on(asked))
-    if may_switch and (needed := without_effect(asked)):
-        say(f"Only the recipe paper has {', '.join(needed)}, so this run takes it.")
-        warn("the recipe paper uses neither the refiner nor the head; give --recipe paper if you want that.")
-        base["offline"] = False
-        base |= kept_starts(asked, request)
+    base: dict[str, Any] = {"offline": asked.offline}
     if asked.label_folder:
-        named = {key.partition(".")[0] for key in typed} & set(OTHER) or {"teacher"}
+        named = {key.partition(".")[0] for key in request.typed()} & set(OTHER) or {"teacher"}
         if len(named) > 1 and all(asked.turns()):
             raise InputError(
                 "With --labels one network learns from the label_folder; give either --teacher and --init, or "
                 "--student and --student-init, or set the other's steps to 0."
             )
         base |= {f"{role}_steps": 0 for role in OTHER if role not in named} | {"unsupervised": 0.0}
-    name, is_offline = request.name_of("student", asked), typed.get("offline", base["offline"])
-    # A config file meant random weights for these two before they had shipped ones, and still does.
-    if name in _from_raft.NAMES and is_offline and not request.file and _fits_shipped(name, asked.student.options):
+    name = request.name_of("student", asked)
+    if name in _from_raft.NAMES and asked.offline and _fits_shipped(name, asked.student.options):
         base["student"] = {"init": SHIPPED}
     if start_of(asked.student) == _FROM_TEACHER:
         base["student"] = {"name": asked.teacher.name}
     return base
-
-
-def kept_starts(config: DistillConfig, request: Request) -> dict[str, Any]:
-    """The shipped weights that a run keeps if a single setting, and not --recipe or a file, has chosen paper."""
-    usual, paper = (resolved(config.model_copy(update={"offline": one}), request) for one in (True, False))
-    roles = [role for role in OTHER if getattr(usual, role) != getattr(paper, role)]
-    return {role: {"init": SHIPPED} for role in roles}
 
 
 def read_plan(plan: dict[str, Any], file: Path, by_steps: bool) -> tuple[dict[str, Any], dict[str, Any], list[Turn]]:
@@ -132,19 +130,3 @@ def read_plan(plan: dict[str, Any], file: Path, by_steps: bool) -> tuple[dict[st
         own = [one for one in turns if one.role == role]
         implied[f"{role}_steps"] = (None if by_steps else min(one.steps or 0 for one in own) or None) if own else 0
     return values, implied | {one.role: {"name": one.network, "init": one.start} for one in turns}, turns
-
-
-def for_turns(asked: Asked, defaults: Mapping[str, Any]) -> dict[str, Any]:
-    """The typed settings that are laid over the turns. `defaults`: those of the last role that learns."""
-    if not asked.of_last_role:
-        return asked.typed
-    return {key: one for key, one in asked.typed.items() if defaults.get(key) != one} | asked.request.typed_flags()
-
-
-def without_unused(config: DistillConfig, request: Request) -> DistillConfig:
-    """Drop the settings that only the recipe paper has from a run that stays offline, unless flags insist on them."""
-    unused = without_effect(config)
-    if not unused or ("offline" in request.typed() and unused.keys() & request.typed_flags()):
-        return config
-    warn(f"{', '.join(unused)} has no effect in the recipe offline; --recipe paper uses it.")
-    return DistillConfig(**overlay(config.model_dump(), nested(unused)))

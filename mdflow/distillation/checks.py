@@ -3,7 +3,7 @@
 import copy
 import logging
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import product
 from typing import Any
 
@@ -33,13 +33,13 @@ from mdflow.training.runs.folder import flat
 LEVELS = "supervised.level_weights"
 
 
-def check_settings(config: DistillConfig) -> None:
-    """InputError for settings that do not go together."""
-    if changed := without_effect(config):
+def check_settings(config: DistillConfig, insisted: Collection[str]) -> None:
+    """InputError for settings that do not go together. `insisted`: the flags, if the recipe was named too."""
+    if changed := [key for key in without_effect(config) if key in insisted]:
         raise InputError(f"{', '.join(changed)} would have no effect with offline=true; leave out one or the other.")
     if config.label_folder and not config.offline:
         raise InputError("The recipe paper labels each batch itself; leave out --labels, or give --recipe offline.")
-    if config.multi_frame and pick_device(config.device).type == "mps":
+    if config.multi_frame and not config.offline and pick_device(config.device).type == "mps":
         raise InputError("multi_frame needs float64, which Apple's GPUs lack; leave it out, or give --device cpu.")
 
 
@@ -103,10 +103,6 @@ def check_turns(
 ) -> Iterator[str]:
     """Check every turn and give the warnings. A run that `has_begun` goes on as it is, so errors only warn it."""
     yield from () if run.offline else unread_in_paper(turns, recipe)
-    for turn in turns:
-        if keys := [f"{turn.role}_turn.{key}" for key in _only_in("removed", Turn) if getattr(turn, key)]:
-            verb = "have" if len(keys) > 1 else "has"
-            yield f"{', '.join(keys)} {verb} no effect: what gained less than 2 % was removed in version 0.5.0."
     for role, network in networks.items():
         try:
             if role not in recipe:  # it only labels frames, which are padded to its stride

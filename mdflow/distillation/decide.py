@@ -1,11 +1,10 @@
 """From the facts of a video to turns without `auto`. Nothing here reads a frame or runs a network."""
 
 import math
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 import numpy as np
 
-from mdflow.config import _ROADS
 from mdflow.distillation.facts import Facts
 from mdflow.distillation.recipe import shared_out
 from mdflow.distillation.turn import CROP, Size, Turn
@@ -17,8 +16,11 @@ NOISY = 0.125
 PANORAMA = 2.5  # times as wide as high; KITTI's frames have 3.3
 
 
-def decide(turns: Sequence[Turn], facts: Facts) -> list[Turn]:
-    """The turns with the facts in place of each `auto`, and with the recipe's rows for that kind of video."""
+def decide(turns: Sequence[Turn], facts: Facts, on_roads: Collection[str] = ()) -> list[Turn]:
+    """The turns with the facts in place of each `auto`, and with the recipe's rows for that kind of video.
+
+    `on_roads` are the roles whose starting weights know roads.
+    """
     decided, shares = [], []
     for turn in turns:
         camera = (facts.camera or "turns") if turn.camera == "auto" else turn.camera
@@ -29,7 +31,7 @@ def decide(turns: Sequence[Turn], facts: Facts) -> list[Turn]:
             shares.append(share if turn.role == "student" else 1 - share)
         has_crop, turn = CROP in turn.row(), turn.with_row()
         if turn.size == "auto":
-            turn = turn.model_copy(update={"size": best_size(facts, turn.role, turn.seen_side, turn.start == _ROADS)})
+            turn = turn.model_copy(update={"size": best_size(facts, turn.role, turn.seen_side, turn.role in on_roads)})
         decided.append(within_frames(turn, facts) if has_crop else turn)
     return shared_out(decided, shares[0]) if shares else decided
 

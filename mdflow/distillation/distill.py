@@ -1,35 +1,35 @@
-"""A whole distillation, from what was asked for to weights and a report."""
+"""A whole distillation: read the request, look at the video, plan, take the turns, and report."""
 
 import copy
-from contextlib import ExitStack
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from functools import partial
 
 from mdflow.config import UNTRAINED, DistillConfig
-from mdflow.data._for_threads import keep_one_file_open
 from mdflow.data.io import write_image
 from mdflow.distillation import method, session
+from mdflow.distillation.asked import read_request
 from mdflow.distillation.binning import binning_of_turns, binning_role
 from mdflow.distillation.checks import require_inputs
-from mdflow.distillation.drive_search import drive_of
-from mdflow.distillation.plan import planned
+from mdflow.distillation.drive_search import Video, look_for_drive, open_video, travel_at
+from mdflow.distillation.plan import Plan, make_plan
 from mdflow.distillation.plan_text import facts_lines, lost_head, plan_lines
 from mdflow.distillation.recipe import is_outmatched, recipe_of
 from mdflow.distillation.run import Run
-from mdflow.distillation.starts import networks_of, on_roads, resolved, roles_of
-from mdflow.distillation.training_data import size_for
+from mdflow.distillation.starts import is_downloaded
+from mdflow.distillation.training_data import Material, size_for
 from mdflow.distillation.turn import Turn
+from mdflow.errors import InputError
 from mdflow.networks._one_decoder import start_with_one_decoder
 from mdflow.networks._sizes import set_size
-from mdflow.networks.checkpoint import load_weights, read_network
 from mdflow.reports._completed import completed_picture, missed_road
-from mdflow.reports._last_table import Learned, table_of, true_errors
-from mdflow.system import ranks
-from mdflow.training._start import open_training_data, origin_of
+from mdflow.reports._last_table import Learned
+from mdflow.system import _local_ranks, ranks
+from mdflow.training._start import origin_of
 from mdflow.training.devices import _advice_on_memory, _training_modes
 from mdflow.training.messages import announce, list_left_out, say, say_data, say_time, warn, write_results
 from mdflow.training.request import Request, described
-from mdflow.training.runs._resuming import ended_without_plan
-from mdflow.training.runs.folder import check_run, open_run
+from mdflow.training.runs.folder import Onlooker, RunFolder, check_run, open_run
 
 PASSES = {True: 1.3, False: 3.0}  # offline: samples and labels; online: both directions, and the other network
 
@@ -38,30 +38,121 @@ PASSES = {True: 1.3, False: 3.0}  # offline: samples and labels; online: both di
 def run_distillation(request: Request) -> session.Trained:
     """Train, then write teacher.safetensors, student.safetensors and report.html into the run folder."""
     ranks.join()
-    config, turns = planned(request)
-    warn_of_new_student(resolved(config, request))
-    results = {role: config.out / f"{role}.safetensors" for role in roles_of(config)}
-    if request.goes_on(config) and ranks.from_first(ended_without_plan(config, results.values())):
-        check_run(config, resume=True)
-        networks = networks_of(resolved(config, request), request)
-        for role, file in results.items() if ranks.number() == 0 else ():
-            load_weights(networks[role].eval(), read_network(file)[2], file)
-        say(f"'{config.out}' is finished, and stays as it is.")
-        if request.judges and ranks.number() == 0:
-            print(table_of({role: true_errors(request.judges, one) for role, one in networks.items()}))
-        return session.Trained(config.out, list(networks.values())[-1], [], networks.get("student"))
-    return session.on_cores(config, request, partial(train, config, turns, request), turns)
+    asked = read_request(request)
+    began, video = session.get_ready(asked.config, request), open_video(asked)
+    plan = make_plan(asked, look_for_drive(video))
+    warn_of_new_student(plan.starts)
+    return _local_ranks.run_on(
+        session.processes_of(plan.config, request, plan.turns), partial(train, plan, video, began)
+    )
 
 
+@_training_modes()
 def dry_run(request: Request) -> None:
-    """Print the plan, without reading the video or writing anything."""
-    config, turns = planned(request)
-    starts, processes = resolved(config, request), session.processes_of(config, request, turns)
-    if request.goes_on(config):
-        check_run(config, resume=True)
-    warn_of_new_student(starts)
-    print(*(f"The {role} starts {origin_of(getattr(starts, role))}." for role in roles_of(config)))
-    print(summary(config, turns, request, processes), plan_lines(turns, config), sep="\n")
+    """Do what a run does before its first step, and print its plan. Nothing is written or downloaded."""
+    ranks.join()
+    asked = read_request(request)
+    if asked.resumed is not None:
+        check_run(asked.config, resume=True)
+    session.get_ready(asked.config, request, download=False)
+    try:
+        on_drive = look_for_drive(video := open_video(asked))
+    except InputError as error:
+        on_drive, video = False, None
+        warn(f"{str(error).rstrip('.')}. The plan below has not seen the video, and may change once it does.")
+    plan = make_plan(asked, on_drive, download=False)
+    warn_of_new_student(plan.starts)
+    say(" ".join(f"The {role} starts {origin_of(getattr(plan.starts, role))}." for role in plan.networks))
+    if any(is_downloaded(getattr(plan.starts, role)) for role in plan.networks):
+        warn("a dry run downloads no weights, so the run may find another input scale and noise.")
+    processes = session.processes_of(plan.config, request, plan.turns)
+    if video:
+        _local_ranks.run_on(processes, partial(print_plan, plan, video))
+    else:
+        say_plan(plan, plan.turns, processes)
+
+
+def print_plan(plan: Plan, video: Video) -> None:
+    """What each rank does in a dry run."""
+    with begun(plan, video, split(plan, video), Onlooker(plan.config.out)):
+        pass
+
+
+def train(plan: Plan, video: Video, began: float) -> session.Trained:
+    """What each rank does."""
+    config, request, material = plan.starts, plan.request, split(plan, video)
+    steps = {role: sum(turn.steps or 0 for turn in plan.turns if turn.role == role) for role in plan.networks}
+    with open_run(plan.config, request.resume, request.overwrite) as folder, _advice_on_memory(config):
+        lead = announce(folder, config, [(getattr(config, role), steps[role]) for role in steps])
+        work = {turn.role: (plan.networks[turn.role], turn.config(config), steps[turn.role]) for turn in plan.turns}
+        say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
+        with begun(plan, video, material, folder) as (run, turns, learned):
+            run.clock = session.clock_of(config, folder, began, run.validation, learned)
+            try:
+                method.follow(run, turns)
+            finally:
+                list_left_out(folder, video.dataset)
+            write_results(folder, run.networks, request)
+            report(run, learned, lead, request)
+    return session.Trained(config.out, list(run.networks.values())[-1], run.remarks, run.networks.get("student"))
+
+
+def split(plan: Plan, video: Video) -> Material:
+    """Hold out a part of the video, and choose its binning. What is wrong is refused before a run is replaced."""
+    config, networks, turns = plan.starts, plan.networks, plan.turns
+    for new in {turn.role for turn in turns if turn.one_decoder and turn.start == UNTRAINED}:
+        start_with_one_decoder(networks[new])
+    require_inputs(turns, networks, video.dataset)
+    size, binning = size_for(config, networks.values(), turns), binning_of_turns(config, networks, turns)
+    video.travel = travel_at(video, size, binning, networks, turns)
+    material = session.material_of(config, video.dataset, plan.request, size, binning, travels=bool(video.travel))
+    material.order.index_of(0)  # which checks the flow files
+    return material
+
+
+@contextmanager
+def begun(
+    plan: Plan, video: Video, material: Material, folder: RunFolder
+) -> Iterator[tuple[Run, list[Turn], dict[str, Learned]]]:
+    """Measure the video and print the plan; the run, its decided turns, and each network with a copy of its start."""
+    on_roads = [role for role, network in plan.networks.items() if network.knows_roads]
+    networks = dict(zip(plan.networks, folder.keep_start(**plan.networks), strict=True))
+    with material.binned_for(networks, plan.turns):
+        say_data(video.dataset)
+        session.say_split(material, binning_role(networks, plan.turns) or "teacher")
+        survey = video.survey if video.travel else None
+        run = Run(plan.starts, networks, material, folder, survey=survey, on_roads=on_roads)
+        turns, learned = run.begin(plan.turns, video.travel, video.stored), dict[str, Learned]()
+        for role, network in networks.items():
+            own = [turn for turn in turns if turn.role == role]
+            is_halved = own[-1].halved if own else role == "student"
+            fit = run.validation.fit(is_halved) if run.validation else "pad"
+            learned[role] = Learned(copy.deepcopy(network), network, fit)
+            set_size(network, own[0].options() if own else {})
+        if ranks.number() == 0 and run.facts:
+            say(facts_lines(run.facts, plan.turns, turns, networks, material))
+        say_plan(plan, turns)
+        yield run, turns, learned
+
+
+def say_plan(plan: Plan, turns: Sequence[Turn], processes: int = 1) -> None:
+    """Print the recipe, the device with the last turn's batch size, and the turns."""
+    config = plan.starts
+    say(described(recipe_of(config), plan.request, turns[-1].config(config) if turns else config, processes))
+    say(plan_lines(turns, config))
+
+
+def report(run: Run, learned: dict[str, Learned], lead: str, request: Request) -> None:
+    """Print the closing table and remarks, and write the report with its pictures."""
+    folder, validation, division = run.folder, run.validation, run.material.division
+    run.remarks += [line for role in learned for line in lost_head(role, learned[role], validation)]
+    run.remarks += missed_road(validation, list(learned.values())[-1])
+    if folder.writes and run.completed:
+        write_image(folder.path / "completed.png", completed_picture(run.completed))
+    elif folder.writes and not (run.facts and run.facts.travel):  # an overwritten run's
+        (folder.path / "completed.png").unlink(missing_ok=True)
+    remarks, held_out, examples = [*run.lines, *run.remarks], validation or division.pairs, list(run.examples.items())
+    session.conclude(folder, run.config, lead, remarks, learned, held_out, request.judges, examples, division.binning)
 
 
 def warn_of_new_student(config: DistillConfig) -> None:
@@ -73,64 +164,3 @@ def warn_of_new_student(config: DistillConfig) -> None:
             "teacher_steps=0. For a trained one, give --student-init shipped, published or FILE, or --student "
             "torchvision:raft_large."
         )
-
-
-def summary(config: DistillConfig, turns: tuple[Turn, ...], request: Request, processes: int = 1) -> str:
-    """The recipe, the device and the last turn's batch size, in a sentence."""
-    return described(recipe_of(config), request, turns[-1].config(config) if turns else config, processes)
-
-
-def train(asked: DistillConfig, turns: tuple[Turn, ...], request: Request, began: float) -> session.Trained:
-    """What each rank does."""
-    config = resolved(asked, request)
-    networks, dataset = networks_of(config, request), open_training_data(config, request.goes_on(config))
-    for new in {turn.role for turn in turns if turn.one_decoder and turn.start == UNTRAINED}:
-        start_with_one_decoder(networks[new])
-    if config.offline:  # which reads single pairs from all over the video
-        keep_one_file_open(dataset)
-    require_inputs(turns, networks, dataset)
-    size = size_for(config, networks.values(), turns)
-    binning = binning_of_turns(config, networks, turns)
-    drive = drive_of(config, dataset, networks, turns, config.out if request.goes_on(config) else None, size, binning)
-    if drive.survey:
-        config, turns, networks = on_roads(asked, request, turns, networks)
-    material = session.material_of(config, dataset, request, size, binning, travels=bool(drive.travel))
-    binning = material.division.binning
-    material.order.index_of(0)  # flow files are refused before an earlier run is replaced
-    steps = {role: sum(turn.steps or 0 for turn in turns if turn.role == role) for role in networks}
-    with open_run(asked, request.resume, request.overwrite) as folder, _advice_on_memory(config), ExitStack() as stack:
-        lead = announce(folder, config, [(getattr(config, role), steps[role]) for role in networks])
-        say(summary(config, turns, request))
-        networks = dict(zip(networks, folder.keep_start(**networks), strict=True))
-        stack.enter_context(material.binned_for(networks, turns))
-        work = {turn.role: (networks[turn.role], turn.config(config), steps[turn.role]) for turn in turns}
-        say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
-        say_data(dataset)
-        session.say_split(material, binning_role(networks, turns) or "teacher")
-        done = Run(config, networks, material, folder)
-        wanted, turns = turns, tuple(done.begin(turns, bool(config.reference_flow), drive))
-        validation, learned = done.validation, dict[str, Learned]()
-        for role, network in networks.items():
-            own = [turn for turn in turns if turn.role == role]
-            is_halved = own[-1].halved if own else role == "student"
-            learned[role] = Learned(copy.deepcopy(network), network, validation.fit(is_halved) if validation else "pad")
-            set_size(network, own[0].options() if own else {})
-        if folder.writes and done.facts:
-            say(facts_lines(done.facts, wanted, turns, networks, material))
-        say(plan_lines(turns, config))
-        done.clock = session.clock_of(config, folder, began, validation, learned)
-        try:
-            method.follow(done, turns)
-        finally:
-            list_left_out(folder, dataset)
-        write_results(folder, networks, request)
-        done.remarks += [line for role in learned for line in lost_head(role, learned[role], validation)]
-        done.remarks += missed_road(validation, list(learned.values())[-1])
-        if folder.writes and done.completed:
-            write_image(folder.path / "completed.png", completed_picture(done.completed))
-        elif folder.writes and not drive.travel:  # an overwritten run's
-            (folder.path / "completed.png").unlink(missing_ok=True)
-        remarks = [*done.lines, *done.remarks]
-        held_out, examples = validation or material.division.pairs, list(done.examples.items())
-        session.conclude(folder, config, lead, remarks, learned, held_out, request.judges, examples, binning)
-    return session.Trained(config.out, list(networks.values())[-1], done.remarks, networks.get("student"))

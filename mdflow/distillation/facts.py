@@ -1,4 +1,8 @@
-"""What a run knows of its video. It is measured once, before the first step, and stored in plan.yaml."""
+"""What a run knows of its video. It is measured once, before the first step, and stored in plan.yaml.
+
+A new fact is a field of `Facts` that `measure` sets. `decide` turns it into a value of a turn, and `facts_lines` prints
+it with the setting that overrides it. What differs by kind of video is a row under `videos` in the recipe.
+"""
 
 from collections.abc import Mapping
 from typing import Any

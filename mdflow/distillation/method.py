@@ -43,7 +43,7 @@ def take(run: Run, turn: Turn) -> bool:
         return False
     source, learner = run.networks[by], run.networks[turn.role]
     before = copy.deepcopy(learner)
-    earlier = kept(run.folder, turn.stage, turn.role, learner) if run.decides else None
+    earlier = kept(run.folder, turn.stage, learner) if run.decides else None
     if run.shares_weights and (turn.role == "student" or run.is_ahead(source, learner)):
         learner.load_state_dict(source.state_dict())
     set_holding(learner, turn.held_still)
@@ -91,7 +91,9 @@ def validate(run: Run, turn: Turn, before: FlowNetwork, earlier: FlowNetwork | N
                 "hide one. Compare the pictures in report.html, or train for longer."
             )
         return True
-    run.remarks += settle(turn, learner, before, earlier, partial(run.compared, turn), run.folder)
+    run.remarks += settle(
+        turn, learner, before, earlier, partial(run.compared, turn), run.folder, turn.role in run.on_roads
+    )
     ratio = run.ratio(turn, learner, before)
     run.student_start = before if turn.role == "student" and ratio >= GAIN else None
     return ratio < 1

@@ -1,103 +1,134 @@
-"""From what was asked of `distill` to its plan: resolve the starting weights, overlay each turn, and check it."""
+"""The one planner of `distill`: choose the starting weights, open the networks, make the turns, and check them.
+
+A turn's values come from the recipe, then from a stored plan, then from a config file, and last from the flags.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
-from functools import partial
+from dataclasses import dataclass
+from functools import cached_property
 from typing import Any
 
-from mdflow.config import SHIPPED, UNTRAINED, DistillConfig, _only_in
-from mdflow.distillation import session
-from mdflow.distillation.asked import Asked, for_turns, translated, without_unused
-from mdflow.distillation.checks import (
-    check_settings,
-    check_turns,
-    reset_factors,
-    runnable,
-    unread,
-    with_fitting_weights,
-)
-from mdflow.distillation.recipe import OTHER, recipe_turn, row_of, steps_of, turns_of
-from mdflow.distillation.starts import networks_of, resolved
+from mdflow.config import AUTO, SHIPPED, UNTRAINED, DistillConfig, _only_in
+from mdflow.distillation.asked import Asked
+from mdflow.distillation.checks import check_turns, reset_factors, runnable, unread, with_fitting_weights
+from mdflow.distillation.paper import without_effect
+from mdflow.distillation.recipe import OTHER, in_rounds, recipe_turn, row_of, steps_of
+from mdflow.distillation.session import starts_trained
+from mdflow.distillation.starts import networks_of, starts_for, with_starts
 from mdflow.distillation.stored_plan import edited_settings, lowered, resumed_turns, unheeded
 from mdflow.distillation.turn import PER_TURN, RATE, SCHEDULE, Turn
+from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import build, nested, overlay
 from mdflow.training._start import start_of
 from mdflow.training.messages import warn
 from mdflow.training.request import Request, for_device
 from mdflow.training.runs.folder import flat
 
-NAMED = SHIPPED, UNTRAINED  # the starts that take the recipe's options; a file of weights has its own
+
+@dataclass
+class Plan:
+    """What a run will do. `config` goes to config.yaml, and `starts` is the same with the starting weights named."""
+
+    request: Request
+    config: DistillConfig
+    starts: DistillConfig
+    turns: tuple[Turn, ...]
+    download: bool = True
+
+    @cached_property
+    def networks(self) -> dict[str, FlowNetwork]:
+        """The networks by role, which each further process opens for itself."""
+        return networks_of(self.starts, self.request, self.download)
+
+    def __getstate__(self) -> dict[str, Any]:
+        return {key: one for key, one in vars(self).items() if key != "networks"}
 
 
-def planned(request: Request) -> tuple[DistillConfig, tuple[Turn, ...]]:
-    """The settings for config.yaml, and the turns. Nothing is written; InputError for a value that cannot apply."""
-    asked = translated(request)
-    # 1. The recipe gives each role a turn, and a stored plan has its own in their place.
-    config, recipe, defaults = from_recipe(asked)
-    starts, goes_on = resolved(config, asked.request), asked.request.goes_on(config)
-    stored = partial(from_plan, asked, offline=config.offline) if asked.stored else None
-    # 2. Over those turns lie the file's settings, and then the flags.
-    typed = flat(config.model_dump(mode="json")) if goes_on and not stored else for_turns(asked, defaults)
-    turns = [runnable(turn, config) for turn in turns_of(starts, recipe.values(), typed, stored)]
-    # 3. Each turn is checked against its network.
-    turns = checked(asked, config, turns, recipe)
-    return config if goes_on else recorded(config, turns, recipe), tuple(turns)
+def make_plan(asked: Asked, on_drive: bool = False, download: bool = True) -> Plan:
+    """Nothing is written; InputError for a value that cannot apply. Only with `download` are published weights read."""
+    request, goes_on, chosen = asked.request, asked.resumed is not None, starts_for(asked, on_drive)
+    options = {role: {"options": options_of(with_starts(asked.config, chosen), role, asked)} for role in OTHER}
+    starts = with_starts(request.config(DistillConfig, overlay(options, asked.base)), chosen)
+    networks = networks_of(starts, request, download)
+    trained = [role for role in steps_of(starts) if starts_trained(role, starts, networks.__getitem__)]
 
-
-def from_recipe(asked: Asked) -> tuple[DistillConfig, dict[str, Turn], dict[str, Any]]:
-    """The run's settings, the recipe's turn for each role that learns, and the defaults of the last such role."""
-    request = asked.request
-    starts = resolved(request.config(DistillConfig, asked.base), request)  # the weights choose the recipe's rows
-    trained = [role for role in steps_of(starts) if session.starts_trained(role, starts, request)]
-    defaults = {role: defaults_of(starts, role, trained, asked) for role in steps_of(starts) or ["teacher"]}
+    defaults = {role: defaults_of(starts, role, trained, asked, options) for role in steps_of(starts) or ["teacher"]}
     last = list(defaults.values())[-1]
     shared = {key: one for turn in asked.stored[-1:] for key, one in flat(turn.settings).items() if key != RATE}
-    config = without_unused(request.config(DistillConfig, nested(last | shared)), request)
-    check_settings(config)
-    starts = resolved(config, request)
-    turns = {role: recipe_turn(starts, role, role in trained, defaults[role], asked.typed) for role in steps_of(starts)}
-    return config, turns, last
+    config = request.config(DistillConfig, nested(last | shared))
+    if unused := without_effect(config):
+        warn(f"{', '.join(unused)} has no effect in the recipe offline; --recipe paper uses it.")
+        config = DistillConfig(**overlay(config.model_dump(), nested(unused)))
+    starts = with_starts(config, chosen)
+    recipe = {
+        role: recipe_turn(starts, role, role in trained, defaults[role], asked.typed) for role in steps_of(starts)
+    }
 
-
-def checked(asked: Asked, config: DistillConfig, wanted: list[Turn], recipe: dict[str, Turn]) -> list[Turn]:
-    """The turns that will run, which are the stored ones if the run is resumed. It warns of what has no effect."""
-    request = asked.request
-    starts, goes_on = resolved(config, request), request.goes_on(config)
+    typed = typed_over_turns(asked, config, last)
+    wanted = in_rounds([turn.steered(typed) for turn in recipe.values()], starts)
+    wanted = [runnable(turn.trimmed(), config) for turn in (from_plan(asked, wanted) if asked.stored else wanted)]
     turns = lowered(resumed_turns(config.out, wanted), config) if goes_on else wanted
     if goes_on or asked.stored:
         turns = [turn.with_edits_kept(recipe.get(turn.role, turn)) for turn in turns]
-    networks = networks_of(starts, request, download=False)
     turns = with_fitting_weights(turns, networks, starts)
-    # A config file may list settings that nobody chose, and a plan lists those of the other recipe too.
-    edits = {key: one for key, one in asked.typed.items() if asked.stored and key not in _only_in("offline")}
-    warnings = [*unread(edits | request.typed_flags(), turns, config)]
-    warnings += reset_factors(request.typed_flags() if "format" in asked.typed else asked.typed, turns, recipe)
-    warnings += check_turns(turns, recipe, networks, starts, goes_on)
-    if goes_on and asked.stored:
-        warnings += unheeded(config, turns, with_fitting_weights(wanted, networks, starts))
-    elif goes_on and (edited := edited_settings(config.out)):
-        warnings.append(f"--resume does not read the settings in plan.yaml; give {', '.join(edited)} by --set.")
-    for sentence in dict.fromkeys(warnings):
+
+    plan = Plan(request, config if goes_on else recorded(config, turns, recipe), starts, tuple(turns), download)
+    plan.networks = networks
+    for sentence in dict.fromkeys(warnings_of(plan, asked, recipe, wanted, unused)):
         warn(sentence)
-    return turns
+    return plan
 
 
-def defaults_of(starts: DistillConfig, role: str, trained: list[str], asked: Asked) -> dict[str, Any]:
+def options_of(starts: DistillConfig, role: str, asked: Asked) -> dict[str, Any]:
+    """The recipe's options for a role's network. Weights that the user has named by their file bring their own."""
+    start = start_of(getattr(starts, role))
+    if start not in (SHIPPED, UNTRAINED) and str(getattr(asked.config, role).init) != AUTO:
+        return {}
+    row = row_of(starts, role, start != UNTRAINED)
+    return dict(row.get(f"{role}_options", row.get("options", {})))
+
+
+def defaults_of(
+    starts: DistillConfig, role: str, trained: list[str], asked: Asked, options: dict[str, Any]
+) -> dict[str, Any]:
     """All settings of a role on this device where nothing is typed, with the options and steps of both roles."""
     row = row_of(starts, role, role in trained)
     derived = for_device(starts, starts.offline, row.get("gpu_batch_factor", 1))
-    config = build(DistillConfig, base=overlay(row["settings"], derived))
-    found = config.model_dump(mode="json")
+    found = build(DistillConfig, base=overlay(row["settings"], derived | options)).model_dump(mode="json")
     found["batch_size"] *= row.get("batch_factor", 1)
     found["renew"] &= "pairs" not in asked.typed
     for one in OTHER:
-        start = start_of(getattr(starts, one))
-        row = row_of(starts, one, one in trained or start == SHIPPED)
-        found[one]["options"] = row.get(f"{one}_options", row.get("options", {})) if start in NAMED else {}
+        row = row_of(starts, one, one in trained or start_of(getattr(starts, one)) == SHIPPED)
         found[f"{one}_steps"] = None if starts.minutes or "steps" in asked.typed else row.get("default_steps")
     return flat(overlay(found, asked.base))
 
 
-def from_plan(asked: Asked, fresh: Sequence[Turn], offline: bool) -> Iterator[Turn]:
+def typed_over_turns(asked: Asked, config: DistillConfig, defaults: Mapping[str, Any]) -> dict[str, Any]:
+    """The settings that are laid over the recipe's turns. `defaults`: those of the last role that learns."""
+    if asked.resumed is not None and not asked.stored:
+        return flat(config.model_dump(mode="json"))
+    if not asked.of_last_role:
+        return asked.typed
+    return {key: one for key, one in asked.typed.items() if defaults.get(key) != one} | asked.request.typed_flags()
+
+
+def warnings_of(
+    plan: Plan, asked: Asked, recipe: Mapping[str, Turn], wanted: Sequence[Turn], told: Mapping[str, Any]
+) -> Iterator[str]:
+    """Check each turn against its network, and name what has no effect, except for the keys that were `told`."""
+    flags, goes_on = asked.request.typed_flags(), asked.resumed is not None
+    # A config file may list settings that nobody chose, and a plan lists those of the other recipe too.
+    edits = {key: one for key, one in asked.typed.items() if asked.stored and key not in _only_in("offline")}
+    yield from unread({key: one for key, one in (edits | flags).items() if key not in told}, plan.turns, plan.starts)
+    yield from reset_factors(flags if "format" in asked.typed else asked.typed, plan.turns, recipe)
+    yield from check_turns(plan.turns, recipe, plan.networks, plan.starts, goes_on)
+    if goes_on and asked.stored:
+        yield from unheeded(plan.config, plan.turns, with_fitting_weights(wanted, plan.networks, plan.starts))
+    elif goes_on and (edited := edited_settings(plan.config.out)):
+        yield f"--resume does not read the settings in plan.yaml; give {', '.join(edited)} by --set."
+
+
+def from_plan(asked: Asked, fresh: Sequence[Turn]) -> Iterator[Turn]:
     """The turns of a plan's file under the typed settings. `fresh`: the turns that the run would have without it.
 
     An added round repeats the last turn of each role, and an added role takes its fresh turns.
@@ -119,7 +150,7 @@ def from_plan(asked: Asked, fresh: Sequence[Turn], offline: bool) -> Iterator[Tu
             ("labels",): "label_folder" in flags,
             _only_in("network", Turn): turn.network != new.network,
             _only_in("weights", Turn): turn.start != new.start == UNTRAINED,
-            _only_in("offline", Turn): "offline" in typed and not offline,
+            _only_in("offline", Turn): typed.keys() & {"offline", "recipe"} and not asked.config.offline,
         }
         settings = {key: flat(turn.settings).get(key, one) for key, one in flat(new.settings).items()}
         fixed = [] if turn.size == "auto" else [*turn.options(), "binning"]

@@ -19,7 +19,7 @@ from mdflow.networks.fastflownet import LARGE
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports._last_table import Learned
 from mdflow.system.settings import _flat as flat
-from mdflow.training.unsupervised import _PHOTOMETRIC
+from mdflow.training.unsupervised import PHOTOMETRIC
 
 DECIDES = """  Validation compares flows on held-out pairs, and refuses pseudo-labels that are clearly worse.
     After a turn without a clear gain, it averages the old and the new weights.
@@ -176,7 +176,7 @@ def method_lines(turn: Turn, config: DistillConfig) -> list[str]:
     losses = [f"distance from the pseudo-labels (exponent {config.supervised.exponent:g})"]
     losses += ["matching of features"] * bool(turn.matching and config.offline)
     if turn.photometric and config.unsupervised and (turn.plain or not config.offline):
-        losses += [name for name in sorted(_PHOTOMETRIC) if getattr(config.loss, name)]
+        losses += [name for name in sorted(PHOTOMETRIC) if getattr(config.loss, name)]
         losses += ["smoothness"] * bool(config.loss.smooth1 or config.loss.smooth2)
     kind = "Muon" if optimiser.orthogonal else "SOAP" if optimiser.soap else "AdamW" if optimiser.decoupled else "Adam"
     (height, width), count = config.augment.crop, config.batch_size

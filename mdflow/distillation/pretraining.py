@@ -3,6 +3,7 @@
 import copy
 from collections.abc import Sequence
 from contextlib import ExitStack
+from dataclasses import replace
 from functools import partial
 
 import numpy as np
@@ -23,15 +24,15 @@ from mdflow.networks._raft_start import start_as_matcher
 from mdflow.networks._sizes import binning_of, on_binned_video, set_size, size_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports._last_table import Learned
-from mdflow.system import ranks
+from mdflow.system import _local_ranks, ranks
 from mdflow.system.settings import overlay
 from mdflow.training import pretrain
-from mdflow.training._start import open_training_data, start_of
+from mdflow.training._start import open_training_data, sources_as_begun, start_of
 from mdflow.training.devices import _advice_on_memory, _training_modes
 from mdflow.training.messages import announce, list_left_out, say, say_data, say_time, warn, write_results
-from mdflow.training.request import Request, described, for_device, only_network
+from mdflow.training.request import Request, described, for_device, network_of, only_network
 from mdflow.training.runs._resuming import DIVISION
-from mdflow.training.runs._upgrade import pretraining_recipes
+from mdflow.training.runs._upgrade import migrated
 from mdflow.training.runs.folder import open_run
 
 GPU_BATCH_FACTOR = 4  # of FastFlowNet, as in configs/recipes/distill/offline.yaml
@@ -45,17 +46,19 @@ def run(request: Request) -> session.Trained:
     """Train, then write network.safetensors and report.html into the run folder."""
     ranks.join()
     recipe, config = config_of(request)
-    return session.on_cores(config, request, partial(train, recipe, config, request))
+    work = partial(train, recipe, config, request, session.get_ready(config, request))
+    return _local_ranks.run_on(session.processes_of(config, request), work)
 
 
 def config_of(request: Request) -> tuple[str, PretrainConfig]:
     """The name of the recipe, by default the one that suits the start, and the settings."""
+    values = migrated(request.file_values(), request.file) if request.file else {}
+    request = replace(request, flags=request.flags | {"recipe": request.recipe}, values=values)
     request = request.with_one_optimiser(PretrainConfig).as_begun(PretrainConfig)
-    asked, recipe = request.config(PretrainConfig), request.recipe
-    if not recipe:
-        for_new = "paper" if request.file_has_method() else "scratch"
-        recipe = "finetune" if session.starts_trained("network", asked, request) else for_new
-    base = _recipe("pretrain", recipe, request.name_of("network", asked), pretraining_recipes(request.file_values()))
+    asked = request.config(PretrainConfig)
+    opened = partial(network_of, config=asked, request=request)
+    recipe = asked.recipe or ("finetune" if session.starts_trained("network", asked, opened) else "scratch")
+    base = _recipe("pretrain", recipe, request.name_of("network", asked)) | {"recipe": recipe}
     if start_of(asked.network) != UNTRAINED:
         base.pop("network", None)  # weights bring their options
     is_light = recipe == "scratch" and request.name_of("network", asked) == "fastflownet"
@@ -73,9 +76,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
     if config.one_decoder and has_one_decoder(network) and not request.goes_on(config):
         for sentence in long_with_one_decoder("one_decoder", config.steps, config.minutes):
             warn(sentence)
-    dataset = open_training_data(config, request.goes_on(config))
-    # A run that began without a split goes on with the same batches.
-    is_older = request.goes_on(config) and ranks.from_first(not (config.out / DIVISION).exists())
+    dataset = open_training_data(config, sources_as_begun(config) if request.goes_on(config) else ())
     binning = binning_for(config, "network", network, has_open_size(network, config))
     material = session.material_of(config, dataset, request, size_for(config, [network]), binning)
     binning = material.division.binning
@@ -86,7 +87,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         say_time(folder, [] if config.minutes else [(network, config, config.steps)], PASSES)
         say_data(dataset)
         session.say_split(material, "network")
-        if folder.writes and not is_older:
+        if folder.writes:
             material.division.save(folder.path / DIVISION)
         chooses_size = config.reference_flow and has_open_size(network, config)
         stack.enter_context(on_binned_video([network], binning))
@@ -98,7 +99,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
             set_size(network, {"head": False})
             say("The result will not have the refinement head; --set network.options.head=true keeps it.")
         clock = session.clock_of(config, folder, began, validation, {"network": learned})
-        video = dataset if is_older or dataset.name == "synthetic" else material.video
+        video = dataset if dataset.name == "synthetic" else material.video
         try:
             pretrain.run(config, network, video, material.division.pairs, folder, clock)
         finally:

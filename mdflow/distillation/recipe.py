@@ -1,6 +1,6 @@
-"""The plan of a distillation: all that is decided before its first step. The numbers are in configs/recipes/distill."""
+"""The turns as a distillation's recipe has them. The numbers are in configs/recipes/distill."""
 
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from functools import reduce
 from itertools import product
 from typing import Any
@@ -12,28 +12,9 @@ from mdflow.system import ranks
 from mdflow.system.settings import _validated, nested, overlay
 from mdflow.training._start import GIVEN, start_of
 from mdflow.training.devices import pick_device
-from mdflow.training.runs.folder import flat
 
 OTHER = {"student": "teacher", "teacher": "student"}  # in the order of their turns
 LONG_STEPS, LONG_MINUTES = 10_000, 120  # of a GPU: a tenth of the steps of RAFT's first published stage
-
-
-def plan_of(config: DistillConfig, trained: Collection[str]) -> tuple[Turn, ...]:
-    """The turns of a config that gives every setting. `trained`: the roles whose weights are only fine-tuned."""
-    values = flat(config.model_dump(mode="json"))
-    recipe = [recipe_turn(config, role, role in trained, values, values) for role in steps_of(config)]
-    return turns_of(config, recipe, values)
-
-
-def turns_of(
-    config: DistillConfig,
-    recipe: Iterable[Turn],
-    typed: Mapping[str, Any],
-    stored: Callable[[list[Turn]], Iterable[Turn]] | None = None,
-) -> tuple[Turn, ...]:
-    """All turns, from the `recipe`'s turn of each role and the typed settings. `stored` replaces them by a plan's."""
-    turns = in_rounds([turn.steered(typed) for turn in recipe], config)
-    return tuple(turn.trimmed() for turn in (stored(turns) if stored else turns))
 
 
 def recipe_turn(

@@ -3,7 +3,6 @@
 import copy
 from collections.abc import Callable
 
-from mdflow.config import _ROADS
 from mdflow.distillation.turn import Turn
 from mdflow.evaluation._reference import GAIN, LOSS, ratio_of
 from mdflow.evaluation._validation import digest_of
@@ -26,12 +25,13 @@ def settle(
     earlier: FlowNetwork | None,
     compared: Callable[[FlowNetwork, FlowNetwork], tuple[float, float]],
     folder: RunFolder,
+    knows_roads: bool = False,
 ) -> list[str]:
     """Leave the learner its trained weights if they clearly gained, or else give it safer ones; a remark on that.
 
     The mean of start and result has most of a gain, and little of what training has forgotten (Wortsman et al., CVPR
     2022). `compared` gives validation's figures of two networks, in pixels.
-    `earlier` is what the turn had ended with before it was resumed.
+    `earlier` is what the turn had ended with before it was resumed. `knows_roads` is that of the starting weights.
     """
     if earlier is not None:  # a turn that took no further step is not validated again
         if ranks.from_first(digest_of(earlier) == digest_of(learner)):
@@ -42,7 +42,7 @@ def settle(
     chosen, what, advice = learner, "", ""
     new, old = compared(learner, before)
     is_unclear = ratio_of(new, old) >= GAIN or max(old - new, 0) < turn.least_gain
-    if is_unclear or (turn.start == _ROADS and ratio_of(new, old) >= ROAD_GAIN):
+    if is_unclear or (knows_roads and ratio_of(new, old) >= ROAD_GAIN):
         reason = "validation found no clear gain" if is_unclear else "it holds better at other speeds than those"
         what = f"keeps the mean of the old and the new weights, since {reason}"
         set_holding(chosen := copy.deepcopy(before), turn.held_still)  # the head's limits have no meaningful mean

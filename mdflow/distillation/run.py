@@ -3,7 +3,7 @@
 import math
 import shutil
 from collections import deque
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -16,8 +16,7 @@ from mdflow.data._division import AS_IT_IS
 from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
 from mdflow.distillation.decide import decide
-from mdflow.distillation.drive_search import Surveyed
-from mdflow.distillation.drives.travel import Survey
+from mdflow.distillation.drives.travel import Survey, Travel
 from mdflow.distillation.facts import Facts, measure
 from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.labels.labels import LabelledPair
@@ -26,7 +25,7 @@ from mdflow.distillation.labels.sources import FromNetwork, RefinedFlow, Source,
 from mdflow.distillation.labels.stages import stages_of
 from mdflow.distillation.recipe import OTHER, recipe_of
 from mdflow.distillation.renewal import Window
-from mdflow.distillation.stored_plan import beside_turns, store_plan, stored_facts
+from mdflow.distillation.stored_plan import beside_turns, store_plan
 from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import CROP, Turn
 from mdflow.evaluation._by_reference import ByReference
@@ -47,7 +46,6 @@ from mdflow.training.loop import Step, train
 from mdflow.training.optimiser import _with_rates
 from mdflow.training.runs._resuming import LABELS
 from mdflow.training.runs.folder import RunFolder
-from teachers import _means_roads
 
 
 @dataclass
@@ -62,6 +60,7 @@ class Run:
     validation: ByReference | None = None
     facts: Facts | None = None  # known once the run has begun
     survey: Survey | None = None  # of a drive's clips
+    on_roads: Collection[str] = ()  # the roles whose starting weights know roads
     remarks: list[str] = field(default_factory=list)
     lines: list[str] = field(default_factory=list)
     examples: dict[str, Sample] = field(default_factory=dict)  # a labelled pair of each role, for the report
@@ -69,17 +68,17 @@ class Run:
     labelled: int = 0  # pairs of this rank in the turns so far: the next one goes on behind them
     student_start: FlowNetwork | None = None  # of the turn that has just ended, if that hardly changed the student
 
-    def begin(self, turns: Sequence[Turn], validates: bool, drive: Surveyed) -> list[Turn]:
-        """Look at the video, unless a stored plan has its facts; decide the turns by them, and store the plan."""
-        travel, self.survey = drive
-        if validates and not self.validation:
+    def begin(self, turns: Sequence[Turn], travel: Travel | None, stored: Facts | None) -> list[Turn]:
+        """Measure the video, unless a resumed run has `stored` its facts; decide the turns, and store the plan."""
+        if self.config.reference_flow:
             *stages, _mask = stages_of(self.config, "travels" if travel else "auto", self.survey, self.device)
             self.validation = self.material.validation(self.networks.values(), stages)
         open_roles: set[str] = {one.role for one in turns if one.size == "auto"}
         open_sizes = {role: self.to_size(role) for role in sorted(open_roles)}
-        stored = None if open_sizes else stored_facts(self.folder.path)
-        self.facts = stored or measure(self.material, self.validation, open_sizes, travel)
-        decided = [self.fitted(turn) for turn in decide(turns, self.facts)]
+        self.facts = (
+            stored if stored and not open_sizes else measure(self.material, self.validation, open_sizes, travel)
+        )
+        decided = [self.fitted(turn) for turn in decide(turns, self.facts, self.on_roads)]
         others = beside_turns(self.config.model_dump(mode="json"), decided)
         store_plan(self.folder, recipe_of(self.config), decided, self.material.division, others, self.facts)
         return decided
@@ -178,7 +177,7 @@ class Run:
     def road_student(self) -> RAFT | None:
         """The student, if it has started from RAFT's weights for roads."""
         student = self.networks.get("student")
-        return student if isinstance(student, RAFT) and _means_roads(self.config.student.init) else None
+        return student if isinstance(student, RAFT) and "student" in self.on_roads else None
 
     @property
     def device(self) -> torch.device:

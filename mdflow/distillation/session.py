@@ -1,10 +1,9 @@
-"""What surrounds a training: its processes, networks and validation data, and what it says and writes."""
+"""What `pretrain` and `distill` share around their steps: processes, the split, the clock and the report."""
 
 import math
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from functools import partial
 from pathlib import Path
 
 from mdflow.config import SHIPPED, DistillConfig, NetworkConfig, PretrainConfig, RunConfig
@@ -34,7 +33,7 @@ from mdflow.training._start import (
 from mdflow.training.devices import pick_device
 from mdflow.training.held_out import open_held_out
 from mdflow.training.messages import say
-from mdflow.training.request import Request, network_of
+from mdflow.training.request import Request
 from mdflow.training.runs.folder import RunFolder
 from teachers import _published, _published_weights, load
 
@@ -60,29 +59,24 @@ class Trained:
     student: FlowNetwork | None = None
 
 
-def on_cores(
-    config: PretrainConfig | DistillConfig,
-    request: Request,
-    work: Callable[[float], Trained],
-    turns: Sequence[Turn] = (),
-) -> Trained:
-    """Call work(time of the start); by the clock on a CPU in a process for each part of the batch."""
+def get_ready(config: PretrainConfig | DistillConfig, request: Request, download: bool = True) -> float:
+    """Compile and download what the run needs; the time from which its minutes count."""
     if config.minutes:
         compile_kernels()
-    for _, own in () if request.goes_on(config) else config:  # once, and before the minutes count
+    for _, own in () if request.goes_on(config) or not download else config:
         if isinstance(own, NetworkConfig) and _published.is_asked_for(own.init):
             load(own.name, own.init)
-    return _local_ranks.run_on(processes_of(config, request, turns), partial(work, time.monotonic()))
+    return time.monotonic()
 
 
 def processes_of(config: PretrainConfig | DistillConfig, request: Request, turns: Sequence[Turn] = ()) -> int:
-    """How many processes `on_cores` takes: a number that divides every batch size."""
+    """How many processes a run takes: by the clock on a CPU one for each core, as far as they divide each batch."""
     can_divide = config.minutes and pick_device(config.device).type == "cpu" and not request.modules
     sizes = [turn.settings.get("batch_size", config.batch_size) for turn in turns] or [config.batch_size]
     return math.gcd(*sizes, _local_ranks.usable()) if can_divide and is_portable(request) else 1
 
 
-def starts_trained(role: str, config: PretrainConfig | DistillConfig, request: Request) -> bool:
+def starts_trained(role: str, config: PretrainConfig | DistillConfig, network_in: Callable[[str], FlowNetwork]) -> bool:
     """Whether the starting weights of a role are trained, so that `pretrain` and `distill` only fine-tune them."""
     own = getattr(config, role := owner_of_start(config, role))
     if _published.is_asked_for(own.init):
@@ -90,7 +84,7 @@ def starts_trained(role: str, config: PretrainConfig | DistillConfig, request: R
     elif start_of(own) != SHIPPED:
         if is_new(config, role):
             return False
-        network = network_of(role, config, request)
+        network = network_in(role)
         if config.reference_flow is True:  # `is_trained` also compares with the shipped weights
             return is_trained(network)
         return network._fine_tuned or is_well_trained(network)

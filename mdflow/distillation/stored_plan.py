@@ -18,7 +18,7 @@ from mdflow.system.settings import Settings, _as_yaml, nested, read_yaml
 from mdflow.system.storage import write_whole
 from mdflow.training.request import ANEW, stored_settings
 from mdflow.training.runs._resuming import DIVISION, MEMORY, PLAN, PLAN_COPY, STEPS
-from mdflow.training.runs._upgrade import BEFORE_PLANS, RECIPES, NewerFormat, is_numbered, read_record
+from mdflow.training.runs._upgrade import BEFORE_PLANS, RECIPES, NewerFormat, migrated, read_record
 from mdflow.training.runs.folder import RunFolder, flat
 
 AnyTurn = TypeVar("AnyTurn", bound=Settings)
@@ -111,7 +111,7 @@ def edited_settings(run: Path) -> list[str]:
 
 def read_turns(file: Path, folder: Path) -> list[dict[str, Any]]:
     """The turns in the plan of a run `folder` that is resumed, each with all the settings that it reads today."""
-    is_numbered(plan := read_yaml(file), file)
+    plan = migrated(read_yaml(file), file)
     usual = flat(DistillConfig().model_dump(mode="json"))
     run = usual | flat(read_record(folder))
 

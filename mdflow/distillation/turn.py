@@ -1,4 +1,8 @@
-"""One turn of a distillation with all of its values, and how typed settings change it."""
+"""One turn of a distillation with all of its values, and how typed settings change it.
+
+Where a value of `Turn` cannot apply, `why_without_effect` in checks.py says so. One that fits only one network or its
+trained weights has the type `OfNetwork[...]` or `OfWeights[...]`.
+"""
 
 import math
 from collections.abc import Collection, Iterable, Mapping
@@ -28,7 +32,6 @@ Camera = Literal["fixed", "turns", "travels"]
 _Type = TypeVar("_Type")
 OfNetwork = Annotated[_Type, "network"]
 OfWeights = Annotated[_Type, "network", "weights"]
-Removed = Annotated[_Type, "network", "weights", "removed"]  # stored plans and programs still give such values
 
 
 class Size(Settings):
@@ -123,10 +126,6 @@ class Turn(Settings):
     """Steps between newly labelled pairs, after the first pairs."""
     settings: dict[str, Any]
     """The turn's batch size, augmentation, mask, losses and optimiser, with the learning rate that applies."""
-    copied_blocks: Removed[Share] = 0
-    """It has no effect. The camera step mends the blocks that a codec has copied."""
-    mask_copied: Removed[bool] = False
-    """It has no effect, for the same reason."""
 
     @property
     def round(self) -> int:

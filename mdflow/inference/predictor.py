@@ -24,7 +24,6 @@ from mdflow.inference._host import float32_by_default, in_float32, processor_by_
 from mdflow.inference._images import (
     Image,
     _as_array,
-    flow_planes,  # noqa: F401 (imported from here too)
     flows_before,
     gray_batch,
     image_tensor,
@@ -41,7 +40,6 @@ from mdflow.inference.refiner.refinement import refine_planes
 from mdflow.inference.refiner.stored import plan_of
 from mdflow.kernels._core import binding
 from mdflow.kernels.review import has_review
-from mdflow.networks._calling import HIGHEST, LOWEST  # noqa: F401 (imported from here too)
 from mdflow.networks._head import without_camera_step
 from mdflow.networks._modes import evaluating
 from mdflow.networks._own import as_flow_network
@@ -126,9 +124,6 @@ class Predictor:
         for sentence in setup.warnings:
             warnings.warn(sentence, stacklevel=3)
         self._start(setup, setup.load() if network is None else network, device)
-
-    def __setstate__(self, state: dict[str, Any]) -> None:
-        vars(self).update({"_watch": Watch(), **state})  # earlier releases have pickled predictors without one
 
     @classmethod
     def _of(cls, setup: Setup, network: torch.nn.Module, device: torch.device | str | None = None) -> "Predictor":

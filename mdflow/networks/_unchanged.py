@@ -14,7 +14,8 @@ from torch.nn.modules import module
 from mdflow.networks._head import HEAD, Head
 from mdflow.networks._modes import MEANT
 
-NOTES = {"_refiners", "_trained_on", "_fine_tuned", "stride", MEANT}  # attributes that no layer computes with
+# Attributes that no layer computes with.
+NOTES = {"_refiners", "_trained_on", "_fine_tuned", "knows_roads", "stride", MEANT}
 CLASSES: dict[type, dict[str, Any]] = {}  # as they were defined
 
 

@@ -36,6 +36,7 @@ class FlowNetwork(nn.Module, ABC):
 
     stride: int
     stepwise: bool = False
+    knows_roads: bool = False  # whether its weights have learned that blank asphalt moves; set where they are opened
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {}
     _strides: ClassVar[dict[int, int]] = {}  # for each `shrink`, if a run may choose one
     name: str

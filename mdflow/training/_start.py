@@ -74,10 +74,9 @@ def origin_of(config: NetworkConfig) -> str:
     return f"from {words.get(start, start)}"
 
 
-def open_training_data(config: RunConfig, _resumed: bool = False) -> Dataset:
-    """The dataset to train on, in memory if config.data.cache."""
-    sources = sources_as_begun(config) if _resumed else config.data.sources
-    dataset = Tolerant(open_sources(config, sources), config.data.unreadable)
+def open_training_data(config: RunConfig, sources: Sequence[str] = ()) -> Dataset:
+    """The dataset to train on, in memory if config.data.cache; `sources` replace the config's."""
+    dataset = Tolerant(open_sources(config, sources or config.data.sources), config.data.unreadable)
     return Cached(dataset) if config.data.cache else dataset
 
 

@@ -34,7 +34,7 @@ from mdflow.training.optimiser import (
 )
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.watch import Watch
-from mdflow.training.unsupervised import _PHOTOMETRIC
+from mdflow.training.unsupervised import PHOTOMETRIC
 
 LOG_EVERY = 20
 _FIRST_RATE = 0.1  # the share of the rate at which a warm-up by the clock begins
@@ -113,7 +113,7 @@ def train(
             if is_due(config.score_every, finished, steps):
                 figures = state.judge(examine, finished, picture=is_due(config.panel_every, finished, steps))
                 if _warns:
-                    watch.examined(finished, figures, photometric=not _PHOTOMETRIC.isdisjoint(terms))
+                    watch.examined(finished, figures, photometric=not PHOTOMETRIC.keys().isdisjoint(terms))
             urgent = ranks.any_of(asked_to_stop() or (folder.writes and time.monotonic() > state._due))
             if urgent or is_due(config.checkpoint_every, finished, steps):
                 state.save(finished)

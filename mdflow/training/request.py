@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from mdflow.config import _FROM_TEACHER, SHIPPED, UNTRAINED, DistillConfig, PretrainConfig, RunConfig, _only_in
+from mdflow.config import _FROM_TEACHER, SHIPPED, UNTRAINED, DistillConfig, PretrainConfig, RunConfig
 from mdflow.data.sample import Dataset
 from mdflow.distillation.labels.cache import MOST_BYTES, room_at
 from mdflow.errors import InputError
@@ -18,7 +18,7 @@ from mdflow.system.memory import _shareable_bytes
 from mdflow.system.settings import _typed, _warn_once, nested, overlay
 from mdflow.training._start import start_of, starting_network
 from mdflow.training.devices import pick_device
-from mdflow.training.runs._upgrade import CHOOSING_PAPER, CORRECTED, read_record
+from mdflow.training.runs._upgrade import CORRECTED, read_record
 from mdflow.training.runs.folder import Run, begun, flat, run_config
 from teachers import known_name
 
@@ -97,10 +97,6 @@ class Request:
     def goes_on(self, config: RunConfig) -> bool:
         """Whether there is a run to resume."""
         return ranks.from_first((self.resume or ranks.restarted()) and begun(config.out))
-
-    def file_has_method(self) -> bool:
-        """Whether the file sets losses or augmentation, as published trainings do, which build on the recipe paper."""
-        return bool(flat(self.file_values()).keys() & {*CHOOSING_PAPER, *_only_in("paper")})
 
     def name_of(self, role: str, config: RunConfig) -> str:
         """The name of the network in a role, as mdflow writes it."""

@@ -1,6 +1,6 @@
 """The unsupervised loss: how well two frames explain each other under the flows between them."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import reduce
 from typing import NamedTuple
@@ -15,7 +15,6 @@ from mdflow.ops.geometry import _is_readable, inside_frame, resize_flow, warp
 from mdflow.ops.losses import masked_mean, sequence_weights
 from mdflow.ops.occlusion import forward_backward, range_map_visibility
 
-_PHOTOMETRIC = frozenset({"l1", "charbonnier", "ssim", "census", "ternary"})  # the terms that `photometric` can give
 SEEN_AT = 4  # a coarse flow is judged in frames of so many times its size, as the finest one of a pyramid is
 MOST_REDUCED = 8  # by more nothing would be left of a crop
 
@@ -91,34 +90,49 @@ def visibility(
     return torch.maximum(seen1, left1) * inside1, torch.maximum(seen2, left2) * inside2
 
 
+def census_distance(image1: Tensor, warped2: Tensor, radius: int) -> Tensor:
+    """The census distance from a warped frame, which may be gray levels as `_looked_up` gives them."""
+    if warped2.shape[1] == 1:
+        return losses._census_of_grays(losses.gray255(image1), warped2, radius)
+    return losses.census(image1, warped2, radius)
+
+
+class Photometric(NamedTuple):
+    """A photometric term: the distance at each pixel of frame 1 from the warped frame 2."""
+
+    distance: Callable[[Tensor, Tensor, UnsupervisedConfig], Tensor]
+    border: Callable[[UnsupervisedConfig], int] = lambda _: 0  # pixels at the frame's edge that do not count
+    takes_gray: bool = False  # whether the warped frame may be gray levels (B,1,H,W) from 0 to 255
+
+
+# By the names of their weights in UnsupervisedConfig.
+PHOTOMETRIC = {
+    "l1": Photometric(lambda one, two, _: losses.l1(one, two)),
+    "charbonnier": Photometric(lambda one, two, _: losses.charbonnier(one, two)),
+    "ssim": Photometric(lambda one, two, _: losses.ssim(one, two)),
+    "census": Photometric(
+        lambda one, two, config: losses.robust(census_distance(one, two, config.census_radius)),
+        border=lambda config: config.census_radius,
+        takes_gray=True,
+    ),
+    "ternary": Photometric(lambda one, two, _: census_distance(one, two, 1) / 9, border=lambda _: 1, takes_gray=True),
+}
+
+
 def photometric(image1: Tensor, warped2: Tensor, visible1: Tensor, config: UnsupervisedConfig) -> dict[str, Tensor]:
     """Each photometric term of frame 1, weighted, on the visible pixels."""
-
-    def census(radius: int) -> Tensor:
-        if warped2.shape[1] == 1:  # as `_looked_up` gave it
-            return losses._census_of_grays(losses.gray255(image1), warped2, radius)
-        return losses.census(image1, warped2, radius)
-
     terms = {}
-    if config.l1:
-        terms["l1"] = config.l1 * masked_mean(losses.l1(image1, warped2), visible1)
-    if config.charbonnier:
-        terms["charbonnier"] = config.charbonnier * masked_mean(losses.charbonnier(image1, warped2), visible1)
-    if config.ssim:
-        terms["ssim"] = config.ssim * masked_mean(losses.ssim(image1, warped2), visible1)
-    if config.census:
-        radius = config.census_radius
-        distance = losses.robust(census(radius))
-        terms["census"] = config.census * masked_mean(distance, visible1 * losses.inside_border(visible1, radius))
-    if config.ternary:
-        distance = census(1) / 9
-        terms["ternary"] = config.ternary * masked_mean(distance, visible1 * losses.inside_border(visible1, 1))
+    for name, term in PHOTOMETRIC.items():
+        if weight := getattr(config, name):
+            mask = visible1 * losses.inside_border(visible1, border) if (border := term.border(config)) else visible1
+            terms[name] = weight * masked_mean(term.distance(image1, warped2, config), mask)
     return terms
 
 
 def _looked_up(frame: Tensor, config: UnsupervisedConfig) -> Tensor:
     """A frame to be warped: only its gray levels (B,1,H,W) if no term reads colours, which is a third of the work."""
-    return frame if config.l1 or config.charbonnier or config.ssim or frame.shape[1] != 3 else losses.gray255(frame)
+    reads_colours = any(getattr(config, name) and not term.takes_gray for name, term in PHOTOMETRIC.items())
+    return frame if reads_colours or frame.shape[1] != 3 else losses.gray255(frame)
 
 
 def sizes_compared(config: UnsupervisedConfig, progress: float) -> tuple[int, ...]:

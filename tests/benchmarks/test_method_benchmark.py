@@ -3,11 +3,11 @@
 import numpy as np
 import pytest
 from noisy import panning, written
+from planning import planned
 
 from benchmarks import _snapshots, method
 from mdflow.commands import main
 from mdflow.data.sample import Sample
-from mdflow.distillation.plan import planned
 from mdflow.training.request import Request
 
 CHANGED = {

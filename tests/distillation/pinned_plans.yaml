@@ -36,7 +36,6 @@ rounds=1:
     .supervised.uncertainty: 0.0
     .supervised.unit: 1.0
     camera: auto
-    copied_blocks: 0.0
     encoder_factor: 1.0
     enlarged: 0.0
     faster: 0.0
@@ -50,7 +49,6 @@ rounds=1:
     labels: teacher
     least_gain: 0.0
     lower_edge: 0.0
-    mask_copied: false
     matching: 0.0
     network: raft_small
     noise_factor: 1.0
@@ -115,7 +113,6 @@ rounds=1:
     .supervised.unit: 1.0
     .unsupervised: 0.5
     camera: auto
-    copied_blocks: 0.0
     encoder_factor: 4.0
     enlarged: 0.5
     faster: 0.0
@@ -129,7 +126,6 @@ rounds=1:
     labels: student
     least_gain: 0.05
     lower_edge: 0.0
-    mask_copied: false
     matching: 0.0
     network: fastflownet
     noise_factor: 1.0

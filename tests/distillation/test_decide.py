@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 import yaml
+from planning import planned
 
 from mdflow.config import _installed
 from mdflow.data._division import Division
 from mdflow.distillation.decide import decide
 from mdflow.distillation.facts import Facts
-from mdflow.distillation.plan import planned
 from mdflow.distillation.stored_plan import beside_turns, store_plan, stored_facts
 from mdflow.distillation.turn import CROP, RATE
 from mdflow.errors import InputError
@@ -158,10 +158,3 @@ def test_a_typed_rate_names_the_factors_that_it_turns_off(capsys):
     decided(facts(), "teacher_turn.optimiser.learning_rate=1e-4 teacher_turn.noise_factor=2")
     said = capsys.readouterr().err
     assert "--set teacher_turn.encoder_factor=4 keeps it" in said and "noise_factor" not in said
-
-
-@pytest.mark.parametrize("setting", ["copied_blocks=0.5", "mask_copied=true"])
-def test_a_removed_setting_gives_one_warning(setting, capsys):
-    decided(facts(), f"teacher_turn.{setting}")
-    (line,) = capsys.readouterr().err.splitlines()
-    assert f"teacher_turn.{setting.partition('=')[0]} has no effect" in line

@@ -15,6 +15,7 @@ from mdflow.data.decoding.video import Video
 from mdflow.distillation import method
 from mdflow.distillation.labels import stages
 from mdflow.distillation.labels.labels import FORWARD, Origin
+from mdflow.distillation.labels.sources import RefinedFlow
 from mdflow.distillation.run import Run
 from teachers import load
 
@@ -62,33 +63,61 @@ def test_a_drive_is_completed_from_the_frame_before_and_the_ground_also_when_res
 
 def test_a_large_drive_is_binned_until_its_frames_are_labelled_whole(monkeypatch):
     clip((1920, 1080), 5)
+    sizes = []
+
+    def label_one(run, turn, *_):
+        flow_of = RefinedFlow(run.networks["teacher"], refiner=True)
+        pair = run.source(turn, flow_of, run.networks["teacher"], context=True)(run.material.order.own_video(), 0)
+        sizes.append(pair.labels[FORWARD].flow.shape[:2])
+
     monkeypatch.setattr("mdflow.distillation.binning.try_scales", lambda *_: pytest.fail("errors chose the binning"))
-    monkeypatch.setattr(method, "take", lambda *_: False)
+    monkeypatch.setattr(method, "learn_offline", label_one)
     monkeypatch.setattr("mdflow.distillation.training_data.Material.validation", lambda *_: None)
     facts = run("--steps 1")["facts"]
-    assert (facts["camera"], facts["binning"]) == ("travels", 2)
+    assert (facts["camera"], facts["binning"], sizes) == ("travels", 2, [(540, 960)])
+
+
+def test_a_dry_run_prints_the_plan_that_a_drive_runs_and_writes_nothing(monkeypatch, capsys):
+    clip(count=5)
+    monkeypatch.setattr(method, "take", lambda *_: False)
+    command = "distill --data clip --student ladderflow --steps 1 --set score_pairs=1 --set student_steps=0 -o run"
+    assert main([*command.split(), "--dry-run"]) == 0 and not Path("run").exists()
+    dry = capsys.readouterr().out
+    assert main(command.split()) == 0
+    assert dry[dry.index("The video has") :] in capsys.readouterr().out
+    assert "teacher starts from the shipped weights for roads" in dry and "1 crop of 320x" in dry
 
 
 @pytest.mark.parametrize("start", ["--student ladderflow", "--student fastflownet --student-init teacher"])
-@pytest.mark.parametrize("ratios", [[0.5], [1, 1], [2, 2]], ids=["kept", "averaged", "taken back"])
-def test_a_turn_that_is_taken_back_leaves_the_start_and_any_other_holds_less_still(start, ratios, monkeypatch):
+@pytest.mark.parametrize(
+    ("ratios", "share"), [([0.4], 1), ([1, 1], 0.5), ([2, 2], 0)], ids=["kept", "averaged", "taken back"]
+)
+def test_a_turn_that_is_taken_back_leaves_the_start_and_any_other_holds_less_still(start, ratios, share, monkeypatch):
     clip((128, 72), 4)
     figures, starts, take = iter(ratios), [], method.take
-    monkeypatch.setattr(Run, "train", lambda *_: None)
+
+    def train(run, *_):
+        for weight in run.networks["teacher"].parameters():
+            weight.data += 0.25
+
+    monkeypatch.setattr(Run, "train", train)
     monkeypatch.setattr(Run, "compared", lambda *_: (next(figures, 1), 1))
     monkeypatch.setattr(Run, "is_ahead", lambda *_: True)
-    monkeypatch.setattr(method, "take", lambda *given: starts.append(head_of(given[0])) or take(*given))
+    monkeypatch.setattr(method, "take", lambda *given: starts.append(teacher_of(given[0])) or take(*given))
     size = "--set teacher.options.head=true --set teacher.options.shrink=1"
     run(f"--steps 1 {start} {size} --set teacher_turn.held_still=0.75")
-    head = load("fastflownet", "run/teacher.safetensors").refinement
-    if ratios[0] > 1:
-        assert head.follows_camera() and all(map(torch.equal, head.state_dict().values(), starts[0].values()))
+    result = load("fastflownet", "run/teacher.safetensors")
+    for name, weight in result.named_parameters():
+        torch.testing.assert_close(weight, starts[0][name] + 0.25 * share, atol=1e-5 * share, rtol=0)
+    if share:
+        assert result.refinement.still_limits[-1].tolist() == [0.75 * 0.125, 0.75 * 0.375]
     else:
-        assert head.still_limits[-1].tolist() == [0.75 * 0.125, 0.75 * 0.375]
+        assert result.refinement.follows_camera()
+        assert torch.equal(result.refinement.still_limits, starts[0]["refinement.still_limits"])
 
 
-def head_of(run):
-    return copy.deepcopy(run.networks["teacher"].refinement.state_dict())
+def teacher_of(run):
+    return copy.deepcopy(run.networks["teacher"].state_dict())
 
 
 @pytest.mark.parametrize(

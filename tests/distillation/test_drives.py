@@ -7,12 +7,12 @@ from pathlib import Path
 import numpy as np
 import pytest
 import yaml
+from planning import planned
 
 import mdflow
 from mdflow.commands import main
 from mdflow.distillation.decide import decide
 from mdflow.distillation.facts import Facts
-from mdflow.distillation.plan import planned
 from mdflow.kernels._core import library
 from mdflow.ops._arrays import length
 from mdflow.training.request import Request

@@ -7,6 +7,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import numpy as np
+import planning
 import pytest
 import yaml
 
@@ -14,7 +15,6 @@ from mdflow.commands import main
 from mdflow.config import DistillConfig
 from mdflow.data._division import AS_IT_IS, Division
 from mdflow.data.sample import Sample, _Pairs
-from mdflow.distillation import plan as planner
 from mdflow.distillation import pretraining, session
 from mdflow.distillation.recipe import recipe_of
 from mdflow.distillation.stored_plan import beside_turns, store_plan
@@ -65,11 +65,12 @@ def quickly(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     _warn_once.cache_clear()
     monkeypatch.setattr("mdflow.training._start.load", cache(load))
+    monkeypatch.setattr("mdflow.distillation.distill.print_plan", lambda *_: None)  # which would validate
 
 
 def planned(settings="", **asked):
     settings = settings.split() if isinstance(settings, str) else settings
-    return planner.planned(Request({}, overrides=settings, **asked))
+    return planning.planned(Request({}, overrides=settings, **asked))
 
 
 def begun(settings, **asked):

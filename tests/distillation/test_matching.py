@@ -4,10 +4,10 @@ import math
 
 import pytest
 import torch
+from planning import planned
 
 from mdflow.distillation.loss import label_terms
 from mdflow.distillation.matching import SHARPNESS, matching_loss
-from mdflow.distillation.plan import planned
 from mdflow.networks import create
 from mdflow.training.request import Request
 

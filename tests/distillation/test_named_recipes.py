@@ -3,16 +3,16 @@
 from pathlib import Path
 
 import pytest
+from planning import plan_of, planned
 from pretended_gpu import pretended_gpus
 
 from mdflow.commands import main
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.distillation import pretraining
-from mdflow.distillation.plan import planned
-from mdflow.distillation.recipe import plan_of, recipe_of
+from mdflow.distillation.recipe import recipe_of
 from mdflow.errors import InputError
 from mdflow.networks.checkpoint import save_network
-from mdflow.system.settings import build, dump
+from mdflow.system.settings import build
 from mdflow.training.request import Request
 from teachers import load
 
@@ -39,10 +39,35 @@ def test_neither_a_file_nor_torchrun_changes_the_method(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("setting", ["augment.relative=4", "multi_frame=1", "confidence.soft=10"])
-def test_a_setting_that_only_the_paper_has_is_heeded_by_it_and_the_user_is_told(setting, capsys):
-    found = config_of(Request({}, overrides=[setting]))
-    assert found == ("paper", build(DistillConfig, overrides=[setting], never_worse=True))
-    assert f"Only the recipe paper has {setting.partition('=')[0]}" in capsys.readouterr().out
+def test_a_setting_that_only_the_paper_has_is_named_once_and_changes_nothing(setting, capsys):
+    assert config_of(Request({}, overrides=[setting])) == config_of(Request({}))
+    (line,) = capsys.readouterr().err.splitlines()
+    assert f"{setting.partition('=')[0]} has no effect in the recipe offline; --recipe paper" in line
+
+
+@pytest.mark.parametrize("text", ["loss: {smooth1: 2}", "augment: {colour: 0.2}", "augment: {rotation: 5}"])
+def test_no_key_of_a_file_chooses_the_recipe(text, tmp_path):
+    (file := tmp_path / "mine.yaml").write_text(text)
+    config, turns = planned(Request({"student__name": "raft"}, file=file))
+    assert (config.offline, turns[0].start) == (True, "shipped")
+    assert pretraining.config_of(Request({}, file=file))[0] == "scratch"
+
+
+@pytest.mark.parametrize(("recipe_in", "usual"), [(config_of, "offline"), (pretraining.config_of, "scratch")])
+def test_a_file_or_a_setting_names_the_recipe_and_a_flag_wins_over_the_file(recipe_in, usual, tmp_path):
+    (file := tmp_path / "mine.yaml").write_text("recipe: paper")
+    requests = Request({}, file=file), Request({}, overrides=["recipe=paper"]), Request({}, usual, file)
+    assert [recipe_in(one)[0] for one in requests] == ["paper", "paper", usual]
+    with pytest.raises(InputError, match="Unknown recipe 'papr'"):
+        recipe_in(Request({}, overrides=["recipe=papr"]))
+
+
+@pytest.mark.parametrize(("name", "recipe_in"), [("mdflow_kitti", config_of), ("smurf_kitti", pretraining.config_of)])
+def test_an_edited_copy_of_a_papers_config_from_before_it_named_its_recipe_keeps_it(name, recipe_in, tmp_path):
+    text = (Path(__file__).parents[2] / "configs" / f"{name}.yaml").read_text(encoding="utf-8")
+    (file := tmp_path / "mine.yaml").write_text(text.replace("recipe: paper\n", "seed: 7\n"), encoding="utf-8")
+    recipe, config = recipe_in(Request({}, file=file))
+    assert (recipe, config.seed) == ("paper", 7)
 
 
 def test_pairs_are_renewed_unless_their_number_is_given():
@@ -123,32 +148,9 @@ def test_the_recipe_offline_drops_a_files_settings_that_it_lacks(tmp_path, capsy
     assert "augment.rotation has no effect" in capsys.readouterr().err
 
 
-@pytest.mark.parametrize(
-    ("text", "settings", "start"),
-    [
-        ("", "student.name=raft augment.rotation=5", "shipped"),
-        ("student: pwcnet", "confidence.soft=10", "shipped"),
-        ("augment: {rotation: 5}", "student.name=raft", "untrained"),
-        ("", "student.name=raft augment.rotation=5 student.init=untrained", "untrained"),
-        ("", "student.name=raft augment.rotation=5 student.options.context_norm=instance", "untrained"),
-        ("", "student.name=raft augment.rotation=5 offline=false", "untrained"),
-        ("{student: raft, loss: {census: 2}}", "", "untrained"),
-    ],
-)
-def test_a_change_of_recipe_that_nobody_asked_for_keeps_the_shipped_weights(text, settings, start, tmp_path):
-    (file := tmp_path / "mine.yaml").write_text(text)
-    config, turns = planned(Request({}, file=file, overrides=settings.split()))
-    assert (config.offline, turns[0].start) == (False, start)
-    file.write_text(dump(config))
-    assert planned(Request({}, file=file))[1] == turns
-
-
-@pytest.mark.parametrize(
-    ("flag", "words"), [("--set=augment.rotation=5", "neither the refiner"), ("--recipe=paper", "will gain nothing")]
-)
-def test_a_dry_run_warns_of_what_the_recipe_paper_costs(flag, words, capsys):
-    assert main(["distill", "--student", "raft", "--minutes", "5", "--dry-run", flag]) == 0
-    assert words in capsys.readouterr().err
+def test_a_dry_run_warns_of_what_the_recipe_paper_costs(capsys):
+    assert main(["distill", "--student", "raft", "--minutes", "5", "--dry-run", "--recipe=paper", "--data=none"]) == 0
+    assert "will gain nothing" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("name", ["mdflow_kitti", "mdflow_sintel", "mdflow/kitti_stages2_3", "mdflow/sintel_stages2_3"])
@@ -158,8 +160,8 @@ def test_steps_over_a_published_config_hold_for_both_networks_in_python(name):
 
 
 @pytest.mark.parametrize("name", ["gma", "deqflow"])
-def test_rafts_relatives_start_from_shipped_weights_but_not_by_a_file_or_the_recipe_paper(name, tmp_path):
+def test_rafts_relatives_start_from_shipped_weights_but_not_in_the_recipe_paper(name, tmp_path):
     (file := tmp_path / "mine.yaml").write_text(f"student: {name}")
     flags = {"student__name": name}
     requests = Request(flags), Request({}, file=file), Request(flags, "paper")
-    assert [planned(one)[1][0].start for one in requests] == ["shipped", "untrained", "untrained"]
+    assert [planned(one)[1][0].start for one in requests] == ["shipped", "shipped", "untrained"]

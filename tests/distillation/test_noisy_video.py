@@ -5,6 +5,7 @@ from types import SimpleNamespace
 from unittest.mock import patch
 
 import numpy as np
+import planning
 import pytest
 import yaml
 from noisy import panning, written
@@ -14,7 +15,6 @@ from mdflow.commands import main
 from mdflow.config import DistillConfig
 from mdflow.data._division import AS_IT_IS
 from mdflow.data.sample import Sample, _Pairs
-from mdflow.distillation import plan as planner
 from mdflow.distillation import run as shared
 from mdflow.distillation.decide import NOISY, decide
 from mdflow.distillation.facts import Facts, measure
@@ -93,7 +93,7 @@ def test_black_bars_are_neither_clear_video_nor_a_fixed_camera(bars, level):
     ],
 )
 def test_a_typed_rate_is_the_one_that_applies(settings, encoder, head):
-    turns = planner.planned(Request({}, overrides=[*settings.split(), "teacher_turn.size.head=true"]))[1]
+    turns = planning.planned(Request({}, overrides=[*settings.split(), "teacher_turn.size.head=true"]))[1]
     turn = decide(turns, Facts(frame=(480, 640)))[1]
     factors, rate = turn.rate_factors(load("fastflownet", head=True)), turn.values()["optimiser.learning_rate"]
     assert (rate * factors.get("encoder", 1), rate * factors["head"]) == pytest.approx((encoder, head))

@@ -6,6 +6,7 @@ from itertools import islice
 import numpy as np
 import pytest
 import torch
+from planning import plan_of
 from pretended_gpu import pretended_gpus
 from toy import Pairs, Translation
 
@@ -18,7 +19,6 @@ from mdflow.distillation.labels.mask import masked
 from mdflow.distillation.labels.order import PairOrder
 from mdflow.distillation.labels.sources import FromNetwork, RefinedFlow, from_files
 from mdflow.distillation.loss import label_terms
-from mdflow.distillation.recipe import plan_of
 from mdflow.distillation.renewal import Window
 
 CONFIG = DistillConfig(offline=True, batch_size=1, data={"frame": (64, 64), "workers": 0}, augment={"crop": (32, 32)})

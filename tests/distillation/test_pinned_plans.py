@@ -1,11 +1,11 @@
-"""Every value of the usual plans. After a deliberate change of a recipe, run this file and read the difference."""
+"""Every value of the usual plans. After a deliberate change of a recipe, `make settings` renews them."""
 
 from pathlib import Path
 
 import pytest
 import yaml
+from planning import planned
 
-from mdflow.distillation.plan import planned
 from mdflow.training.request import Request
 from mdflow.training.runs.folder import flat
 

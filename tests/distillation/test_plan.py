@@ -2,6 +2,7 @@
 
 from contextlib import nullcontext
 
+import planning
 import pytest
 import yaml
 from films import write_moving
@@ -9,7 +10,6 @@ from pretended_gpu import pretended_gpus
 
 from mdflow.commands import main
 from mdflow.data._division import Division
-from mdflow.distillation import plan as planner
 from mdflow.distillation.recipe import recipe_of
 from mdflow.distillation.stored_plan import beside_turns, resumed_turns, store_plan
 from mdflow.errors import InputError
@@ -72,7 +72,7 @@ REPEATED = [
 
 
 def planned(settings="", **asked):
-    return planner.planned(Request({}, overrides=settings.split(), **asked))
+    return planning.planned(Request({}, overrides=settings.split(), **asked))
 
 
 @pytest.mark.parametrize("settings", TABLE)
@@ -202,15 +202,16 @@ def test_what_is_no_plan_is_refused(turns, tmp_path):
         planned(file=stored("", tmp_path, lambda plan: plan.update(turns=turns)))
 
 
-def test_a_dry_run_prints_the_plan_and_writes_nothing(tmp_path, capsys):
+def test_a_dry_run_without_its_video_says_so_and_prints_the_recipes_plan(tmp_path, capsys):
     words, rate = ["distill", "--student", "raft", "--data"], TEACHER[2]
     assert main([*words, str(tmp_path), "-o", str(tmp_path / "run"), "--minutes", "10", "--dry-run"]) == 0
-    assert f"at a rate of {rate}" in capsys.readouterr().out.rpartition("fastflownet")[2]
+    said = capsys.readouterr()
+    assert f"at a rate of {rate}" in said.out.rpartition("fastflownet")[2] and "has not seen the video" in said.err
     assert not (tmp_path / "run").exists()
 
 
 @pytest.mark.slow
-def test_a_resumed_run_follows_its_stored_plan_and_a_finished_one_without_a_plan_stays(tmp_path, capsys):
+def test_a_resumed_run_follows_its_stored_plan(tmp_path):
     run, frames = tmp_path / "run", write_moving(tmp_path / "frames", count=4, step=3)
     words = f"distill --teacher ladderflow --data {frames} -o {run} --size 64x64 --resume --steps 1".split()
     assert main([*words, "--set", "data.frame=64x64", "--set", "score_pairs=1", "--set", "never_worse=false"]) == 0
@@ -219,12 +220,3 @@ def test_a_resumed_run_follows_its_stored_plan_and_a_finished_one_without_a_plan
     (run / "plan.yaml").write_text(yaml.safe_dump(plan))
     config, (_, turn) = planned(f"out={run} steps=5", resume=True)
     assert (turn.steps, turn.config(config).optimiser.learning_rate) == (5, 0.125)
-
-    for file in [run / "plan.yaml", *run.glob("checkpoints/last_round1_teacher*")]:  # a release left this turn out
-        file.unlink()
-    before = {file: file.read_bytes() for file in run.rglob("*") if file.is_file()}
-    assert main(words) == 0 and "is finished" in capsys.readouterr().out
-    assert main([*words, "--judge", "synthetic?length=1&size=[64,64]&texture_count=2"]) == 0
-    assert "EPE, synthetic" in capsys.readouterr().out
-    assert before == {file: file.read_bytes() for file in run.rglob("*") if file.is_file()}
-    assert main([*words, "--steps", "2"]) == 0 and "round1_teacher: 2 steps" in capsys.readouterr().out

@@ -6,6 +6,7 @@ from itertools import islice
 import numpy as np
 import pytest
 import torch
+from planning import plan_of
 from toy import Pairs
 
 from mdflow.config import DistillConfig
@@ -13,7 +14,6 @@ from mdflow.data.augment._plain_crops import enlarged_crop, plain_crop
 from mdflow.data.sample import Sample
 from mdflow.distillation import renewal
 from mdflow.distillation.labels.cache import LabelCache
-from mdflow.distillation.recipe import plan_of
 from mdflow.networks import create
 
 TURN = plan_of(DistillConfig(), [])[0].model_copy(update={"plain": 1})

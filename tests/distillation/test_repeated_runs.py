@@ -50,23 +50,10 @@ def learned_steps(flows, steps, *settings):
     return load_file("run/teacher.safetensors")["steps"]
 
 
-@pytest.mark.parametrize("is_older", [False, True])
-def test_a_longer_run_replaces_its_result_only_by_a_better_one(is_older, tmp_path):
+def test_a_longer_run_replaces_its_result_only_by_a_better_one():
     flows = 0, -2, 5, -1, -3
     assert learned_steps(flows, 1) == 1
-    if is_older:
-        (tmp_path / "run/checkpoints/kept_round1_teacher.safetensors").unlink()
     assert [learned_steps(flows, steps) for steps in (2, 3, 4)] == [1, 1, 4]
-
-
-def test_a_finished_run_of_an_older_release_keeps_the_turn_that_it_rolled_back(monkeypatch):
-    with monkeypatch.context() as older:  # it rolled back where today's rule averages, and noted no kept weights
-        older.setattr("mdflow.distillation.rollback.LOSS", 0)
-        older.setattr("mdflow.distillation.rollback.keep", lambda *_: None)
-        learned_steps([-1, -1.01], 1)
-    before = load_file("run/teacher.safetensors")
-    assert learned_steps([-1, -1.01], 1) == 0
-    torch.testing.assert_close(load_file("run/teacher.safetensors"), before, atol=0, rtol=0)
 
 
 def test_added_steps_of_all_rounds_reach_the_result():

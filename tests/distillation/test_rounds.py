@@ -4,11 +4,11 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from planning import plan_of
 from toy import Translation
 
 from mdflow.config import DistillConfig
 from mdflow.distillation.method import follow
-from mdflow.distillation.recipe import plan_of
 from mdflow.distillation.run import Run
 from mdflow.evaluation._by_reference import finite
 from mdflow.training.runs.folder import Onlooker
@@ -26,7 +26,7 @@ validation = SimpleNamespace(
 )
 
 
-def run(teacher, student, ends, /, judge=validation, **settings):
+def run(teacher, student, ends, /, judge=validation, on_roads=(), **settings):
     """The errors of both afterwards, each turn with the error that it began with, and the remarks."""
     networks, turns, ends = {TEACHER: Translation(teacher), STUDENT: Translation(student)}, [], iter(ends)
 
@@ -45,7 +45,9 @@ def run(teacher, student, ends, /, judge=validation, **settings):
             turns[-1][0].labelled_by = by
 
     config = DistillConfig(**{"offline": True, "never_worse": True} | settings)
-    done = Pretended(config, networks, SimpleNamespace(video=None), Onlooker(Path("none")), None, judge)
+    done = Pretended(
+        config, networks, SimpleNamespace(video=None), Onlooker(Path("none")), None, judge, on_roads=on_roads
+    )
     follow(done, plan_of(config, []))
     return [error(network) for network in networks.values()], turns, " ".join(done.remarks)
 
@@ -158,7 +160,7 @@ def test_a_gain_of_too_few_pixels_is_averaged_however_large_its_share(least, kep
     assert errors[0] == pytest.approx(kept) and ("keeps the mean" in remarks) == (least == 0.05)
 
 
-@pytest.mark.parametrize(("start", "end", "kept"), [("roads", 3, 3.5), ("roads", 1.5, 1.5), ("shipped", 3, 3)])
-def test_the_weights_for_roads_are_averaged_with_the_result_unless_it_halves_the_score(start, end, kept):
-    errors, _, remarks = run(4, 4, [end], student_steps=0, teacher={"init": start})
+@pytest.mark.parametrize(("on_roads", "end", "kept"), [([TEACHER], 3, 3.5), ([TEACHER], 1.5, 1.5), ([], 3, 3)])
+def test_the_weights_for_roads_are_averaged_with_the_result_unless_it_halves_the_score(on_roads, end, kept):
+    errors, _, remarks = run(4, 4, [end], student_steps=0, on_roads=on_roads)
     assert errors[0] == pytest.approx(kept) and ("at other speeds" in remarks) == (kept != end)

@@ -8,13 +8,13 @@ import numpy as np
 import pytest
 import torch
 from films import write_moving
+from planning import plan_of
 
 from mdflow.commands import main
 from mdflow.config import DistillConfig
 from mdflow.data._division import AS_IT_IS, Division
 from mdflow.data.sample import Sample
 from mdflow.distillation.labels.cache import LabelCache
-from mdflow.distillation.recipe import plan_of
 from mdflow.distillation.renewal import Window
 from mdflow.distillation.training_data import Material
 from mdflow.training import loop

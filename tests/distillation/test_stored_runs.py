@@ -17,12 +17,12 @@ from functools import cache
 from pathlib import Path
 from unittest.mock import patch
 
+import planning
 import pytest
 import yaml
 
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.data._division import Division
-from mdflow.distillation import plan as planner
 from mdflow.distillation import pretraining
 from mdflow.distillation.recipe import recipe_of
 from mdflow.distillation.stored_plan import beside_turns, store_plan, stored_turns
@@ -31,10 +31,11 @@ from mdflow.errors import InputError
 from mdflow.system.settings import build
 from mdflow.training import _start
 from mdflow.training.request import Request
+from mdflow.training.runs._upgrade import ENDED
 from mdflow.training.runs.folder import flat, open_run
 
 ROOT, ARCHIVE = Path(__file__).parents[2], Path(__file__).with_name("stored_runs.tar.xz")
-UNCOMPARED = "out", "student_turn", "teacher_turn", "format", "recipe_values"  # they only lead to the turns
+UNCOMPARED = "out", "student_turn", "teacher_turn", "format", "recipe", "recipe_values"  # they only lead to the rest
 load, untrained = cache(_start.load), cache(_start.untrained)
 
 
@@ -54,7 +55,7 @@ def requests(run):
 
 def planned(request):
     with patch.multiple(_start, load=load, untrained=untrained), patch("mdflow.system._local_ranks.usable", lambda: 1):
-        return planner.planned(request)
+        return planning.planned(request)
 
 
 def meaning(run, request):
@@ -81,7 +82,8 @@ def changes(run):
     recorded, wrong = json.loads((run / "meaning.json").read_text()), []
     for way, request in requests(run).items():
         found = meaning(run, request)
-        expected = {key: defaults.get(key.rpartition("/")[2], ...) for key in found} | recorded[way]
+        expected = {key: defaults.get(key.rpartition("/")[2], ...) for key in found}
+        expected |= {key: one for key, one in recorded[way].items() if not key.endswith(ENDED)}
         wrong += [f"{way}: {key} {one} -> {found.get(key)}" for key, one in expected.items() if found.get(key) != one]
     return wrong
 

@@ -5,9 +5,9 @@ import numpy as np
 import pytest
 import torch
 from noisy import written
+from planning import planned
 
 import mdflow
-from mdflow.distillation.plan import planned
 from mdflow.networks import create
 from mdflow.networks._one_decoder import has_one_decoder, one_decoder, start_with_one_decoder
 from mdflow.training.request import Request

@@ -7,6 +7,7 @@ import numpy as np
 import pytest
 import torch
 from noisy import panning
+from planning import plan_of
 from torch.utils.data import default_collate
 
 from mdflow.config import AugmentConfig, DistillConfig, OptimiserConfig
@@ -15,7 +16,6 @@ from mdflow.data.sample import Sample
 from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.labels.samples import LabelSamples
 from mdflow.distillation.loss import label_terms
-from mdflow.distillation.recipe import plan_of
 from mdflow.ops.geometry import enlarge, inside_frame, warp
 from mdflow.training._head import camera_example, head_loss, learning_head
 from mdflow.training.devices import to_device

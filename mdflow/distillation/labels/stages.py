@@ -1,4 +1,12 @@
-"""The stages that a pair's pseudo-labels pass, in training and in validation."""
+"""The stages that a pair's pseudo-labels pass, in training and in validation.
+
+A stage takes a `LabelledPair` and gives one, and several threads may call it at once. For each direction in
+`pair.labels`, `labels.replaced` sets labels with their `Origin`, and `labels.without` drops some. Training learns the
+added labels and validation completes its reference with them, but the mask and the photometric loss leave them alone.
+
+With any stage before the mask, frames of up to 720p are labelled whole, and `pair.images` has the frames around the
+pair. Validation has only the forward labels, and no frame behind the pair.
+"""
 
 from collections.abc import Iterable
 from functools import partial

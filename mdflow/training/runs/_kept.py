@@ -16,25 +16,14 @@ def keep(folder: RunFolder, stage: str, network: FlowNetwork) -> None:
     folder.save_network(f"checkpoints/kept_{stage}", network)
 
 
-def kept(folder: RunFolder, stage: str, result: str, network: FlowNetwork) -> FlowNetwork | None:
-    """A copy of the network with those weights; None if the stage has never ended. Ask before it goes on.
-
-    Earlier releases noted none, so their files tell: the stage was rolled back to the network's present weights if its
-    checkpoint is among the refused weights, and kept if the file `result` has them or a later stage has begun.
-    """
-    file, trained = folder.path / f"checkpoints/kept_{stage}.safetensors", copy.deepcopy(network)
-    if folder.writes and not file.exists() and (state := folder.newest(f"last_{stage}")):
-        trained.load_state_dict(state["average"])
-        begun = [one.stem.removeprefix("last_") for one in folder.path.glob("checkpoints/last_round*")]
-        is_last = stage == max(begun, key=lambda one: (len(one), one), default=stage)
-        if was_refused(folder, stage, trained):
-            keep(folder, stage, network)
-        elif not is_last or holds(folder.path / f"{result}.safetensors", trained):
-            keep(folder, stage, trained)
+def kept(folder: RunFolder, stage: str, network: FlowNetwork) -> FlowNetwork | None:
+    """A copy of the network with those weights; None if the stage has never ended. Ask before it goes on."""
+    file = folder.path / f"checkpoints/kept_{stage}.safetensors"
     weights = ranks.from_first(read_network(file)[2] if folder.writes and file.exists() else None)
-    if weights is not None:
-        load_weights(trained, weights, file)
-    return None if weights is None else trained
+    if weights is None:
+        return None
+    load_weights(earlier := copy.deepcopy(network), weights, file)
+    return earlier
 
 
 def was_refused(folder: RunFolder, stage: str, network: FlowNetwork) -> bool:

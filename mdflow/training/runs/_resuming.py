@@ -2,20 +2,17 @@
 
 import hashlib
 import json
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from itertools import islice
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 
-from mdflow.config import RunConfig
 from mdflow.data import DATASETS
 from mdflow.data.datasets.sources import read_source, split_weight
 from mdflow.errors import InputError
-from mdflow.system.settings import read_yaml
 from mdflow.system.storage import write_whole
-from mdflow.training.runs.history import read_metrics
 
 CLOCK, FINGERPRINTS = "checkpoints/clock.json", ".fingerprints.json"
 PLAN, DIVISION, LABELS = "plan.yaml", "checkpoints/start_held_out.npz", "label_cache"
@@ -41,22 +38,7 @@ def may_change(key: str, before: dict[str, Any], now: dict[str, Any], run: Path)
         found = fingerprints(new, run)
         # Of an older run whose files are gone, nothing is known.
         return len(known) == len(found) and all(one in (other, None) for one, other in zip(known, found, strict=True))
-    return key in MACHINE or (key in CACHE and "renew" in now)
-
-
-def ended_without_plan(config: RunConfig, results: Iterable[Path]) -> bool:
-    """Whether this run has finished without storing a plan: today's turns would train it again."""
-    run, now = config.out, config.model_dump()
-    if (run / PLAN).exists() or not all(path.exists() for path in (run / "config.yaml", *results)):
-        return False
-    before, done = read_yaml(run / "config.yaml"), read_note(run / CLOCK).get("done", {})
-    if any(before.get(key) != now.get(key) for key in ("minutes", "rounds", *STEPS)):
-        return False
-    for stage in {file.stem.removeprefix("last_") for file in run.glob("checkpoints/last_*")} - done.keys():
-        steps = now.get(f"{stage.partition('_')[2]}_steps") or config.steps
-        if now["minutes"] or steps not in read_metrics(run).get(f"{stage}/held-out", {}):
-            return False  # the results are of a run that this one has replaced
-    return True
+    return key in (*MACHINE, "recipe") or (key in CACHE and "renew" in now)
 
 
 def note_changes(before: dict[str, Any], now: dict[str, Any], run: Path) -> None:

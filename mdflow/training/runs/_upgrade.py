@@ -6,15 +6,16 @@ format number are of release 0.3.0 or before, and get the ones in configs/recipe
 The lists below describe files that exist, and never change.
 """
 
+import re
 from collections.abc import Mapping
 from copy import deepcopy
 from pathlib import Path
 from typing import Any
 
-from mdflow.config import _FORMAT, _RECIPES, UNTRAINED, _read_recipe
+from mdflow.config import _FORMAT, _RECIPES, UNTRAINED, PretrainConfig, _read_recipe
 from mdflow.errors import InputError
 from mdflow.system.settings import _flat as flat
-from mdflow.system.settings import nested, read_yaml
+from mdflow.system.settings import nested, overlay, read_yaml
 
 RECIPES = "recipe_values"
 
@@ -40,14 +41,11 @@ IN_FIRST_PLANS = (
 )
 # How the settings begin in which the files of configs/ differ from those of release 0.2.0.
 CORRECTED = "self_weight", "self_loss.", "loss.smooth_native", "augment.flip_vertical", "augment.rotation"
-# Other recipes read these too, but a config file that has one of them has always meant the recipe paper.
-CHOOSING_PAPER = {
-    *("augment.colour", "augment.asymmetric", "unsupervised", "labels", "self_weight", "self_from"),
-    *(f"loss.{key}" for key in ("l1", "charbonnier", "ssim", "census", "census_radius", "ternary")),
-    *(f"loss.{key}" for key in ("smooth1", "smooth2", "smooth_at", "smooth_in_pixels", "edge")),
-    *(f"self_loss.{key}" for key in ("gamma", "level_weights", "distance", "exponent", "unit", "full_size")),
-    *(f"self_loss.{key}" for key in ("reduction", "largest", "uncertainty")),
-}
+ENDED = "copied_blocks", "mask_copied"  # values of a turn, which have had no effect since release 0.5.0
+# How the papers' configs began before they named their recipe. A user's edited copy begins so too.
+PAPERS_HEADING = re.compile(
+    rb"# ((ARFlow|MDFlow|SMURF|UFlow) on (KITTI|Sintel)|U2Flow's (first|second) stage|A light network from nothing)"
+)
 
 
 class NewerFormat(InputError):
@@ -56,7 +54,7 @@ class NewerFormat(InputError):
 
 def read_config(file: Path) -> dict[str, Any]:
     """A run's config.yaml, upgraded."""
-    return upgraded_config(read_yaml(file), file)
+    return migrated(read_yaml(file), file)
 
 
 def read_record(run: Path) -> dict[str, Any]:
@@ -65,18 +63,47 @@ def read_record(run: Path) -> dict[str, Any]:
         values = read_yaml(run / "config.yaml")
     except InputError:
         return {}
-    return upgraded_config(values, run / "config.yaml")
+    return migrated(values, run / "config.yaml")
 
 
-def upgraded_config(values: dict[str, Any], file: Path) -> dict[str, Any]:
-    """The settings of a config file in today's format. A user's short file stays as it is."""
-    if is_numbered(values, file) or not (keys := flat(values).keys()) >= STORED or "network" in values:
-        return values
-    recipes = stored_recipes("distill")
-    if SINCE_MATCHING not in keys and "student.init" in keys:
+def migrated(values: dict[str, Any], file: Path) -> dict[str, Any]:
+    """The values of a config or plan in today's format. A user's own short file stays as it is."""
+    has_number, values = is_numbered(values, file), without_ended(values)
+    if "turns" in values:
+        return values if has_number else plan_with_recipes(values, file)
+    if not flat(values).keys() >= STORED:
+        is_copy = not values.keys() & {"recipe", "offline"} and PAPERS_HEADING.search(first_line(file))
+        return {"recipe": "paper"} | values if is_copy else values
+    if "network" in values:
+        return whole_pretraining(values)
+    return values if has_number else config_with_recipes(values)
+
+
+def first_line(file: Path) -> bytes:
+    """The first line of a file; empty of a pipe, which cannot be read again."""
+    return file.read_bytes().partition(b"\n")[0] if file.is_file() else b""
+
+
+def without_ended(values: Any) -> Any:
+    """The values without the ENDED keys, however deep those lie."""
+    if isinstance(values, dict):
+        return {key: without_ended(one) for key, one in values.items() if key not in ENDED}
+    return [without_ended(one) for one in values] if isinstance(values, list) else values
+
+
+def whole_pretraining(values: dict[str, Any]) -> dict[str, Any]:
+    """A config.yaml of `pretrain` with the defaults of all later settings, so that no recipe turns one of them on."""
+    recipe = "finetune" if values.get("anchor") else "paper"
+    return overlay(PretrainConfig(recipe=recipe).model_dump(mode="json"), values)
+
+
+def config_with_recipes(values: dict[str, Any]) -> dict[str, Any]:
+    """A config.yaml of `distill` that has no format number, with the recipes of its time."""
+    recipes = stored_recipes()
+    if SINCE_MATCHING not in flat(values):
         small = RAFT_BEFORE_MATCHING | {"student_options": SMALL_RAFT_OPTIONS}
         offline_table(recipes)["untrained_student"] = deepcopy({"raft": RAFT_BEFORE_MATCHING, "raft_small": small})
-    return {"format": _FORMAT, RECIPES: recipes} | values
+    return {"format": _FORMAT, RECIPES: recipes, "offline": False} | values
 
 
 def lists_last_role(values: Mapping[str, Any]) -> bool:
@@ -84,16 +111,11 @@ def lists_last_role(values: Mapping[str, Any]) -> bool:
     return values.keys() >= BEFORE_ROLE_TURNS and not values.keys() & {"format", "student_turn", "teacher_turn"}
 
 
-def pretraining_recipes(values: dict[str, Any]) -> list[dict[str, Any]]:
-    """The recipes that a config file of `pretrain` builds on in place of the installed ones; none for a short file."""
-    return stored_recipes("pretrain") if flat(values).keys() >= STORED else []
-
-
-def upgraded_plan(plan: dict[str, Any], file: Path) -> dict[str, Any]:
-    """A plan of `distill` in today's format. What is no plan is left for its reader to refuse."""
-    if is_numbered(plan, file) or not isinstance(plan["turns"], list):
+def plan_with_recipes(plan: dict[str, Any], file: Path) -> dict[str, Any]:
+    """The same of a plan. What is no plan is left for its reader to refuse."""
+    if not isinstance(plan["turns"], list):
         return plan
-    turns, recipes = [one for one in plan["turns"] if isinstance(one, dict)], stored_recipes("distill")
+    turns, recipes = [one for one in plan["turns"] if isinstance(one, dict)], stored_recipes()
     starts = [(one.get("role"), one.get("network"), one.get("start")) for one in turns]
     if ("student", "raft_small", UNTRAINED) in starts:  # the plan lists its options, and in release 0.2.0 it had none
         del offline_table(recipes)["networks"]["raft_small"]["new"]["cpu"]["student_options"]
@@ -111,9 +133,9 @@ def is_numbered(values: Mapping[str, Any], file: Path) -> bool:
     return "format" in values
 
 
-def stored_recipes(verb: str) -> list[dict[str, Any]]:
-    """A copy of a command's recipes in configs/recipes/_stored.yaml."""
-    return list(deepcopy(_read_recipe(_RECIPES / "_stored.yaml")[verb]))
+def stored_recipes() -> list[dict[str, Any]]:
+    """A copy of the recipes in configs/recipes/_stored.yaml."""
+    return list(deepcopy(_read_recipe(_RECIPES / "_stored.yaml")["distill"]))
 
 
 def offline_table(recipes: list[dict[str, Any]]) -> dict[str, Any]:

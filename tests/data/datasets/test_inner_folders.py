@@ -15,7 +15,7 @@ from mdflow.data._division import Division
 from mdflow.data._training_sets import what_is_read, without_labels
 from mdflow.data.tolerant import Tolerant
 from mdflow.errors import InputError
-from mdflow.training._start import open_training_data
+from mdflow.training._start import open_training_data, sources_as_begun
 from mdflow.training.runs._resuming import DIVISION
 
 DRIVES = (
@@ -127,7 +127,8 @@ def test_a_resumed_run_keeps_the_kitti_pairs_that_it_began_with(unpack, source, 
     Path("run/checkpoints").mkdir(parents=True)
     if stored:
         Division([], frozenset(), range(stored), stored).save(Path("run", DIVISION))
-    assert len(open_training_data(PretrainConfig(out="run", data={"sources": [source]}), resumed)) == pairs
+    config = PretrainConfig(out="run", data={"sources": [source]})
+    assert len(open_training_data(config, sources_as_begun(config) if resumed else ())) == pairs
 
 
 @pytest.mark.parametrize(("folder", "scored"), [("training/final/cave_1", True), ("training/final", False)])

@@ -14,7 +14,7 @@ from mdflow.distillation.labels.labels import FORWARD, LabelledPair, Origin
 
 
 def with_still_corner(pair):
-    """A stage as CONTRIBUTING.md describes it: the upper left corner is fixed to the camera."""
+    """A stage as labels/stages.py describes it: the upper left corner is fixed to the camera."""
     for direction, labels in pair.labels.items():
         corner = np.zeros(labels.origin.shape, bool)
         corner[:32, :32] = True

@@ -2,7 +2,7 @@ from pathlib import Path
 
 from mdflow.config import PretrainConfig, RunConfig
 from mdflow.distillation.turn import Size, Turn
-from mdflow.reports.settings_page import VERBS, flat, groups, meanings_of, settings_page
+from scripts.settings_page import VERBS, flat, groups, meanings_of, settings_page
 
 PAGE = Path(__file__).parents[2] / "docs" / "settings.md"
 

@@ -32,8 +32,7 @@ Give a setting by `--set`. These commands also read settings from a YAML file:
 
     mdflow pretrain --config mine.yaml --set augment.crop=192x256 --set data.sources=[clips,more/clips]
 
-Flags override the file, and `--set` overrides both. A loss in a file, such as `loss.smooth1`, also
-[chooses the recipe `paper`](training.md#recipes), unless you give `--recipe`.
+Flags override the file, and `--set` overrides both. A file [names its recipe](training.md#recipes) as `recipe: paper`.
 A run folder's `config.yaml` holds all settings.
 Values may be written as `192x256`, `2e3`, `5%` or `~/clips`. If a file has a key twice, the last value counts.
 A group such as `--set 'network.options={iterations: 6}'` is merged with the file's, and `network.options={}` clears it.
@@ -54,7 +53,6 @@ _TURN = """## A turn
 These are the keys of a turn in `plan.yaml`. `student_turn.KEY` and `teacher_turn.KEY` set all but {fixed}.
 The [recipe](../configs/recipes/distill) gives their values; the default holds where it has none.
 Only the recipe `offline` reads {offline}.
-{removed} no longer have an effect, and give a warning.
 """
 _COMMON = {
     "data.sources": ("--data", "to learn from your video"),
@@ -100,16 +98,16 @@ def _common() -> str:
 
 def _turn() -> str:
     """The section on the values of a distillation's turn."""
-    rows, removed = [], config._only_in("removed", Turn)
+    rows = []
     for above, kind in (("", Turn), ("size.", Size)):
         schema = kind.model_json_schema()["properties"]
-        for name, meaning in (one for one in meanings_of(kind).items() if one[0] not in removed):
+        for name, meaning in meanings_of(kind).items():
             field = kind.model_fields[name]
             is_plain = not (field.is_required() or field.default_factory or isinstance(field.default, Size))
             default = shown(field.default) if is_plain else ""
             rows.append(f"| `{above}{name}` | {default} | {_takes(schema[name])} | {cell(meaning)} |")
     fixed, offline = (key for key in Turn.model_fields if key in FIXED), config._only_in("offline", Turn)
-    lead = _TURN.format(fixed=_keys(fixed), offline=_keys(offline), removed=_keys(removed))
+    lead = _TURN.format(fixed=_keys(fixed), offline=_keys(offline))
     return "\n".join([lead, "| key | default | takes | |", "|---|---|---|---|", *rows, ""])
 
 

@@ -1,0 +1,19 @@
+"""The turns of a distillation, without a video."""
+
+from mdflow.distillation.asked import read_request
+from mdflow.distillation.plan import make_plan
+from mdflow.distillation.recipe import in_rounds, recipe_turn, steps_of
+from mdflow.training.runs.folder import flat
+
+
+def planned(request):
+    """The settings for config.yaml and the turns, as for a video that is no drive."""
+    plan = make_plan(read_request(request), download=False)
+    return plan.config, plan.turns
+
+
+def plan_of(config, trained):
+    """The turns of a config that gives every setting. `trained`: the roles whose weights are only fine-tuned."""
+    values = flat(config.model_dump(mode="json"))
+    first = [recipe_turn(config, role, role in trained, values, values).steered(values) for role in steps_of(config)]
+    return tuple(turn.trimmed() for turn in in_rounds(first, config))
