@@ -63,7 +63,7 @@ def _whole_recipe(recipe: dict[str, Any]) -> dict[str, Any]:
     return recipe
 
 
-_FORMAT = 1  # of config.yaml and plan.yaml; mdflow/training/runs/_upgrade.py reads the earlier ones
+_FORMAT = 1  # of config.yaml and plan.yaml; mdflow/migrations/configs.py reads the earlier ones
 
 # Both recipes of `distill` read a setting, unless its type names one. Other commands read all that they have.
 _Type = TypeVar("_Type")

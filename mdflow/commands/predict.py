@@ -15,8 +15,6 @@ from mdflow.commands._drive_notice import DriveNotice
 from mdflow.commands._waiting import Waiting
 from mdflow.commands.many import content_of, each_clip, files_of
 from mdflow.commands.outputs import (
-    FORMATS,  # noqa: F401 (imported from here too, as the next)
-    FRAMES_PER_SECOND,  # noqa: F401
     MOTION,
     STACK,
     add_output_arguments,

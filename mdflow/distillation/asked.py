@@ -11,11 +11,11 @@ from mdflow.distillation.recipe import OTHER, recipe_of, steps_of
 from mdflow.distillation.stored_plan import stored_turns
 from mdflow.distillation.turn import RATE, Turn, is_per_turn
 from mdflow.errors import InputError
+from mdflow.migrations.configs import lists_last_role, migrated
 from mdflow.system.settings import _validated, nested, overlay
 from mdflow.training._start import start_of
 from mdflow.training.messages import warn
 from mdflow.training.request import Request
-from mdflow.training.runs._upgrade import lists_last_role, migrated
 from mdflow.training.runs.folder import flat
 from teachers import _fits_shipped, _from_raft
 

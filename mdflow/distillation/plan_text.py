@@ -49,6 +49,8 @@ def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
             where = "In noisy video" if turn.noisy == "auto" else "The video counts as noisy, so"
             parts = "the encoder and the head learn" if turn.head_rate else "the encoder learns"
             lines += [f"    {where} {parts} {turn.noise_factor:g} times as fast."]
+        elif turn.noise_factor != 1:
+            lines += [f"    The noise_factor of {turn.noise_factor:g} does not apply, since the video counts as clear."]
         if turn.camera == "auto":  # the video has not been looked at yet
             lines += [f"    {kind_words(kind)} it takes {listed(flat(row))}." for kind, row in turn.videos.items()]
         left *= 1 - turn.share
@@ -90,6 +92,8 @@ def consequences(facts: Facts, before: Turn, turn: Turn, network: FlowNetwork) -
     if row := before.model_copy(update={"camera": turn.camera, "noisy": False}).row():
         off = f"; --set {role}_turn.camera=turns turns that off" * (turn.camera != "turns")
         lines += [f"{kind_words(turn.camera)} the {role} takes {listed(row)}{off}."]
+        usual = {key: one for key, one in flat(before.values()).items() if key in row}
+        lines += [f"On other video it would have {listed(usual)}."] if usual else []
     if turn.noisy and turn.noise_factor > 1:
         lines += [
             f"The video counts as noisy, so the {role} learns faster; --set {role}_turn.noisy=false turns that off."

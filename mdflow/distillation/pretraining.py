@@ -19,6 +19,7 @@ from mdflow.distillation.facts import measure
 from mdflow.distillation.plan_text import choice_line, lost_head
 from mdflow.distillation.training_data import size_for
 from mdflow.evaluation._validation import affordable_pixels
+from mdflow.migrations.configs import migrated
 from mdflow.networks._one_decoder import has_one_decoder, start_with_one_decoder
 from mdflow.networks._raft_start import start_as_matcher
 from mdflow.networks._sizes import binning_of, on_binned_video, set_size, size_of
@@ -32,7 +33,6 @@ from mdflow.training.devices import _advice_on_memory, _training_modes
 from mdflow.training.messages import announce, list_left_out, say, say_data, say_time, warn, write_results
 from mdflow.training.request import Request, described, for_device, network_of, only_network
 from mdflow.training.runs._resuming import DIVISION
-from mdflow.training.runs._upgrade import migrated
 from mdflow.training.runs.folder import open_run
 
 GPU_BATCH_FACTOR = 4  # of FastFlowNet, as in configs/recipes/distill/offline.yaml

@@ -13,12 +13,13 @@ from mdflow.distillation.facts import Facts
 from mdflow.distillation.recipe import OTHER
 from mdflow.distillation.turn import PER_TURN, PHOTOMETRIC, SCHEDULE, Turn, is_per_turn
 from mdflow.errors import InputError
+from mdflow.migrations.configs import RECIPES, NewerFormat, migrated
+from mdflow.migrations.runs import BEFORE_PLANS, read_record
 from mdflow.system import ranks
 from mdflow.system.settings import Settings, _as_yaml, nested, read_yaml
 from mdflow.system.storage import write_whole
 from mdflow.training.request import ANEW, stored_settings
 from mdflow.training.runs._resuming import DIVISION, MEMORY, PLAN, PLAN_COPY, STEPS
-from mdflow.training.runs._upgrade import BEFORE_PLANS, RECIPES, NewerFormat, migrated, read_record
 from mdflow.training.runs.folder import RunFolder, flat
 
 AnyTurn = TypeVar("AnyTurn", bound=Settings)

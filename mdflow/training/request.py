@@ -11,6 +11,7 @@ from mdflow.config import _FROM_TEACHER, SHIPPED, UNTRAINED, DistillConfig, Pret
 from mdflow.data.sample import Dataset
 from mdflow.distillation.labels.cache import MOST_BYTES, room_at
 from mdflow.errors import InputError
+from mdflow.migrations.runs import CORRECTED, read_record
 from mdflow.networks._own import check_crop
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import _local_ranks, ranks
@@ -18,7 +19,6 @@ from mdflow.system.memory import _shareable_bytes
 from mdflow.system.settings import _typed, _warn_once, nested, overlay
 from mdflow.training._start import start_of, starting_network
 from mdflow.training.devices import pick_device
-from mdflow.training.runs._upgrade import CORRECTED, read_record
 from mdflow.training.runs.folder import Run, begun, flat, run_config
 from teachers import known_name
 

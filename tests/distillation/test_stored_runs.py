@@ -28,10 +28,10 @@ from mdflow.distillation.recipe import recipe_of
 from mdflow.distillation.stored_plan import beside_turns, store_plan, stored_turns
 from mdflow.distillation.turn import PER_TURN, Turn
 from mdflow.errors import InputError
+from mdflow.migrations.configs import ENDED
 from mdflow.system.settings import build
 from mdflow.training import _start
 from mdflow.training.request import Request
-from mdflow.training.runs._upgrade import ENDED
 from mdflow.training.runs.folder import flat, open_run
 
 ROOT, ARCHIVE = Path(__file__).parents[2], Path(__file__).with_name("stored_runs.tar.xz")

@@ -15,6 +15,8 @@ from torch.utils.tensorboard import SummaryWriter
 from mdflow.config import NetworkConfig, RunConfig
 from mdflow.data.io import write_image
 from mdflow.errors import InputError
+from mdflow.migrations.configs import RECIPES
+from mdflow.migrations.runs import read_config
 from mdflow.networks import create
 from mdflow.networks._own import is_code, require_named
 from mdflow.networks._sizes import set_size, size_of
@@ -28,7 +30,6 @@ from mdflow.system.settings import _as_yaml, _flat, _typed, build
 from mdflow.system.storage import write_whole, writing
 from mdflow.training.runs._events import forget_events
 from mdflow.training.runs._resuming import may_change, note_changes
-from mdflow.training.runs._upgrade import RECIPES, read_config
 from mdflow.training.runs.layout import EVENTS_SUFFIX, LOGS, REPORT, RESULTS, RUN
 
 Run = TypeVar("Run", bound=RunConfig)

@@ -1,4 +1,4 @@
-"""Upgrades the config.yaml and plan.yaml of earlier releases in memory. No other module knows who wrote them.
+"""The configs and plans of earlier releases, brought to today's format in memory.
 
 A stored file takes a value that it lacks from the recipes that it was written with, and otherwise from the field's
 default, so a new setting needs no entry here. Files of `distill` list those recipes since format 1. Files without a
@@ -32,15 +32,11 @@ BEFORE_ROLE_TURNS = {
 SINCE_MATCHING = "loss.smooth_native"
 RAFT_BEFORE_MATCHING = {"matching": 0.0, "plain": 0.0, "iterations": None}
 SMALL_RAFT_OPTIONS = {"normalize": False, "context_norm": "none"}
-# The values of a turn that decide which tensors its checkpoint has, as they were in a run that began without a plan.
-BEFORE_PLANS: dict[str, Any] = {"size": {}, "one_decoder": False, "frozen_update": False}
 # How the keys of a config.yaml begin that the first plans state themselves.
 IN_FIRST_PLANS = (
     *("batch_size", "augment.", "confidence.", "supervised.", "optimiser.", "multi_frame", "loss.", "unsupervised"),
     *("labels", "steps", "student_steps", "teacher_steps", "rounds", "offline", "out"),
 )
-# How the settings begin in which the files of configs/ differ from those of release 0.2.0.
-CORRECTED = "self_weight", "self_loss.", "loss.smooth_native", "augment.flip_vertical", "augment.rotation"
 ENDED = "copied_blocks", "mask_copied"  # values of a turn, which have had no effect since release 0.5.0
 # How the papers' configs began before they named their recipe. A user's edited copy begins so too.
 PAPERS_HEADING = re.compile(
@@ -50,20 +46,6 @@ PAPERS_HEADING = re.compile(
 
 class NewerFormat(InputError):
     """A later release has written the file."""
-
-
-def read_config(file: Path) -> dict[str, Any]:
-    """A run's config.yaml, upgraded."""
-    return migrated(read_yaml(file), file)
-
-
-def read_record(run: Path) -> dict[str, Any]:
-    """The config.yaml in a run folder, upgraded; empty if there is none, or a program's own that is no plain YAML."""
-    try:
-        values = read_yaml(run / "config.yaml")
-    except InputError:
-        return {}
-    return migrated(values, run / "config.yaml")
 
 
 def migrated(values: dict[str, Any], file: Path) -> dict[str, Any]:
