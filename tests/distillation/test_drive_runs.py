@@ -85,7 +85,7 @@ def test_a_dry_run_prints_the_plan_that_a_drive_runs_and_writes_nothing(monkeypa
     dry = capsys.readouterr().out
     assert main(command.split()) == 0
     assert dry[dry.index("The video has") :] in capsys.readouterr().out
-    assert "teacher starts from the shipped weights for roads" in dry and "1 crop of 320x" in dry
+    assert "teacher starts from the shipped weights for roads" in dry and "Samples: 1 crop of" in dry
 
 
 @pytest.mark.parametrize("start", ["--student ladderflow", "--student fastflownet --student-init teacher"])
@@ -189,3 +189,18 @@ def test_forced_travel_says_why_a_camera_that_stands_gets_no_ground(monkeypatch,
     monkeypatch.setattr(method, "take", lambda *_: False)
     plan = run("--steps 1 --set reference_flow=false --set teacher_turn.camera=travels")
     assert "travel" not in plan["facts"] and "none that moves below a level horizon" in capsys.readouterr().err
+
+
+def test_travel_can_be_forced_on_synthetic_scenes_which_have_no_clips(capsys):
+    scenes = "synthetic?length=1&size=[64,64]&texture_count=2"
+    command = f"distill --data {scenes} --student ladderflow {BRIEF} --set reference_flow=false --dry-run"
+    assert main([*command.split(), "--set", "teacher_turn.camera=travels"]) == 0
+    assert "no ground is labelled" in capsys.readouterr().err
+
+
+@pytest.mark.slow
+def test_two_processes_follow_one_plan(monkeypatch, capsys):
+    clip((128, 72), 4)
+    monkeypatch.setattr("mdflow.system._local_ranks.usable", lambda: 2)
+    command = f"distill --data clip --student ladderflow {BRIEF} --set reference_flow=false --minutes 1 --dry-run"
+    assert main(command.split()) == 0 and "2 process(es)" in capsys.readouterr().out

@@ -161,7 +161,7 @@ class Survey:
 
     def chosen(self, indices: Sequence[int]) -> list[Seen]:
         """The pairs by which a part of the video counts as a drive."""
-        found = travelling(self.spread(indices), ENOUGH // min(len(self.clips), 2))
+        found = travelling(self.spread(indices), ENOUGH // 2 if len(self.clips) > 1 else ENOUGH)
         return found or list(islice(self.spread(indices), FIRST * self.forced))
 
     def travel(self) -> Travel | None:
