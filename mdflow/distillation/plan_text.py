@@ -45,6 +45,8 @@ def plan_lines(turns: Sequence[Turn], run: DistillConfig) -> str:
             lines += [f"    The encoder learns at {turn.encoder_factor:g} times that rate."]
         if turn.head_rate and turn.options().get("head", turn.size == "auto" and run._may_add_head):
             lines += [f"    If the network has a refinement head, the head learns at a rate of {turn.head_rate:g}."]
+        elif turn.head_rate:
+            lines += [f"    The head_rate of {turn.head_rate:g} applies only to a network with a head."]
         if turn.noisy and turn.noise_factor != 1:
             where = "In noisy video" if turn.noisy == "auto" else "The video counts as noisy, so"
             parts = "the encoder and the head learn" if turn.head_rate else "the encoder learns"
