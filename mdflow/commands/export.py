@@ -142,7 +142,7 @@ def _export_preset(arguments: argparse.Namespace) -> None:
     if isinstance(found, str):
         raise InputError(
             f"The C library computes ladderflow with its usual hidden, fine_steps and shrink, not this {name}; "
-            f"`mdflow adapt --speed {speed}` makes such weights, and --network {name} alone exports the network."
+            f"--network {name} alone exports the network."
         )
     content = packed({speed: found})
     if has_review():

@@ -56,6 +56,3 @@ class Contexts:
         if settings != kept[0] or not all(map(same, plan.tensors, kept[1])):
             kept = self._kept = settings, [one.detach().clone() for one in plan.tensors], [], plan
         return kept[2]
-
-
-CorePreset = Contexts  # its name in Predictors that earlier releases have pickled
