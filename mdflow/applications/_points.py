@@ -120,7 +120,8 @@ class _Reader:
                     continue
                 position = [table.number(line, pair.x), table.number(line, pair.y)]
                 if any(cells[len(table.keys) :]) or not all(map(math.isfinite, position)):
-                    raise InputError(f"Line {line} of {self.path} is not a point; {EXPECTED}.")
+                    found = f"x {texts[0]!r:.30} and y {texts[1]!r:.30} among {len(cells)} cells"
+                    raise InputError(f"Line {line} of {self.path} is not a point; {EXPECTED}. It has {found}.")
                 self.centres.append(is_centre_of_area(table, cells))
                 yield position, self._frame(line, cells), f"{cell(cells, track)} {pair.name}".strip()
 

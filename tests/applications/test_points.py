@@ -73,6 +73,7 @@ def test_a_time_that_is_not_read_is_named(tmp_path):
     ("text", "sentence"),
     [
         ("0,10,20", "Line 1"),
+        ("x,y\n#DIV/0!,2\n1,2\nn/a,3", "Line 4 .* x 'n/a' and y '3'"),
         (" ,Label,X,Y\n1,s.tif:7,1,2", "frame 's.tif:7'.* 1 to 6"),
         (" ,Label,X,Y\n1,clip:b,1,2\n2,clip:z,1,2", "frame 'clip:z'"),
         ("x,y,slice\n1,2,7", "frame '7'.* 1 to 6"),
