@@ -39,9 +39,10 @@ from mdflow.data.reading.choice import Choice, parse_moment
 from mdflow.data.reading.clips import clips_among
 from mdflow.data.reading.footage import Footage, expanded, open_footage
 from mdflow.data.reading.piped import PIPE, PipedFootage
+from mdflow.deployment._core_file import ShippedPreset
 from mdflow.deployment.runtime import OnnxPredictor, _Exported
 from mdflow.errors import InputError
-from mdflow.inference._resolve import PLAIN_NETWORK
+from mdflow.inference._resolve import PLAIN_NETWORK, is_shipped_preset
 from mdflow.inference.adapted import is_run
 from mdflow.inference.outputs._disk import DiskUse
 from mdflow.inference.outputs.gray_flow import GrayFlow
@@ -49,6 +50,7 @@ from mdflow.inference.outputs.layout import PREDICTIONS
 from mdflow.inference.outputs.results import Results
 from mdflow.inference.presets import DEFAULT
 from mdflow.inference.refiner.carrying import Following
+from mdflow.kernels.building import PRESETS
 from mdflow.system.ownership import OutputFolder, own_folder
 
 if TYPE_CHECKING:
@@ -161,7 +163,7 @@ def weights_of(predictor: "Predictor | _Exported", arguments: argparse.Namespace
     named = [arguments.onnx, arguments.checkpoint, (arguments.network or "").partition("=")[2]]
     hashes = [content_of(Path(file)) for file in named if file and Path(file).is_file()]
     if isinstance(predictor, _Exported):
-        return hashes
+        return [content_of(PRESETS)] if isinstance(predictor, ShippedPreset) else hashes
     from mdflow.networks.checkpoint import digest
 
     return hashes or [digest({name: one.cpu() for name, one in predictor.network.state_dict().items()})]
@@ -234,9 +236,12 @@ def choose_predictor(arguments: argparse.Namespace) -> "Predictor | _Exported":
         name, checkpoint = name_and_checkpoint(name, checkpoint)
         name = name if checkpoint else with_weights(name)
     setup = _setup_of(arguments, speed, name, stage_file(checkpoint, arguments.stage))
+    if is_shipped_preset(setup) and arguments.device in ("auto", "cpu"):  # the core needs no PyTorch, and no GPU
+        print(say_speed(speed, setup), flush=True)
+        return ShippedPreset(speed, setup.background, setup.camera_step)
     predictor = _predictor_of(setup, _open(setup), arguments.device)
     if speed and not isinstance(predictor, _Exported):
-        print(say_speed(speed, predictor), flush=True)
+        print(say_speed(speed, predictor._setup), flush=True)
         if is_run(arguments.checkpoint):
             print(f"Its weights are {setup.weights}.", flush=True)
     announce(predictor)

@@ -1,13 +1,11 @@
 """--speed: a preset in place of options, and what predict says of it."""
 
 import argparse
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from mdflow.inference._setup import Setup
 from mdflow.inference.adapted import is_run
 from mdflow.inference.presets import DEFAULT, PRESETS, preset
-
-if TYPE_CHECKING:
-    from mdflow.inference.predictor import Predictor
 
 
 def add_speed_argument(parser: argparse.ArgumentParser, does: str, **settings: Any) -> None:
@@ -25,10 +23,10 @@ def speed_of(arguments: argparse.Namespace) -> str | None:
     return arguments.speed or (None if chosen else DEFAULT)
 
 
-def say_speed(speed: str, predictor: "Predictor | None" = None) -> str:
-    """What a speed takes, or what the flags have made of it in a predictor, and which others there are."""
+def say_speed(speed: str, setup: Setup | None = None) -> str:
+    """What a speed takes, or what the flags have made of it in a setup, and which others there are."""
     others = " or ".join(", ".join(other for other in PRESETS if other != speed).rsplit(", ", 1))
-    words = (predictor._setup if predictor else preset(speed)).describe()
+    words = (setup or preset(speed)).describe()
     return f"Preset {speed}: {words}; --speed {others} for another."
 
 
