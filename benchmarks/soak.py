@@ -100,7 +100,7 @@ def soak(folder: Path, data: Sequence[str], seconds: float, chance: random.Rando
 
 def start(folder: Path, data: Sequence[str], rounds: int) -> subprocess.Popen:
     """A distillation in a session of its own, begun or resumed."""
-    settings = flags(SETTINGS | {"recipe": "paper", "rounds": rounds})
+    settings = flags(SETTINGS | {"rounds": rounds})
     command = [sys.executable, "-m", "mdflow", "distill", "--data", *data, *settings, "-o", str(folder), "--resume"]
     with folder.with_suffix(".log").open("a") as output:
         return subprocess.Popen(command, stdout=output, stderr=output, start_new_session=True)
