@@ -75,8 +75,7 @@ def without_ended(values: Any) -> Any:
 
 def whole_pretraining(values: dict[str, Any]) -> dict[str, Any]:
     """A config.yaml of `pretrain` with the defaults of all later settings, so that no recipe turns one of them on."""
-    recipe = "finetune" if values.get("anchor") else "paper"
-    return overlay(PretrainConfig(recipe=recipe).model_dump(mode="json"), values)
+    return overlay(PretrainConfig(recipe="paper").model_dump(mode="json"), values)
 
 
 def config_with_recipes(values: dict[str, Any]) -> dict[str, Any]:

@@ -125,7 +125,7 @@ def test_a_pretraining_that_did_harm_says_so(call, capsys):
 
 def test_many_steps_say_their_time_first(settings, capsys):
     settings(*LADDER, "--steps", 10**6)
-    assert " hours here; --minutes sets" in capsys.readouterr().out.splitlines()[2]
+    assert " hours here; --minutes sets" in capsys.readouterr().out.splitlines()[1]
 
 
 def test_a_long_run_is_one_round(settings):
@@ -139,6 +139,8 @@ def test_a_run_that_is_older_than_these_settings_goes_on_as_it_began(settings, t
     old = {key: value for key, value in values.items() if key not in ("offline", "never_worse", "pairs", "minutes")}
     record.write_text(yaml.safe_dump(old), encoding="utf-8")
     (tmp_path / "distill" / "metrics.jsonl").touch()
+    (owned,) = (tmp_path / "distill").glob(".mdflow*")
+    owned.unlink()  # earlier releases kept no record of their files
     config = settings("--resume")
     assert (config.offline, config.never_worse, config.steps) == (False, False, 3)
 
