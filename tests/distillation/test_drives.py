@@ -81,5 +81,5 @@ def test_a_crops_coarse_levels_are_odd_in_width_where_the_frames_are(frame, crop
 def test_the_weights_for_roads_see_halved_frames_unless_those_are_low_and_wide(frame, shrink):
     sizes = [{"size": {"shrink": by}, "error": 1 / by, "work": 1 / by**2} for by in (4, 2, 1)]
     facts = Facts(frame=frame, camera="travels", sizes={"teacher": sizes})
-    turns = [turn.model_copy(update={"start": "roads"}) for turn in planned(Request({"device": "cpu"}))[1]]
-    assert decide(turns, facts)[1].size.shrink == shrink
+    turns = planned(Request({"device": "cpu"}))[1]
+    assert decide(turns, facts, on_roads=["teacher"])[1].size.shrink == shrink
