@@ -70,7 +70,7 @@ settings: $(READY)  ## Write docs/settings.md and the pinned plans anew, after a
 REFINER ?= runs/refiner
 SIZE_best = --pairs 450
 refiner: $(foreach speed,fast balanced best,$(REFINER)/clean/$(speed).safetensors)  ## Train the refiner from nothing, with textures from CLIPS=FOLDER
-	$(BIN)/python scripts/train_on_noise.py $(REFINER)/noise --start $(REFINER)/clean --scenes $(REFINER)/scenes $(FLAGS)
+	$(BIN)/python -m scripts.make_weights.train_on_noise $(REFINER)/noise --start $(REFINER)/clean --scenes $(REFINER)/scenes $(FLAGS)
 	cp $(REFINER)/clean/fast.safetensors $(REFINER)/noise/balanced.safetensors $(REFINER)/clean/best.safetensors $(REFINER)
 
 # Each preset starts from the faster ones.
@@ -78,8 +78,8 @@ $(REFINER)/clean/best.safetensors: $(REFINER)/clean/balanced.safetensors
 $(REFINER)/clean/balanced.safetensors: $(REFINER)/clean/fast.safetensors
 $(REFINER)/clean/%.safetensors: | $(READY)
 	$(if $(CLIPS),,$(error No videos were given; add CLIPS=FOLDER, a folder of .mp4 files))
-	$(BIN)/python scripts/video_textures.py $(REFINER)/textures "$(CLIPS)"/*.mp4 --frames 6
-	$(BIN)/python scripts/train_review.py $(@D) --speed $* --textures $(REFINER)/textures --scenes $(REFINER)/scenes $(SIZE_$*) $(FLAGS)
+	$(BIN)/python -m scripts.make_weights.video_textures $(REFINER)/textures "$(CLIPS)"/*.mp4 --frames 6
+	$(BIN)/python -m scripts.make_weights.train_refiner $(@D) --speed $* --textures $(REFINER)/textures --scenes $(REFINER)/scenes $(SIZE_$*) $(FLAGS)
 
 sanitize: $(READY)  ## Run the tests of the C++ kernels under the address and undefined behaviour sanitizers
 	PATH="$(CURDIR)/$(BIN):$$PATH" bash scripts/sanitize.sh

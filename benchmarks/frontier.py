@@ -34,7 +34,7 @@ from mdflow.deployment.export import to_onnx, write_model
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
 from mdflow.evaluation.evaluate import evaluate_pairs, figures_of
-from mdflow.inference.presets import PRESETS, preset, shipped_network, usual_network
+from mdflow.inference.presets import PRESETS
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import text_table
 from teachers import load
@@ -86,13 +86,12 @@ def on_gray(calculate: Predict, fit: str) -> Predict:
 def speed_ways() -> Iterator[Way]:
     """What `mdflow predict` takes at each speed."""
     for speed in PRESETS:
-        network = shipped_network(speed, usual_network(speed))
-        yield Way(f"--speed {speed}", partial(at_speed, network, speed))
+        yield Way(f"--speed {speed}", partial(at_speed, speed))
 
 
-def at_speed(network: FlowNetwork, speed: str, fit: str) -> Predict:
-    """A network at a speed, which may have a fit of its own."""
-    return Predictor(network, preset(speed, network.name).fit or fit, speed=speed)
+def at_speed(speed: str, fit: str) -> Predict:
+    """A preset, which has a fit of its own."""
+    return Predictor(speed=speed)
 
 
 def network_ways(given: Sequence[str]) -> Iterator[Way]:

@@ -1,4 +1,4 @@
-"""Each hand-written rule of the refiner, off and on.
+"""Each hand-written rule of the refiner, off and on, behind LadderFlow and without the last step.
 
 python -m benchmarks.rules SOURCE [SOURCE ...] [--speed SPEED] [--pairs N] [--light dim|flicker]
 
@@ -109,7 +109,7 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("--pairs", type=int, default=8, help="at most, evenly spread over each source (default: 8)")
     parser.add_argument("--light", choices=("dim", "flicker"), help="spoil the frames first")
     arguments = parser.parse_args(words)
-    predictor, effects = Predictor(speed=arguments.speed), defaultdict(list)
+    predictor, effects = pipeline.behind_ladderflow(arguments.speed), defaultdict(list)
     for dataset in map(open_dataset, arguments.sources):
         for index in np.unique(((np.arange(arguments.pairs) + 0.5) * len(dataset) / arguments.pairs).astype(int)):
             pair = dataset[int(index)]

@@ -21,7 +21,7 @@ from mdflow.data.sample import Sample
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import PLANS
 from mdflow.reports.tables import text_table
-from scripts.make_weights.refiner.pipeline import Review, reviewed, sketch
+from scripts.make_weights.refiner.pipeline import Review, behind_ladderflow, reviewed, sketch
 from teachers import load
 
 Way = Callable[[Sample], np.ndarray]  # to its flow (H,W,2)
@@ -43,9 +43,8 @@ def from_truth(speed: str, predictor: Predictor, pair: Sample) -> np.ndarray:
 def ways_of(speeds: Sequence[str], networks: Sequence[str]) -> Iterator[tuple[str, Way]]:
     """The rows of the table."""
     for speed in speeds:
-        predictor = Predictor(speed=speed)
-        yield speed, from_frames(predictor)
-        yield f"{speed}, from the truth", partial(from_truth, speed, predictor)
+        yield speed, from_frames(Predictor(speed=speed))
+        yield f"{speed}, from the truth", partial(from_truth, speed, behind_ladderflow(speed))
     for text in networks:
         name, checkpoint = name_and_checkpoint(text, None)
         yield name, from_frames(Predictor(load(name, checkpoint)))

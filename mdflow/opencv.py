@@ -18,6 +18,7 @@ import numpy as np
 from mdflow.data.limits import check_pixels
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
+from mdflow.inference._resolve import DEFAULT, speed_for
 
 FAR = 16  # pixels: motion that a network finds more surely if it is told of it
 
@@ -27,15 +28,15 @@ log = logging.getLogger(__name__)
 class DenseFlow:
     """Dense flow that is called as cv2.DISOpticalFlow is, by the networks that come with mdflow or by an ONNX file.
 
-    `speed` is "fastest", "fast", "balanced" or "best" (mdflow.inference.presets). `onnx` is a file of `mdflow export`
-    or `mdflow quantize`, run as it was exported, without PyTorch. `device`: "cuda" for a GPU. `checkpoint`: a folder of
-    `mdflow adapt`, for the speed. `background` and `camera_step`: as Predictor's. Raises InputError for an unknown
-    speed and for a file that is no such network.
+    `speed` is "fastest", "fast", "balanced" or "best"; by default "balanced". A `checkpoint` without a speed runs as it
+    was trained. `onnx` is a file of `mdflow export` or `mdflow quantize`, run as it was exported, without PyTorch.
+    `device`: "cuda" for a GPU. `background` and `camera_step`: as Predictor's. Raises InputError for an unknown speed
+    and for a file that is no such network.
     """
 
     def __init__(
         self,
-        speed: str = "balanced",
+        speed: str | None = None,
         onnx: Path | str | None = None,
         device: str = "cpu",
         checkpoint: Path | str | None = None,
@@ -54,15 +55,12 @@ class DenseFlow:
             from mdflow.inference.predictor import Predictor  # PyTorch, which an ONNX file does without
 
             self.predict = Predictor(
-                speed=speed, device=device, checkpoint=checkpoint, background=background, camera_step=camera_step
+                speed=speed_for(speed, checkpoint, DEFAULT),
+                device=device,
+                checkpoint=checkpoint,
+                background=background,
+                camera_step=camera_step,
             )
-            if self.predict.review and getattr(self.predict.network, "head", False) is True:
-                log.warning(
-                    "DenseFlow runs the preset '%s', whose refiner replaces the trained head of '%s'. For that file's "
-                    "own flow take mdflow.Predictor(checkpoint=FILE), or export it for mdflow_core.DenseFlow.",
-                    speed,
-                    checkpoint,
-                )
 
     def calc(self, I0: Any, I1: Any, flow: Any = None) -> Any:
         """The flow (H,W,2) float32 in pixels from I0 to I1, uint8 images (H,W) in gray or (H,W,3) in BGR.

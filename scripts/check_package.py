@@ -32,8 +32,8 @@ def main() -> None:
         run([sys.executable, "-c", f"from setuptools import build_meta; build_meta.build_sdist({folder!r})"], ROOT)
         (wheel,), (sdist,) = Path(folder).glob("*-py3-none-linux_x86_64.whl"), Path(folder).glob("*.tar.gz")
         assert len([name for name in ZipFile(wheel).namelist() if "/prebuilt/" in name]) == 6, "libraries are missing"
-        check(Path(folder) / "from_wheel", str(wheel), {"HOME": folder} | NO_COMPILER, "ladderflow")
-        check(Path(folder) / "from_sdist", str(sdist), {}, "ladderflow")
+        check(Path(folder) / "from_wheel", str(wheel), {"HOME": folder} | NO_COMPILER, "the last step")
+        check(Path(folder) / "from_sdist", str(sdist), {}, "the last step")
         check(Path(folder) / "from_git", f"git+file://{ROOT}", NO_COMPILER, "takes another method")
         check_newest(Path(folder) / "newest", wheel)
         check_core(Path(folder) / "core")

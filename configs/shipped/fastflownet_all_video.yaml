@@ -1,7 +1,7 @@
-# One FastFlowNet for all kinds of video:
+# The presets' FastFlowNet, mdflow/inference/weights/fastflownet.safetensors:
 # OMP_NUM_THREADS=1 python -m scripts.make_weights configs/shipped/fastflownet_all_video.yaml --videos CLIPS
 # The minutes are those of one core of an AMD EPYC. The videos: see benchmarks/README.md. None of them is a drive,
-# since the preset that labels them sees a road that stands still.
+# since a preset labels them, and is least right on a road.
 network: fastflownet
 textures: [02_cups.mp4, 03_blocks.mp4, 04_coffee.mp4, aerial_clouds.mp4, bedroom.mp4, bee.mp4, box_orbit.mp4,
            bunny.mp4, butterfly.mp4, camera_roll.mp4, camera_shake.mp4, car-detection.mp4, dog.mp4, fire.mp4,
@@ -10,3 +10,5 @@ textures: [02_cups.mp4, 03_blocks.mp4, 04_coffee.mp4, aerial_clouds.mp4, bedroom
 shared: {pairs: 250, synthetic: 0.5, motion: [1, 64], hard: 0.35, regular: 0.05, filmed: 0.25, featureless: 0.15}
 stages:
   video1: {method: train_all_video, network.init: roads, seed: 21, minutes: 30, learning_rate: 7.0e-4, decay: 0.05}
+  video2: {method: train_all_video, seed: 22, minutes: 40, learning_rate: 6.0e-4, decay: 0.85, known: 527}
+  fastflownet: {mean: [video2], options: {coarse_passes: 0}}

@@ -10,14 +10,18 @@ import numpy as np
 from mdflow.applications._warp import require_size
 from mdflow.data.decoding.arrays import CHANNELS, pixels_of
 from mdflow.errors import InputError
+from mdflow.inference._resolve import DEFAULT, speed_for
 from mdflow.inference.predictor import Predictor
 
 Predict = Callable[[np.ndarray, np.ndarray], np.ndarray]
 _shipped = cache(Predictor)  # loading takes as long as a flow; a checkpoint may change, so it is read each time
 
 
-def open_predictor(speed: str, checkpoint: Path | str | None, camera_step: bool = True) -> Predict:
-    """The flow of two arrays by a preset."""
+def open_predictor(
+    speed: str | None, checkpoint: Path | str | None, camera_step: bool = True, usual: str = DEFAULT
+) -> Predict:
+    """The flow of two arrays. Without a `speed` a checkpoint runs as it was trained, else the `usual` preset."""
+    speed = speed_for(speed, checkpoint, usual)
     if checkpoint is None:
         return cast(Predict, _shipped(speed=speed, camera_step=camera_step))
     return cast(Predict, Predictor(speed=speed, checkpoint=checkpoint, camera_step=camera_step))

@@ -35,20 +35,21 @@ def interpolate(
     image2: np.ndarray,
     t: float = 0.5,
     *,
-    speed: str = SPEED,
+    speed: str | None = None,
     checkpoint: Path | str | None = None,
     camera_step: bool = True,
 ) -> np.ndarray:
     """The frame at time `t` between image 1 (t = 0) and image 2 (t = 1); a blend where no flow fits.
 
     The images are RGB or gray arrays, whose type and shape the result has. `speed`, `checkpoint` and `camera_step` are
-    those of `Predictor`. Raises InputError for another `t`, for NaN, and for images that differ in size or type.
+    those of `Predictor`; without the first two the preset is "fastest". Raises InputError for another `t`, for NaN, and
+    for images that differ in size or type.
     """
     if not isinstance(t, Real) or not 0 <= float(t) <= 1:
         raise InputError(f"The time t = {t!r} is out of range; expected a number from 0 (image 1) to 1 (image 2).")
     image1 = checked_frame(image1, "Image 1")
     image2 = checked_frame(image2, "Image 2", image1)
-    return Interpolator(image1, image2, open_predictor(speed, checkpoint, camera_step))(float(t))
+    return Interpolator(image1, image2, open_predictor(speed, checkpoint, camera_step, SPEED))(float(t))
 
 
 class Interpolator:

@@ -22,7 +22,7 @@ def track(
     points: ArrayLike,
     *,
     query_frames: ArrayLike = 0,
-    speed: str = SPEED,
+    speed: str | None = None,
     checkpoint: Path | str | None = None,
     camera_step: bool = True,
 ) -> tuple[np.ndarray, np.ndarray]:
@@ -31,8 +31,8 @@ def track(
     frames: RGB or gray arrays, read once and in order, so a generator will do. query_frames: the frame, counted from 0,
     in which the points are given, or one for each (N); frames up to the last of them are kept, to track backwards. The
     position of a point that is hidden or has left the frame is a guess. `speed`, `checkpoint` and `camera_step` are
-    those of `Predictor`. Raises InputError for points outside the frames, NaN, fewer than two frames, and a changing
-    size.
+    those of `Predictor`; without the first two the preset is "fast". Raises InputError for points outside the frames,
+    NaN, fewer than two frames, and a changing size.
     """
     if isinstance(frames, str | Path):
         raise InputError(f"Expected frames as arrays, got the path '{frames}'; read it first, or run `mdflow track`.")
@@ -46,7 +46,9 @@ def track(
     if last >= len(head):
         raise InputError(f"A point is given in frame {last}; expected `query_frames` from 0 to {len(head) - 1}.")
     queries.require_inside(head[0][1])
-    tracks = both_ways(chain(head, rest), head[last::-1], queries, open_predictor(speed, checkpoint, camera_step))
+    tracks = both_ways(
+        chain(head, rest), head[last::-1], queries, open_predictor(speed, checkpoint, camera_step, SPEED)
+    )
     positions, visible = map(np.stack, zip(*(found for _, _, found in tracks), strict=True))
     return positions, visible
 

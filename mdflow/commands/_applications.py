@@ -16,7 +16,12 @@ from mdflow.inference.presets import PRESETS
 def add_common_arguments(parser: argparse.ArgumentParser, speed: str) -> None:
     """The input, and where its flow comes from."""
     parser.add_argument("inputs", nargs="+", metavar="INPUT", help="a video, a folder of frames, or images")
-    parser.add_argument("--speed", choices=PRESETS, default=speed, help=f"the preset of the flow (default {speed})")
+    parser.add_argument(
+        "--speed",
+        choices=PRESETS,
+        help=f"the preset of the flow (default {speed}; a --checkpoint runs as it was trained)",
+    )
+    parser.set_defaults(usual_speed=speed)
     parser.add_argument("--checkpoint", metavar="PATH", help="your own weights: a file, or a folder of mdflow adapt")
     _add_camera_step_argument(parser)
     parser.add_argument("--overwrite", action="store_true", help="replace earlier results")
@@ -24,7 +29,9 @@ def add_common_arguments(parser: argparse.ArgumentParser, speed: str) -> None:
 
 def predictor_of(arguments: argparse.Namespace) -> Predict:
     """The predictor that the common flags ask for; its binning is announced."""
-    predict = open_predictor(arguments.speed, arguments.checkpoint, _takes_camera_step(arguments))
+    predict = open_predictor(
+        arguments.speed, arguments.checkpoint, _takes_camera_step(arguments), arguments.usual_speed
+    )
     announce(predict, BY_WEIGHTS)
     return predict
 

@@ -8,7 +8,6 @@ from typing import NamedTuple
 
 from mdflow.commands.predictor import _is_exported, _setup_of, name_and_checkpoint, parse_option, stage_file
 from mdflow.errors import InputError
-from mdflow.inference._resolve import CORE_PRESETS
 from mdflow.inference._setup import Setup
 from mdflow.inference.adapted import is_run
 from teachers import _options_of
@@ -88,7 +87,7 @@ def stage_rows(
     for stage in arguments.stage or [None]:
         label = f"{text} {stage}" if stage else text
         setup = _setup_of(arguments, speed, network, stage_file(checkpoint, stage))
-        other = [f"({setup.network})"] if speed and setup.network != CORE_PRESETS[speed].network else []
+        other = [f"({setup.network})"] if speed and not setup.built_in else []
         yield Row(label, " ".join([label, *other, *flags_of(arguments)]), setup)
 
 

@@ -21,7 +21,7 @@ from mdflow.demo_page.desk import Desk, Networks, numbered
 from mdflow.demo_page.upload import Limits
 from mdflow.deployment.runtime import _Exported
 from mdflow.errors import InputError, missing
-from mdflow.inference._core.choice import exported_plan
+from mdflow.inference._core.choice import exported_plan, exported_preset
 from mdflow.inference._core.plan import Plan
 from mdflow.inference._resolve import has_core, resolve
 from mdflow.inference.adapted import is_run
@@ -147,7 +147,7 @@ def _recipe_at(speed: str, checkpoint: str | None) -> Plan:
     """A preset for the core, with the shipped weights or those of a checkpoint."""
     setup = resolve(speed, None, checkpoint or None, for_core=True)
     network = _open_weights(setup)
-    found = exported_plan(network, speed, setup.fit)
+    found = exported_preset(network, setup)
     if isinstance(found, str):
         raise InputError(
             f"For the preset {speed}, '{checkpoint}' has a {network.name} that the C library cannot compute; choose "

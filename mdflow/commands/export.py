@@ -3,6 +3,7 @@
 import argparse
 import sys
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 
 from mdflow.commands._binned import say_binning
@@ -22,7 +23,7 @@ from mdflow.deployment.export import Difference, _difference, _longest_side, com
 from mdflow.deployment.frame import WHITE
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.errors import InputError
-from mdflow.inference._core.choice import exported_plan
+from mdflow.inference._core.choice import exported_plan, exported_preset
 from mdflow.inference._core.plan import packed
 from mdflow.inference._resolve import resolve
 from mdflow.kernels._core import open_context
@@ -128,7 +129,7 @@ def _export_network(arguments: argparse.Namespace) -> None:
 
 
 def _export_preset(arguments: argparse.Namespace) -> None:
-    """Write LadderFlow's weights with the plan of a speed, if the core accepts them."""
+    """Write a preset, with its own weights or a LadderFlow's, if the core accepts them."""
     speed, out = arguments.speed, arguments.out
     if out.suffix != ".mdflow":
         raise InputError(f"A --speed is exported to a .mdflow file, not to '{out}'; for ONNX give --network alone.")
@@ -138,7 +139,7 @@ def _export_preset(arguments: argparse.Namespace) -> None:
         raise InputError(f"'{checkpoint}' does not exist; give a folder of mdflow adapt, or a .safetensors file.")
     setup = resolve(speed, name or None, checkpoint, dict(map(parse_option, arguments.option)), for_core=True)
     name, checkpoint = setup.network, setup.weights
-    found = exported_plan(_open_weights(setup), speed, setup.fit, _takes_camera_step(arguments))
+    found = exported_preset(_open_weights(setup), replace(setup, camera_step=_takes_camera_step(arguments)))
     if isinstance(found, str):
         raise InputError(
             f"The C library computes ladderflow with its usual hidden, fine_steps and shrink, not this {name}; "

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING
 from tqdm import tqdm
 
 from mdflow.commands._binned import announce
-from mdflow.commands._drive_notice import DriveNotice
 from mdflow.commands._waiting import Waiting
 from mdflow.commands.many import content_of, each_clip, files_of
 from mdflow.commands.outputs import (
@@ -42,7 +41,7 @@ from mdflow.data.reading.piped import PIPE, PipedFootage
 from mdflow.deployment._core_file import ShippedPreset
 from mdflow.deployment.runtime import OnnxPredictor, _Exported
 from mdflow.errors import InputError
-from mdflow.inference._resolve import PLAIN_NETWORK, is_shipped_preset
+from mdflow.inference._resolve import PLAIN_NETWORK
 from mdflow.inference.adapted import is_run
 from mdflow.inference.outputs._disk import DiskUse
 from mdflow.inference.outputs.gray_flow import GrayFlow
@@ -111,8 +110,6 @@ def run(arguments: argparse.Namespace) -> None:
     arguments.first, arguments.last = (text and parse_moment(text) for text in (arguments.first, arguments.last))
     if arguments.step < 1 or arguments.every < 1:
         raise InputError(f"--step {arguments.step} --every {arguments.every} is out of range; expected 1 or more.")
-    if speed_of(arguments) and not (arguments.network or arguments.checkpoint or arguments.onnx):
-        arguments._notice = DriveNotice()
     if arguments.inputs == [PIPE]:
         predict_one(open_pipe(arguments), arguments)
         return
@@ -181,7 +178,7 @@ def goes_beside(footage: Footage, out: Path) -> bool:
 
 def settings_of(arguments: argparse.Namespace) -> dict[str, object]:
     """What the results of a clip depend on."""
-    others = ("inputs", "out", "overwrite", "device", "debug", "_notice")
+    others = ("inputs", "out", "overwrite", "device", "debug")
     return {name: value for name, value in vars(arguments).items() if name not in others}
 
 
@@ -215,8 +212,7 @@ def write_results(
         footage._on_other_size = lambda fault: tqdm.write(f"Warning: {fault}, so that pair is left out.", sys.stderr)
     with open_results(footage, arguments) as results:
         backward = arguments.both or arguments.format == MOTION
-        notice = getattr(arguments, "_notice", None)
-        pairs = predict(predictor, footage, results, disk, backward, arguments.confidence, notice)
+        pairs = predict(predictor, footage, results, disk, backward, arguments.confidence)
     if not pairs and not footage.unreadable:
         raise InputError(f"{footage.source} has no pair of frames of the same size; crop or resize them.")
     for sentence in footage.unreadable:
@@ -236,7 +232,7 @@ def choose_predictor(arguments: argparse.Namespace) -> "Predictor | _Exported":
         name, checkpoint = name_and_checkpoint(name, checkpoint)
         name = name if checkpoint else with_weights(name)
     setup = _setup_of(arguments, speed, name, stage_file(checkpoint, arguments.stage))
-    if is_shipped_preset(setup) and arguments.device in ("auto", "cpu"):  # the core needs no PyTorch, and no GPU
+    if setup.built_in and arguments.device in ("auto", "cpu"):  # the core needs no PyTorch, and no GPU
         print(say_speed(speed, setup), flush=True)
         return ShippedPreset(speed, setup.background, setup.camera_step)
     predictor = _predictor_of(setup, _open(setup), arguments.device)
@@ -266,7 +262,6 @@ def predict(
     disk: DiskUse,
     both: bool,
     confidence: bool = False,
-    _notice: DriveNotice | None = None,
 ) -> int:
     """Write the results of every pair; return how many there were."""
     count, start, following = 0, 0.0, Following(predictor)
@@ -287,6 +282,4 @@ def predict(
             start = time.perf_counter()
         elif count == 2 and footage.pair_count != 2:
             tqdm.write(how_long(time.perf_counter() - start, footage.pair_count) + disk.in_words())
-        if _notice:
-            _notice(image1, image2, count, footage.pair_count)
     return count

@@ -5,7 +5,7 @@ from typing import Any
 
 from mdflow.inference._setup import Setup
 from mdflow.inference.adapted import is_run
-from mdflow.inference.presets import DEFAULT, PRESETS, preset
+from mdflow.inference.presets import DEFAULT, PRESETS
 
 
 def add_speed_argument(parser: argparse.ArgumentParser, does: str, **settings: Any) -> None:
@@ -23,11 +23,10 @@ def speed_of(arguments: argparse.Namespace) -> str | None:
     return arguments.speed or (None if chosen else DEFAULT)
 
 
-def say_speed(speed: str, setup: Setup | None = None) -> str:
-    """What a speed takes, or what the flags have made of it in a setup, and which others there are."""
+def say_speed(speed: str, setup: Setup) -> str:
+    """What the flags have made of a preset, and which others there are."""
     others = " or ".join(", ".join(other for other in PRESETS if other != speed).rsplit(", ", 1))
-    words = (setup or preset(speed)).describe()
-    return f"Preset {speed}: {words}; --speed {others} for another."
+    return f"Preset {speed}: {setup.describe()}; --speed {others} for another."
 
 
 def how_long(seconds: float, pairs: int | None) -> str:

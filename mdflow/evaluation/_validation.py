@@ -36,7 +36,11 @@ def predictor_of(network: FlowNetwork) -> Predictor:
 
 def digest_of(network: FlowNetwork) -> bytes:
     """A hash of all that decides a network's or a preset's flow."""
-    network, speed = (network.network, network.speed) if isinstance(network, AtSpeed) else (network, None)
+    speed = None
+    if isinstance(network, AtSpeed):
+        if network.network is None:
+            return network.speed.encode()
+        network, speed = network.network, network.speed
     digest = hashlib.sha256(f"{network.description()}{speed}".encode())
     for weights in network.state_dict().values():
         digest.update(zlib.crc32(weights.float().cpu().numpy().tobytes()).to_bytes(4))  # SHA-256 of all is slow

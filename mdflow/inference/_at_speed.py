@@ -9,13 +9,13 @@ from mdflow.networks.network import Features, FlowNetwork
 
 
 class AtSpeed(FlowNetwork):
-    """The flow that `mdflow predict --speed` gives with this network, of frames of any size; without gradient."""
+    """The flow that `mdflow predict --speed` gives with this network or with its own, at any size; without gradient."""
 
     stride = 1
 
-    def __init__(self, network: FlowNetwork, speed: str) -> None:
+    def __init__(self, network: FlowNetwork | None, speed: str) -> None:
         super().__init__()
-        self.network, self.speed, self.name = network, speed, network.name
+        self.network, self.speed, self.name = network, speed, speed if network is None else network.name
 
     def encode(self, image1: Tensor, image2: Tensor) -> tuple[Features, Features]:
         """The images."""

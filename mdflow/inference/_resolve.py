@@ -39,21 +39,24 @@ class Preset(NamedTuple):
         """Whether the refiner takes the plain refinement's place where there is a core."""
         return self.network in LIGHT_NETWORKS and self.refine > 0
 
-    def describe(self, review: bool | None = None) -> str:
-        """In words, for people; `review`: whether the refiner runs after all."""
-        refiner = (self.review if review is None else review) and ", then the refiner"
-        alone = Setup(self.network, tuple(self.options.items()), fit=self.fit, refine=0 if refiner else self.refine)
-        return alone.describe() + (refiner or "")
-
 
 # What each costs and how far off it is: python -m benchmarks.frontier, docs/presets.md.
-CORE_PRESETS = {
+PRESETS = {
+    "fastest": Preset("fastflownet", {}, "eighth", 1),
+    "fast": Preset("fastflownet", {}, "quarter", 1),
+    "balanced": Preset("fastflownet", {}, "half", 2),
+    "best": Preset("fastflownet", {}, "half", 2),
+}
+DEFAULT = "balanced"
+# How a preset runs a LadderFlow that it is given, such as one of `mdflow adapt`.
+WITH_LADDERFLOW = {
     "fastest": Preset("ladderflow", {}, "eighth", 1),
     "fast": Preset("ladderflow", {}, "quarter", 1),
     "balanced": Preset("ladderflow", {"coarse_steps": 3, "finest_steps": 1}, "half", 2),
     "best": Preset("ladderflow", {"coarse_steps": 3, "finest_steps": 2}, "half", 2),
 }
-# In their place without the core or the refiner, and where options, a fit or compilation are asked for.
+# How it runs any other network; and the shipped FastFlowNet without the core or the refiner, or where
+# options, a fit or compilation are asked for.
 FALLBACKS = {
     "fastest": Preset("fastflownet", {"fine_iterations": 0}, "quarter", 1),
     "fast": Preset("fastflownet", {"fine_iterations": 0}, "small", 1),
@@ -89,7 +92,9 @@ def resolve(
         from mdflow.config import SHIPPED  # here, since the settings' models take long to import
 
         checkpoint = None if str(checkpoint) == SHIPPED and not Path(SHIPPED).exists() else checkpoint
-    fallback = None
+    if network is None and checkpoint is None and not options:
+        speed = speed or DEFAULT
+    fallback, built_in = None, False
     if network is not None:
         name, weights = name_of(network), checkpoint
     elif speed is None:
@@ -98,10 +103,11 @@ def resolve(
         asked = {"--option": options, "--fit": fit, "--size": size, "--compile": compile}
         asked |= {"--no-review": review is False, f"refine={refine}" if refine else "--no-refine": refine is not None}
         fallback = None if for_core else why_fallback(speed, [flag for flag in asked if asked[flag]])
-        name = preset(speed, None if fallback else "ladderflow").network
-        name, weights = (name, None) if checkpoint is None else weights_at(speed, checkpoint, name)
+        usual = preset(speed, None if fallback else "ladderflow").network
+        name, weights = (preset(speed).network, None) if checkpoint is None else weights_at(speed, checkpoint, usual)
+        built_in = checkpoint is None and not fallback and not options
 
-    chosen = Preset(name, {}, None, 0) if speed is None else preset(speed, name)
+    chosen = Preset(name, {}, None, 0) if speed is None else PRESETS[speed] if built_in else preset(speed, name)
     if review is None:
         review = refine is None and name == chosen.network and chosen.review and (for_core or has_core())
     elif review and not has_core():
@@ -121,15 +127,21 @@ def resolve(
         compile=compile,
         precision=precision,
         camera_step=bool(camera_step),
+        built_in=built_in,
     )
     return replace(setup, warnings=(*missing_core(setup, fallback), *unused(setup, checkpoint, fallback, adapted)))
 
 
 def preset(speed: str, network: str | None = None) -> Preset:
-    """The preset of that name in its form for that network, else its fallback; InputError for another name."""
+    """How the preset of that name runs a network that is not its own; InputError for another name."""
     if speed not in FALLBACKS:
         raise InputError(f"Unknown preset '{speed}'; choose from {', '.join(FALLBACKS)}.")
-    return CORE_PRESETS[speed] if CORE_PRESETS[speed].network == network else FALLBACKS[speed]
+    return WITH_LADDERFLOW[speed] if network == "ladderflow" else FALLBACKS[speed]
+
+
+def speed_for(speed: str | None, checkpoint: Path | str | None, usual: str) -> str | None:
+    """The preset that was asked for, else the `usual` one; but a network's own weights run as they were trained."""
+    return speed or (usual if checkpoint is None or is_run(checkpoint) or refiners_in(checkpoint) else None)
 
 
 def weights_at(speed: str, checkpoint: Path | str, usual: str) -> tuple[str, Path]:
@@ -169,12 +181,6 @@ def has_core() -> bool:
     from mdflow.kernels._core import available
 
     return available()
-
-
-def is_shipped_preset(setup: Setup) -> bool:
-    """Whether a setup is a preset as the core's own file has it, which takes any background and camera step."""
-    plain = replace(setup, background="still", camera_step=True)
-    return bool(setup.speed and setup.refiner) and plain == resolve(setup.speed)
 
 
 def network_in(file: Path | str | None, otherwise: str) -> str:

@@ -8,8 +8,10 @@ if TYPE_CHECKING:
     from mdflow.networks.network import FlowNetwork
 
 SHRUNK_TO = {"half": "1/2", "small": "2/5", "quarter": "1/4", "eighth": "1/8"}
+WEIGHTS = Path(__file__).with_name("weights")
+PRESET_NETWORK = WEIGHTS / "fastflownet.safetensors"
 # The refiners were trained behind it, and lose accuracy behind LadderFlows that learned from mixed video.
-PRESET_NETWORK = Path(__file__).with_name("weights") / "0.1" / "ladderflow.safetensors"
+PRESET_LADDERFLOW = WEIGHTS / "0.1" / "ladderflow.safetensors"
 
 
 @dataclass(frozen=True)
@@ -31,14 +33,17 @@ class Setup:
     warnings: tuple[str, ...] = ()  # what was asked for and does not run
     binning: int = 1  # of the network; only a predictor's setup has it, since the weights must be open
     camera_step: bool = True  # whether a refiner or a head that has the step takes it
+    built_in: bool = False  # a preset as the core has it: its own FastFlowNet, the refiner and the last step
 
     def load(self) -> "FlowNetwork":
         """The network with its weights."""
         # The one import of `teachers` from a room below it: a preset must be able to open its weights.
         from teachers import load
 
+        if self.built_in:
+            return load(self.network, PRESET_NETWORK)
         is_presets = self.speed and self.network == "ladderflow" and self.weights is None
-        return load(self.network, PRESET_NETWORK if is_presets else self.weights, **dict(self.options))
+        return load(self.network, PRESET_LADDERFLOW if is_presets else self.weights, **dict(self.options))
 
     def describe(self) -> str:
         """All of it in a line, such as "ladderflow, on frames of 1/4 the size, then the refiner"."""
@@ -53,11 +58,12 @@ class Setup:
             parts.append(f"on frames resized to {self.size[0]}x{self.size[1]}")
         elif self.fit:
             parts.append(f"on frames of {SHRUNK_TO[self.fit]} the size" if self.fit in SHRUNK_TO else f"fit {self.fit}")
-        parts += [f"in {self.precision}"] if self.precision != "float32" else []
+        parts += [f"in {self.precision}"] if self.precision != "float32" and not self.built_in else []
         parts += ["compiled"] if self.compile else []
         if self.refiner:
             plan = "" if self.refiner == self.speed else f" of {self.refiner}"
             parts.append(f"then the refiner{plan}{' as adapted' if self.own_refiner else ''}")
+            parts += ["then the last step"] if self.built_in else []
             parts += ["with a moving background"] if self.background == "moving" else []
         elif self.refine:
             parts.append("then a variational refinement")

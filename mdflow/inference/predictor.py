@@ -58,7 +58,7 @@ class Predictor:
     """Optical flow of images of any size, by a preset or by a network.
 
     Example:
-        predict = Predictor(speed="balanced")
+        predict = Predictor()
         flow = predict(image1, image2)  # two (H,W,3) uint8 RGB arrays give (H,W,2) float32, in pixels
         print(predict.describe())  # the network, weights and refinement that ran
 
@@ -70,20 +70,20 @@ class Predictor:
         device: where the network is moved to; by default it stays.
         precision: "float32", or "bfloat16" for the convolutions (docs/networks.md).
         speed: the preset, "fastest", "fast", "balanced" or "best". It settles what the other arguments leave open.
+            Without a network or a checkpoint it is "balanced".
         refine: add a plain variational refinement; 2 does more. In a preset, False or a number replaces the refiner.
-        review: add the refiner (docs/presets.md), or leave it out. A preset has it behind LadderFlow and FastFlowNet.
+        review: add the refiner (docs/presets.md), or leave it out. A preset has it behind FastFlowNet and LadderFlow.
         checkpoint: a file of weights, such as a result of `distill`. With a preset also a folder of `mdflow adapt`.
         background: whether the refiner holds a blank background "still", or leaves it "moving" with the things on it.
         camera_step: False leaves out the camera step of presets and heads (docs/presets.md); so does `self.network`.
 
-    A preset takes LadderFlow; with `fit`, `size` or `compile`, or without the refiner, it takes FastFlowNet. Weights of
-    the checkpoint that go unused are a warning, and so are frames too small for the network's binning. A network that
-    was cast, as by .half(), runs as a copy in float32. Flows have no gradient: for that call the network
-    itself.
+    A preset has its own FastFlowNet, and runs in the C library. With `fit`, `size` or `compile`, or without the
+    refiner, it takes the general FastFlowNet in PyTorch and has no last step. Weights of the checkpoint that go unused
+    are a warning, and so are frames too small for the network's binning. A network that was cast, as by .half(), runs
+    as a copy in float32. Flows have no gradient: for that call the network itself.
 
-    Raises InputError for an unknown `speed`, `fit`, `precision` or `background`, with no network, speed or checkpoint,
-    for bfloat16 where the device has none, a `size` with another fit than "resize", or a `checkpoint` beside a
-    network.
+    Raises InputError for an unknown `speed`, `fit`, `precision` or `background`, for bfloat16 where the device has
+    none, a `size` with another fit than "resize", or a `checkpoint` beside a network.
     """
 
     @float32_by_default()
@@ -106,8 +106,6 @@ class Predictor:
             raise InputError(
                 f"A network has its weights already; give a preset in its place, or leave out '{checkpoint}'."
             )
-        if network is None and speed is None and checkpoint is None:
-            raise InputError("A predictor needs a network or a preset; give speed='balanced', or checkpoint=FILE.")
         setup = resolve(
             speed,
             network,
@@ -278,6 +276,11 @@ class Predictor:
         self, images: Sequence[np.ndarray], fit: Fit, wanted: list[str], before: np.ndarray | None = None
     ) -> list[np.ndarray]:
         """The core's outputs for two arrays. A network that the core cannot compute runs in PyTorch."""
+        if not binding.takes(*fit.original):
+            raise InputError(
+                f"The frames are {fit.original[0]}x{fit.original[1]}, and the refiner takes sides of up to "
+                f"{binding.MAX_SIDE} and at most {binding.MAX_PIXELS} pixels; shrink them, or cut them into tiles."
+            )
         if isinstance(plan := self._plan(fit), Plan):
             return self._core(plan, images, wanted, before)
         # Another network, or one that sees whole frames, keeps the scale that was chosen for it.

@@ -2,7 +2,7 @@
 
 python -m scripts.make_weights.pack_presets
 
-Run it after a change of LadderFlow's weights, of a plan or of a plan's weights. The flows are those of the reference
+Run it after a change of the presets' network, of a plan or of a plan's weights. The flows are those of the reference
 steps in Python. It also writes the FastFlowNets of the core's tests, with PyTorch's flows.
 """
 
@@ -13,12 +13,12 @@ import cv2
 import numpy as np
 
 from mdflow import Predictor, read_image
-from mdflow.inference._core.choice import exported_plan
+from mdflow.inference._core.built_in import built_in_plan
 from mdflow.inference._core.fastflownet import fastflownet_plan
 from mdflow.inference._core.plan import packed
 from mdflow.inference.predictor import image_tensor
-from mdflow.inference.presets import DEFAULT, SKETCHERS, shipped_network
-from scripts.make_weights.refiner.pipeline import reviewed, sketch
+from mdflow.inference.presets import DEFAULT, PRESETS
+from scripts.make_weights.refiner.preset import preset_flow
 from teachers import load
 
 CORE = Path(__file__).resolve().parents[2] / "core"
@@ -34,19 +34,14 @@ _FASTFLOWNETS: dict[str, dict[str, Any]] = {  # the options of each, by its name
 
 def presets() -> bytes:
     """All presets in one file, the default first."""
-    recipes = {}
-    for speed in sorted(SKETCHERS, key=lambda speed: speed != DEFAULT):
-        found = exported_plan(shipped_network(speed, "ladderflow"), speed, SKETCHERS[speed].fit)
-        assert not isinstance(found, str), f"the core cannot compute {found}"
-        recipes[speed] = found
-    return packed(recipes)
+    return packed({speed: built_in_plan(speed) for speed in sorted(PRESETS, key=lambda speed: speed != DEFAULT)})
 
 
 def reference_flow(speed: str) -> np.ndarray:
     """Of the recorded frames, (rows,columns,2) float32."""
     one, two = (cv2.imread(str(RECORDED / name), cv2.IMREAD_COLOR_RGB) for name in ("1.ppm", "2.ppm"))
     assert one is not None and two is not None
-    flow = reviewed(speed, one, two, sketch(Predictor(speed=speed), one, two))
+    flow = preset_flow(speed, one, two)
     return flow.transpose(1, 2, 0)[::EVERY, ::EVERY].astype("<f4")
 
 
@@ -71,7 +66,7 @@ def _record_fastflownets() -> None:
 def main() -> None:
     """Write them all."""
     WEIGHTS.write_bytes(presets())
-    for speed in SKETCHERS:
+    for speed in PRESETS:
         (RECORDED / f"{speed}.f32").write_bytes(reference_flow(speed).tobytes())
     _record_fastflownets()
     print(f"Wrote {WEIGHTS} and the flows in {RECORDED}.")

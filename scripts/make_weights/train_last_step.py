@@ -53,7 +53,7 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("--videos", type=Path, nargs="+", required=True, metavar="CLIP", help="none may be a drive")
     parser.add_argument("--start", type=Path, metavar="FILE", help="an earlier result to go on from")
     parser.add_argument("--speed", action="append", choices=SPEEDS, help="may be repeated (default: all)")
-    parser.add_argument("--pairs", type=int, default=2100, help="each takes 4 MB of disk and 1 MB of memory")
+    parser.add_argument("--pairs", type=int, default=2425, help="each takes 4 MB of disk and 1 MB of memory")
     parser.add_argument("--minutes", type=float, default=4, help="of processor time, for each preset")
     parser.add_argument("--seed", type=int, default=31)
     arguments = parser.parse_args(words)

@@ -18,7 +18,7 @@ from mdflow.data.augment.occluders import Labelled
 from mdflow.data.sample import Sample
 from mdflow.evaluation.examine import Examination, Examiner
 from mdflow.inference._at_speed import AtSpeed
-from mdflow.inference.predictor import Predictor
+from mdflow.inference.presets import shipped_network
 from mdflow.inference.refiner.plans import WEIGHTS
 from mdflow.inference.refiner.stored import with_plan
 from mdflow.networks.network import FlowNetwork
@@ -69,7 +69,7 @@ def main() -> None:
     parser.add_argument("--scenes", type=Path, help="the folder in which train_review.py kept its pairs")
     parser.add_argument("--steps", type=int, default=400)
     arguments = parser.parse_args()
-    network, (plan, start) = Predictor(speed=SPEED).network, read_start(SPEED, arguments.start)
+    network, (plan, start) = shipped_network(SPEED, "ladderflow"), read_start(SPEED, arguments.start)
     network._refiners = {SPEED: with_plan(plan, start)}
     steps = arguments.steps
     config = RunConfig(out=arguments.folder, steps=steps, score_every=steps, device="cpu", optimiser=OPTIMISER)

@@ -6,8 +6,8 @@ import pytest
 from mdflow.commands import main
 from mdflow.commands.speed import how_long
 from mdflow.data.io import read_flow, read_image, write_image
+from mdflow.inference._resolve import FALLBACKS, PRESETS, Preset
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.presets import PRESETS, SKETCHERS, Preset
 from mdflow.kernels.review import has_review
 from teachers import WEIGHTS, load
 
@@ -33,7 +33,7 @@ def frames(tmp_path):
 
 
 def test_every_speed_is_a_network_that_comes_with_mdflow():
-    for speed, preset in (PRESETS | (SKETCHERS if has_review() else {})).items():
+    for speed, preset in (PRESETS if has_review() else FALLBACKS).items():
         predictor = Predictor(speed=speed)
         assert predictor.network.name == preset.network
         assert predictor.network.options.items() >= preset.options.items()

@@ -18,9 +18,10 @@ from mdflow.data.io import read_flow, write_image
 from mdflow.demo_page.static_page import write_page
 from mdflow.inference._core.choice import exported_plan
 from mdflow.inference._core.plan import packed
+from mdflow.inference._setup import PRESET_NETWORK
 from mdflow.inference.adapted import RESULT, speed_file
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.presets import SKETCHERS, shipped_network
+from mdflow.inference.presets import PRESETS, shipped_network
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 from teachers import load
@@ -75,11 +76,12 @@ def run(tmp_path):
 
 
 def written(folder, *flags):
-    """The names that a new page offers; it needs no other program, and has at most 3 MB."""
+    """The names that a new page offers; it needs no other program, and has 3 MB besides a FastFlowNet's."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("mdflow.demo_page.static_page.fetched", None)
         assert main(["demo", "--static", str(folder), *map(str, flags)]) == 0
-    assert sum(path.stat().st_size for path in folder.iterdir()) <= 3e6
+    network = 0 if "--checkpoint" in flags else PRESET_NETWORK.stat().st_size
+    assert sum(path.stat().st_size for path in folder.iterdir()) <= 3e6 + network
     return [one["name"] for one in json.loads((folder / "networks.json").read_text())]
 
 
@@ -121,7 +123,7 @@ def test_the_module_is_built_from_the_present_sources():
 
 def test_every_speed_gives_the_native_flow(page, tmp_path):
     speeds = written(tmp_path / "page")
-    assert speeds[0] == "fast" and set(speeds) == set(SKETCHERS)
+    assert speeds[0] == "fast" and set(speeds) == set(PRESETS)
     for speed, flow in flows(page, tmp_path, speeds):
         assert distance(flow, Predictor(speed=speed)(*PAIR)) < 0.01, STALE
 

@@ -15,7 +15,7 @@ from mdflow.errors import InputError
 from mdflow.inference._core.plan import packed
 from mdflow.inference._core.preset import SHRINK, given_plan, preset_plan
 from mdflow.inference.adapted import RESULT, speed_file
-from mdflow.inference.presets import SKETCHERS, shipped_network
+from mdflow.inference.presets import PRESETS, shipped_network
 from mdflow.inference.refiner.plans import (
     _PLANAR,
     EARLIER,
@@ -39,11 +39,12 @@ from mdflow.opencv import DenseFlow
 from mdflow.ops.confidence import confidence_of
 from mdflow.ops.directions import forward_backward
 from scripts.make_weights import pack_presets
-from scripts.make_weights.refiner.pipeline import Review, reviewed, sketch
+from scripts.make_weights.refiner.pipeline import Review, behind_ladderflow, reviewed, sketch
+from scripts.make_weights.refiner.preset import preset_flow
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
-speeds = pytest.mark.parametrize("speed", SKETCHERS)
+speeds = pytest.mark.parametrize("speed", PRESETS)
 PAIR = [cv2.imread(str(pack_presets.RECORDED / name), cv2.IMREAD_COLOR_RGB) for name in ("1.ppm", "2.ppm")]
 STALE = "run python -m scripts.make_weights.pack_presets"
 
@@ -80,10 +81,11 @@ def test_the_recorded_flows_are_those_of_the_reference(speed):
 @pytest.mark.parametrize("size", [(150, 203), (128, 192), (37, 50), (5, 3)])
 def test_a_predictor_computes_by_the_core_what_the_reference_does(speed, size, monkeypatch):
     one, two = (image[-size[0] :, -size[1] :] for image in PAIR)
-    predict = Predictor(speed=speed)
-    expected = reviewed(speed, one, two, sketch(predict, one, two))
+    predictors = Predictor(speed=speed), behind_ladderflow(speed)
+    flows = preset_flow(speed, one, two), reviewed(speed, one, two, sketch(predictors[1], one, two))
     monkeypatch.setattr(Predictor, "first_flow", None)
-    assert apart(predict(one, two), expected.transpose(1, 2, 0)) < 0.01
+    for predict, expected in zip(predictors, flows, strict=True):
+        assert apart(predict(one, two), expected.transpose(1, 2, 0)) < 0.01
 
 
 @pytest.mark.parametrize(("name", "fit"), [("raft_small", "half"), ("fastflownet", "pad"), ("dis", "quarter")])
@@ -189,7 +191,7 @@ def sprites(count, ground, noise=0.0, size=(150, 203)):
     ],
 )
 def test_a_blank_background_stands_still_as_in_the_reference(frames, stilled):
-    start = sketch(Predictor(speed="fast"), *frames)
+    start = sketch(behind_ladderflow("fast"), *frames)
     for background in ("moving", "still"):
         whole = preset_plan(shipped_network("fast", "ladderflow"), 4, (), {})
         (flow,) = open_context(packed({"own": whole}), 2, background).compute(frames, False)
@@ -212,12 +214,12 @@ def test_a_moving_background_by_every_way(tmp_path):
 
 
 def test_a_predictor_follows_its_network_and_can_be_copied_and_shared():
-    predict = Predictor(speed="fastest")
-    flow = predict(*PAIR)
-    for other in (copy.deepcopy(predict), pickle.loads(pickle.dumps(predict))):
-        assert np.array_equal(other(*PAIR), flow)
-    with ThreadPoolExecutor(3) as pool:
-        assert all(np.array_equal(found, flow) for found in pool.map(lambda _: predict(*PAIR), range(6)))
+    for predict in (Predictor(speed="fastest"), behind_ladderflow("fastest")):
+        flow = predict(*PAIR)
+        for other in (copy.deepcopy(predict), pickle.loads(pickle.dumps(predict))):
+            assert np.array_equal(other(*PAIR), flow)
+        with ThreadPoolExecutor(3) as pool:
+            assert all(np.array_equal(found, flow) for found in pool.map(predict, PAIR[:1] * 6, PAIR[1:] * 6))
     predict.network.head2.weight.data.mul_(2)
     assert np.array_equal(predict(*PAIR), Predictor(predict.network, speed="fastest")(*PAIR))
     assert not np.array_equal(predict(*PAIR), flow)
@@ -255,8 +257,9 @@ def test_what_was_learned_is_exported(run, speed):
     ("flags", "said"),
     [
         ("--speed best --checkpoint . -o a.mdflow", "not this fastflownet"),
-        ("--speed fast --option fine_steps=1 -o a.mdflow", "not this ladderflow"),
-        ("--speed fast --option coarse_steps=99 -o a.mdflow", "99 as coarse steps"),
+        ("--speed fast --network ladderflow --option fine_steps=1 -o a.mdflow", "not this ladderflow"),
+        ("--speed fast --network ladderflow --option coarse_steps=99 -o a.mdflow", "99 as coarse steps"),
+        ("--speed fast --option fine_iterations=1 -o a.mdflow", "not this fastflownet"),
         ("--speed fast --checkpoint gone -o a.mdflow", "does not exist"),
         ("--speed fast -o a.onnx", "to a .mdflow file"),
         ("--speed fast --int8 -o a.mdflow", "leave out --int8"),

@@ -8,6 +8,8 @@ import torch
 
 from mdflow import Predictor
 from mdflow.commands import predict
+from mdflow.deployment._core_file import ShippedPreset
+from mdflow.inference.presets import shipped_network
 from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.inference.refiner.stored import RELEASED, with_plan
 from mdflow.kernels.native import without_kernels
@@ -24,10 +26,11 @@ FILES = {101: FAST, 102: BALANCED, 103: PLAIN, 104: OLD}  # by the first of thei
 
 # speed, other arguments: network, weights (None: shipped), fit, the refiner's plan or the plain refinement's steps
 TABLE = [
-    ("fastest", {}, ("ladderflow", None, "eighth", "fastest")),
-    ("fast", {}, ("ladderflow", None, "quarter", "fast")),
-    ("balanced", {}, ("ladderflow", None, "half", "balanced")),
-    ("best", {"refine": True}, ("ladderflow", None, "half", "best")),
+    (None, {}, ("fastflownet", None, "half", "balanced")),
+    ("fastest", {}, ("fastflownet", None, "eighth", "fastest")),
+    ("fast", {}, ("fastflownet", None, "quarter", "fast")),
+    ("balanced", {}, ("fastflownet", None, "half", "balanced")),
+    ("best", {"refine": True}, ("fastflownet", None, "half", "best")),
     ("fast", {"review": False}, ("fastflownet", None, "small", 1)),
     ("best", {"review": False, "refine": True}, ("fastflownet", None, "pad", 2)),
     ("fastest", {"refine": False}, ("fastflownet", None, "quarter", 0)),
@@ -91,6 +94,8 @@ def by_flags(speed, **given):
 
 
 def what_runs(predictor):
+    if isinstance(predictor, ShippedPreset):  # which is the core's file, and has no network in PyTorch
+        return what_runs(Predictor(speed=predictor.context.preset))
     mark = next((weight.flatten()[0].item() for weight in predictor.network.parameters()), None)
     fit = next((name for name in FITS if FITS[name] is predictor._fit), "resize")
     return predictor.network.name, FILES.get(mark), fit, predictor.review or predictor.refine
@@ -151,7 +156,7 @@ def test_without_the_core_a_preset_is_fastflownet_with_the_plain_refinement():
 
 
 @pytest.mark.parametrize("speed", list(PLANS))
-def test_a_preset_has_the_ladderflow_that_its_refiner_was_trained_behind(speed):
-    own = Predictor(speed=speed).network.update.weight
+def test_a_preset_with_ladderflow_has_the_one_that_its_refiner_was_trained_behind(speed):
+    own = shipped_network(speed, "ladderflow").update.weight
     assert torch.equal(own, load("ladderflow", RELEASED / "ladderflow.safetensors").update.weight)
     assert not torch.equal(own, load("ladderflow").update.weight)

@@ -78,12 +78,3 @@ def test_another_network_has_none_and_a_file_of_that_name_goes_first(tmp_path, m
 
 def test_they_add_at_most_14_megabytes():
     assert sum(file.stat().st_size for file in WEIGHTS.glob("*roads*.safetensors")) < 14e6
-
-
-@pytest.mark.parametrize(
-    ("video", "flags", "lines"), [("drive", "", 1), ("room", "", 0), ("drive", "--network fastflownet=roads", 0)]
-)
-def test_predict_with_a_preset_says_once_that_its_video_is_a_drive(video, flags, lines, tmp_path, capsys):
-    flags = flags or "--speed fastest"
-    assert main(f"predict {DATA / video}.mp4 --to 15 --format none -o {tmp_path / 'out'} {flags}".split()) == 0
-    assert capsys.readouterr().out.count("This video is a drive") == lines

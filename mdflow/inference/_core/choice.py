@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from mdflow.inference._core.built_in import built_in_plan
 from mdflow.inference._core.fastflownet import fastflownet_plan
 from mdflow.inference._core.plan import Plan
 from mdflow.inference._core.preset import SHRINK, preset_plan
@@ -25,6 +26,8 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
 
     `fit`: how the frames at hand meet the network, if there are any.
     """
+    if setup.built_in and setup.refiner and _core.available():
+        return built_in_plan(setup.refiner, setup.camera_step)
     if setup.compile or setup.precision != "float32":
         return f"{'compilation' if setup.compile else setup.precision} was asked for"
     if isinstance(plan := exported_plan(network, setup.refiner, setup.fit, setup.camera_step), str):
@@ -43,6 +46,13 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
         }
     reason = next((reason for reason, holds in reasons.items() if holds), None)
     return reason or (plan if _core.available() else "the C library is not compiled, or is switched off")
+
+
+def exported_preset(network: Any, setup: Setup) -> Plan | str:
+    """The plan of a setup's preset, whose network is open; or else what no core can compute."""
+    if setup.built_in:
+        return built_in_plan(setup.speed, setup.camera_step)
+    return exported_plan(network, setup.speed, setup.fit, setup.camera_step)
 
 
 def exported_plan(

@@ -19,9 +19,9 @@ from scripts.make_weights.refiner.pipeline import Review, shrunk
 INPUTS, CANDIDATES, WIDTHS = 32, 4, (16, 32, 32, 32)  # as in core/src/network.cpp
 FINER = 4  # the refined flow's cells a side in one of the step
 POWER = 0.7  # of an error, so that small ones count too
-# The other candidates' errors count so much more. The refined flow wins a tie, since real video has details that the
-# synthetic scenes lack.
-HANDICAP = 0.2
+# The other candidates' errors count by this share more, and by this amount. So the refined flow wins a tie, since real
+# video has details that the synthetic scenes lack; and it keeps a faint motion, where zero would gain little.
+HANDICAP, LEAST_GAIN = 0.2, 0.15
 AGAINST_SURROUNDINGS = 6  # more weight of a pixel that moves otherwise than those around it
 
 
@@ -127,7 +127,9 @@ def last_step_loss(weigher: Weigher, example: Example) -> Tensor:
     with torch.no_grad():
         misses = [missed, *(flow - truth for flow in enlarged(others, FINER).chunk(2, 1)), truth]
         errors = F.avg_pool2d(weight * torch.cat([powered(miss) for miss in misses], 1), FINER)
-        handicaps = HANDICAP * errors * (1 - torch.eye(CANDIDATES)[0].view(1, -1, 1, 1))
+        handicaps = (HANDICAP * errors + LEAST_GAIN * F.avg_pool2d(weight, FINER)) * (
+            1 - torch.eye(CANDIDATES)[0].view(1, -1, 1, 1)
+        )
         least = (errors + handicaps).amin(1, keepdim=True)
         regret = errors + handicaps - least
     logs = weigher(evidence).log_softmax(1).clamp(min=-30)
@@ -135,7 +137,7 @@ def last_step_loss(weigher: Weigher, example: Example) -> Tensor:
     taken = torch.cat([shares[:, :1], shares[:, 1:2] * others[:, :2] + shares[:, 2:3] * others[:, 2:]], 1)
     kept, added = enlarged(taken, FINER).split([1, 2], 1)
     error = (
-        (weight * powered(kept * (missed + truth) + added - truth)).mean() + (shares * handicaps).sum(1).mean() + 0.15
+        (weight * powered(kept * (missed + truth) + added - truth)).mean() + (shares * handicaps).sum(1).mean() + 0.2
     )
     matters = ((shares * regret).sum(1) / error).detach().clamp(max=3)
     return error.log() - 0.1 * (matters * ((-regret / (0.05 + 0.1 * least)).softmax(1) * logs).sum(1)).mean()

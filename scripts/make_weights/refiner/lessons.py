@@ -14,7 +14,7 @@ from mdflow.inference.refiner.cells import Grid
 from scripts.make_weights.refiner.lighting import evenly_lit
 from scripts.make_weights.refiner.missed_objects import with_intruder
 from scripts.make_weights.refiner.noisy_pairs import dots_in_eddies, with_grain
-from scripts.make_weights.refiner.pipeline import Review, shrunk, sketch
+from scripts.make_weights.refiner.pipeline import Review, behind_ladderflow, shrunk, sketch
 from scripts.make_weights.refiner.plain_scenes import cells_in_noise, panelled_wall
 from scripts.make_weights.refiner.train import Lesson
 
@@ -54,9 +54,9 @@ ADDED = (with_bends, 0.12), (with_fence, 0.08), (with_bands, 0.06), (with_subtit
 
 def lessons_of(pairs: Sequence[Labelled], speed: str, seed: int) -> Iterator[Lesson]:
     """The rendered pairs, augmented anew for each speed, and the DRAWN ones between them, each from one of STARTS."""
-    own = partial(sketch, Predictor(speed=speed, review=True))
+    own = partial(sketch, behind_ladderflow(speed))
     others = {
-        "coarser": partial(sketch, Predictor(speed="fastest" if speed == "fast" else "fast", review=True)),
+        "coarser": partial(sketch, behind_ladderflow("fastest" if speed == "fast" else "fast")),
         "fastflownet": partial(sketch, Predictor(shipped_network(speed), speed=speed, review=True)),
     }
 

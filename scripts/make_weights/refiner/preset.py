@@ -6,21 +6,22 @@ import cv2
 import numpy as np
 import torch
 
+from mdflow.inference._core.built_in import SCALES, shipped_weights
 from mdflow.inference._images import image_tensor
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import _Pyramid
 from mdflow.inference.refiner.stored import plan_of
 from mdflow.networks.network import FlowNetwork
+from scripts.make_weights.refiner.last_step import after_last_step
 from scripts.make_weights.refiner.lighting import evenly_lit
 from scripts.make_weights.refiner.pipeline import Review, _halvings, _pyramid_flow, halved
 
-SHRINKS = {"fastest": (8, 0), "fast": (4, 0), "balanced": (2, 0), "best": (2, 0)}
 CELL, STRIDE = 8, 32  # pixels of the images that a FastFlowNet with shrink=2 is given
 
 
 def shrunk_flow(network: FlowNetwork, speed: str, image1: np.ndarray, image2: np.ndarray) -> Grid:
     """The flow that a preset starts from, by a FastFlowNet with shrink=2."""
-    (shrink, least_side), images = SHRINKS[speed], [image1, image2]
+    (shrink, least_side, *_), images = SCALES[speed], [image1, image2]
     while shrink > 1 and min(image1.shape[:2]) < least_side * shrink:
         shrink //= 2
     images = [cv2.resize(image, None, fx=2, fy=2) for image in images] if shrink == 1 else images
@@ -46,5 +47,14 @@ def before_last_step(network: FlowNetwork, speed: str, images: Sequence[np.ndarr
     halvings = _halvings(plan, size)
     review = Review(*lit, _pyramid_flow(lit, first_flow, plan, weights) if halvings else first_flow(*lit))
     review.follow(plan[:-1], weights)
-    cell = max(2 * CELL if speed == "fastest" else CELL, CELL << _halvings([_Pyramid()], size))
+    cell = max(SCALES[speed].cell, CELL << _halvings([_Pyramid()], size))
     return review, Grid(review.on(cell, Grid(seen[0].flows, seen[0].cell << halvings)), cell)
+
+
+def preset_flow(speed: str, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
+    """The flow (2,H,W) of a preset with the shipped weights."""
+    network, last_steps = shipped_weights()
+    review, first = before_last_step(network, speed, (image1, image2))
+    review.flow = after_last_step(review, first, last_steps[SCALES[speed].learned_at])
+    review.take(plan_of(speed)[0][-1])
+    return review.result(given=(image1, image2))

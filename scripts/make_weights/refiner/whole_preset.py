@@ -15,8 +15,8 @@ from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
 from mdflow.inference._at_speed import AtSpeed
 from mdflow.inference._core.preset import SHRINK
+from mdflow.inference._resolve import WITH_LADDERFLOW
 from mdflow.inference.predictor import Predictor, image_tensor, shrunk_to
-from mdflow.inference.presets import SKETCHERS
 from mdflow.inference.refiner.plans import Settle, Vote
 from mdflow.inference.refiner.stored import plan_of, with_plan
 from mdflow.networks.ladderflow import LadderFlow
@@ -136,7 +136,7 @@ def losses(learner: FlowNetwork, batch: Batch) -> dict[str, Tensor]:
 
 def for_network(lesson: Lesson, speed: str) -> list[Tensor]:
     """Both images, their flow and where it is known, at the size that the preset's network sees."""
-    truth, known = lesson.on(SHRINK[str(SKETCHERS[speed].fit)])
+    truth, known = lesson.on(SHRINK[str(WITH_LADDERFLOW[speed].fit)])
     images = [image_tensor(shrunk_to(image, known.shape)) for image in lesson.review.images]
     return [*images, torch.from_numpy(truth)[None], torch.from_numpy(known)[None, None].float()]
 

@@ -60,6 +60,13 @@ def outline(chance: Chance, size: Size, middle: np.ndarray, radii: np.ndarray) -
     return mask / np.float32(255)
 
 
+def head_and_shoulders(chance: Chance, size: Size) -> np.ndarray:
+    """The opacity of a person before a webcam."""
+    sides, x, breadth = np.array(size[::-1]), chance.uniform(0.3, 0.7), chance.uniform(0.14, 0.42)
+    body = outline(chance, size, sides * (x, 1), sides * (breadth, chance.uniform(0.3, 0.55)))
+    return np.maximum(body, outline(chance, size, sides * (x, 0.4), sides * (0.35 * breadth, 0.2)))
+
+
 def things(chance: Chance, size: Size) -> list[Layer]:
     """A few things with motions of their own, a convoy that moves alike, or a speaker's head and shoulders."""
     sides, kind = np.array(size[::-1]), chance.uniform(0, 1)
@@ -73,9 +80,7 @@ def things(chance: Chance, size: Size) -> list[Layer]:
     elif kind < 0.8:
         masks = [np.max([anywhere(12, 55) for _ in range(chance.count(3, 12))], 0)]
     else:
-        x, breadth = chance.uniform(0.3, 0.7), chance.uniform(0.14, 0.42)
-        body = outline(chance, size, sides * (x, 1), sides * (breadth, chance.uniform(0.3, 0.55)))
-        masks = [np.maximum(body, outline(chance, size, sides * (x, 0.4), sides * (0.35 * breadth, 0.2)))]
+        masks = [head_and_shoulders(chance, size)]
     looks: dict[Surface, float] = {surfaces.photo: 0.75, surfaces.wall: 0.25}
     return [Layer(one_of(chance, size, looks), mask, motion(chance, 0.7, 28)) for mask in masks]
 
@@ -139,19 +144,90 @@ def recorded(chance: Chance, pair: Pair, noise: float, coded: float) -> Pair:
     return Pair(images[0], images[1], pair.flow12, pair.valid1, pair.parts)
 
 
+def drawn_size(chance: Chance) -> Size:
+    """One of the SIZES, with its MARGIN."""
+    height, width = SIZES[chance.count(0, len(SIZES) - 1)]
+    return height + 2 * MARGIN, width + 2 * MARGIN
+
+
+def copied_in_part(chance: Chance, pair: Pair, odds: float) -> Pair:
+    """With these odds, the pair as it is after many frames at a low bit rate."""
+    if chance.odds(odds):
+        pair.image2[:] = with_copied_blocks(pair.image1, pair.image2, chance.rng, most=3)
+    return pair
+
+
 def blank_scene(chance: Chance) -> Pair:
     """A pair of a fixed camera, of a pan or of faint motion."""
-    height, width = SIZES[chance.count(0, len(SIZES) - 1)]
-    size, kind = (height + 2 * MARGIN, width + 2 * MARGIN), chance.uniform(0, 1)
+    size, kind = drawn_size(chance), chance.uniform(0, 1)
     if kind < 0.38:
         noise = chance.scale(0.5, 24) * chance.odds(0.75)
         return recorded(chance, composed(fixed_camera(chance, size)), noise, 0.4)
     if kind < 0.68:
         return recorded(chance, composed(faint_motion(chance, size)), chance.scale(0.4, 2.5), 0.1)
     pair = recorded(chance, composed(panning_camera(chance, size)), chance.scale(0.3, 5), 0.7)
-    if chance.odds(0.3):
-        pair.image2[:] = with_copied_blocks(pair.image1, pair.image2, chance.rng, most=3)
-    return pair
+    return copied_in_part(chance, pair, 0.3)
+
+
+def far_clouds(chance: Chance) -> Pair:
+    """The land passes a camera that travels sideways, and soft clouds stand still or drift; or all pans alike."""
+    size, way = drawn_size(chance), motion(chance, 1.5, 20)
+    sky = one_of(chance, size, {surfaces.faint: 0.4, surfaces.hazy: 0.6})
+    mask = np.tile((np.arange(size[0]) < size[0] * chance.uniform(0.2, 0.6))[:, None], size[1]).astype(np.float32)
+    own = way if chance.odds(0.2) else motion(chance, 0.3, 2) * chance.odds(0.3)
+    layers = [ground(surfaces.photo(chance, size), way), Layer(sky, mask, own)]
+    return recorded(chance, composed(layers), chance.scale(0.4, 2.5), 0.1)
+
+
+def birds(chance: Chance) -> Pair:
+    """Very small plain things fly before a sky, in a slow pan."""
+    size, pace = drawn_size(chance), chance.scale(0.15, 0.8)
+    layers = [ground(surfaces.skyline(chance, size), pace * pan(chance, size))]
+    for _ in range(chance.count(1, 3)):
+        radii = chance.scale(2.5, 8) * np.array([chance.uniform(1, 2.2), 1])
+        flock = [outline(chance, size, chance.rng.random(2) * (1, 0.6) * size[::-1], radii) for _ in range(6)]
+        layers.append(Layer(surfaces.wall(chance, size), np.max(flock, 0), motion(chance, 1, 8)))
+    return recorded(chance, composed(layers), chance.scale(0.3, 3), 0.7)
+
+
+def fast_things(chance: Chance) -> Pair:
+    """Things, faint ones too, that are so fast that the network misses them and only the refiner finds them."""
+    size = drawn_size(chance)
+    looks: dict[Surface, float] = {surfaces.photo: 0.4, surfaces.hazy: 0.25, surfaces.faint: 0.35}
+    land = one_of(chance, size, {surfaces.photo: 0.6, surfaces.skyline: 0.2, surfaces.hazy: 0.2})
+    layers = [ground(land, 0.3 * pan(chance, size) * chance.odds(0.7))]
+    for _ in range(chance.count(2, 6)):
+        radii = chance.scale(14, 60) * np.exp(chance.rng.normal(0, 0.2, 2))
+        mask = outline(chance, size, chance.rng.uniform(0.2, 0.8, 2) * size[::-1], radii)
+        layers.append(Layer(one_of(chance, size, looks), mask, motion(chance, 18, 85)))
+    return recorded(chance, composed(layers), chance.scale(0.2, 2) * chance.odds(0.5), 0.15)
+
+
+def convoy(chance: Chance) -> Pair:
+    """Cars or parcels move alike over a smooth ground, before a fixed camera."""
+    size, radii = drawn_size(chance), chance.scale(14, 45) * np.array([chance.uniform(1, 2.2), 1])
+    masks = [outline(chance, size, chance.rng.random(2) * size[::-1], radii) for _ in range(chance.count(4, 14))]
+    things = Layer(surfaces.photo(chance, size), np.max(masks, 0), motion(chance, 1.5, 14))
+    pair = recorded(chance, composed([ground(surfaces.wall(chance, size)), things]), chance.scale(0.3, 3), 0.6)
+    return copied_in_part(chance, pair, 0.4)
+
+
+def swaying(chance: Chance) -> Pair:
+    """Before a fixed camera, soft spots of a scene move by a part of a pixel, as cloth and leaves do."""
+    size = drawn_size(chance)
+    colours = one_of(chance, size, {surfaces.photo: 0.6, surfaces.hazy: 0.2, surfaces.faint: 0.2})
+    spots = (chance.noise(size, *[chance.scale(60, 200)] * 2) - chance.uniform(0.2, 1)).clip(0, 1)
+    pair = composed([ground(colours, spots[..., None] * motion(chance, 0.2, 0.9))])
+    pair.valid1[spots[MARGIN:-MARGIN, MARGIN:-MARGIN] > 0.3] = SMALL_WEIGHT
+    return recorded(chance, pair, chance.scale(0.4, 2), 0)
+
+
+def speaker(chance: Chance) -> Pair:
+    """A person sways before a webcam and a plain wall."""
+    size = drawn_size(chance)
+    person = Layer(surfaces.photo(chance, size), head_and_shoulders(chance, size), motion(chance, 0.7, 10))
+    pair = recorded(chance, composed([ground(surfaces.wall(chance, size)), person]), chance.scale(0.5, 4), 0.8)
+    return copied_in_part(chance, pair, 0.4)
 
 
 def sprites(chance: Chance) -> Pair:
@@ -179,4 +255,4 @@ def waiting_car(chance: Chance, view: np.ndarray) -> Pair:
         mask = outline(chance, size, middle, chance.scale(15, 80) * np.array([chance.uniform(1.2, 2.8), 1]))
         way = np.array([chance.sign() * chance.scale(2, 30), chance.uniform(-0.5, 0.5)], np.float32)
         layers.append(Layer(surfaces.photo(chance, size), mask, way))
-    return recorded(chance, composed(layers), chance.scale(0.3, 3), 0.8)
+    return copied_in_part(chance, recorded(chance, composed(layers), chance.scale(0.3, 3), 0.8), 0.4)

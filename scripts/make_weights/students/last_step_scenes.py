@@ -9,11 +9,22 @@ import numpy as np
 from mdflow.data.scenes._drives.chance import Chance
 from scripts.make_weights.students import Stage, head
 from scripts.make_weights.students.all_video import upright
-from scripts.make_weights.students.blank_scenes import blank_scene, sprites, waiting_car
+from scripts.make_weights.students.blank_scenes import (
+    birds,
+    blank_scene,
+    convoy,
+    far_clouds,
+    fast_things,
+    speaker,
+    sprites,
+    swaying,
+    waiting_car,
+)
 from scripts.make_weights.students.drives import Drives, Pair
 
-# A pair's kind follows from its number. A "general" one is a synthetic scene or real video, often with small objects.
-KINDS = ("drive", "general", "blank") * 7 + ("general", "blank") * 3 + ("upright", "waiting", "sprites")
+# The kinds of pairs, and how many of each come in turn. A "general" one is a synthetic scene or real video.
+KINDS = {"general": 20, "blank": 20, "drive": 14, "waiting": 7, "clouds": 7, "speaker": 5, "birds": 4}
+KINDS |= {"fast": 7, "convoy": 4, "swaying": 5, "upright": 2, "sprites": 2}
 LARGE = 0.2  # share of the drives that are enlarged, to 720p at most
 
 
@@ -47,6 +58,30 @@ class Makers:
         pair = blank_scene(self.chance)
         return pair.transposed() if self.chance.odds(0.1) else pair
 
+    def clouds(self) -> Pair:
+        """Clouds that do not move as the land does."""
+        return far_clouds(self.chance)
+
+    def birds(self) -> Pair:
+        """Small things that do not move as the camera does."""
+        return birds(self.chance)
+
+    def fast(self) -> Pair:
+        """Things that the network misses."""
+        return fast_things(self.chance)
+
+    def convoy(self) -> Pair:
+        """Many things that move alike, and are no pan."""
+        return convoy(self.chance)
+
+    def swaying(self) -> Pair:
+        """Real motion of a part of a pixel."""
+        return swaying(self.chance)
+
+    def speaker(self) -> Pair:
+        """A webcam's picture."""
+        return speaker(self.chance)
+
     def sprites(self) -> Pair:
         """A game."""
         return sprites(self.chance)
@@ -63,10 +98,12 @@ def scenes(stage: Stage, folder: Path, count: int) -> Iterator[Pair]:
     """So many pairs. Those that lie in the folder are read, and the others are put there."""
     folder.mkdir(parents=True, exist_ok=True)
     makers = None
+    turn = [(kind, place) for kind, many in KINDS.items() for place in range(many)]
     for number in range(count):
-        if not (file := folder / f"{number:05d}.npz").exists():
+        turns, (kind, place) = number // len(turn), turn[number % len(turn)]
+        if not (file := folder / f"{kind}_{turns * KINDS[kind] + place:04d}.npz").exists():
             makers = makers or Makers(stage.model_copy(update={"seed": stage.seed * 10**5 + number}))
-            make: Callable[[], Pair] = getattr(makers, KINDS[number % len(KINDS)])
+            make: Callable[[], Pair] = getattr(makers, kind)
             with (unfinished := file.with_suffix(".part")).open("wb") as out:
                 np.savez(out, *map(np.ascontiguousarray, vars(make()).values()))
             unfinished.replace(file)

@@ -31,6 +31,12 @@ def faint(chance: Chance, size: Size) -> np.ndarray:
     return np.asarray(wall(chance, size) + (chance.scale(1.2, 8) * pattern)[..., None])
 
 
+def hazy(chance: Chance, size: Size) -> np.ndarray:
+    """A photograph without its detail and with little of its contrast, as a sky with soft clouds is."""
+    soft = cv2.GaussianBlur(photo(chance, size), (0, 0), chance.scale(2, 10))
+    return np.asarray(wall(chance, size) + (soft - soft.mean((0, 1))) * chance.scale(0.05, 0.5), np.float32)
+
+
 def weave(chance: Chance, size: Size) -> np.ndarray:
     """Threads or stripes with a period of a few pixels."""
     x, y = cv2.split(pixel_grid(size))

@@ -25,7 +25,8 @@ from mdflow.networks._head_frames import KernelFrames, TensorFrames
 from mdflow.networks._sizes import on_binned_video
 from mdflow.networks.checkpoint import load_network, save_network
 from mdflow.ops import _camera_step
-from scripts.make_weights.refiner.pipeline import Review, reviewed, sketch
+from scripts.make_weights.refiner.pipeline import Review
+from scripts.make_weights.refiner.preset import preset_flow
 from teachers import load
 
 needs_core = pytest.mark.skipif(not has_review(), reason="needs a compiler")
@@ -269,7 +270,7 @@ def test_no_preset_has_a_hole_in_a_compressed_sky(speed, compressed):
     predictor, odd = Predictor(speed=speed), [np.ascontiguousarray(one[3:-2, :-5]) for one in compressed]
     flow = predictor(*odd)
     assert error(flow, np.float32([PAN, 0]), SKY) < 0.3
-    assert error(flow, reviewed(speed, *odd, sketch(predictor, *odd)).transpose(1, 2, 0)) < 0.01
+    assert error(flow, preset_flow(speed, *odd).transpose(1, 2, 0)) < 0.01
 
 
 @needs_core

@@ -11,7 +11,7 @@ from mdflow.kernels.review import has_review
 from scripts.make_weights.refiner.ambiguities import follow_outlines, hold_overlays
 from scripts.make_weights.refiner.grids import halved
 from scripts.make_weights.refiner.lighting import evenly_lit
-from scripts.make_weights.refiner.pipeline import reviewed, sketch
+from scripts.make_weights.refiner.preset import preset_flow
 from scripts.make_weights.refiner.special_cases import _unless_worse
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
@@ -91,14 +91,12 @@ SCENES = {
 
 @pytest.mark.parametrize("speed", ["fast", "balanced"])
 @pytest.mark.parametrize("scene", SCENES)
-def test_a_preset_finds_the_motion_of_the_scene(scene, speed, request):
-    if (scene, speed) == ("fence", "fast"):
-        request.applymarker(pytest.mark.xfail(strict=True, raises=AssertionError, reason="docs/presets.md, Limits"))
+def test_a_preset_finds_the_motion_of_the_scene(scene, speed):
     pair, truth, where = SCENES[scene]()
     predict = Predictor(speed=speed)
     flow = predict(*pair)
     assert error(flow, truth, where) < 0.8
-    assert error(flow, reviewed(speed, *pair, sketch(predict, *pair)).transpose(1, 2, 0), ...) < 0.05
+    assert error(flow, preset_flow(speed, *pair).transpose(1, 2, 0), ...) < 0.05
 
 
 def test_another_network_sees_the_even_light_too():

@@ -109,7 +109,7 @@ def test_without_kernels_a_speed_refines():
     with without_kernels():
         refined = Predictor(speed="balanced", review=False)(*crossing(6))
         assert np.array_equal(Predictor(speed="balanced")(*crossing(6)), refined)
-        same_network = Predictor(made_before.network, speed="balanced", review=False)
+        same_network = Predictor(made_before.network, "half", speed="balanced", review=False)
         assert np.array_equal(made_before(*crossing(6)), same_network(*crossing(6)))
         with pytest.raises(InputError, match="needs mdflow's kernels"):
             Predictor(speed="fast", review=True)

@@ -9,7 +9,8 @@ from mdflow.inference._core.choice import exported_plan
 from mdflow.inference.refiner.plans import PLANS, _Pyramid
 from mdflow.inference.refiner.stored import plan_of, with_plan
 from mdflow.kernels.review import has_review
-from scripts.make_weights.refiner.pipeline import _halvings, reviewed, sketch
+from scripts.make_weights.refiner.pipeline import _halvings, behind_ladderflow, sketch
+from scripts.make_weights.refiner.preset import preset_flow
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
@@ -43,8 +44,8 @@ def test_frames_are_halved_until_they_are_below_1080p(size, halvings):
 @pytest.mark.parametrize("speed", ["fast", "balanced"])
 def test_a_fast_thing_is_kept_at_4k_and_a_stored_plan_goes_without_the_pyramid(speed):
     pair, inside = flight(2160, 3840, 240, way := (-190, 60))
-    predictor, (plan, weights) = Predictor(speed=speed), plan_of(speed)
-    assert error(predictor(*pair)[inside], way) < 1
+    predictor, (plan, weights) = behind_ladderflow(speed), plan_of(speed)
+    assert all(error(one(*pair)[inside], way) < 1 for one in (predictor, Predictor(speed=speed)))
     predictor.network._refiners = {speed: with_plan([one for one in plan if not isinstance(one, _Pyramid)], weights)}
     assert exported_plan(predictor.network, speed, "half").version == 5
     assert error(predictor(*pair)[inside], way) > 5
@@ -53,7 +54,7 @@ def test_a_fast_thing_is_kept_at_4k_and_a_stored_plan_goes_without_the_pyramid(s
 @pytest.mark.parametrize("speed", PLANS)
 def test_the_core_computes_the_reference(speed):
     (pair, _), predictor = flight(1083, 1917, 120, (90, -20)), Predictor(speed=speed)
-    apart = predictor(*pair) - reviewed(speed, *pair, sketch(predictor, *pair)).transpose(1, 2, 0)
+    apart = predictor(*pair) - preset_flow(speed, *pair).transpose(1, 2, 0)
     assert np.quantile(np.abs(apart), 0.9) < 1e-4  # on the square, rounding decides between matches
 
 

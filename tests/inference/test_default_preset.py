@@ -1,0 +1,83 @@
+"""The default is right on a drive, on a screen and in noise; and a checkpoint runs as it was trained, everywhere."""
+
+from pathlib import Path
+
+import cv2
+import numpy as np
+import pytest
+import torch
+
+import mdflow
+from mdflow import DenseFlow, Predictor, open_dataset
+from mdflow.inference._core.built_in import shipped_weights
+from mdflow.kernels.review import has_review
+from scripts.make_weights.refiner.last_step import FINER, Weigher, after_last_step, enlarged, evidence_of
+from scripts.make_weights.refiner.preset import before_last_step
+from teachers import WEIGHTS
+
+pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
+DATA = Path(__file__).parents[2] / "data"
+ROADS = WEIGHTS / "fastflownet_roads.safetensors"
+LANE = np.s_[250:310, 240:400]  # of the sample dashcam
+
+
+@pytest.fixture(scope="module")
+def drive():
+    pairs = open_dataset(DATA / "drive_test")
+    return [pairs[index] for index in range(0, len(pairs), 2)]
+
+
+def length(flow):
+    return np.linalg.norm(flow, axis=-1).mean()
+
+
+@pytest.mark.parametrize(("speed", "share"), [(None, 0.3), ("best", 0.3), ("fast", 0.5)])
+def test_the_road_of_the_sample_dashcam_moves(drive, speed, share):
+    predict = Predictor(speed=speed)
+    missed = sum(length((predict(pair.image1, pair.image2) - pair.flow12)[LANE]) for pair in drive)
+    assert missed < share * sum(length(pair.flow12[LANE]) for pair in drive)
+
+
+@pytest.mark.parametrize("speed", ["fastest", "fast", "balanced", "best"])
+def test_a_screen_that_is_shown_twice_stands_still(speed):
+    image = np.full((400, 700, 3), 255, np.uint8)
+    image[:30], image[-24:] = (40, 60, 120), 200
+    for row in range(60, 360, 22):
+        cv2.putText(image, "for row in range(rows): total += row"[: row % 37], (12, row), 0, 0.5, (0, 0, 0))
+    assert length(Predictor(speed=speed)(image, image)) < 0.05
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_noise_beside_a_moving_thing_stands_still(drive, seed):
+    frames = np.full((2, 300, 500, 3), 50.0)
+    frames[0, 40:120, 60:140] = frames[1, 42:122, 64:144] = drive[0].image1[100:180, :80]
+    frames = (frames + np.random.default_rng(seed).normal(0, 14, frames.shape[:3])[..., None]).clip(0, 255)
+    flow = Predictor()(*frames.astype(np.uint8))
+    assert length(flow[:, 200:]) < 0.5 and length(flow[50:110, 70:130] - (4, 2)) < 1
+
+
+def test_a_checkpoint_runs_as_it_was_trained_in_dense_flow_track_and_interpolate(drive):
+    pair = drive[0].image1, drive[0].image2
+    flow = Predictor(checkpoint=ROADS)(*pair)
+    assert np.array_equal(DenseFlow(checkpoint=ROADS).calc(*(image[..., ::-1] for image in pair), None), flow)
+    points = np.array([[280, 270], [320, 290], [360, 270]])
+    own = flow[points[:, 1], points[:, 0]]
+    assert length(mdflow.track(pair, points, checkpoint=ROADS)[0][1] - points - own) < 0.25 * length(own)
+    frames = (mdflow.interpolate(*pair, checkpoint=ROADS, speed=speed) for speed in (None, "fastest"))
+    assert not np.array_equal(*frames)
+
+
+def test_the_core_weighs_the_candidates_as_the_training_does(drive):
+    (network, last_steps), weigher = shipped_weights(), Weigher()
+    weigher.unpack(last_steps["balanced"])
+    review, first = before_last_step(
+        network, "balanced", [one[:-5, :-19] for one in (drive[0].image1, drive[0].image2)]
+    )
+    evidence, camera = evidence_of(review, first)
+    with torch.no_grad():
+        kept, own, its, _ = weigher(evidence[None]).softmax(1)[0]
+    taken = torch.cat([kept[None], FINER * (own * torch.from_numpy(first.flows) + its * camera)])
+    refined = review.on(2, review.flow)
+    taken = enlarged(taken[None], FINER)[0, :, : refined.shape[1], : refined.shape[2]].numpy()
+    found = after_last_step(review, first, last_steps["balanced"]).flows
+    assert np.abs(found - (taken[0] * refined + taken[1:])).max() < 0.02 < 0.5 < np.abs(found - refined).mean()
