@@ -19,11 +19,11 @@ from scipy.stats import gmean
 from torch import Tensor
 
 from benchmarks.shares import pairs_at
-from mdflow.data._large_frames import binned, part_of
+from mdflow.data.large_frames import binned, part_of
 from mdflow.data.sample import Sample, spread
 from mdflow.inference.predictor import image_tensor
 from mdflow.networks.fixed_point import SOLVERS
-from mdflow.ops._arrays import length, pixel_grid
+from mdflow.ops.arrays import length, pixel_grid
 from mdflow.reports.tables import text_table
 from teachers import load
 

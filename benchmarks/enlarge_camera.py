@@ -15,7 +15,7 @@ import numpy as np
 
 from mdflow import open_dataset, write_flow, write_image
 from mdflow.data.decoding.video import Video
-from mdflow.ops._arrays import length, stays_inside
+from mdflow.ops.arrays import length, stays_inside
 
 GRAIN = 1.5  # gray levels
 LONGEST = 511  # pixels of flow that KITTI's files hold

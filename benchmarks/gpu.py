@@ -26,9 +26,9 @@ from mdflow.deployment.profile import _count_operations
 from mdflow.distillation.paper import teach_teacher
 from mdflow.errors import InputError
 from mdflow.networks import create
-from mdflow.networks._sizes import size_of
 from mdflow.networks.fastflownet import DISPLACEMENTS, RADIUS
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.sizes import size_of
 from mdflow.ops.correlation import backend, local_correlation, plain_correlation, square_displacements
 from mdflow.ops.losses import census
 from mdflow.system.settings import build

@@ -23,11 +23,11 @@ from benchmarks import results
 from benchmarks.timing import machine
 from mdflow import Predictor, open_dataset
 from mdflow.data.sample import Sample, spread
-from mdflow.evaluation._by_reference import as_users_call
-from mdflow.evaluation._reference import FlowOf
-from mdflow.networks._sizes import SMALLEST_BINNED, WITH_HEAD, as_flags, binning_of, size_of
+from mdflow.evaluation.by_reference import as_users_call
+from mdflow.evaluation.reference import FlowOf
 from mdflow.networks.fastflownet import _BINNINGS
-from mdflow.ops._arrays import length
+from mdflow.networks.sizes import SMALLEST_BINNED, WITH_HEAD, as_flags, binning_of, size_of
+from mdflow.ops.arrays import length
 from mdflow.reports.tables import text_table
 from mdflow.system.memory import keep_pages
 from teachers import load

@@ -19,8 +19,8 @@ import numpy as np
 import torch
 
 import mdflow
-from mdflow.applications._inputs import open_predictor
-from mdflow.applications._interpolate import SPEED, Interpolator
+from mdflow.applications.inputs import open_predictor
+from mdflow.applications.interpolate import SPEED, Interpolator
 from mdflow.data.decoding.video import Video
 from mdflow.reports.tables import text_table
 

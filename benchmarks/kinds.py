@@ -18,9 +18,9 @@ import cv2
 import numpy as np
 
 from benchmarks.shares import error, pairs_at
-from mdflow.data._h264 import after_h264
+from mdflow.data.h264 import after_h264
 from mdflow.data.sample import Sample
-from mdflow.kernels._core import open_context
+from mdflow.kernels.core_library import open_context
 from mdflow.reports.tables import text_table
 
 ROOT = Path(__file__).parents[1]

@@ -21,14 +21,14 @@ from pathlib import Path
 import numpy as np
 from scipy import stats
 
-from benchmarks._snapshots import steps_of, taking_snapshots, weights_at
 from benchmarks.cameras import _finish
 from benchmarks.shares import error, from_frames, pairs_at
+from benchmarks.snapshots import steps_of, taking_snapshots, weights_at
 from mdflow import Predictor
 from mdflow.data.sample import Sample
 from mdflow.distillation.labels.scale import FITS, labelling_shrink
-from mdflow.networks._sizes import set_size
 from mdflow.networks.checkpoint import read_network
+from mdflow.networks.sizes import set_size
 from mdflow.reports.tables import text_table
 from teachers import load
 

@@ -15,7 +15,7 @@ from benchmarks.cameras import _finish
 from mdflow import Predictor, open_dataset
 from mdflow.evaluation.evaluate import evaluate
 from mdflow.reports.tables import text_table
-from mdflow.training.runs._resuming import CLOCK
+from mdflow.training.runs.resuming import CLOCK
 from teachers import has_shipped, load
 
 DATA = Path(__file__).parents[1] / "data"

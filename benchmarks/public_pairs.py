@@ -19,7 +19,7 @@ from mdflow.commands.evaluate import FITS_OF_SETS
 from mdflow.commands.predictor import name_and_checkpoint
 from mdflow.data.io import read_mask
 from mdflow.data.sample import Sample
-from mdflow.ops._arrays import pixel_grid, stays_inside
+from mdflow.ops.arrays import pixel_grid, stays_inside
 from mdflow.reports.tables import text_table
 from teachers import load
 

@@ -25,9 +25,9 @@ from mdflow import Predictor
 from mdflow.commands.predictor import name_and_checkpoint, open_weights, parse_size
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.deployment.export import to_onnx
-from mdflow.inference._core.choice import exported_plan
-from mdflow.inference._core.plan import packed
-from mdflow.kernels._core import open_context
+from mdflow.inference.core.choice import exported_plan
+from mdflow.inference.core.plan import packed
+from mdflow.kernels.core_library import open_context
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.padding import Size, pad
 from mdflow.reports.tables import text_table

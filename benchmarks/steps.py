@@ -19,7 +19,7 @@ from pathlib import Path
 from statistics import median
 
 from mdflow.reports.tables import text_table
-from mdflow.training.runs._resuming import CLOCK
+from mdflow.training.runs.resuming import CLOCK
 
 HERE = Path(__file__).parents[1]
 START = "START"  # stands for briefly pretrained weights, the same in both checkouts

@@ -25,24 +25,24 @@ from scipy.stats import spearmanr
 from benchmarks.shares import error, from_frames, pairs_at
 from mdflow import Predictor
 from mdflow.data import open_dataset
-from mdflow.data._division import read_division
 from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.split import read_division
 from mdflow.distillation.labels.sources import RefinedFlow
 from mdflow.distillation.rollback import settle
 from mdflow.distillation.stored_plan import stored_turns
 from mdflow.distillation.turn import Turn
-from mdflow.evaluation._by_reference import ByReference
-from mdflow.evaluation._reference import is_clearly_worse
-from mdflow.evaluation._validation import digest_of
+from mdflow.evaluation.by_reference import ByReference
 from mdflow.evaluation.examine import Examiner
-from mdflow.networks._mixing import mixed_weights
-from mdflow.networks._sizes import set_size, size_of
+from mdflow.evaluation.reference import is_clearly_worse
+from mdflow.evaluation.validation import digest_of
 from mdflow.networks.checkpoint import load_network
+from mdflow.networks.mixing import mixed_weights
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.sizes import set_size, size_of
 from mdflow.reports.tables import text_table
 from mdflow.system.settings import read_yaml
-from mdflow.training.runs._resuming import DIVISION
 from mdflow.training.runs.folder import RunFolder
+from mdflow.training.runs.resuming import DIVISION
 from teachers import load
 
 CLEAR = 0.03  # a change of the true error

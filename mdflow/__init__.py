@@ -4,9 +4,9 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from mdflow.applications._interpolate import interpolate
-    from mdflow.applications._track import track
-    from mdflow.applications._warp import warp
+    from mdflow.applications.interpolate import interpolate
+    from mdflow.applications.track import track
+    from mdflow.applications.warp import warp
     from mdflow.data import open_dataset
     from mdflow.data.io import read_flow, read_image, write_flow, write_image
     from mdflow.distillation.functions import distill, pretrain

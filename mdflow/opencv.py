@@ -18,7 +18,7 @@ import numpy as np
 from mdflow.data.limits import check_pixels
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
-from mdflow.inference._resolve import DEFAULT, speed_for
+from mdflow.inference.resolve import DEFAULT, speed_for
 
 FAR = 16  # pixels: motion that a network finds more surely if it is told of it
 

@@ -8,22 +8,22 @@ from mdflow.config import _ROADS, SHIPPED
 from mdflow.errors import InputError, hint
 from mdflow.migrations.weights import all_options
 from mdflow.networks import NETWORKS, create, options_of
-from mdflow.networks._own import is_code, refuse_own
 from mdflow.networks.checkpoint import _has_head, _says_fine_tuned, described_in, load_weights, read_network, restore
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.own import is_code, refuse_own
 from mdflow.system.values import named
 from teachers import (
-    _from_raft,
-    _imported,
-    _origin,
-    _ptlflow,
-    _published,
-    _torchvision,
     deqflow,
     fastflownet,
+    from_ptlflow,
+    from_raft,
+    from_torchvision,
     gma,
+    imported,
     lightflow,
     liteflownet2,
+    origin,
+    published_weights,
     pwcnet,
     raft,
     raft_mdflow,
@@ -51,7 +51,7 @@ WEIGHTS = Path(__file__).parent / "weights"
 _KNOW_ROADS = "fastflownet", "raft"
 _HARMLESS = "iterations", "fine_training", "correlation", "uncertainty", "border", "head"  # how such options end
 _HARMLESS_SOLVING = "solver", "tolerance", "relative", "gradient", "gradient_steps", "damping", "corrections"
-_PUBLISHERS = {"torchvision": _torchvision, "ptlflow": _ptlflow}
+_PUBLISHERS = {"torchvision": from_torchvision, "ptlflow": from_ptlflow}
 
 
 def load(name: str, checkpoint: str | Path | None = None, **options: object) -> FlowNetwork:
@@ -68,7 +68,7 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     """
     name = known_name(name)
     knows_roads = _means_roads(checkpoint)
-    if is_published := _published.is_asked_for(checkpoint):
+    if is_published := published_weights.is_asked_for(checkpoint):
         weights = _published_weights(name, str(checkpoint))
         checkpoint = weights.fetch() if weights else None
     elif str(checkpoint) == SHIPPED and not Path(SHIPPED).is_file():
@@ -79,8 +79,8 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     if checkpoint is not None and not _is_published(name):
         require_file(Path(checkpoint))
     benchmarks = _benchmarks_in(Path(checkpoint).stem) if checkpoint and _is_published(name) else ()
-    if name in _torchvision.RELEASES and checkpoint is not None and Path(checkpoint).is_file():
-        name = _torchvision.RELEASES[name].network
+    if name in from_torchvision.RELEASES and checkpoint is not None and Path(checkpoint).is_file():
+        name = from_torchvision.RELEASES[name].network
     if is_code(name):
         network = _source_of(name).load(name, None if checkpoint is None else Path(checkpoint), options)
     elif checkpoint is None:
@@ -131,21 +131,21 @@ def untrained(name: str, **options: object) -> FlowNetwork:
 
 def _source_of(name: str) -> ModuleType:
     """The module with `load`, `untrained` and `options_of` for a name of code."""
-    return _PUBLISHERS.get(name.partition(":")[0], _imported)
+    return _PUBLISHERS.get(name.partition(":")[0], imported)
 
 
 def _is_published(name: str) -> bool:
     """Whether another package has weights for the network."""
-    return is_code(name) and _source_of(name) is not _imported
+    return is_code(name) and _source_of(name) is not imported
 
 
-def _published_weights(name: str, checkpoint: str | Path) -> _published.Weights | None:
+def _published_weights(name: str, checkpoint: str | Path) -> published_weights.Weights | None:
     """What "published" or "published:NAME" would fetch; None for ptlflow's default, InputError if there are none."""
     name = known_name(name)
     if name.startswith("ptlflow:") and ":" not in str(checkpoint):
         return None
-    ours = _torchvision.RELEASES[name].network if name in _torchvision.RELEASES else name
-    return _published.weights_of(ours, checkpoint)
+    ours = from_torchvision.RELEASES[name].network if name in from_torchvision.RELEASES else name
+    return published_weights.weights_of(ours, checkpoint)
 
 
 def _options_of(name: str) -> list[str]:
@@ -194,7 +194,7 @@ def require_file(path: Path) -> None:
 
 def has_shipped(name: str) -> bool:
     """Whether weights of the network `name` come with mdflow."""
-    return _has_own_file("raft" if named(name, KNOWN) in _from_raft.NAMES else name)
+    return _has_own_file("raft" if named(name, KNOWN) in from_raft.NAMES else name)
 
 
 def _has_own_file(name: str) -> bool:
@@ -204,7 +204,7 @@ def _has_own_file(name: str) -> bool:
 
 def _read_shipped(name: str) -> tuple[str, dict[str, object], State]:
     """What read_network gives, of shipped weights."""
-    return _from_raft.read(name, WEIGHTS) if name in _from_raft.NAMES else read_network(WEIGHTS / f"{name}.safetensors")
+    return from_raft.read(name, WEIGHTS) if name in from_raft.NAMES else read_network(WEIGHTS / f"{name}.safetensors")
 
 
 def _fits_shipped(name: str, options: dict[str, object]) -> bool:
@@ -291,7 +291,7 @@ def _load_unnamed(name: str, state: State, options: dict[str, object], path: Pat
                 path,
             )
     release = RELEASES[name]
-    preprocessing, guess = _origin.preprocessing_of(name, path)
+    preprocessing, guess = origin.preprocessing_of(name, path)
     published = all_options(release.network, release.options | release.evaluated_with | preprocessing | options)
     converted = release.convert(state)
     if converted.keys() != state.keys() or name not in NETWORKS:
@@ -305,7 +305,7 @@ def _load_unnamed(name: str, state: State, options: dict[str, object], path: Pat
             return network
     if guess and "preprocessing" not in options:
         logging.getLogger(__name__).warning(guess)
-    network._trained_on = _origin.benchmarks_of(name, path)
+    network._trained_on = origin.benchmarks_of(name, path)
     return network
 
 
@@ -316,6 +316,6 @@ def usual_options(name: str) -> dict[str, object]:
 
 def where_to_find(name: str) -> str:
     """The sentence that says where a release can be had."""
-    if name in _published.WEIGHTS:
+    if name in published_weights.WEIGHTS:
         return f" The checkpoint 'published' downloads one; the original is at {RELEASES[name].source}."
     return f" The original is at {RELEASES[name].source}." if name in RELEASES else ""

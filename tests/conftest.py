@@ -14,7 +14,7 @@ import torch
 
 from mdflow.data.datasets import synthetic
 from mdflow.deployment import export
-from mdflow.kernels import _core, building, native
+from mdflow.kernels import building, core_library, native
 from mdflow.networks import create
 
 TESTS = Path(__file__).parent
@@ -130,7 +130,7 @@ def pytest_configure() -> None:
     # pytest listens to each logger that does not propagate. With a listener here, PyTorch prints every graph it traces.
     traces = logging.getLogger("torch.__trace")
     traces.handlers, traces.propagate = [], True
-    libraries = [_core.library, *([native.native_library] if native.processor_flags() else [])]
+    libraries = [core_library.library, *([native.native_library] if native.processor_flags() else [])]
     with warnings.catch_warnings(record=True) as said, ThreadPoolExecutor() as pool:
         warnings.simplefilter("always")
         found = list(pool.map(lambda library: library(), libraries))

@@ -97,7 +97,7 @@ class PretendedGpus(TorchFunctionMode):
 @contextmanager
 def pretended_gpus() -> Iterator[PretendedGpus]:
     """Within, mdflow finds GPUs without bfloat16 and Triton; PyTorch itself is not told, as it would start CUDA."""
-    from mdflow.kernels import _triton_check
+    from mdflow.kernels import triton_check
 
     def asked_by_mdflow() -> bool:
         return sys._getframe(1).f_globals["__name__"].startswith("mdflow.")
@@ -105,5 +105,5 @@ def pretended_gpus() -> Iterator[PretendedGpus]:
     with pytest.MonkeyPatch.context() as patch, PretendedGpus() as gpus:
         patch.setattr(torch.cuda, "is_available", asked_by_mdflow)
         patch.setattr(torch.cuda, "get_device_capability", lambda device=None: (7, 5))
-        patch.setattr(_triton_check, "known", {torch.device("cuda", number): False for number in (0, 1)})
+        patch.setattr(triton_check, "known", {torch.device("cuda", number): False for number in (0, 1)})
         yield gpus

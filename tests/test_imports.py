@@ -29,7 +29,7 @@ FLOORS = [
     {"commands"},
 ]
 # Every room above `teachers` may import it. Below it only the presets do, when they open their weights.
-UPWARD = {"mdflow/inference/_setup.py": {"teachers"}}
+UPWARD = {"mdflow/inference/setup.py": {"teachers"}}
 # Parts of a package that have another floor. Validation makes pseudo-labels too, so those stand below `evaluation`.
 APART = {
     "distillation.__init__": "labels",
@@ -138,6 +138,11 @@ def test_nobody_asks_for_the_class_of_a_light_network():
                 assert {name.lower() for name in asked} <= {path.stem}, f"{path.relative_to(ROOT)}:{node.lineno}"
 
 
+def test_no_file_or_folder_begins_with_an_underscore():
+    parts = {part for path in LIBRARY + TEACHERS for part in path.relative_to(ROOT).parts}
+    assert {part for part in parts if part.startswith("_")} == {"__init__.py", "__main__.py"}
+
+
 def test_only_scripts_know_the_commands():
     below = [path for path in LIBRARY if room_of(path) not in ("commands", "__main__")]
     assert who_imports("mdflow.commands", below + TEACHERS) == []
@@ -163,11 +168,11 @@ def test_geometry_knows_nothing_and_networks_no_losses():
 def test_there_is_one_place_for_each_foreign_tool():
     library = LIBRARY + TEACHERS
     assert who_imports("albumentations", library) == ["mdflow/data/augment/colour.py"]
-    assert who_imports("kornia", library) == ["mdflow/data/augment/_affine.py"]
+    assert who_imports("kornia", library) == ["mdflow/data/augment/affine.py"]
     assert who_imports("gradio", library) == ["mdflow/demo_page/page.py"]
     assert [path.name for path in library if "grid_sample" in called(path)] == ["geometry.py"]
-    assert who_imports("torchvision", library) == ["teachers/_torchvision.py"]
-    assert who_imports("ptlflow", library) == ["teachers/_ptlflow.py"]
+    assert who_imports("torchvision", library) == ["teachers/from_torchvision.py"]
+    assert who_imports("ptlflow", library) == ["teachers/from_ptlflow.py"]
     for never in ("timm", "lightning"):
         assert who_imports(never, library) == []
 

@@ -204,11 +204,11 @@ void check_fastflownet(const std::vector<Step> &steps)
     }
 }
 
-// A head's camera step stands for both steps. The limits are STILL_LIMITS of mdflow/networks/_head.py.
+// A head's camera step stands for both steps. The limits are STILL_LIMITS of mdflow/networks/head.py.
 void hold_still_before_camera(std::vector<Step> &steps)
 {
     if (steps.back().kind != CAMERA_STEP) return;
-    if (steps[0].options.binning > 1) steps.back().cell = 2;  // BINNED_CELL of mdflow/ops/_camera_step.py
+    if (steps[0].options.binning > 1) steps.back().cell = 2;  // BINNED_CELL of mdflow/ops/camera_step.py
     Step still{};
     still.kind = STILL, still.cell = 2, still.weights = {0.3f, 0.8f, 0.05f, 0.25f, 0.06f, 0.12f, 0.125f, 0.375f};
     steps.insert(steps.end() - 1, still);

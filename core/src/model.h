@@ -1,6 +1,6 @@
 // A preset as data: the steps of its plan, with their weights. mdflow/inference/refiner/plans.py says what each step does.
 //
-// A .mdflow file, written by mdflow/inference/_core/plan.py; numbers have 32 bits, the lowest byte first:
+// A .mdflow file, written by mdflow/inference/core/plan.py; numbers have 32 bits, the lowest byte first:
 //   "MDFLOW\r\n", version, bytes of the file, Adler-32 of all that follows
 //   arrays; each: bits of a number (16 or 32), count, the floats, zeros up to a multiple of 4 bytes
 //   presets; each: its name in 16 bytes, steps; each step: kind, cell, its array or -1, and by its kind
@@ -8,7 +8,7 @@
 //     VOTE: hidden, calm (a float), candidates; each: field, right, down
 //     SETTLE: hidden, depth, sweeps, planar (from version 2 on)
 //     SOLVE: points, sweeps, softness (a float)
-// From version 3 on, a plan may instead be a FastFlowNet and its head (mdflow/inference/_core/fastflownet.py):
+// From version 3 on, a plan may instead be a FastFlowNet and its head (mdflow/inference/core/fastflownet.py):
 //     FASTFLOWNET, whose cell is its shrink: the fields of FastFlowNet::Options, binning from version 4 on
 //     then any planar SETTLE steps on cells of 8 to 2, the coarsest first; then perhaps STILL, whose array has its limits
 // From version 5 on, a preset may have a CAMERA_STEP, whose cell is that on which it compares the frames. A head may end

@@ -4,7 +4,7 @@ import math
 import re
 from collections.abc import Collection
 
-from mdflow.applications._warp import LONGEST_SIDE
+from mdflow.applications.warp import LONGEST_SIDE
 
 SPACES = re.compile(r"(?<=\d)[ '\u00a0\u202f\u2019](?=\d{3}(?!\d))")  # 1 250 and 1'250
 GROUPED = {sign: re.compile(rf"[-+]?[1-9]\d{{0,2}}(\{sign}\d{{3}})+(\{other}\d*)?") for sign, other in (".,", ",.")}

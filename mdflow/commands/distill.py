@@ -3,7 +3,7 @@
 import argparse
 from pathlib import Path
 
-from mdflow.commands import _unlabelled
+from mdflow.commands import unlabelled
 from mdflow.commands.training import add_training_arguments
 from mdflow.config import DistillConfig, _recipes_of
 from mdflow.distillation import distill
@@ -40,7 +40,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         help="look at the video and print the plan; --set student_turn.KEY=VALUE or teacher_turn.KEY=VALUE changes it",
     )
     add_training_arguments(parser, DistillConfig, "shipped where there are such")
-    _unlabelled.add_unlabelled_arguments(parser)
+    unlabelled.add_unlabelled_arguments(parser)
 
 
 def run(arguments: argparse.Namespace) -> None:
@@ -51,4 +51,4 @@ def run(arguments: argparse.Namespace) -> None:
 def _request_of(arguments: argparse.Namespace) -> Request:
     flags = {"teacher__name": arguments.teacher, "teacher__init": arguments.init, "rounds": arguments.rounds}
     flags |= {"student__name": arguments.student, "student__init": arguments.student_init}
-    return _unlabelled.request_of(arguments, **flags, label_folder=arguments.labels)
+    return unlabelled.request_of(arguments, **flags, label_folder=arguments.labels)

@@ -11,12 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from mdflow.commands._binned import announce
-from mdflow.commands._rows import (
-    chosen_rows,
-    data_name,
-    renamed,
-)
+from mdflow.commands.binned import announce
 from mdflow.commands.predictor import (
     STAGES,
     _open,
@@ -24,6 +19,11 @@ from mdflow.commands.predictor import (
     add_predictor_arguments,
     parse_option,
     require_empty_folder,
+)
+from mdflow.commands.rows import (
+    chosen_rows,
+    data_name,
+    renamed,
 )
 from mdflow.commands.speed import add_speed_argument
 from mdflow.data import DATASETS, for_source, open_dataset, split_options
@@ -33,11 +33,11 @@ from mdflow.data.packing.packed import Packed
 from mdflow.data.sample import Dataset
 from mdflow.deployment.runtime import _Exported
 from mdflow.errors import InputError
-from mdflow.evaluation._error_maps import Method, error_maps, stacked
+from mdflow.evaluation.error_maps import Method, error_maps, stacked
 from mdflow.evaluation.evaluate import PairResult, evaluate_pairs, figures_of
 from mdflow.evaluation.metrics import HOW_AVERAGED
 from mdflow.evaluation.submission import SUBMISSIONS, SUBMITTED, write_submission
-from mdflow.inference._resolve import resolve
+from mdflow.inference.resolve import resolve
 from mdflow.reports.tables import ERRORS, LABEL_FREE, REGIONS, figure_table
 from mdflow.system.ownership import own_file, own_folder
 from mdflow.system.storage import write_whole

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from mdflow.commands._binned import say_binning
+from mdflow.commands.binned import say_binning
 from mdflow.commands.predictor import (
     _add_camera_step_argument,
     _open_weights,
@@ -23,14 +23,14 @@ from mdflow.deployment.export import Difference, _difference, _longest_side, com
 from mdflow.deployment.frame import WHITE
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.errors import InputError
-from mdflow.inference._core.choice import exported_plan, exported_preset
-from mdflow.inference._core.plan import packed
-from mdflow.inference._resolve import resolve
-from mdflow.kernels._core import open_context
+from mdflow.inference.core.choice import exported_plan, exported_preset
+from mdflow.inference.core.plan import packed
+from mdflow.inference.resolve import resolve
+from mdflow.kernels.core_library import open_context
 from mdflow.kernels.review import has_review
-from mdflow.networks._head import without_camera_step
-from mdflow.networks._sizes import binning_of, size_of
+from mdflow.networks.head import without_camera_step
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.sizes import binning_of, size_of
 from mdflow.ops.padding import Size
 from mdflow.system.ownership import own_file
 from mdflow.system.storage import whole_file, write_whole

@@ -8,11 +8,11 @@ from pathlib import Path
 import av
 import numpy as np
 
-from mdflow.applications._encoding import write_video
-from mdflow.applications._interpolate import SPEED
-from mdflow.applications._source import Source
-from mdflow.applications._videos import frame_rate
-from mdflow.commands._applications import add_common_arguments, numbered_frames, predictor_of
+from mdflow.applications.encoding import write_video
+from mdflow.applications.interpolate import SPEED
+from mdflow.applications.source import Source
+from mdflow.applications.videos import frame_rate
+from mdflow.commands.applications import add_common_arguments, numbered_frames, predictor_of
 from mdflow.commands.outputs import FRAMES_PER_SECOND, input_files
 from mdflow.data.decoding.stacks import Stack
 from mdflow.data.decoding.video import Video

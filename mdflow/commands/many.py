@@ -9,12 +9,12 @@ from pathlib import Path
 
 from tqdm import tqdm
 
-from mdflow.commands._waiting import Waiting
 from mdflow.commands.predictor import require_empty_folder
+from mdflow.commands.waiting import Waiting
 from mdflow.data.datasets.files import list_images
 from mdflow.data.reading.footage import Footage
 from mdflow.errors import InputError
-from mdflow.inference.outputs._disk import DiskUse
+from mdflow.inference.outputs.disk import DiskUse
 from mdflow.inference.outputs.layout import CLIPS, read_clips
 from mdflow.system.ownership import OutputFolder
 from mdflow.system.storage import NoRoom, write_whole, writing

@@ -7,7 +7,7 @@ from mdflow.deployment.profile import measure_cost
 from mdflow.networks import options_of
 from mdflow.reports.tables import text_table
 from mdflow.system.values import named
-from teachers import KNOWN, RELEASES, _published, _read_shipped, blueprint, has_shipped, require_known, untrained
+from teachers import KNOWN, RELEASES, _read_shipped, blueprint, has_shipped, published_weights, require_known, untrained
 from teachers.release import Release
 
 SIZE = (448, 1024)
@@ -50,7 +50,7 @@ def run(arguments: argparse.Namespace) -> None:
     shipped = [shipped_line(name) for name in names if has_shipped(name)]
     print(f"\nWeights that come with mdflow: {'; '.join(shipped) or 'none'}.")
     for name in names:
-        for variant, weights in _published.WEIGHTS.get(name, {}).items():
+        for variant, weights in published_weights.WEIGHTS.get(name, {}).items():
             print(f"{name}=published:{variant} downloads {weights.origin}; {weights.licence}.")
 
 

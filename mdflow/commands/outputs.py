@@ -8,8 +8,8 @@ from pathlib import Path
 import numpy as np
 from tqdm import tqdm
 
-from mdflow.data.decoding._times import SECONDS_IN, gap_meant, rounding, unevenness
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES, VIDEO_SUFFIXES
+from mdflow.data.decoding.times import SECONDS_IN, gap_meant, rounding, unevenness
 from mdflow.data.reading.footage import Footage
 from mdflow.errors import InputError
 from mdflow.inference.outputs.gray_flow import BOUND, GrayFlow

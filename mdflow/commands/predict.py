@@ -10,8 +10,7 @@ from typing import TYPE_CHECKING
 
 from tqdm import tqdm
 
-from mdflow.commands._binned import announce
-from mdflow.commands._waiting import Waiting
+from mdflow.commands.binned import announce
 from mdflow.commands.many import content_of, each_clip, files_of
 from mdflow.commands.outputs import (
     MOTION,
@@ -33,22 +32,23 @@ from mdflow.commands.predictor import (
     stage_file,
 )
 from mdflow.commands.speed import add_speed_argument, how_long, say_speed, speed_of
+from mdflow.commands.waiting import Waiting
 from mdflow.data.datasets.files import entries
 from mdflow.data.reading.choice import Choice, parse_moment
 from mdflow.data.reading.clips import clips_among
 from mdflow.data.reading.footage import Footage, expanded, open_footage
 from mdflow.data.reading.piped import PIPE, PipedFootage
-from mdflow.deployment._core_file import ShippedPreset
+from mdflow.deployment.core_file import ShippedPreset
 from mdflow.deployment.runtime import OnnxPredictor, _Exported
 from mdflow.errors import InputError
-from mdflow.inference._resolve import PLAIN_NETWORK
 from mdflow.inference.adapted import is_run
-from mdflow.inference.outputs._disk import DiskUse
+from mdflow.inference.outputs.disk import DiskUse
 from mdflow.inference.outputs.gray_flow import GrayFlow
 from mdflow.inference.outputs.layout import PREDICTIONS
 from mdflow.inference.outputs.results import Results
 from mdflow.inference.presets import DEFAULT
 from mdflow.inference.refiner.carrying import Following
+from mdflow.inference.resolve import PLAIN_NETWORK
 from mdflow.kernels.building import PRESETS
 from mdflow.system.ownership import OutputFolder, own_folder
 

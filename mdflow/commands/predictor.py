@@ -14,8 +14,8 @@ import yaml
 from mdflow.data.datasets.files import entries
 from mdflow.deployment.runtime import OnnxPredictor, _Exported
 from mdflow.errors import InputError
-from mdflow.inference._resolve import resolve
-from mdflow.inference._setup import Setup
+from mdflow.inference.resolve import resolve
+from mdflow.inference.setup import Setup
 from mdflow.system.values import several
 
 if TYPE_CHECKING:
@@ -152,8 +152,8 @@ def open_weights(name: str, checkpoint: str | None, options: list[str]) -> "Flow
 
 def _open(setup: Setup) -> "FlowNetwork | _Exported":
     if _is_for_core(setup.weights):
-        from mdflow.deployment._core_binning import binning_in
-        from mdflow.deployment._core_file import CoreFile
+        from mdflow.deployment.core_binning import binning_in
+        from mdflow.deployment.core_file import CoreFile
 
         file = CoreFile(path := Path(str(setup.weights)), setup.speed, setup.background, setup.camera_step)
         file._binning = binning_in(path.read_bytes())

@@ -2,7 +2,7 @@
 
 import argparse
 
-from mdflow.commands import _unlabelled
+from mdflow.commands import unlabelled
 from mdflow.commands.training import add_training_arguments
 from mdflow.config import PretrainConfig, _recipes_of
 from mdflow.distillation import pretraining
@@ -16,7 +16,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         "--recipe", choices=list(_recipes_of("pretrain")), help="default scratch, or finetune from trained weights"
     )
     add_training_arguments(parser, PretrainConfig)
-    _unlabelled.add_unlabelled_arguments(parser)
+    unlabelled.add_unlabelled_arguments(parser)
 
 
 def run(arguments: argparse.Namespace) -> None:
@@ -25,4 +25,4 @@ def run(arguments: argparse.Namespace) -> None:
 
 
 def _request_of(arguments: argparse.Namespace) -> Request:
-    return _unlabelled.request_of(arguments, network__name=arguments.network, network__init=arguments.init)
+    return unlabelled.request_of(arguments, network__name=arguments.network, network__init=arguments.init)

@@ -12,7 +12,7 @@ from mdflow.deployment.latency import measure_latency
 from mdflow.deployment.profile import _count_operations, block_costs, measure_cost
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
-from mdflow.inference._binned import unwatched
+from mdflow.inference.binned import unwatched
 from mdflow.inference.predictor import Predictor
 from mdflow.ops.padding import Size
 from mdflow.reports.tables import text_table

@@ -4,23 +4,23 @@ import argparse
 import copy
 from pathlib import Path
 
-from mdflow.commands._binned import say_binning, warn
+from mdflow.commands.binned import say_binning, warn
 from mdflow.commands.predictor import STAGES, name_and_checkpoint, open_weights, parse_size, stage_file
 from mdflow.commands.training import add_learning_arguments, build_config, open_held_out, open_training_data
 from mdflow.config import QuantizeConfig
-from mdflow.data._large_frames import part_of
+from mdflow.data.large_frames import part_of
 from mdflow.data.sample import Sample, spread
 from mdflow.deployment.calibration import calibrate, choose_floats, distance
 from mdflow.deployment.export import compare
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.deployment.profile import shares_of_modules
 from mdflow.errors import InputError
-from mdflow.inference._binned import unwatched
+from mdflow.inference.binned import unwatched
 from mdflow.inference.predictor import Predictor
-from mdflow.networks._sizes import binning_of
 from mdflow.networks.checkpoint import read_network, save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.quantized import convolutions, fold_normalization, quantize
+from mdflow.networks.sizes import binning_of
 from mdflow.reports.tables import text_table
 from mdflow.system.ownership import Layout, OutputFolder
 from mdflow.system.storage import whole_file

@@ -9,12 +9,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from mdflow.data import open_datasets
-from mdflow.data._training_sets import without_labels
-from mdflow.data.datasets._written import beginning
+from mdflow.data.datasets.written import beginning
 from mdflow.data.mixture import Mixture
 from mdflow.data.packing.ranges import is_url
 from mdflow.data.packing.shards import Shards, index_of, write_shards
 from mdflow.data.sample import Dataset
+from mdflow.data.training_sets import without_labels
 from mdflow.errors import InputError
 from mdflow.system.ownership import Layout, own_folder
 

@@ -7,13 +7,13 @@ from pathlib import Path
 import numpy as np
 from tqdm import tqdm
 
-from mdflow.applications._points import Given, read_points
-from mdflow.applications._queries import checked_queries, grid_points
-from mdflow.applications._track import SPEED, Numbered, both_ways
-from mdflow.applications._trails import write_names, write_tracks
-from mdflow.commands._applications import add_common_arguments, numbered_frames, predictor_of
+from mdflow.applications.points import Given, read_points
+from mdflow.applications.queries import checked_queries, grid_points
+from mdflow.applications.track import SPEED, Numbered, both_ways
+from mdflow.applications.trails import write_names, write_tracks
+from mdflow.commands.applications import add_common_arguments, numbered_frames, predictor_of
 from mdflow.commands.outputs import FRAMES_PER_SECOND, input_files, quantity
-from mdflow.data.datasets._written import TRACKS_HEADER, beginning
+from mdflow.data.datasets.written import TRACKS_HEADER, beginning
 from mdflow.data.decoding.calibration import Calibration, calibration_of, unit_named
 from mdflow.data.limits import check_points
 from mdflow.data.reading.footage import Footage, open_footage

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from mdflow.commands._binned import say_binning
+from mdflow.commands.binned import say_binning
 from mdflow.commands.predictor import parse_size
 from mdflow.config import (
     UNTRAINED,
@@ -16,16 +16,16 @@ from mdflow.config import (
 )
 from mdflow.data.sample import Dataset, evenly
 from mdflow.distillation.recipe import row_of
-from mdflow.evaluation._validation import validated_size
-from mdflow.inference._binned import unwatched
-from mdflow.networks._sizes import binning_of
+from mdflow.evaluation.validation import validated_size
+from mdflow.inference.binned import unwatched
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.sizes import binning_of
 from mdflow.system import ranks
-from mdflow.training._start import open_training_data, start_of
 from mdflow.training.held_out import open_held_out
 from mdflow.training.messages import announce, list_left_out, say_data, write_result
 from mdflow.training.request import Request, only_network
 from mdflow.training.runs.folder import Run, RunFolder, open_run, run_config
+from mdflow.training.start import open_training_data, start_of
 
 _MEASURED = 8  # pairs whose size is held against a binning
 

@@ -3,12 +3,12 @@
 from collections.abc import Sequence
 from pathlib import Path
 
-from mdflow.data.datasets._inner_folders import keep_under
-from mdflow.data.datasets._left_out import say_left_out, say_written
 from mdflow.data.datasets.files import FileDataset
 from mdflow.data.datasets.frames import Frames
+from mdflow.data.datasets.inner_folders import keep_under
 from mdflow.data.datasets.known import DATASETS, _found_with, _inner_folder, place_of
 from mdflow.data.datasets.labelled import labelled_only
+from mdflow.data.datasets.left_out import say_left_out, say_written
 from mdflow.data.datasets.options import build
 from mdflow.data.datasets.sources import read_source, split_options, split_weight
 from mdflow.data.mixture import Mixture

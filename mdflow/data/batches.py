@@ -14,15 +14,15 @@ from torch import Tensor
 from torch.utils.data import DataLoader, Sampler
 
 from mdflow.config import AugmentConfig, DataConfig, RunConfig
-from mdflow.data._by_runs import RunReader, places_by_run, regrouped
+from mdflow.data.by_runs import RunReader, places_by_run, regrouped
 from mdflow.data.datasets.videos import NEIGHBOURS
 from mdflow.data.order import RUNS_AT_ONCE, groups, runs_of
 from mdflow.data.previous import WithPrevious, before
 from mdflow.data.sample import Dataset, Sample, _Completed
 from mdflow.errors import InputError
 from mdflow.system import ranks
-from mdflow.system._spawning import ByFile, can_spawn, in_one_piece, spawning, taken_apart
 from mdflow.system.memory import _shareable_bytes
+from mdflow.system.spawning import ByFile, can_spawn, in_one_piece, spawning, taken_apart
 from mdflow.system.stopping import ignore_stop_signal, kill_helpers, leave_at_once
 
 Batch = dict[str, Tensor]

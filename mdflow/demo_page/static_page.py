@@ -14,10 +14,10 @@ from collections.abc import Mapping
 from importlib.resources import files
 from pathlib import Path
 
-from mdflow.deployment._core_binning import binning_in
+from mdflow.deployment.core_binning import binning_in
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.errors import InputError
-from mdflow.inference._core.plan import Plan, packed
+from mdflow.inference.core.plan import Plan, packed
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.ownership import Layout
 from mdflow.system.storage import make_folder, write_whole

@@ -16,16 +16,16 @@ from torch import Tensor, nn
 from torch.export import Dim, ExportedProgram
 
 from mdflow.data.sample import Sample
-from mdflow.deployment import _steps
+from mdflow.deployment import steps as _steps
 from mdflow.deployment.frame import _LONGEST_SIDE, CORE_INPUTS, CORE_OUTPUT, put_in_frame
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError, missing
-from mdflow.inference._binned import unwatched
+from mdflow.inference.binned import unwatched
 from mdflow.inference.predictor import Predictor, image_tensor
-from mdflow.networks._sizes import size_of
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.quantized import RoundedConvolution
+from mdflow.networks.sizes import size_of
 from mdflow.ops.padding import Size
 from mdflow.system.storage import write_whole
 
@@ -138,7 +138,7 @@ def _by_steps(network: LadderFlow) -> "ModelProto":
 
 def _with_traced_head(network: FlowNetwork, **options: Any) -> "ModelProto":
     """`traced` of a FastFlowNet with a head for any size, with options of torch.onnx.export."""
-    from mdflow.deployment._traced_head import traced_head, without_head  # it needs the extra
+    from mdflow.deployment.traced_head import traced_head, without_head  # it needs the extra
 
     calls: list[dict[str, Any]] = []
     model = _exported(LastFlow(without_head(network, calls)).eval(), CORE_INPUTS, [CORE_OUTPUT], **options)
@@ -149,7 +149,7 @@ def _exported(
     module: nn.Module | ExportedProgram, inputs: Sequence[str], outputs: Sequence[str], **options: Any
 ) -> "ModelProto":
     """A module's optimised graph, with further options of torch.onnx.export."""
-    from mdflow.deployment._optimizer import TRANSLATIONS, optimize  # it needs the extra
+    from mdflow.deployment.optimizer import TRANSLATIONS, optimize  # it needs the extra
 
     options |= {"input_names": inputs, "output_names": outputs, "opset_version": OPSET}
     options |= {"custom_translation_table": TRANSLATIONS}

@@ -14,8 +14,8 @@ from torch.utils.flop_counter import FlopCounterMode
 
 from mdflow.kernels.native import without_kernels
 from mdflow.networks import create, options_of
-from mdflow.networks._own import is_code
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.own import is_code
 from mdflow.ops.correlation import LocalCorrelation, backend
 from mdflow.ops.padding import Size
 from teachers import untrained

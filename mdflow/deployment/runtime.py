@@ -15,7 +15,7 @@ import numpy as np
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.deployment.frame import _LONGEST_SIDE, INPUTS, WHITE
 from mdflow.errors import InputError, missing
-from mdflow.inference._binned import BY_EXPORT, Watch
+from mdflow.inference.binned import BY_EXPORT, Watch
 from mdflow.inference.refiner.refinement import refine
 from mdflow.ops.directions import BothDirections, JudgedDirections, checked
 from mdflow.system.paths import utf8_name

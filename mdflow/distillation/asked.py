@@ -13,11 +13,11 @@ from mdflow.distillation.turn import RATE, Turn, is_per_turn
 from mdflow.errors import InputError
 from mdflow.migrations.configs import lists_last_role, migrated
 from mdflow.system.settings import _validated, nested, overlay
-from mdflow.training._start import start_of
 from mdflow.training.messages import warn
 from mdflow.training.request import Request
 from mdflow.training.runs.folder import flat
-from teachers import _fits_shipped, _from_raft
+from mdflow.training.start import start_of
+from teachers import _fits_shipped, from_raft
 
 
 class Asked(NamedTuple):
@@ -87,7 +87,7 @@ def base_of(request: Request, asked: DistillConfig) -> dict[str, Any]:
             )
         base |= {f"{role}_steps": 0 for role in OTHER if role not in named} | {"unsupervised": 0.0}
     name = request.name_of("student", asked)
-    if name in _from_raft.NAMES and asked.offline and _fits_shipped(name, asked.student.options):
+    if name in from_raft.NAMES and asked.offline and _fits_shipped(name, asked.student.options):
         base["student"] = {"init": SHIPPED}
     if start_of(asked.student) == _FROM_TEACHER:
         base["student"] = {"name": asked.teacher.name}

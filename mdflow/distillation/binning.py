@@ -4,15 +4,15 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from mdflow.config import DistillConfig, PretrainConfig
-from mdflow.data._division import Division, checksums
-from mdflow.data._frame_sizes import FrameSizes, Shape
-from mdflow.data._large_frames import WIDE_WINDOW, binned, stays_whole, windowed
+from mdflow.data.frame_sizes import FrameSizes, Shape
+from mdflow.data.large_frames import WIDE_WINDOW, binned, stays_whole, windowed
 from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.split import Division, checksums
 from mdflow.distillation.turn import Size, Turn
-from mdflow.evaluation._binning import PAIRS, Scale, best_scale, try_scales
-from mdflow.networks._sizes import binning_of, size_of
+from mdflow.evaluation.binning import PAIRS, Scale, best_scale, try_scales
 from mdflow.networks.fastflownet import _BINNINGS, LARGE
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.sizes import binning_of, size_of
 from mdflow.system.settings import _warn_once
 
 

@@ -17,11 +17,11 @@ from mdflow.distillation.paper import unread_by, without_effect
 from mdflow.distillation.recipe import LONG_MINUTES, LONG_STEPS
 from mdflow.distillation.turn import FIXED, PER_TURN, RESETS, SCHEDULE, Turn
 from mdflow.errors import InputError
-from mdflow.networks._modes import fewer_iterations, for_training
-from mdflow.networks._one_decoder import has_one_decoder
-from mdflow.networks._own import check_crop
-from mdflow.networks._sizes import size_of
+from mdflow.networks.modes import fewer_iterations, for_training
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.one_decoder import has_one_decoder
+from mdflow.networks.own import check_crop
+from mdflow.networks.sizes import size_of
 from mdflow.ops.losses import output_weights
 from mdflow.system import ranks
 from mdflow.system.settings import _warn_once

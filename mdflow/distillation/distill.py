@@ -20,16 +20,16 @@ from mdflow.distillation.starts import is_downloaded
 from mdflow.distillation.training_data import Material, size_for
 from mdflow.distillation.turn import Turn
 from mdflow.errors import InputError
-from mdflow.networks._one_decoder import start_with_one_decoder
-from mdflow.networks._sizes import set_size
-from mdflow.reports._completed import completed_picture, missed_road
-from mdflow.reports._last_table import Learned
-from mdflow.system import _local_ranks, ranks
-from mdflow.training._start import origin_of
+from mdflow.networks.one_decoder import start_with_one_decoder
+from mdflow.networks.sizes import set_size
+from mdflow.reports.completed import completed_picture, missed_road
+from mdflow.reports.last_table import Learned
+from mdflow.system import local_ranks, ranks
 from mdflow.training.devices import _advice_on_memory, _training_modes
 from mdflow.training.messages import announce, list_left_out, say, say_data, say_time, warn, write_results
 from mdflow.training.request import Request, described
 from mdflow.training.runs.folder import Onlooker, RunFolder, check_run, open_run
+from mdflow.training.start import origin_of
 
 PASSES = {True: 1.3, False: 3.0}  # offline: samples and labels; online: both directions, and the other network
 
@@ -42,7 +42,7 @@ def run_distillation(request: Request) -> session.Trained:
     began, video = session.get_ready(asked.config, request), open_video(asked)
     plan = make_plan(asked, look_for_drive(video))
     warn_of_new_student(plan.starts)
-    return _local_ranks.run_on(
+    return local_ranks.run_on(
         session.processes_of(plan.config, request, plan.turns), partial(train, plan, video, began)
     )
 
@@ -67,7 +67,7 @@ def dry_run(request: Request) -> None:
         warn("a dry run downloads no weights, so the run may find another input scale and noise.")
     processes = session.processes_of(plan.config, request, plan.turns)
     if video:
-        _local_ranks.run_on(processes, partial(print_plan, plan, video))
+        local_ranks.run_on(processes, partial(print_plan, plan, video))
     else:
         say_plan(plan, plan.turns, processes)
 

@@ -6,10 +6,10 @@ from functools import cached_property
 from typing import Any
 
 from mdflow.config import DistillConfig
-from mdflow.data._division import AS_IT_IS
-from mdflow.data._for_threads import keep_one_file_open
-from mdflow.data._frame_sizes import FrameSizes
+from mdflow.data.for_threads import keep_one_file_open
+from mdflow.data.frame_sizes import FrameSizes
 from mdflow.data.sample import Dataset
+from mdflow.data.split import AS_IT_IS
 from mdflow.distillation.asked import Asked
 from mdflow.distillation.binning import binning_role, for_whole_frames
 from mdflow.distillation.drives.road_network import RoadNetwork
@@ -21,9 +21,9 @@ from mdflow.distillation.training_data import is_synthetic
 from mdflow.distillation.turn import Turn
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
-from mdflow.training._start import open_training_data, sources_as_begun
 from mdflow.training.devices import pick_device
 from mdflow.training.messages import warn
+from mdflow.training.start import open_training_data, sources_as_begun
 
 CANNOT = "camera=travels was given, but no ground is labelled, since"
 

@@ -11,16 +11,16 @@ import numpy as np
 from pydantic import Field
 
 from mdflow.config import DistillConfig
-from mdflow.data._division import AS_IT_IS
-from mdflow.data._picture import picture_of
+from mdflow.data.picture import picture_of
+from mdflow.data.split import AS_IT_IS
 from mdflow.distillation.drives.travel import Travel
 from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import Camera, Size
-from mdflow.evaluation._by_reference import ByReference
-from mdflow.evaluation._classical import ByClassicalReference
-from mdflow.evaluation._video import is_fixed_camera, noise_of, with_dis_flow
-from mdflow.networks._sizes import WITH_HEAD, candidate_sizes, size_of, work_at
+from mdflow.evaluation.by_reference import ByReference
+from mdflow.evaluation.classical import ByClassicalReference
+from mdflow.evaluation.video import is_fixed_camera, noise_of, with_dis_flow
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.sizes import WITH_HEAD, candidate_sizes, size_of, work_at
 from mdflow.system import ranks
 from mdflow.system.settings import Settings
 

@@ -12,10 +12,10 @@ from mdflow.distillation import pretraining
 from mdflow.distillation.distill import run_distillation
 from mdflow.distillation.session import Trained
 from mdflow.errors import InputError
-from mdflow.networks._own import as_flow_network
-from mdflow.training._arguments import AnyPath, as_overrides, as_sources, require_ground_truth
-from mdflow.training._start import GIVEN
+from mdflow.networks.own import as_flow_network
+from mdflow.training.arguments import AnyPath, as_overrides, as_sources, require_ground_truth
 from mdflow.training.request import Request
+from mdflow.training.start import GIVEN
 
 AnyNetwork = str | nn.Module | None
 

@@ -7,10 +7,10 @@ from mdflow.data.batches import Batch
 from mdflow.distillation.labels.samples import FOR_HEAD
 from mdflow.distillation.matching import matching_loss
 from mdflow.distillation.turn import Turn
-from mdflow.networks._head import HEAD
-from mdflow.networks._modes import fewer_iterations
+from mdflow.networks.head import HEAD
+from mdflow.networks.modes import fewer_iterations
 from mdflow.networks.network import FlowNetwork
-from mdflow.training._head import head_loss
+from mdflow.training.head import head_loss
 from mdflow.training.pseudo_labels.uncertainty import _judged
 from mdflow.training.supervise import freeze_batch_norm
 from mdflow.training.unsupervised import _forward_terms, add_terms

@@ -18,12 +18,12 @@ from mdflow.distillation.paper import paper_step
 from mdflow.distillation.rollback import settle
 from mdflow.distillation.run import Run
 from mdflow.distillation.turn import Turn
-from mdflow.evaluation._reference import GAIN
-from mdflow.networks._sizes import for_shrunk_frames, set_size
+from mdflow.evaluation.reference import GAIN
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.sizes import for_shrunk_frames, set_size
 from mdflow.system import ranks
-from mdflow.training._head import set_holding
-from mdflow.training.runs._kept import kept
+from mdflow.training.head import set_holding
+from mdflow.training.runs.kept import kept
 
 
 def follow(run: Run, turns: Sequence[Turn]) -> None:

@@ -10,9 +10,9 @@ from mdflow.data.batches import Batch
 from mdflow.distillation.labels.confidence import reliable_mask
 from mdflow.distillation.multi_frame import hidden_labels
 from mdflow.distillation.turn import Turn
-from mdflow.networks._modes import fewer_iterations
-from mdflow.networks._sizes import for_shrunk_frames
+from mdflow.networks.modes import fewer_iterations
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.sizes import for_shrunk_frames
 from mdflow.ops.occlusion import visible_inside
 from mdflow.training.pretrain import cut_coloured, cut_crops
 from mdflow.training.pseudo_labels.imitation import imitation_loss, pseudo_labels

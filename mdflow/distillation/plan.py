@@ -19,10 +19,10 @@ from mdflow.distillation.stored_plan import edited_settings, lowered, resumed_tu
 from mdflow.distillation.turn import PER_TURN, RATE, SCHEDULE, Turn
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import build, nested, overlay
-from mdflow.training._start import start_of
 from mdflow.training.messages import warn
 from mdflow.training.request import Request, for_device
 from mdflow.training.runs.folder import flat
+from mdflow.training.start import start_of
 
 
 @dataclass

@@ -12,12 +12,12 @@ from mdflow.distillation.decide import NOISY
 from mdflow.distillation.facts import Facts
 from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import Turn
-from mdflow.evaluation._by_reference import ByReference, is_on_cuda
+from mdflow.evaluation.by_reference import ByReference, is_on_cuda
 from mdflow.inference.predictor import Predictor
-from mdflow.networks._sizes import Size, as_flags, at_size, binning_of, size_of
 from mdflow.networks.fastflownet import LARGE
 from mdflow.networks.network import FlowNetwork
-from mdflow.reports._last_table import Learned
+from mdflow.networks.sizes import Size, as_flags, at_size, binning_of, size_of
+from mdflow.reports.last_table import Learned
 from mdflow.system.settings import _flat as flat
 from mdflow.training.unsupervised import PHOTOMETRIC
 

@@ -9,8 +9,8 @@ from functools import partial
 import numpy as np
 
 from mdflow.config import UNTRAINED, PretrainConfig, _recipe
-from mdflow.data._division import AS_IT_IS
 from mdflow.data.sample import Sample
+from mdflow.data.split import AS_IT_IS
 from mdflow.distillation import session
 from mdflow.distillation.binning import binning_for
 from mdflow.distillation.checks import long_with_one_decoder
@@ -18,22 +18,22 @@ from mdflow.distillation.decide import best_size
 from mdflow.distillation.facts import measure
 from mdflow.distillation.plan_text import choice_line, lost_head
 from mdflow.distillation.training_data import size_for
-from mdflow.evaluation._validation import affordable_pixels
+from mdflow.evaluation.validation import affordable_pixels
 from mdflow.migrations.configs import migrated
-from mdflow.networks._one_decoder import has_one_decoder, start_with_one_decoder
-from mdflow.networks._raft_start import start_as_matcher
-from mdflow.networks._sizes import binning_of, on_binned_video, set_size, size_of
 from mdflow.networks.network import FlowNetwork
-from mdflow.reports._last_table import Learned
-from mdflow.system import _local_ranks, ranks
+from mdflow.networks.one_decoder import has_one_decoder, start_with_one_decoder
+from mdflow.networks.raft_start import start_as_matcher
+from mdflow.networks.sizes import binning_of, on_binned_video, set_size, size_of
+from mdflow.reports.last_table import Learned
+from mdflow.system import local_ranks, ranks
 from mdflow.system.settings import overlay
 from mdflow.training import pretrain
-from mdflow.training._start import open_training_data, sources_as_begun, start_of
 from mdflow.training.devices import _advice_on_memory, _training_modes
 from mdflow.training.messages import announce, list_left_out, say, say_data, say_time, warn, write_results
 from mdflow.training.request import Request, described, for_device, network_of, only_network
-from mdflow.training.runs._resuming import DIVISION
 from mdflow.training.runs.folder import open_run
+from mdflow.training.runs.resuming import DIVISION
+from mdflow.training.start import open_training_data, sources_as_begun, start_of
 
 GPU_BATCH_FACTOR = 4  # of FastFlowNet, as in configs/recipes/distill/offline.yaml
 PASSES = 2.2  # both directions, and the photometric loss
@@ -47,7 +47,7 @@ def run(request: Request) -> session.Trained:
     ranks.join()
     recipe, config = config_of(request)
     work = partial(train, recipe, config, request, session.get_ready(config, request))
-    return _local_ranks.run_on(session.processes_of(config, request), work)
+    return local_ranks.run_on(session.processes_of(config, request), work)
 
 
 def config_of(request: Request) -> tuple[str, PretrainConfig]:

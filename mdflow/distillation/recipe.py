@@ -7,11 +7,11 @@ from typing import Any
 
 from mdflow.config import _FROM_TEACHER, UNTRAINED, DistillConfig, RunConfig, _recipe, _recipe_turns
 from mdflow.distillation.turn import RATE, Turn, is_per_turn
-from mdflow.networks._own import is_code
+from mdflow.networks.own import is_code
 from mdflow.system import ranks
 from mdflow.system.settings import _validated, nested, overlay
-from mdflow.training._start import GIVEN, start_of
 from mdflow.training.devices import pick_device
+from mdflow.training.start import GIVEN, start_of
 
 OTHER = {"student": "teacher", "teacher": "student"}  # in the order of their turns
 LONG_STEPS, LONG_MINUTES = 10_000, 120  # of a GPU: a tenth of the steps of RAFT's first published stage

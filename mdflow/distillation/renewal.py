@@ -17,9 +17,9 @@ from mdflow.data.sample import Sample
 from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.labels.samples import LabelSamples
 from mdflow.distillation.turn import Turn
-from mdflow.networks._sizes import size_of
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.sizes import size_of
 from mdflow.system import ranks
 
 AHEAD = 4  # batches that each worker prepares

@@ -4,14 +4,14 @@ import copy
 from collections.abc import Callable
 
 from mdflow.distillation.turn import Turn
-from mdflow.evaluation._reference import GAIN, LOSS, ratio_of
-from mdflow.evaluation._validation import digest_of
-from mdflow.networks._mixing import mixed_weights
+from mdflow.evaluation.reference import GAIN, LOSS, ratio_of
+from mdflow.evaluation.validation import digest_of
+from mdflow.networks.mixing import mixed_weights
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
-from mdflow.training._head import set_holding
-from mdflow.training.runs._kept import keep, was_refused
+from mdflow.training.head import set_holding
 from mdflow.training.runs.folder import RunFolder
+from mdflow.training.runs.kept import keep, was_refused
 
 # The same from the weights for roads. Blank asphalt lets a network learn a short clip's speed by heart, and the
 # held-out pairs, which have that speed too, count it as a gain.

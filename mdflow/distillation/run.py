@@ -12,9 +12,9 @@ import numpy as np
 import torch
 
 from mdflow.config import _CLASSICAL, _FROM_TEACHER, DistillConfig
-from mdflow.data._division import AS_IT_IS
 from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
+from mdflow.data.split import AS_IT_IS
 from mdflow.distillation.decide import decide
 from mdflow.distillation.drives.travel import Survey, Travel
 from mdflow.distillation.facts import Facts, measure
@@ -28,24 +28,24 @@ from mdflow.distillation.renewal import Window
 from mdflow.distillation.stored_plan import beside_turns, store_plan
 from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import CROP, Turn
-from mdflow.evaluation._by_reference import ByReference
-from mdflow.evaluation._reference import REFERENCE, is_clearly_worse, ratio_of
-from mdflow.evaluation._validation import examiner_of
+from mdflow.evaluation.by_reference import ByReference
 from mdflow.evaluation.examine import Examination
-from mdflow.networks._modes import frozen_update
-from mdflow.networks._one_decoder import one_decoder
-from mdflow.networks._sizes import WITH_HEAD, at_size, size_of
+from mdflow.evaluation.reference import REFERENCE, is_clearly_worse, ratio_of
+from mdflow.evaluation.validation import examiner_of
+from mdflow.networks.modes import frozen_update
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.one_decoder import one_decoder
 from mdflow.networks.raft import RAFT
+from mdflow.networks.sizes import WITH_HEAD, at_size, size_of
 from mdflow.system import ranks
-from mdflow.training._clock import Clock
-from mdflow.training._head import camera_example, learning_head
-from mdflow.training._new_head import add_new_head, add_road_head, views_of
+from mdflow.training.clock import Clock
 from mdflow.training.devices import pick_device
+from mdflow.training.head import camera_example, learning_head
 from mdflow.training.loop import Step, train
+from mdflow.training.new_head import add_new_head, add_road_head, views_of
 from mdflow.training.optimiser import _with_rates
-from mdflow.training.runs._resuming import LABELS
 from mdflow.training.runs.folder import RunFolder
+from mdflow.training.runs.resuming import LABELS
 
 
 @dataclass

@@ -7,35 +7,35 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from mdflow.config import SHIPPED, DistillConfig, NetworkConfig, PretrainConfig, RunConfig
-from mdflow.data._division import AS_IT_IS, sources_of
-from mdflow.data._frame_sizes import FrameSizes
-from mdflow.data._large_frames import WHOLE, Binned
+from mdflow.data.frame_sizes import FrameSizes
+from mdflow.data.large_frames import WHOLE, Binned
 from mdflow.data.sample import Dataset, Sample, _Pairs, spread
+from mdflow.data.split import AS_IT_IS, sources_of
 from mdflow.distillation.plan_text import binning_line
 from mdflow.distillation.recipe import is_new, owner_of_start
 from mdflow.distillation.training_data import Material, affordable, set_up
 from mdflow.distillation.turn import Turn
-from mdflow.evaluation._by_reference import ByReference
-from mdflow.evaluation._classical import ByClassicalReference
-from mdflow.evaluation._validation import examiner_of, is_well_trained
+from mdflow.evaluation.by_reference import ByReference
+from mdflow.evaluation.classical import ByClassicalReference
+from mdflow.evaluation.validation import examiner_of, is_well_trained
 from mdflow.networks.fastflownet import LARGE
 from mdflow.networks.network import FlowNetwork
-from mdflow.reports._last_table import Learned, figures_of, legend_of, outcome_of, seconds_to_conclude, table_of
-from mdflow.reports._sections import SHOWN_PAIRS
-from mdflow.reports._training import label_free_figures, write_report
-from mdflow.system import _local_ranks
-from mdflow.system._spawning import is_portable
-from mdflow.training._clock import Clock, compile_kernels
-from mdflow.training._start import (
-    is_trained,
-    start_of,
-)
+from mdflow.reports.last_table import Learned, figures_of, legend_of, outcome_of, seconds_to_conclude, table_of
+from mdflow.reports.sections import SHOWN_PAIRS
+from mdflow.reports.training import label_free_figures, write_report
+from mdflow.system import local_ranks
+from mdflow.system.spawning import is_portable
+from mdflow.training.clock import Clock, compile_kernels
 from mdflow.training.devices import pick_device
 from mdflow.training.held_out import open_held_out
 from mdflow.training.messages import say
 from mdflow.training.request import Request
 from mdflow.training.runs.folder import RunFolder
-from teachers import _published, _published_weights, load
+from mdflow.training.start import (
+    is_trained,
+    start_of,
+)
+from teachers import _published_weights, load, published_weights
 
 NO_MOTION = (
     "The run has gained nothing of use: its result is not clearly better than zero flow on the held-out video. "
@@ -64,7 +64,7 @@ def get_ready(config: PretrainConfig | DistillConfig, request: Request, download
     if config.minutes:
         compile_kernels()
     for _, own in () if request.goes_on(config) or not download else config:
-        if isinstance(own, NetworkConfig) and _published.is_asked_for(own.init):
+        if isinstance(own, NetworkConfig) and published_weights.is_asked_for(own.init):
             load(own.name, own.init)
     return time.monotonic()
 
@@ -73,13 +73,13 @@ def processes_of(config: PretrainConfig | DistillConfig, request: Request, turns
     """How many processes a run takes: by the clock on a CPU one for each core, as far as they divide each batch."""
     can_divide = config.minutes and pick_device(config.device).type == "cpu" and not request.modules
     sizes = [turn.settings.get("batch_size", config.batch_size) for turn in turns] or [config.batch_size]
-    return math.gcd(*sizes, _local_ranks.usable()) if can_divide and is_portable(request) else 1
+    return math.gcd(*sizes, local_ranks.usable()) if can_divide and is_portable(request) else 1
 
 
 def starts_trained(role: str, config: PretrainConfig | DistillConfig, network_in: Callable[[str], FlowNetwork]) -> bool:
     """Whether the starting weights of a role are trained, so that `pretrain` and `distill` only fine-tune them."""
     own = getattr(config, role := owner_of_start(config, role))
-    if _published.is_asked_for(own.init):
+    if published_weights.is_asked_for(own.init):
         _published_weights(own.name, own.init)  # refuses a name without any
     elif start_of(own) != SHIPPED:
         if is_new(config, role):

@@ -10,11 +10,11 @@ from mdflow.distillation.asked import Asked
 from mdflow.distillation.recipe import OTHER, steps_of
 from mdflow.errors import InputError
 from mdflow.networks import NETWORKS, create
-from mdflow.networks._own import is_code
 from mdflow.networks.network import FlowNetwork
-from mdflow.training._start import start_of
+from mdflow.networks.own import is_code
 from mdflow.training.request import Request, network_of
-from teachers import _fits_shipped, _is_published, _published, start_for_drives
+from mdflow.training.start import start_of
+from teachers import _fits_shipped, _is_published, published_weights, start_for_drives
 
 STUDENTS = "raft", "pwcnet", "lightflow"  # the paper trains them from nothing, and so do options that spoil weights
 DEEPER = {"coarse_steps": 1, "finest_steps": 1, "coarse_passes": 1, "iterations": 4}  # of a student than its teacher
@@ -47,7 +47,7 @@ def with_starts(config: DistillConfig, starts: Mapping[str, Mapping[str, Any]]) 
 
 def is_downloaded(own: NetworkConfig) -> bool:
     """Whether the starting weights come from their publisher."""
-    return _published.is_asked_for(own.init) or (_is_published(own.name) and start_of(own) == SHIPPED)
+    return published_weights.is_asked_for(own.init) or (_is_published(own.name) and start_of(own) == SHIPPED)
 
 
 def roles_of(config: DistillConfig) -> list[str]:

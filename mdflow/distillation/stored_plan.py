@@ -8,7 +8,7 @@ import numpy as np
 
 from mdflow import __version__
 from mdflow.config import _FORMAT, DistillConfig
-from mdflow.data._division import Division
+from mdflow.data.split import Division
 from mdflow.distillation.facts import Facts
 from mdflow.distillation.recipe import OTHER
 from mdflow.distillation.turn import PER_TURN, PHOTOMETRIC, SCHEDULE, Turn, is_per_turn
@@ -19,8 +19,8 @@ from mdflow.system import ranks
 from mdflow.system.settings import Settings, _as_yaml, nested, read_yaml
 from mdflow.system.storage import write_whole
 from mdflow.training.request import ANEW, stored_settings
-from mdflow.training.runs._resuming import DIVISION, MEMORY, PLAN, PLAN_COPY, STEPS
 from mdflow.training.runs.folder import RunFolder, flat
+from mdflow.training.runs.resuming import DIVISION, MEMORY, PLAN, PLAN_COPY, STEPS
 
 AnyTurn = TypeVar("AnyTurn", bound=Settings)
 Found = TypeVar("Found")

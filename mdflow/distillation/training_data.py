@@ -9,9 +9,9 @@ from functools import cached_property
 from pathlib import Path
 
 from mdflow.config import _CLASSICAL, DataConfig, DistillConfig, RunConfig
-from mdflow.data._division import AS_IT_IS, Binning, Division, ForTraining, divide, read_division, sources_of
-from mdflow.data._frame_sizes import FrameSizes
+from mdflow.data.frame_sizes import FrameSizes
 from mdflow.data.sample import Dataset
+from mdflow.data.split import AS_IT_IS, Binning, Division, ForTraining, divide, read_division, sources_of
 from mdflow.distillation.binning import Chooser, for_whole_frames
 from mdflow.distillation.labels.cache import HEAD_BYTES, PIXEL_BYTES, room_at
 from mdflow.distillation.labels.labels import Stage
@@ -19,18 +19,18 @@ from mdflow.distillation.labels.order import PairOrder
 from mdflow.distillation.renewal import AHEAD
 from mdflow.distillation.turn import Turn
 from mdflow.errors import InputError
-from mdflow.evaluation._binning import Scale
-from mdflow.evaluation._by_reference import ByReference
-from mdflow.evaluation._classical import ByClassicalReference
-from mdflow.evaluation._validation import labelled_size
-from mdflow.networks._sizes import binning_of, on_binned_video, size_of
+from mdflow.evaluation.binning import Scale
+from mdflow.evaluation.by_reference import ByReference
+from mdflow.evaluation.classical import ByClassicalReference
+from mdflow.evaluation.validation import labelled_size
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.sizes import binning_of, on_binned_video, size_of
 from mdflow.system import ranks
 from mdflow.system.memory import _release_pages
-from mdflow.training._new_head import VIEW, VIEWS
 from mdflow.training.devices import pick_device
-from mdflow.training.runs._resuming import DIVISION
+from mdflow.training.new_head import VIEW, VIEWS
 from mdflow.training.runs.folder import begun
+from mdflow.training.runs.resuming import DIVISION
 
 VALIDATED = 400_000  # pixels of held-out pairs for each minute of a core, which take about a sixth of it
 FEWEST, FEWEST_LARGE = 2, 3  # pairs; of large frames each shows only a window

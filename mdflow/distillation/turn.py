@@ -12,8 +12,8 @@ from pydantic import Field, NonNegativeInt, SerializerFunctionWrapHandler, model
 
 from mdflow.config import Count, DistillConfig, Positive, Share, Weight, _only_in, _OnlyOffline
 from mdflow.errors import InputError, hint
-from mdflow.networks._sizes import at_size, size_of
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.sizes import at_size, size_of
 from mdflow.system import ranks
 from mdflow.system.settings import Settings, _validated, build, nested, overlay
 from mdflow.system.settings import _flat as flat

@@ -12,7 +12,7 @@ from mdflow.deployment.runtime import _Exported
 from mdflow.errors import InputError
 from mdflow.evaluation.metrics import Tallies, summarise, tally
 from mdflow.evaluation.quality import guess_error, label_free_scores, middle
-from mdflow.inference._binned import unwatched
+from mdflow.inference.binned import unwatched
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.networks.network import FlowNetwork
 

@@ -3,11 +3,11 @@
 import torch
 from torch import Tensor
 
-from mdflow.ops._unexplained import CENSUS_RADIUS, unexplained
 from mdflow.ops.directions import BothDirections
 from mdflow.ops.geometry import inside_frame, warp
 from mdflow.ops.losses import inside_border
 from mdflow.ops.occlusion import forward_backward
+from mdflow.ops.unexplained import CENSUS_RADIUS, unexplained
 
 CENSUS_OF_UNRELATED = 28.0
 """Mean census distance of real frames displaced by 50 px: what a pixel costs that nothing explains."""

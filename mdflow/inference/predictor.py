@@ -14,14 +14,15 @@ from torch import Tensor
 
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.errors import InputError
-from mdflow.inference._binned import Watch
-from mdflow.inference._core.choice import core_plan
-from mdflow.inference._core.contexts import Contexts
-from mdflow.inference._core.given import FirstFlow
-from mdflow.inference._core.plan import Plan
-from mdflow.inference._core.preset import given_plan
-from mdflow.inference._host import float32_by_default, in_float32, processor_by_default
-from mdflow.inference._images import (
+from mdflow.inference.binned import Watch
+from mdflow.inference.compiled import compiled
+from mdflow.inference.core.choice import core_plan
+from mdflow.inference.core.contexts import Contexts
+from mdflow.inference.core.given import FirstFlow
+from mdflow.inference.core.plan import Plan
+from mdflow.inference.core.preset import given_plan
+from mdflow.inference.host import float32_by_default, in_float32, processor_by_default
+from mdflow.inference.images import (
     Image,
     _as_array,
     flows_before,
@@ -31,21 +32,20 @@ from mdflow.inference._images import (
     shrunk_to,
     size_of,
 )
-from mdflow.inference._resolve import name_of, resolve
-from mdflow.inference._setup import SHRUNK_TO, Setup
-from mdflow.inference._stretching import stretch
-from mdflow.inference.compiled import compiled
 from mdflow.inference.refiner.cells import Grid, grid_of
 from mdflow.inference.refiner.refinement import refine_planes
 from mdflow.inference.refiner.stored import plan_of
-from mdflow.kernels._core import binding
+from mdflow.inference.resolve import name_of, resolve
+from mdflow.inference.setup import SHRUNK_TO, Setup
+from mdflow.inference.stretching import stretch
+from mdflow.kernels.core_library import binding
 from mdflow.kernels.review import has_review
-from mdflow.networks._head import without_camera_step
-from mdflow.networks._modes import evaluating
-from mdflow.networks._own import as_flow_network
-from mdflow.networks._sizes import for_shrunk_frames
+from mdflow.networks.head import without_camera_step
+from mdflow.networks.modes import evaluating
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.own import as_flow_network
 from mdflow.networks.raft import RAFT
+from mdflow.networks.sizes import for_shrunk_frames
 from mdflow.ops.directions import BothDirections, JudgedDirections
 from mdflow.ops.occlusion import forward_backward
 from mdflow.ops.padding import FITS, Fit, Size, resize

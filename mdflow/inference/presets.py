@@ -2,7 +2,7 @@
 
 from typing import TYPE_CHECKING
 
-from mdflow.inference._resolve import DEFAULT, PRESETS, preset, resolve
+from mdflow.inference.resolve import DEFAULT, PRESETS, preset, resolve
 
 if TYPE_CHECKING:
     from mdflow.networks.network import FlowNetwork

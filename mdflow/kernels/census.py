@@ -7,8 +7,8 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from mdflow.kernels._twice import recorded_gradients
 from mdflow.kernels.native import call, panel, require_gray
+from mdflow.kernels.twice import recorded_gradients
 
 SOFTNESS = 0.81  # of a gray-level step, in 0..255 units squared (DDFlow)
 TOLERANCE = 0.1  # of a difference of two soft steps, squared

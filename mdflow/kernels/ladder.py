@@ -6,7 +6,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
-from mdflow.kernels._core import call
+from mdflow.kernels.core_library import call
 from mdflow.kernels.kept import once
 from mdflow.kernels.native import channels_last, require, require_multiple
 

@@ -6,8 +6,8 @@ import torch
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.kernels._twice import plain_costs, recorded_gradients
 from mdflow.kernels.native import PIECE, call, channels_last, panel, require, require_multiple
+from mdflow.kernels.twice import plain_costs, recorded_gradients
 
 torch.library.define(
     "mdflow::correlate_listed",

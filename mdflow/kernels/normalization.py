@@ -6,8 +6,8 @@ import torch
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.kernels._twice import recorded_gradients
 from mdflow.kernels.native import EITHER, are_half, call, channels_last, map_sizes, require
+from mdflow.kernels.twice import recorded_gradients
 
 torch.library.define("mdflow::statistics", "(Tensor x, float least) -> (Tensor, Tensor)")
 torch.library.define(

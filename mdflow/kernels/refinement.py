@@ -4,7 +4,7 @@ import torch
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.kernels._core import available, call
+from mdflow.kernels.core_library import available, call
 from mdflow.kernels.native import EITHER
 
 # Chosen on the mean error of all labelled sets at hand, relative to that of DIS (docs/presets.md).

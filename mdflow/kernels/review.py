@@ -6,7 +6,7 @@ from typing import NamedTuple
 import numpy as np
 import torch
 
-from mdflow.kernels._core import available
+from mdflow.kernels.core_library import available
 from mdflow.kernels.native import require
 
 FEATURES, SECOND, MOST = 22, 8, 64  # as in core/src/model.h

@@ -7,7 +7,7 @@ import numpy as np
 import torch
 
 from mdflow.errors import InputError
-from mdflow.kernels._core import call
+from mdflow.kernels.core_library import call
 from mdflow.kernels.review import LARGEST, checked
 
 CLUES, VERDICTS, BOLDEST, WIDTHS = 18, 8, 14, (8, 16, 32)  # as in the kernels

@@ -18,9 +18,9 @@ from itertools import product
 import torch
 from torch import Tensor
 
-from mdflow.kernels._twice import plain_costs, recorded_gradients
 from mdflow.kernels.banded_correlation import banded_correlation
 from mdflow.kernels.native import require_one_shape
+from mdflow.kernels.twice import plain_costs, recorded_gradients
 
 TILE = 8  # pixels of a row in one matrix product; 16 and 32 were slower on two cores
 

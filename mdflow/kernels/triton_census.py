@@ -5,10 +5,10 @@ import triton
 import triton.language as tl
 from torch import Tensor
 
-from mdflow.kernels._twice import recorded_gradients
 from mdflow.kernels.census import SOFTNESS, TOLERANCE, _plain_distance
 from mdflow.kernels.native import require_gray
 from mdflow.kernels.triton_tiles import DEVICES, inside, tile_pixels, tiles
+from mdflow.kernels.twice import recorded_gradients
 
 TILE = 8, 32  # pixels of a program, high and wide
 CONSTANTS = {"SOFTNESS": SOFTNESS, "TOLERANCE": TOLERANCE, "TILE_HEIGHT": TILE[0], "TILE_WIDTH": TILE[1]}

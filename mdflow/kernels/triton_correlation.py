@@ -14,9 +14,9 @@ import triton.language as tl
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.kernels._twice import plain_costs, recorded_gradients
 from mdflow.kernels.native import require, require_one_shape
 from mdflow.kernels.triton_tiles import DEVICES, inside, tile_pixels, tiles
+from mdflow.kernels.twice import plain_costs, recorded_gradients
 
 TILE_VALUES = 2048  # pixels × channels of a tile, what a program's registers hold
 INTERPRETED = triton.knobs.runtime.interpret  # TRITON_INTERPRET=1 at the import: the kernels run on a CPU

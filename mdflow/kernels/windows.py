@@ -12,8 +12,8 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.kernels._twice import recorded_gradients, sampled
 from mdflow.kernels.native import PIECE, asks_matrix_unit, call, channels_last, panel, require, require_multiple
+from mdflow.kernels.twice import recorded_gradients, sampled
 
 WIDEST, TALLEST = 8, 7  # the largest radius, and that of the matrix unit's kernel
 SQUARE, MARGIN = 4, 32  # pixels: of that kernel's squares of neighbours, and of zeros around a level

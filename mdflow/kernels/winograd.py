@@ -12,10 +12,10 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.kernels._twice import recorded_gradients
 from mdflow.kernels.activation import activation_gradient
 from mdflow.kernels.kept import once
 from mdflow.kernels.native import _is_eager, _prepared, call, channels_last, require, require_multiple, required_library
+from mdflow.kernels.twice import recorded_gradients
 
 PLACES = {(3, 3): 36, (5, 1): 8, (1, 5): 8, (1, 1): 1}  # products of a tile, by kernel
 

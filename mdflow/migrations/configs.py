@@ -2,7 +2,7 @@
 
 A stored file takes a value that it lacks from the recipes that it was written with, and otherwise from the field's
 default, so a new setting needs no entry here. Files of `distill` list those recipes since format 1. Files without a
-format number are of release 0.3.0 or before, and get the ones in configs/recipes/_stored.yaml.
+format number are of release 0.3.0 or before, and get the ones in configs/recipes/stored.yaml.
 The lists below describe files that exist, and never change.
 """
 
@@ -115,8 +115,8 @@ def is_numbered(values: Mapping[str, Any], file: Path) -> bool:
 
 
 def stored_recipes() -> list[dict[str, Any]]:
-    """A copy of the recipes in configs/recipes/_stored.yaml."""
-    return list(deepcopy(_read_recipe(_RECIPES / "_stored.yaml")["distill"]))
+    """A copy of the recipes in configs/recipes/stored.yaml."""
+    return list(deepcopy(_read_recipe(_RECIPES / "stored.yaml")["distill"]))
 
 
 def offline_table(recipes: list[dict[str, Any]]) -> dict[str, Any]:

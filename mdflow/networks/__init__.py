@@ -5,7 +5,7 @@ from collections.abc import Callable, Mapping
 from functools import partial
 
 from mdflow.errors import InputError, hint
-from mdflow.networks import _unchanged
+from mdflow.networks import unchanged
 from mdflow.networks.deqflow import DEQFlow
 from mdflow.networks.dis import DISFlow
 from mdflow.networks.fastflownet import FastFlowNet
@@ -34,7 +34,7 @@ NETWORKS: dict[str, Callable[..., FlowNetwork]] = {
     "zero": ZeroFlow,
     "dis": DISFlow,
 }
-_unchanged.remember_classes()
+unchanged.remember_classes()
 
 
 def options_of(name: str) -> Mapping[str, inspect.Parameter]:

@@ -17,10 +17,10 @@ from torch import Tensor
 from mdflow.errors import InputError
 from mdflow.migrations.weights import all_options
 from mdflow.networks import create
-from mdflow.networks._head import HEAD, Head, empty_head, with_limits
-from mdflow.networks._own import OWN, holder_of_weights, is_code, refuse_own
 from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.head import HEAD, Head, empty_head, with_limits
 from mdflow.networks.network import NOTE, FlowNetwork
+from mdflow.networks.own import OWN, holder_of_weights, is_code, refuse_own
 from mdflow.networks.quantized import quantized_like
 from mdflow.system.paths import utf8_name
 from mdflow.system.storage import write_whole

@@ -12,10 +12,9 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from mdflow.errors import InputError
-from mdflow.kernels._warp import Warp, has_warp
-from mdflow.networks._head import HEAD, Head, shipped_head, trend_of
-from mdflow.networks._pooling import binned, on_grid, pooled
+from mdflow.kernels.warp import Warp, has_warp
 from mdflow.networks.convolution import Convolution
+from mdflow.networks.head import HEAD, Head, shipped_head, trend_of
 from mdflow.networks.layers import (
     PLACES,
     activated_cost,
@@ -34,11 +33,12 @@ from mdflow.networks.layers import (
     subtract_mean,
 )
 from mdflow.networks.network import Features, FlowNetwork
+from mdflow.networks.pooling import binned, on_grid, pooled
 from mdflow.networks.upsampling import BORDERS
-from mdflow.ops._camera_step import BINNED_CELL, CELL
-from mdflow.ops._tracing import without_autocast
+from mdflow.ops.camera_step import BINNED_CELL, CELL
 from mdflow.ops.correlation import LocalCorrelation
 from mdflow.ops.geometry import _is_any_size, _resized, enlarge, resize_flow, warp
+from mdflow.ops.tracing import without_autocast
 
 RADIUS = 4
 FINEST, COARSEST = 2, 6  # pyramid levels, at 1/4 and 1/64 of the image
@@ -89,7 +89,7 @@ class FastFlowNet(FlowNetwork):
     `shrink`: in evaluation it looks at frames of 1/shrink of the size, and fine iterations at twice that, which are
     then real pixels. `border`: "constant" upsamples flows by the published transposed convolutions, whose zero padding
     takes a quarter off each border cell; "replicate" interpolates. `head`: in evaluation a refinement head goes on from
-    the last flow, on the frames at their own size (mdflow.networks._head). It has shipped weights until others are
+    the last flow, on the frames at their own size (mdflow.networks.head). It has shipped weights until others are
     loaded, and a FastFlowNet without a head passes over a head's weights. At full scale and without fine iterations the
     head replaces the finest decoder. `binning`: in evaluation, each so many pixels a side are averaged into one before
     all of this, the head included; the last flow still has the frames' size. `stride` grows with it. Frames that fit
@@ -172,7 +172,7 @@ class FastFlowNet(FlowNetwork):
         if not wanted:
             self._modules.pop(HEAD, None)
         elif HEAD not in self._modules:
-            # Frozen, because training goes without the head: mdflow.training._head trains it apart.
+            # Frozen, because training goes without the head: mdflow.training.head trains it apart.
             head = (head or shipped_head()).requires_grad_(False).train(self.training)
             like = self.get_parameter("up3.weight")
             self.add_module(

@@ -4,8 +4,8 @@ import torch
 from torch import Tensor
 
 from mdflow.kernels.banded_correlation import banded_integer_correlation, on_whole_steps
-from mdflow.ops._tracing import without_autocast
 from mdflow.ops.correlation import LocalCorrelation, local_correlation
+from mdflow.ops.tracing import without_autocast
 
 
 class IntegerCorrelation(LocalCorrelation):

@@ -9,10 +9,9 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.kernels._core import available
+from mdflow.kernels.core_library import available
 from mdflow.kernels.ladder import HIDDEN, LAYERS, climb
 from mdflow.kernels.native import computes
-from mdflow.networks._unchanged import changed_part
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.fastflownet import DISPLACEMENTS, RADIUS
 from mdflow.networks.layers import (
@@ -29,6 +28,7 @@ from mdflow.networks.layers import (
     subtract_mean,
 )
 from mdflow.networks.network import Features, FlowNetwork, check_images
+from mdflow.networks.unchanged import changed_part
 from mdflow.networks.upsampling import ConvexUpsampling
 from mdflow.ops.correlation import LocalCorrelation
 from mdflow.ops.geometry import _is_any_size, _vector, resize_flow, warp

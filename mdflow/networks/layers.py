@@ -11,8 +11,8 @@ from mdflow.kernels.cosines import cosines
 from mdflow.kernels.half import convolve_chain
 from mdflow.kernels.native import require_one_shape, runs_native
 from mdflow.networks.convolution import Convolution, link, takes_float, takes_half
-from mdflow.ops._layout import in_fast_layout, in_safe_layout
 from mdflow.ops.geometry import _is_recorded, _resized, enlarge, warp
+from mdflow.ops.layout import in_fast_layout, in_safe_layout
 
 HALF = (torch.bfloat16, torch.float16)
 LARGEST = 2**23  # pixels of an enlarged frame; the maps of larger ones would take ten gigabytes and more

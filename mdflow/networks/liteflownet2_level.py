@@ -14,8 +14,8 @@ from mdflow.networks.layers import (
     start_near_zero,
     warp_inside,
 )
-from mdflow.ops._tracing import without_autocast
 from mdflow.ops.correlation import LocalCorrelation
+from mdflow.ops.tracing import without_autocast
 
 RADIUS = 3
 COST = (2 * RADIUS + 1) ** 2

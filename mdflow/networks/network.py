@@ -10,9 +10,9 @@ import torch
 from torch import Tensor, nn
 
 from mdflow.errors import InputError
-from mdflow.networks._calling import called
-from mdflow.networks._modes import MEANT
-from mdflow.ops._layout import in_fast_layout
+from mdflow.networks.calling import called
+from mdflow.networks.modes import MEANT
+from mdflow.ops.layout import in_fast_layout
 
 Features = list[Tensor]
 

@@ -19,9 +19,9 @@ from mdflow.networks.layers import (
     warp_inside,
 )
 from mdflow.networks.network import Features, FlowNetwork
-from mdflow.ops._tracing import without_autocast
 from mdflow.ops.correlation import LocalCorrelation
 from mdflow.ops.geometry import resize_flow, warp
+from mdflow.ops.tracing import without_autocast
 
 RADIUS = 4
 COST = (2 * RADIUS + 1) ** 2

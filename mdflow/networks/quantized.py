@@ -15,8 +15,8 @@ from torch.nn.utils.fusion import fuse_conv_bn_eval
 
 from mdflow.networks.integer_correlation import IntegerCorrelation
 from mdflow.networks.network import FlowNetwork
-from mdflow.ops._tracing import without_autocast
 from mdflow.ops.correlation import LocalCorrelation
+from mdflow.ops.tracing import without_autocast
 
 STEPS = 255  # between the least and the largest of 256 values
 DIGIT = 16  # how many times finer the steps of a remainder are; a remainder is called a second digit below

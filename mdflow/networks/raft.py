@@ -14,12 +14,12 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from mdflow.errors import InputError
-from mdflow.networks._raft_lookup import PortableLookup
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import Head, check_choice, fine_stages, normalize_features, scaled_frames, subtract_mean
 from mdflow.networks.network import Features, FlowNetwork
 from mdflow.networks.raft_correlation import CORRELATIONS, LEVELS, open_correlation
 from mdflow.networks.raft_encoder import BottleneckBlock, ResidualEncoder
+from mdflow.networks.raft_lookup import PortableLookup
 from mdflow.networks.raft_update import MotionEncoder, UpdateBlock
 from mdflow.networks.upsampling import BORDERS, UPSAMPLING, BilinearUpsampling, ConvexUpsampling
 from mdflow.ops.geometry import _is_any_size, _is_recorded, _resized, coordinate_grid, resize_flow

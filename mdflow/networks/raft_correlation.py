@@ -14,9 +14,9 @@ from torch.utils.checkpoint import checkpoint
 
 from mdflow.kernels.windows import has_windows, pack, windows
 from mdflow.networks.raft_windows import window_costs
-from mdflow.ops._layout import in_safe_layout
-from mdflow.ops._tracing import without_autocast
 from mdflow.ops.geometry import _is_recorded, sample
+from mdflow.ops.layout import in_safe_layout
+from mdflow.ops.tracing import without_autocast
 
 LEVELS = 4
 CORRELATIONS = ("fastest", "all_pairs", "on_demand")

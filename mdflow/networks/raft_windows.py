@@ -9,8 +9,8 @@ import torch.nn.functional as F
 from torch import Tensor
 from torch.utils.checkpoint import checkpoint
 
-from mdflow.ops._tracing import without_autocast
 from mdflow.ops.geometry import _constant, sample
+from mdflow.ops.tracing import without_autocast
 
 TILE = 4  # pixels of image 1, each way
 SLACK = 6  # pixels of image 2 by which a tile's block is wider than one window

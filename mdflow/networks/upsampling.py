@@ -11,9 +11,9 @@ from mdflow.kernels.mixing import convex_mix
 from mdflow.kernels.native import computes
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import Head
-from mdflow.ops._layout import in_safe_layout, needs_channels_first
-from mdflow.ops._tracing import without_autocast
 from mdflow.ops.geometry import bilinear_mix
+from mdflow.ops.layout import in_safe_layout, needs_channels_first
+from mdflow.ops.tracing import without_autocast
 
 TEMPERATURE = 0.25  # RAFT scales its logits so, to balance their gradient with the flow head's
 UPSAMPLING = ("bilinear", "convex")

@@ -9,13 +9,13 @@ from torch import Tensor, nn
 
 from mdflow.errors import InputError
 from mdflow.kernels import HAS_TRITON
-from mdflow.kernels._triton_check import triton_runs
 from mdflow.kernels.banded_correlation import banded_correlation
 from mdflow.kernels.listed_correlation import has_listed_correlation, listed_correlation
 from mdflow.kernels.native import require_one_shape
 from mdflow.kernels.tiled_correlation import tiled_correlation
-from mdflow.ops._sampler import has_sampler, sampler_correlation, sampler_runs
-from mdflow.ops._tracing import without_autocast
+from mdflow.kernels.triton_check import triton_runs
+from mdflow.ops.sampler import has_sampler, sampler_correlation, sampler_runs
+from mdflow.ops.tracing import without_autocast
 
 Displacements = list[tuple[int, int]]
 

@@ -9,9 +9,9 @@ from torch import Tensor
 from mdflow.config import SupervisedConfig
 from mdflow.errors import InputError
 from mdflow.kernels import HAS_TRITON
-from mdflow.kernels._triton_check import triton_runs
 from mdflow.kernels.census import CensusDistance
 from mdflow.kernels.native import require_one_shape
+from mdflow.kernels.triton_check import triton_runs
 from mdflow.ops.geometry import _resized, resize_flow
 from mdflow.system import ranks
 

@@ -7,8 +7,8 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.ops._layout import in_safe_layout
 from mdflow.ops.geometry import _resized, resize_flow
+from mdflow.ops.layout import in_safe_layout
 
 Size = tuple[int, int]
 SMALL = 0.4

@@ -24,7 +24,7 @@ Item = TypeVar("Item")
 Value = TypeVar("Value")
 
 groups_before = 0  # how many groups this launch had before the one that this process joined
-_alike = False  # whether all ranks are known to round alike, as those of mdflow.system._local_ranks do
+_alike = False  # whether all ranks are known to round alike, as those of mdflow.system.local_ranks do
 
 
 def join() -> None:

@@ -7,7 +7,7 @@ import torch
 from torch import Tensor
 
 from mdflow.config import AugmentConfig
-from mdflow.data.augment._affine import source_matrix
+from mdflow.data.augment.affine import source_matrix
 from mdflow.ops.geometry import coordinate_grid, sample
 from mdflow.system import ranks
 

@@ -11,9 +11,9 @@ import torch
 from mdflow.config import RunConfig
 from mdflow.data.batches import Batch
 from mdflow.errors import InputError
-from mdflow.inference._host import float32_by_default, processor_by_default
+from mdflow.inference.host import float32_by_default, processor_by_default
 from mdflow.system import processor, ranks
-from mdflow.system._cuda import cuda_problem
+from mdflow.system.cuda import cuda_problem
 
 
 def pick_device(name: str) -> torch.device:

@@ -6,8 +6,8 @@ from mdflow.data.batches import Cached, _Covering
 from mdflow.data.datasets.labelled import labelled_places
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
-from mdflow.evaluation._validation import labelled_size, validated_size
-from mdflow.training._start import (
+from mdflow.evaluation.validation import labelled_size, validated_size
+from mdflow.training.start import (
     open_sources,
 )
 

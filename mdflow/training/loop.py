@@ -16,13 +16,13 @@ from mdflow.config import RunConfig
 from mdflow.data.batches import Batch
 from mdflow.errors import InputError
 from mdflow.evaluation.examine import Examination
-from mdflow.networks._modes import start_training
-from mdflow.networks._one_decoder import OneDecoder, copies
+from mdflow.networks.modes import start_training
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.one_decoder import OneDecoder, copies
 from mdflow.system import ranks
 from mdflow.system.stopping import Stopped, stop_signal
-from mdflow.training._bar import progress_bar
-from mdflow.training._clock import UNKNOWN, Pace
+from mdflow.training.bar import progress_bar
+from mdflow.training.clock import UNKNOWN, Pace
 from mdflow.training.devices import _advice_on_memory, _training_modes, pick_device, precision, same_bits, to_device
 from mdflow.training.optimiser import (
     make_optimiser,

@@ -4,21 +4,21 @@ import sys
 from collections.abc import Mapping, Sequence
 
 from mdflow.config import NetworkConfig, RunConfig
-from mdflow.data._training_sets import what_is_read
 from mdflow.data.sample import Dataset
 from mdflow.data.tolerant import left_out_of
+from mdflow.data.training_sets import what_is_read
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.storage import write_whole
 from mdflow.system.text import printable
-from mdflow.training._clock import seconds_of_step
-from mdflow.training._start import (
+from mdflow.training.clock import seconds_of_step
+from mdflow.training.request import Request
+from mdflow.training.runs.folder import RunFolder
+from mdflow.training.runs.kept import set_aside
+from mdflow.training.start import (
     origin_of,
     warn_of_slow_start,
 )
-from mdflow.training.request import Request
-from mdflow.training.runs._kept import set_aside
-from mdflow.training.runs.folder import RunFolder
 
 FEW = 20  # steps, which are over before an estimate of their time would help
 

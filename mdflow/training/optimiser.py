@@ -39,7 +39,7 @@ def _with_rates(
             named += [group | {"share": factor} for group in _by_decay(own, config)]
     groups = [*_by_decay(rest, config), *named]
     if config.soap and not config.orthogonal:
-        from mdflow.training._soap import Soap  # half a second, which no other command should pay
+        from mdflow.training.soap import Soap  # half a second, which no other command should pay
 
         return Soap(groups, config.learning_rate, config.weight_decay)
     kind = Orthogonal if config.orthogonal else torch.optim.AdamW if config.decoupled else torch.optim.Adam

@@ -8,19 +8,19 @@ import torch
 from torch import Tensor
 
 from mdflow.config import AugmentConfig, PretrainConfig
-from mdflow.data._spread import Spread
 from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset
-from mdflow.evaluation._validation import examiner_of
-from mdflow.networks._one_decoder import one_decoder
-from mdflow.networks._own import as_flow_network
-from mdflow.networks._sizes import for_shrunk_frames
+from mdflow.data.spread import Spread
+from mdflow.evaluation.validation import examiner_of
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.one_decoder import one_decoder
+from mdflow.networks.own import as_flow_network
+from mdflow.networks.sizes import for_shrunk_frames
 from mdflow.ops.geometry import inside_frame, resize_flow
 from mdflow.ops.losses import endpoint_error, masked_mean
 from mdflow.ops.occlusion import visible_inside
-from mdflow.training._clock import UNKNOWN, Clock
 from mdflow.training.augment import Window, draw_window
+from mdflow.training.clock import UNKNOWN, Clock
 from mdflow.training.devices import _training_modes, pick_device
 from mdflow.training.loop import train
 from mdflow.training.pseudo_labels.imitation import Pair, imitation_loss, pseudo_labels

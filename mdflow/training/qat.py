@@ -6,9 +6,9 @@ from torch import Tensor
 from mdflow.config import QuantizeConfig
 from mdflow.data.batches import Batch, batches
 from mdflow.data.sample import Dataset
-from mdflow.evaluation._validation import examiner_of
-from mdflow.networks._sizes import for_shrunk_frames
+from mdflow.evaluation.validation import examiner_of
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.sizes import for_shrunk_frames
 from mdflow.ops.losses import supervised_loss
 from mdflow.training.augment import draw_window
 from mdflow.training.devices import pick_device

@@ -12,14 +12,14 @@ from mdflow.data.sample import Dataset
 from mdflow.distillation.labels.cache import MOST_BYTES, room_at
 from mdflow.errors import InputError
 from mdflow.migrations.runs import CORRECTED, read_record
-from mdflow.networks._own import check_crop
 from mdflow.networks.network import FlowNetwork
-from mdflow.system import _local_ranks, ranks
+from mdflow.networks.own import check_crop
+from mdflow.system import local_ranks, ranks
 from mdflow.system.memory import _shareable_bytes
 from mdflow.system.settings import _typed, _warn_once, nested, overlay
-from mdflow.training._start import start_of, starting_network
 from mdflow.training.devices import pick_device
 from mdflow.training.runs.folder import Run, begun, flat, run_config
+from mdflow.training.start import start_of, starting_network
 from teachers import known_name
 
 ANEW = "To change them, start another -o from its weights with --init."
@@ -128,7 +128,7 @@ def for_device(config: PretrainConfig | DistillConfig, one_pair: bool, gpu_facto
     usual = DistillConfig()
     if pick_device(config.device).type == "cpu":
         if one_pair and ranks.count() == 1:
-            cores = _local_ranks.usable() if config.minutes else 1
+            cores = local_ranks.usable() if config.minutes else 1
             return {"batch_size": cores, "data": {"workers": 0}}
         return {"batch_size": math.lcm(usual.batch_size, ranks.count())}
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1

@@ -9,10 +9,10 @@ from mdflow.config import AugmentConfig, SuperviseConfig, SupervisedConfig
 from mdflow.data.augment.copy_paste import collage_batches
 from mdflow.data.batches import Batch, _Covering, batches
 from mdflow.data.sample import Dataset
-from mdflow.evaluation._validation import validated_size
 from mdflow.evaluation.examine import Examiner
-from mdflow.networks._own import as_flow_network
+from mdflow.evaluation.validation import validated_size
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.own import as_flow_network
 from mdflow.ops.geometry import inside_frame
 from mdflow.training.augment import draw_geometry, erase
 from mdflow.training.loop import train

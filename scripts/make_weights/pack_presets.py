@@ -13,9 +13,9 @@ import cv2
 import numpy as np
 
 from mdflow import Predictor, read_image
-from mdflow.inference._core.built_in import built_in_plan
-from mdflow.inference._core.fastflownet import fastflownet_plan
-from mdflow.inference._core.plan import packed
+from mdflow.inference.core.built_in import built_in_plan
+from mdflow.inference.core.fastflownet import fastflownet_plan
+from mdflow.inference.core.plan import packed
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.presets import DEFAULT, PRESETS
 from scripts.make_weights.refiner.preset import preset_flow

@@ -14,11 +14,11 @@ from pathlib import Path
 from safetensors.torch import save_file
 
 from mdflow.commands.predictor import parse_option
-from mdflow.networks._mixing import mixed_weights
 from mdflow.networks.checkpoint import load_network, save_network
+from mdflow.networks.mixing import mixed_weights
 from mdflow.networks.network import FlowNetwork
 from teachers import WEIGHTS
-from teachers._from_raft import UPDATE
+from teachers.from_raft import UPDATE
 
 
 def main(words: Sequence[str] | None = None) -> None:

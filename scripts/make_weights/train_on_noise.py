@@ -17,7 +17,7 @@ from mdflow.data import open_dataset
 from mdflow.data.augment.occluders import Labelled
 from mdflow.data.sample import Sample
 from mdflow.evaluation.examine import Examination, Examiner
-from mdflow.inference._at_speed import AtSpeed
+from mdflow.inference.at_speed import AtSpeed
 from mdflow.inference.presets import shipped_network
 from mdflow.inference.refiner.plans import WEIGHTS
 from mdflow.inference.refiner.stored import with_plan

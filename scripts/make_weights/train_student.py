@@ -16,8 +16,8 @@ from safetensors.torch import load_file, save_file
 
 from mdflow.config import SHIPPED, UNTRAINED
 from mdflow.networks import create
-from mdflow.networks._head import Head, shipped_head
 from mdflow.networks.checkpoint import save_network
+from mdflow.networks.head import Head, shipped_head
 from mdflow.system.memory import keep_pages
 from mdflow.system.settings import build
 from scripts.make_weights.students import METHODS, Stage, check_method

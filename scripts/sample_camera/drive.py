@@ -12,8 +12,8 @@ import _roadside as roadside
 import av
 import cv2
 import numpy as np
-from _cards import View, look_up, noise
-from _traffic import traffic
+from cards import View, look_up, noise
+from traffic import traffic
 
 WIDTH, HEIGHT, FOCAL, RATE = 640, 360, 500, 30
 CLIP = range(150)

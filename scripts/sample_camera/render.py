@@ -13,9 +13,9 @@ import av
 import bpy
 import cv2
 import numpy as np
-from _light import bake, switch_on
-from _room import BALL_RADIUS, furnish, toys
+from light import bake, switch_on
 from mathutils.bvhtree import BVHTree
+from room import BALL_RADIUS, furnish, toys
 
 WIDTH, HEIGHT, FOCAL, RATE = 512, 384, 430, 20
 CLIP = range(120)

@@ -11,8 +11,8 @@ from films import blocks
 
 from benchmarks.interpolation import measure
 from mdflow import InputError, interpolate, track
-from mdflow.applications._inputs import open_predictor
-from mdflow.applications._videos import at_rate, frame_rate
+from mdflow.applications.inputs import open_predictor
+from mdflow.applications.videos import at_rate, frame_rate
 from mdflow.commands import main
 from mdflow.data.decoding.video import Video
 from mdflow.networks import create

@@ -9,8 +9,8 @@ import pytest
 from films import blocks, encode
 from programs import output_of
 
-from mdflow.applications._source import side_data
-from mdflow.applications._videos import without_repeats
+from mdflow.applications.source import side_data
+from mdflow.applications.videos import without_repeats
 from mdflow.commands import main
 from mdflow.data.decoding.video import Video
 

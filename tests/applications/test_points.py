@@ -6,7 +6,7 @@ import tifffile
 from noisy import panning
 
 from mdflow import InputError
-from mdflow.applications._points import read_points
+from mdflow.applications.points import read_points
 from mdflow.commands import main
 from mdflow.data.decoding.calibration import Calibration
 

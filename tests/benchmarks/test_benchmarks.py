@@ -66,7 +66,7 @@ def test_the_steps_of_the_gpu_benchmark_run(monkeypatch):
 def test_the_gpu_benchmark_has_the_head_and_its_operations(monkeypatch):
     ways = gpu.head_ways(images := gpu.random_images(1, (128, 128), torch.device("cpu")))
     assert {tuple(way().shape) for way in ways.values()} == {(1, 2, 128, 128)}
-    monkeypatch.setattr("mdflow.networks._head_frames.with_camera_motion", lambda flow, *_: flow)
+    monkeypatch.setattr("mdflow.networks.head_frames.with_camera_motion", lambda flow, *_: flow)
     shipped, *heads = (int(name.split()[-2]) for name in gpu.head_ways(images))
     assert 300 < shipped < 500 < min(heads) <= max(heads) < 1800
     assert 0 < max(int(name.split()[-2]) for name in ways) - max(heads) < 650  # the camera step

@@ -5,7 +5,7 @@ import pytest
 from noisy import panning, written
 from planning import planned
 
-from benchmarks import _snapshots, method
+from benchmarks import method, snapshots
 from mdflow.commands import main
 from mdflow.data.sample import Sample
 from mdflow.training.request import Request
@@ -82,7 +82,7 @@ def test_a_repeated_command_trains_only_what_is_missing(tmp_path, monkeypatch, c
     for row in ("distillation", "pretraining"):
         method.main([*words, "--steps", "1", "--rows", row])
     assert verbs == ["pretrain", "distill", "pretrain"] and "2 pairs, one seed" in capsys.readouterr().out
-    monkeypatch.setattr(_snapshots, "EVERY", 1)
+    monkeypatch.setattr(snapshots, "EVERY", 1)
     method.main([*words, "--steps", "1", "--rows", "student_labels", "--over-time"])
     rows = [line.split() for line in capsys.readouterr().out.splitlines()]
     result, snapshot = (row for row in rows if row[:1] in (["student_labels"], ["student_labels_seed1"]))

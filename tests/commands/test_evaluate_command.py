@@ -7,9 +7,9 @@ import numpy as np
 import pytest
 
 from mdflow.commands import main
-from mdflow.commands._rows import chosen_rows, data_name
 from mdflow.commands.evaluate import add_arguments, shown_fit
 from mdflow.commands.predictor import add_predictor_arguments, make_predictor
+from mdflow.commands.rows import chosen_rows, data_name
 from mdflow.data.io import write_flow, write_image
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError

@@ -10,7 +10,7 @@ from films import write_moving
 
 from mdflow import Predictor, read_flow, read_image
 from mdflow.commands import main
-from mdflow.kernels._core import library
+from mdflow.kernels.core_library import library
 
 pytestmark = pytest.mark.skipif(library() is None, reason="the core is not compiled")
 SLOW = {"torch", "kornia", "albumentations", "pydantic", "h5py", "scipy", "teachers"}

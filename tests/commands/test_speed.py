@@ -6,8 +6,8 @@ import pytest
 from mdflow.commands import main
 from mdflow.commands.speed import how_long
 from mdflow.data.io import read_flow, read_image, write_image
-from mdflow.inference._resolve import FALLBACKS, PRESETS, Preset
 from mdflow.inference.predictor import Predictor
+from mdflow.inference.resolve import FALLBACKS, PRESETS, Preset
 from mdflow.kernels.review import has_review
 from teachers import WEIGHTS, load
 
@@ -19,7 +19,7 @@ def presets(monkeypatch):
         "fast": Preset("fastflownet", {"fine_iterations": 0, "coarse_passes": 1}, "half", 0),
         "best": Preset("zero", {}, None, 1),
     }
-    for table in ("inference._resolve.FALLBACKS", "commands.speed.PRESETS"):
+    for table in ("inference.resolve.FALLBACKS", "commands.speed.PRESETS"):
         monkeypatch.setattr(f"mdflow.{table}", made)
 
 

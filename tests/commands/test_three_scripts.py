@@ -109,7 +109,7 @@ def test_the_report_has_a_chart_of_the_score_and_one_of_the_loss(call, tmp_path,
 
 @pytest.mark.slow
 def test_by_the_clock_each_core_takes_a_pair_and_one_of_them_speaks(call, tmp_path, monkeypatch, capfd):
-    monkeypatch.setattr("mdflow.system._local_ranks.usable", lambda: 2)
+    monkeypatch.setattr("mdflow.system.local_ranks.usable", lambda: 2)
     assert call("distill", *LADDER, "--minutes", 0.01, "--set", "never_worse=false") == 0
     run = tmp_path / "distill"
     assert build(DistillConfig, run / "config.yaml").batch_size == 2

@@ -17,8 +17,8 @@ from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 from mdflow.system.settings import build
 from mdflow.system.stopping import STATUS
-from mdflow.training._start import starting_network
 from mdflow.training.runs.layout import files_without_record
+from mdflow.training.start import starting_network
 from teachers import load
 
 SMALL = [

@@ -5,9 +5,9 @@ import pytest
 from noisy import panning, swirling
 
 from mdflow.config import DistillConfig
-from mdflow.data._division import ForTraining, divide, read_division
 from mdflow.data.mixture import Mixture
 from mdflow.data.sample import Sample
+from mdflow.data.split import ForTraining, divide, read_division
 from mdflow.data.tolerant import Tolerant
 from mdflow.distillation.labels.order import PairOrder
 from mdflow.errors import InputError

@@ -4,8 +4,8 @@ import pytest
 from pictures import texture
 
 from mdflow.data import open_datasets
-from mdflow.data._flow_files import FlowFiles
-from mdflow.data._flow_fit import contradicted
+from mdflow.data.flow_files import FlowFiles
+from mdflow.data.flow_fit import contradicted
 from mdflow.data.io import write_flow, write_image
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError

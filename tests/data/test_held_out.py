@@ -2,7 +2,7 @@ import numpy as np
 import pytest
 from toy import Pairs
 
-from mdflow.data._held_out import split
+from mdflow.data.held_out import split
 
 
 @pytest.mark.parametrize("step", [1, 3])

@@ -16,7 +16,7 @@ import torch
 from noisy import panning, written
 
 import mdflow
-from mdflow.applications._points import read_points
+from mdflow.applications.points import read_points
 from mdflow.commands import main
 from mdflow.data import limits
 from mdflow.errors import InputError
@@ -109,7 +109,7 @@ def test_arrays_and_tensors_have_the_same_limit():
 
 @pytest.mark.parametrize(("points", "end"), [(1, "\n"), (1, "\r"), (50, "\r\n")])
 def test_a_table_beyond_the_limit_is_refused_before_it_is_parsed(tmp_path, monkeypatch, points, end):
-    monkeypatch.setattr("mdflow.applications._table.decimal_sign", lambda *_: pytest.fail("parsed"))
+    monkeypatch.setattr("mdflow.applications.table.decimal_sign", lambda *_: pytest.fail("parsed"))
     header, line = ",".join(f"x{n},y{n}" for n in range(points)), ",".join(points * ["1,2"])
     (tmp_path / "a.csv").write_bytes((header + (end + line) * (2_600_000 // points)).encode())
     with pytest.raises(InputError, match=r"a\.csv has more than the limit of 2,500,000 points"):

@@ -5,7 +5,7 @@ import numpy as np
 import pytest
 from noisy import panning
 
-from mdflow.data._large_frames import windowed
+from mdflow.data.large_frames import windowed
 from mdflow.data.sample import Sample
 
 GROUND = panning(1, size=(720, 1280))[0] // 4 + 90

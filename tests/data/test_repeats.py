@@ -7,7 +7,7 @@ from films import encode
 from noisy import panning, written
 
 from mdflow import open_dataset
-from mdflow.data._division import AS_IT_IS, Division, ForTraining, divide
+from mdflow.data.split import AS_IT_IS, Division, ForTraining, divide
 
 
 @pytest.mark.parametrize(

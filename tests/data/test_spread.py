@@ -1,6 +1,6 @@
 from toy import Pairs
 
-from mdflow.data._spread import Spread
+from mdflow.data.spread import Spread
 from mdflow.system import ranks
 
 

@@ -9,10 +9,10 @@ from noisy import panning
 
 from mdflow.commands.export import _warn_of_worst_pixel
 from mdflow.data.sample import Sample
-from mdflow.deployment import _optimizer, export
-from mdflow.deployment._traced_head import ForOnnx
-from mdflow.networks._pooling import binned
+from mdflow.deployment import export, optimizer
+from mdflow.deployment.traced_head import ForOnnx
 from mdflow.networks.layers import subtract_mean
+from mdflow.networks.pooling import binned
 from mdflow.networks.zero import ZeroFlow
 from mdflow.ops.geometry import enlarge
 
@@ -29,7 +29,7 @@ class Centring(ZeroFlow):
 
 
 def test_the_mean_of_a_large_binned_frame_is_exact_even_without_the_private_rules(tmp_path, monkeypatch):
-    monkeypatch.setattr(_optimizer, "rewriter", SimpleNamespace(rewrite=_optimizer.rewriter.rewrite))
+    monkeypatch.setattr(optimizer, "rewriter", SimpleNamespace(rewrite=optimizer.rewriter.rewrite))
     frames = panning(2, size=(1080, 1920)) // 64 + 200
     export.write_model(export.to_onnx(Centring(), (1080, 1920)), file := tmp_path / "mean.onnx")
     assert export.compare(Centring(), file, [Sample("", *frames)]).largest < 1e-3

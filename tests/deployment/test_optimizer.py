@@ -23,7 +23,7 @@ SPLIT = "{ n = Neg (x) a = Concat <axis = 0> (x, n, n) b, c = Split (a, %s) y = 
     ],
 )
 def test_a_copy_goes_only_where_the_result_stays(runtimes, body, kind, left):
-    from mdflow.deployment._optimizer import optimize
+    from mdflow.deployment.optimizer import optimize
 
     given, inputs = onnx.parser.parse_model(HEAD + body), {"x": np.arange(18, dtype=np.float32).reshape(3, 6)}
     expected, model = runtimes.by_onnx_runtime(given)(inputs), ir.from_proto(given)

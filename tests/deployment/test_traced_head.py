@@ -4,8 +4,8 @@ import pytest
 import torch
 
 from mdflow.deployment.export import to_onnx
-from mdflow.networks._head import trend_of
 from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.head import trend_of
 from mdflow.ops.geometry import enlarge
 
 

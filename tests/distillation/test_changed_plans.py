@@ -7,7 +7,7 @@ import yaml
 from noisy import panning, written
 
 from mdflow.commands import main
-from mdflow.training.runs._resuming import PLAN_COPY
+from mdflow.training.runs.resuming import PLAN_COPY
 
 PLAN = Path("run/plan.yaml")
 BRIEF = "--size 64x64 --set score_pairs=1 --set student_steps=0 --set data.workers=0 --set never_worse=false"

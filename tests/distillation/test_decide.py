@@ -9,7 +9,7 @@ import yaml
 from planning import planned
 
 from mdflow.config import _installed
-from mdflow.data._division import Division
+from mdflow.data.split import Division
 from mdflow.distillation.decide import decide
 from mdflow.distillation.facts import Facts
 from mdflow.distillation.stored_plan import beside_turns, store_plan, stored_facts

@@ -201,6 +201,6 @@ def test_travel_can_be_forced_on_synthetic_scenes_which_have_no_clips(capsys):
 @pytest.mark.slow
 def test_two_processes_follow_one_plan(monkeypatch, capsys):
     clip((128, 72), 4)
-    monkeypatch.setattr("mdflow.system._local_ranks.usable", lambda: 2)
+    monkeypatch.setattr("mdflow.system.local_ranks.usable", lambda: 2)
     command = f"distill --data clip --student ladderflow {BRIEF} --set reference_flow=false --minutes 1 --dry-run"
     assert main(command.split()) == 0 and "2 process(es)" in capsys.readouterr().out

@@ -13,8 +13,8 @@ import mdflow
 from mdflow.commands import main
 from mdflow.distillation.decide import decide
 from mdflow.distillation.facts import Facts
-from mdflow.kernels._core import library
-from mdflow.ops._arrays import length
+from mdflow.kernels.core_library import library
+from mdflow.ops.arrays import length
 from mdflow.training.request import Request
 from teachers import load
 

@@ -13,16 +13,16 @@ import yaml
 
 from mdflow.commands import main
 from mdflow.config import DistillConfig
-from mdflow.data._division import AS_IT_IS, Division
 from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.split import AS_IT_IS, Division
 from mdflow.distillation import pretraining, session
 from mdflow.distillation.recipe import recipe_of
 from mdflow.distillation.stored_plan import beside_turns, store_plan
 from mdflow.distillation.turn import Size
 from mdflow.errors import InputError
 from mdflow.networks import create
-from mdflow.networks._one_decoder import start_with_one_decoder
 from mdflow.networks.checkpoint import save_network
+from mdflow.networks.one_decoder import start_with_one_decoder
 from mdflow.system.settings import _warn_once, dump, put
 from mdflow.training.optimiser import make_optimiser
 from mdflow.training.request import Request
@@ -64,7 +64,7 @@ OTHERS = {
 def quickly(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     _warn_once.cache_clear()
-    monkeypatch.setattr("mdflow.training._start.load", cache(load))
+    monkeypatch.setattr("mdflow.training.start.load", cache(load))
     monkeypatch.setattr("mdflow.distillation.distill.print_plan", lambda *_: None)  # which would validate
 
 
@@ -312,7 +312,7 @@ def test_pretraining_only_fine_tunes_weights_that_are_trained(network, recipe):
 
 @pytest.mark.parametrize("is_good", [True, False])
 def test_weights_with_one_decoder_are_fine_tuned_with_five_if_they_are_good(is_good, monkeypatch):
-    monkeypatch.setattr("mdflow.training._start.is_well_trained", lambda _: is_good)
+    monkeypatch.setattr("mdflow.training.start.is_well_trained", lambda _: is_good)
     start_with_one_decoder(network := create("fastflownet"))
     save_network(Path("mine.safetensors"), network)
     turn = planned("teacher.init=mine.safetensors")[1][1]
@@ -346,7 +346,7 @@ def test_a_short_run_validates_on_fewer_pairs_unless_their_number_is_typed(setti
 
 
 def test_a_typed_batch_size_of_one_role_is_not_raised_to_fill_the_cores(monkeypatch):
-    monkeypatch.setattr("mdflow.system._local_ranks.usable", lambda: 2)
+    monkeypatch.setattr("mdflow.system.local_ranks.usable", lambda: 2)
     for settings, processes in (("", 2), ("student_turn.batch_size=1", 1)):
         config, turns = planned(f"minutes=5 device=cpu {settings}")
         assert session.processes_of(config, Request({}), turns) == processes

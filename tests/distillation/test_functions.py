@@ -13,7 +13,7 @@ import mdflow
 from mdflow.commands import main
 from mdflow.config import SuperviseConfig
 from mdflow.data.sample import Sample, _Pairs
-from mdflow.evaluation._validation import examiner_of
+from mdflow.evaluation.validation import examiner_of
 from mdflow.training.runs.history import read_metrics
 
 pytestmark = pytest.mark.slow

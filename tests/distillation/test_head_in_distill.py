@@ -10,9 +10,9 @@ from safetensors.torch import load_file
 
 import mdflow
 from mdflow.commands import main
-from mdflow.networks._head import shipped_head
 from mdflow.networks.checkpoint import digest, read_network, save_network
 from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.head import shipped_head
 from mdflow.training import loop
 from mdflow.training.runs.history import read_metrics
 from teachers import load

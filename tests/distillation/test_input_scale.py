@@ -13,7 +13,7 @@ import mdflow
 from mdflow.commands import main
 from mdflow.config import QuantizeConfig
 from mdflow.distillation import session
-from mdflow.evaluation._validation import FEWEST_PIXELS
+from mdflow.evaluation.validation import FEWEST_PIXELS
 from mdflow.networks.checkpoint import save_network
 from mdflow.training.qat import qat_step
 from teachers import load

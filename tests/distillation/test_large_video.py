@@ -12,13 +12,13 @@ from noisy import panning, written
 import mdflow
 from mdflow.commands import main
 from mdflow.config import DistillConfig
-from mdflow.data._division import AS_IT_IS
-from mdflow.data._frame_sizes import FrameSizes
-from mdflow.data._large_frames import windowed
+from mdflow.data.frame_sizes import FrameSizes
+from mdflow.data.large_frames import windowed
 from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.split import AS_IT_IS
 from mdflow.distillation.binning import Chooser
 from mdflow.distillation.training_data import set_up
-from mdflow.evaluation._binning import Judge, Scale, best_scale, reference_of, try_scales
+from mdflow.evaluation.binning import Judge, Scale, best_scale, reference_of, try_scales
 from mdflow.system.settings import _warn_once
 from teachers import load
 
@@ -53,7 +53,7 @@ def binning_in(file):
 @pytest.mark.parametrize("classical", [False, True])
 def test_soft_video_is_binned_but_neither_small_things_nor_small_frames(classical, monkeypatch):
     if classical:
-        monkeypatch.setattr("mdflow.evaluation._binning.load", None)
+        monkeypatch.setattr("mdflow.evaluation.binning.load", None)
     pairs = Sample("", *soft(2)), small_things((720, 1280)), Sample("", *soft(2)[:, :640, :640])
     assert [Chooser(classical, FrameSizes(_Pairs([pair])))([pair]) for pair in pairs] == [2, 1, 1]
 

@@ -9,7 +9,7 @@ import torch
 from noisy import panning, written
 
 from mdflow.commands import main
-from mdflow.data.augment import _affine, colour
+from mdflow.data.augment import affine, colour
 from mdflow.distillation import method
 from mdflow.distillation.labels import stages
 from mdflow.distillation.labels.labels import LabelledPair
@@ -39,7 +39,7 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
     compose, flags = colour.albumentations.Compose, "--size 64x64 --set data.frame=64x64 --set score_pairs=1 --steps 4"
     with (
         patch.object(method, "RefinedFlow", wraps=method.RefinedFlow) as labelling,
-        patch.object(_affine, "get_affine_matrix2d", wraps=_affine.get_affine_matrix2d) as kornia,
+        patch.object(affine, "get_affine_matrix2d", wraps=affine.get_affine_matrix2d) as kornia,
         patch.object(compose, "__call__", autospec=True, side_effect=compose.__call__) as albumentations,
     ):
         assert main(f"distill --teacher fastflownet --student raft --data {clip} -o {run} {flags}".split()) == 0

@@ -13,13 +13,13 @@ from noisy import panning, written
 import mdflow
 from mdflow.commands import main
 from mdflow.config import DistillConfig
-from mdflow.data._division import AS_IT_IS
 from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.split import AS_IT_IS
 from mdflow.distillation import run as shared
 from mdflow.distillation.decide import NOISY, decide
 from mdflow.distillation.facts import Facts, measure
 from mdflow.distillation.training_data import set_up
-from mdflow.evaluation._video import noise_of
+from mdflow.evaluation.video import noise_of
 from mdflow.networks.checkpoint import digest, read_network
 from mdflow.training.request import Request
 from teachers import load

@@ -12,7 +12,7 @@ from toy import Pairs, Translation
 
 from mdflow import write_flow
 from mdflow.config import DistillConfig
-from mdflow.data._division import AS_IT_IS, Division, ForTraining
+from mdflow.data.split import AS_IT_IS, Division, ForTraining
 from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.labels.labels import LabelledPair
 from mdflow.distillation.labels.mask import masked

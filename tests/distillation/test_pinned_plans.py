@@ -33,7 +33,7 @@ def changes(settings):
 
 @pytest.mark.parametrize("settings", PINNED)
 def test_the_plan_is_the_pinned_one(settings, monkeypatch):
-    monkeypatch.setattr("mdflow.system._local_ranks.usable", lambda: 1)
+    monkeypatch.setattr("mdflow.system.local_ranks.usable", lambda: 1)
     assert changes(settings) == PINNED[settings]
 
 

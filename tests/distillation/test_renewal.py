@@ -10,7 +10,7 @@ from planning import plan_of
 from toy import Pairs
 
 from mdflow.config import DistillConfig
-from mdflow.data.augment._plain_crops import enlarged_crop, plain_crop
+from mdflow.data.augment.plain_crops import enlarged_crop, plain_crop
 from mdflow.data.sample import Sample
 from mdflow.distillation import renewal
 from mdflow.distillation.labels.cache import LabelCache

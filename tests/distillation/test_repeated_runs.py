@@ -11,8 +11,8 @@ from toy import Pairs
 
 import mdflow
 from mdflow.commands import main
-from mdflow.data._division import AS_IT_IS, LARGEST, bounded
 from mdflow.data.batches import scaled
+from mdflow.data.split import AS_IT_IS, LARGEST, bounded
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.history import read_metrics
 from teachers import load

@@ -12,13 +12,13 @@ from planning import plan_of
 
 from mdflow.commands import main
 from mdflow.config import DistillConfig
-from mdflow.data._division import AS_IT_IS, Division
 from mdflow.data.sample import Sample
+from mdflow.data.split import AS_IT_IS, Division
 from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.renewal import Window
 from mdflow.distillation.training_data import Material
 from mdflow.training import loop
-from mdflow.training._head import example_of
+from mdflow.training.head import example_of
 from teachers import load
 
 

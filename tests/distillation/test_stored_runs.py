@@ -22,7 +22,7 @@ import pytest
 import yaml
 
 from mdflow.config import DistillConfig, PretrainConfig
-from mdflow.data._division import Division
+from mdflow.data.split import Division
 from mdflow.distillation import pretraining
 from mdflow.distillation.recipe import recipe_of
 from mdflow.distillation.stored_plan import beside_turns, store_plan, stored_turns
@@ -30,7 +30,7 @@ from mdflow.distillation.turn import PER_TURN, Turn
 from mdflow.errors import InputError
 from mdflow.migrations.configs import ENDED
 from mdflow.system.settings import build
-from mdflow.training import _start
+from mdflow.training import start as _start
 from mdflow.training.request import Request
 from mdflow.training.runs.folder import flat, open_run
 
@@ -54,7 +54,7 @@ def requests(run):
 
 
 def planned(request):
-    with patch.multiple(_start, load=load, untrained=untrained), patch("mdflow.system._local_ranks.usable", lambda: 1):
+    with patch.multiple(_start, load=load, untrained=untrained), patch("mdflow.system.local_ranks.usable", lambda: 1):
         return planning.planned(request)
 
 

@@ -42,7 +42,7 @@ def hidden_weights(tmp_path, monkeypatch):
 
     for module, name in (
         ("mdflow.networks.checkpoint", "safe_open"),
-        ("mdflow.networks._head", "load_file"),
+        ("mdflow.networks.head", "load_file"),
         ("mdflow.inference.refiner.stored", "load_file"),
         ("mdflow.inference.refiner.plans", "load_file"),
     ):

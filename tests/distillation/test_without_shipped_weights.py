@@ -20,12 +20,12 @@ from mdflow.data.sample import Sample
 from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.labels.samples import packed, unpacked
 from mdflow.errors import InputError
-from mdflow.evaluation._classical import ByClassicalReference
+from mdflow.evaluation.classical import ByClassicalReference
 from mdflow.networks import create
 from mdflow.networks.checkpoint import read_network
 from mdflow.system.settings import build
-from mdflow.training._head import camera_example
-from mdflow.training._new_head import add_new_head, has_new_head, views_of
+from mdflow.training.head import camera_example
+from mdflow.training.new_head import add_new_head, has_new_head, views_of
 
 ROOT = Path(__file__).parents[2]
 SHORT = "--data clip --steps 2 --size 64x64 --set score_pairs=1"

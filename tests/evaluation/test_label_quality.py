@@ -2,7 +2,7 @@ import numpy as np
 import pytest
 from toy import Pairs
 
-from mdflow.evaluation._reference import is_clearly_worse, mean_distance
+from mdflow.evaluation.reference import is_clearly_worse, mean_distance
 
 PAIR = Pairs()[0]
 

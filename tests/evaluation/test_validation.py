@@ -11,19 +11,19 @@ from toy import Pairs, Translation
 
 from mdflow import Predictor
 from mdflow.config import DistillConfig
-from mdflow.data._division import AS_IT_IS
 from mdflow.data.sample import Sample
+from mdflow.data.split import AS_IT_IS
 from mdflow.distillation.decide import best_size
 from mdflow.distillation.facts import Facts, candidates
 from mdflow.distillation.training_data import Material
-from mdflow.evaluation._by_reference import ByReference, Measured
-from mdflow.evaluation._reference import VIEWS, flow_in_view, inside_frame, reliable, with_median
-from mdflow.evaluation._validation import digest_of
-from mdflow.inference._at_speed import AtSpeed
+from mdflow.evaluation.by_reference import ByReference, Measured
+from mdflow.evaluation.reference import VIEWS, flow_in_view, inside_frame, reliable, with_median
+from mdflow.evaluation.validation import digest_of
+from mdflow.inference.at_speed import AtSpeed
 from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.inference.refiner.stored import with_plan
 from mdflow.networks import create
-from mdflow.networks._sizes import SIZES, size_of
+from mdflow.networks.sizes import SIZES, size_of
 from teachers import load
 
 
@@ -135,7 +135,7 @@ def test_a_gpus_times_do_not_decide_the_size(validation, monkeypatch, on_cuda, e
     def measured(one):
         return Measured(0, np.full(3, 1 if one.head else error), None, np.zeros(3), [])
 
-    monkeypatch.setattr("mdflow.evaluation._by_reference.is_on_cuda", lambda _: on_cuda)
+    monkeypatch.setattr("mdflow.evaluation.by_reference.is_on_cuda", lambda _: on_cuda)
     monkeypatch.setattr(validation, "measured", measured)
     monkeypatch.setattr(validation, "seconds", lambda one: 1 + one.head)
     assert size_for(validation, create("fastflownet", fine_iterations=1), {}, head=True)["head"] == head
@@ -178,7 +178,7 @@ class Painted(Translation):
 
 def voted_by(monkeypatch, third):
     """A validation on a pair that moves right by 2 pixels, whose pseudo-labels are the flow `third`."""
-    monkeypatch.setattr("mdflow.evaluation._by_reference.RefinedFlow", lambda *_, **__: lambda *_: third)
+    monkeypatch.setattr("mdflow.evaluation.by_reference.RefinedFlow", lambda *_, **__: lambda *_: third)
     return ByReference([Pairs(size=96)[0]])
 
 
@@ -202,7 +202,7 @@ def test_reliable_pixels_are_valid_and_visible_and_have_no_outlier():
 def test_a_turn_that_loses_a_small_moving_thing_is_behind_one_that_errs_more_on_the_floor(monkeypatch):
     still, truth = np.zeros((2, 96, 96, 2), np.float32)
     truth[40:50, 40:50, 0] = 2
-    monkeypatch.setattr("mdflow.evaluation._reference.with_median", lambda pair, _: replace(pair, flow12=truth))
+    monkeypatch.setattr("mdflow.evaluation.reference.with_median", lambda pair, _: replace(pair, flow12=truth))
     validation = ByReference([Sample("", *panning(2, step=0, noise=2, size=(96, 96)))])
     blind, shifted = Painted(still), Painted(truth + 0.05)
     assert validation.error(blind) < validation.error(shifted) and validation.ratio(blind, shifted) > 1

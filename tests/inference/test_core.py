@@ -12,9 +12,9 @@ import torch
 from mdflow import Predictor
 from mdflow.commands import main
 from mdflow.errors import InputError
-from mdflow.inference._core.plan import packed
-from mdflow.inference._core.preset import SHRINK, given_plan, preset_plan
 from mdflow.inference.adapted import RESULT, speed_file
+from mdflow.inference.core.plan import packed
+from mdflow.inference.core.preset import SHRINK, given_plan, preset_plan
 from mdflow.inference.presets import PRESETS, shipped_network
 from mdflow.inference.refiner.plans import (
     _PLANAR,
@@ -30,8 +30,8 @@ from mdflow.inference.refiner.plans import (
     own,
     sides,
 )
-from mdflow.kernels import _core
-from mdflow.kernels._core import open_context
+from mdflow.kernels import core_library
+from mdflow.kernels.core_library import open_context
 from mdflow.kernels.review import CAMERA, FEATURES, SECOND, has_review
 from mdflow.kernels.settling import CLUES, VERDICTS
 from mdflow.networks.checkpoint import save_network
@@ -164,7 +164,7 @@ def test_the_pair_before_is_a_start_as_in_the_reference():
 
 def test_occlusion_and_confidence_are_those_of_the_reference():
     context = open_context(pack_presets.WEIGHTS.read_bytes())
-    flow, hidden, sure, back, back_hidden, back_sure = context.compute(PAIR, False, list(_core.binding.OUTPUTS))
+    flow, hidden, sure, back, back_hidden, back_sure = context.compute(PAIR, False, list(core_library.binding.OUTPUTS))
     for mask, chance, images, flows in (
         (hidden, sure, PAIR, (flow, back)),
         (back_hidden, back_sure, PAIR[::-1], (back, flow)),
@@ -226,7 +226,7 @@ def test_a_predictor_follows_its_network_and_can_be_copied_and_shared():
 
 
 def test_without_a_core_a_speed_says_that_it_takes_another_method(monkeypatch):
-    monkeypatch.setattr(_core, "library", lambda: None)
+    monkeypatch.setattr(core_library, "library", lambda: None)
     with pytest.warns(UserWarning, match="takes another method"):
         assert Predictor(speed="fast").network.name == "fastflownet"
 
@@ -246,7 +246,7 @@ def run(tmp_path):
 @pytest.mark.parametrize("speed", ["fastest", "fast"])
 def test_what_was_learned_is_exported(run, speed):
     assert main(["export", "--speed", speed, "--checkpoint", str(run), "-o", str(run / "mine.mdflow")]) == 0
-    context = _core.binding.Context(_core.library(), weights=run / "mine.mdflow")
+    context = core_library.binding.Context(core_library.library(), weights=run / "mine.mdflow")
     (flow,) = context.compute(PAIR, False)
     assert context.preset == speed
     assert np.array_equal(flow, Predictor(speed=speed, checkpoint=run)(*PAIR))

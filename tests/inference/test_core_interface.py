@@ -5,7 +5,7 @@ import numpy as np
 import pytest
 
 from mdflow import __version__
-from mdflow.kernels import _core
+from mdflow.kernels import core_library
 from scripts.make_weights.pack_presets import WEIGHTS
 
 CORE = WEIGHTS.parents[1]
@@ -14,9 +14,9 @@ SIZE, MOTION = (192, 256), (5, 3)
 
 @pytest.fixture(scope="module")
 def flow_of():
-    if not _core.available():
+    if not core_library.available():
         pytest.skip("needs a compiler")
-    context = _core.binding.Context(_core.library(), "balanced", WEIGHTS, 1)
+    context = core_library.binding.Context(core_library.library(), "balanced", WEIGHTS, 1)
     return lambda frames: context.compute(list(frames), False)[0]
 
 

@@ -16,13 +16,14 @@ from noisy import panning
 
 from mdflow import DenseFlow, InputError, Predictor, read_flow, read_image
 from mdflow.commands import main
-from mdflow.inference._core.choice import exported_plan
-from mdflow.inference._core.plan import packed
+from mdflow.inference.core.choice import exported_plan
+from mdflow.inference.core.plan import packed
 from mdflow.inference.predictor import image_tensor
-from mdflow.kernels._core import library, open_context
+from mdflow.kernels.core_library import library, open_context
 from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import save_network
 from scripts.make_weights import pack_presets
+from scripts.make_weights.refiner.pipeline import behind_ladderflow
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
@@ -131,11 +132,12 @@ CHANGES = {
 @pytest.mark.parametrize("speed", [None, "fast"])
 @pytest.mark.parametrize("change", CHANGES)
 def test_a_changed_network_runs_in_pytorch_and_says_so(change, speed, monkeypatch):
-    predictor = Predictor(speed=speed) if speed else Predictor(result())
+    predictor = behind_ladderflow(speed) if speed else Predictor(result())
     predictor.network.note = "an attribute that nothing reads"
     assert predictor.describe().endswith("in the C library")
     CHANGES[change](predictor.network, monkeypatch)
-    monkeypatch.setattr("mdflow.inference._core.contexts.open_context", None)
+    for plan in ("fastflownet.weights_of", "preset.network_step"):
+        monkeypatch.setattr(f"mdflow.inference.core.{plan}", None)
     monkeypatch.setattr("mdflow.networks.ladderflow.climb", None)
     assert "in PyTorch, since" in predictor.describe() and np.isfinite(predictor(*PAIR)).all()
 

@@ -9,7 +9,7 @@ import torch
 
 import mdflow
 from mdflow import DenseFlow, Predictor, open_dataset
-from mdflow.inference._core.built_in import shipped_weights
+from mdflow.inference.core.built_in import shipped_weights
 from mdflow.kernels.review import has_review
 from scripts.make_weights.refiner.last_step import FINER, Weigher, after_last_step, enlarged, evidence_of
 from scripts.make_weights.refiner.preset import before_last_step

@@ -8,7 +8,7 @@ import torch
 
 from mdflow import Predictor
 from mdflow.commands import predict
-from mdflow.deployment._core_file import ShippedPreset
+from mdflow.deployment.core_file import ShippedPreset
 from mdflow.inference.presets import shipped_network
 from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.inference.refiner.stored import RELEASED, with_plan

@@ -3,7 +3,7 @@ from contextlib import contextmanager
 import pytest
 import torch
 
-from mdflow.kernels import _core, native
+from mdflow.kernels import core_library, native
 from mdflow.kernels.kept import made
 
 
@@ -29,12 +29,12 @@ def other_library(monkeypatch):
     monkeypatch.setattr(native, "known_panel", None)
     monkeypatch.setattr(native, "known_unit", False)
     native.native_library.cache_clear()
-    _core.library.cache_clear()
+    core_library.library.cache_clear()
     made.clear()
     yield
     monkeypatch.undo()
     native.native_library.cache_clear()
-    _core.library.cache_clear()
+    core_library.library.cache_clear()
     made.clear()
 
 

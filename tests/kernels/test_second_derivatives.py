@@ -8,17 +8,17 @@ import torch
 from torch import Tensor
 
 import teachers
-from mdflow.kernels._sweeps import swept
-from mdflow.kernels._warp import Warp
 from mdflow.kernels.census import CensusDistance
 from mdflow.kernels.cosines import cosines
 from mdflow.kernels.listed_correlation import listed_correlation
 from mdflow.kernels.native import panel, without_kernels
 from mdflow.kernels.normalization import _InstanceNorm
+from mdflow.kernels.sweeps import swept
 from mdflow.kernels.tiled_correlation import tiled_correlation
+from mdflow.kernels.warp import Warp
 from mdflow.kernels.windows import windows
 from mdflow.kernels.winograd import WinogradConvolution
-from mdflow.networks._solver import Sweeps, relaxed
+from mdflow.networks.solver import Sweeps, relaxed
 from mdflow.ops.correlation import backend
 
 MAPS = 2, 32, 6, 7

@@ -5,11 +5,11 @@ import torch
 import torch.nn.functional as F
 
 from mdflow.errors import InputError
-from mdflow.kernels._sweeps import KernelSweeps
-from mdflow.kernels._warp import Warp, has_warp
 from mdflow.kernels.native import panel, without_kernels
 from mdflow.kernels.normalization import _InstanceNorm
-from mdflow.networks._solver import Sweeps
+from mdflow.kernels.sweeps import KernelSweeps
+from mdflow.kernels.warp import Warp, has_warp
+from mdflow.networks.solver import Sweeps
 from mdflow.ops.geometry import warp
 
 pytestmark = pytest.mark.skipif(panel() is None, reason="no kernels for this processor, or no compiler")

@@ -12,7 +12,7 @@ import pytest
 import torch
 
 from mdflow.errors import InputError
-from mdflow.kernels import _triton_check
+from mdflow.kernels import triton_check
 from mdflow.ops.correlation import backend, local_correlation, usual_backend
 
 KERNELS = {
@@ -94,8 +94,8 @@ def test_without_triton_the_backend_says_so_and_is_not_the_usual_one(monkeypatch
 
 def test_a_gpu_takes_triton_where_it_is(monkeypatch):
     monkeypatch.setattr("mdflow.ops.correlation.HAS_TRITON", True)
-    monkeypatch.setattr(_triton_check, "known", {})
-    monkeypatch.setattr(_triton_check, "launch", lambda device: None)
+    monkeypatch.setattr(triton_check, "known", {})
+    monkeypatch.setattr(triton_check, "launch", lambda device: None)
     assert usual_backend(SimpleNamespace(device=torch.device("cuda"))) == "triton"
     assert usual_backend(torch.empty(1, 3, 8, 8)) == "tiled"
 
@@ -105,8 +105,8 @@ def test_a_triton_that_cannot_launch_is_a_warning_once(monkeypatch, recwarn):
         raise RuntimeError("Failed to find C compiler.")
 
     monkeypatch.setattr("mdflow.ops.correlation.HAS_TRITON", True)
-    monkeypatch.setattr(_triton_check, "known", {})
-    monkeypatch.setattr(_triton_check, "launch", launch)
+    monkeypatch.setattr(triton_check, "known", {})
+    monkeypatch.setattr(triton_check, "launch", launch)
     features = SimpleNamespace(device=torch.device("cuda", 1))
     assert usual_backend(features) == usual_backend(features) == "plain"
     assert ["cuda:1" in str(one.message) and "Failed to find" in str(one.message) for one in recwarn] == [True]
@@ -130,7 +130,7 @@ def test_kernels_are_launched_on_the_device_of_their_tensors(monkeypatch):
         for name in KERNELS[module.__name__.rpartition(".")[2]]:
             monkeypatch.setattr(module, name, kernel)
     one = torch.zeros(1, 1, 4, 4, requires_grad=True)
-    _triton_check.launch(one.device)
+    triton_check.launch(one.device)
     triton_census.census_distance(one, one, 1).sum().backward()
     triton_correlation.correlate(one, one, [0], [0]).sum().backward()
     assert launches == [1] * 7

@@ -18,11 +18,11 @@ from mdflow.errors import InputError
 from mdflow.kernels.native import without_kernels
 from mdflow.kernels.review import has_review
 from mdflow.networks import create
-from mdflow.networks._head import shipped_head, trend_of
-from mdflow.networks._head_frames import KernelFrames, TensorFrames
-from mdflow.networks._sizes import at_size
 from mdflow.networks.checkpoint import digest, load_network, save_network
 from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.head import shipped_head, trend_of
+from mdflow.networks.head_frames import KernelFrames, TensorFrames
+from mdflow.networks.sizes import at_size
 from teachers import load
 
 needs_core = pytest.mark.skipif(not has_review(), reason="needs a compiler")
@@ -246,7 +246,7 @@ def test_at_full_scale_a_new_head_replaces_the_finest_decoder_and_a_stored_one_f
 
 def test_a_file_with_a_head_opens_without_the_shipped_one(tmp_path, monkeypatch):
     save_network(path := tmp_path / "own.safetensors", network := with_own_head())
-    monkeypatch.setattr("mdflow.networks._head.SHIPPED", tmp_path / "missing")
+    monkeypatch.setattr("mdflow.networks.head.SHIPPED", tmp_path / "missing")
     assert load_network(path).options == network.options
 
 

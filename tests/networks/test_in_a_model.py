@@ -12,8 +12,8 @@ from torch.optim.swa_utils import AveragedModel, update_bn
 from mdflow import Predictor
 from mdflow.kernels.native import without_kernels
 from mdflow.networks import create
-from mdflow.networks._modes import evaluating, start_training
 from mdflow.networks.checkpoint import digest, save_network
+from mdflow.networks.modes import evaluating, start_training
 from teachers import load
 
 RESULT = {"shrink": 2, "fine_iterations": 0, "head": True}

@@ -3,7 +3,7 @@
 import pytest
 import torch
 
-from mdflow.networks._mixing import mixed_weights
+from mdflow.networks.mixing import mixed_weights
 from scripts.make_weights.ship_weights import mean_of
 
 

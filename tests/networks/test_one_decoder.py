@@ -9,7 +9,7 @@ from planning import planned
 
 import mdflow
 from mdflow.networks import create
-from mdflow.networks._one_decoder import has_one_decoder, one_decoder, start_with_one_decoder
+from mdflow.networks.one_decoder import has_one_decoder, one_decoder, start_with_one_decoder
 from mdflow.training.request import Request
 from teachers import load
 

@@ -11,7 +11,7 @@ import torch
 from mdflow import Predictor
 from mdflow.errors import InputError
 from mdflow.networks import create
-from mdflow.networks._own import as_flow_network, check_crop
+from mdflow.networks.own import as_flow_network, check_crop
 
 
 def module_of(forward, **attributes):

@@ -6,7 +6,7 @@ from safetensors.torch import load_file
 
 from mdflow.commands import main
 from mdflow.networks import create
-from mdflow.networks._raft_start import start_as_matcher
+from mdflow.networks.raft_start import start_as_matcher
 
 
 @pytest.mark.parametrize("name", ["raft", "raft_small", "gma", "deqflow"])

@@ -9,9 +9,9 @@ from noisy import panning
 from mdflow import Predictor
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.deployment.runtime import OnnxPredictor
-from mdflow.networks._pooling import pooled, pooled_rows
-from mdflow.networks._sizes import SIZES, at_size
 from mdflow.networks.checkpoint import save_network
+from mdflow.networks.pooling import pooled, pooled_rows
+from mdflow.networks.sizes import SIZES, at_size
 from teachers import load
 
 PAIR = panning(2, step=12, size=(224, 288))

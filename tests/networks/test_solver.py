@@ -1,7 +1,7 @@
 import pytest
 import torch
 
-from mdflow.networks._solver import relaxed
+from mdflow.networks.solver import relaxed
 
 
 @pytest.mark.parametrize("shape", [(1, 1, 1), (1, 1, 6), (2, 5, 1), (2, 4, 6), (3, 5, 7)])

@@ -1,8 +1,8 @@
 import numpy as np
 import pytest
 
-from mdflow.ops._arrays import pixel_grid
-from mdflow.ops._motion_weights import motion_weights
+from mdflow.ops.arrays import pixel_grid
+from mdflow.ops.motion_weights import motion_weights
 
 PLACES = pixel_grid((240, 320)) - np.float32([160, 120])
 CAMERAS = {

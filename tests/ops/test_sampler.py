@@ -7,7 +7,8 @@ import pytest
 import torch
 
 from mdflow.errors import InputError
-from mdflow.ops import _sampler, correlation
+from mdflow.ops import correlation
+from mdflow.ops import sampler as _sampler
 from mdflow.ops.correlation import backend, local_correlation, usual_backend
 from teachers import load
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from mdflow.reports._conclusion import Ending, conclusion
-from mdflow.reports._last_table import DIS, FAST
+from mdflow.reports.conclusion import Ending, conclusion
+from mdflow.reports.last_table import DIS, FAST
 
 FILE = Ending("run/teacher.safetensors")
 START = "teacher at the start, with the shipped head"

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from mdflow.distillation.plan_text import size_line
-from mdflow.reports._last_table import legend_of, outcome_of
+from mdflow.reports.last_table import legend_of, outcome_of
 
 
 def test_the_legend_explains_only_what_the_table_shows():

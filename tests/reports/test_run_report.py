@@ -11,8 +11,8 @@ from mdflow.data.io import write_image
 from mdflow.data.sample import Sample, _Pairs
 from mdflow.distillation.session import NO_MOTION
 from mdflow.networks import create
-from mdflow.reports import _sections, _training
-from mdflow.reports._last_table import DIS, FAST, Learned
+from mdflow.reports import sections, training
+from mdflow.reports.last_table import DIS, FAST, Learned
 
 FIGURES = {
     DIS: {"reference": 7.0},
@@ -36,7 +36,7 @@ def report(tmp_path, start):
         result, video = copy.deepcopy(start), {"your video": _Pairs([Sample("<pair>", frame, frame)])}
         next(result.parameters()).data += 0.01 * trained
         networks, examiner = {"teacher": Learned(start, result)}, lambda _: SimpleNamespace(score=9)
-        _training.write_report(tmp_path, "Training <it>.", remarks, networks, FIGURES, examiner, video, ())
+        training.write_report(tmp_path, "Training <it>.", remarks, networks, FIGURES, examiner, video, ())
         return (tmp_path / "report.html").read_text(encoding="utf-8").partition("<body>")[2]
 
     return written
@@ -74,7 +74,7 @@ def test_no_curve_has_only_two_points(report, tmp_path, monkeypatch, steps, curv
     stages = {"round1_teacher": {step: {"labels": 1.0} for step in range(steps)}}
     stages["round1_teacher/held-out"] = {steps: {"score": 8}}
     (tmp_path / "metrics.jsonl").touch()
-    for module in (_sections, _training):
+    for module in (sections, training):
         monkeypatch.setattr(module, "read_metrics", lambda _: stages)
     page = report()
     assert page.count("<polyline") == page.count("Training curves") == curves

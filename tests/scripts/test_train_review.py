@@ -12,7 +12,7 @@ from mdflow.inference.refiner.plans import PLANS, Settle, Vote, weights_of
 from mdflow.inference.refiner.stored import PLAN, plan_in, released
 from mdflow.kernels.review import FEATURES, has_review
 from mdflow.kernels.settling import CLUES
-from mdflow.ops._arrays import sampled, stays_inside
+from mdflow.ops.arrays import sampled, stays_inside
 from mdflow.ops.directions import warp
 from scripts.make_weights import train_on_noise, train_refiner
 from scripts.make_weights.refiner import missed_objects as intruders

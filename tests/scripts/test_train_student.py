@@ -10,10 +10,10 @@ from safetensors.torch import load_file
 from torch import nn
 
 from mdflow.networks import create
-from mdflow.networks._head import shipped_head
+from mdflow.networks.head import shipped_head
 from scripts.make_weights import recipes
 from teachers import load
-from teachers._from_raft import UPDATE
+from teachers.from_raft import UPDATE
 from teachers.recognise import MOTION, error_of
 
 ROOT = Path(__file__).parents[2]

@@ -5,7 +5,7 @@ import pytest
 import torch
 
 from mdflow.errors import InputError
-from mdflow.system import _local_ranks, ranks
+from mdflow.system import local_ranks, ranks
 
 pytestmark = pytest.mark.slow
 
@@ -21,7 +21,7 @@ def meet_then_refuse(folder):
 
 def test_ranks_meet_and_a_refusal_of_the_second_ends_both(tmp_path):
     with pytest.raises(InputError, match=r"^Frame 7 is damaged\.$"):
-        _local_ranks.run_on(2, partial(meet_then_refuse, tmp_path))
+        local_ranks.run_on(2, partial(meet_then_refuse, tmp_path))
     (own, mean0), (other, mean1) = ((tmp_path / name).read_text().split() for name in "01")
     assert (int(own), mean0, mean1) == (os.getpid(), "0.5", "0.5")
     assert ranks.count() == 1
@@ -37,10 +37,10 @@ def die_as_the_second():
 
 def test_a_crash_of_another_rank_is_told():
     with pytest.raises(RuntimeError, match="ValueError: out of order"):
-        _local_ranks.run_on(2, die_as_the_second)
+        local_ranks.run_on(2, die_as_the_second)
 
 
 @pytest.mark.parametrize(("threads", "processes"), [(1, 1), (2, 2), (3, 2), (6, 4), (64, 4)])
 def test_processes_follow_the_threads(monkeypatch, threads, processes):
     monkeypatch.setattr(torch, "get_num_threads", lambda: threads)
-    assert _local_ranks.usable() == processes
+    assert local_ranks.usable() == processes

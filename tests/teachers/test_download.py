@@ -18,7 +18,8 @@ from mdflow import Predictor
 from mdflow.commands import main
 from mdflow.errors import InputError
 from mdflow.networks import create
-from teachers import _download, _published, load
+from teachers import download as _download
+from teachers import load, published_weights
 
 PEER = Path(__file__).parents[3] / "shared" / "data" / "peers" / "raft-small.pth"
 SCENE = cv2.resize(np.random.default_rng(0).integers(0, 256, (24, 24, 3), np.uint8), (132, 128))
@@ -49,7 +50,7 @@ class Handler(BaseHTTPRequestHandler):
 def publish(monkeypatch, port, content):
     """Point all published weights at this port and this content."""
     checksum = f"sha256:{hashlib.sha256(content).hexdigest()[:8]}"
-    for known in _published.WEIGHTS.values():
+    for known in published_weights.WEIGHTS.values():
         for name, weights in known.items():
             url = f"http://127.0.0.1:{port}/{Path(weights.url).name}"
             monkeypatch.setitem(known, name, weights._replace(url=url, checksum=checksum))
@@ -131,12 +132,12 @@ def test_a_failed_download_names_address_and_place_and_leaves_nothing(server, mo
 @pytest.mark.parametrize("fault", ["busy", "cut", "dropped"])
 def test_a_fault_that_passes_costs_another_try(server, fault):
     server.faults = [fault, fault, None]
-    assert _published.weights_of("fastflownet", "published").fetch().read_bytes() == server.content
+    assert published_weights.weights_of("fastflownet", "published").fetch().read_bytes() == server.content
 
 
 def test_a_slow_host_is_waited_for_and_an_unreachable_one_is_not(server, monkeypatch):
     monkeypatch.setattr(_download, "CONNECT_SECONDS", 1)
-    server.delay, weights, tries = 1.5, _published.weights_of("fastflownet", "published"), []
+    server.delay, weights, tries = 1.5, published_weights.weights_of("fastflownet", "published"), []
     weights.fetch().unlink()
     assert len(server.asked) == 1
 
@@ -164,7 +165,7 @@ def test_offline_it_ends_at_once_and_takes_a_file_that_was_put_there(server, mon
 
 
 def test_a_damaged_copy_is_replaced_also_by_several_at_once(server):
-    weights = _published.weights_of("fastflownet", "published")
+    weights = published_weights.weights_of("fastflownet", "published")
     weights.fetch().write_bytes(server.content[:99])
     with ThreadPoolExecutor(4) as pool:
         assert all(pool.map(lambda _: weights.fetch().read_bytes() == server.content, range(4)))

@@ -11,7 +11,7 @@ import mdflow
 from mdflow.commands import main
 from mdflow.errors import InputError
 from mdflow.kernels.review import has_review
-from mdflow.ops._arrays import length
+from mdflow.ops.arrays import length
 from teachers import WEIGHTS, load
 
 DATA = Path(__file__).parents[2] / "data"
@@ -61,7 +61,7 @@ def test_one_exported_file_gives_pytorchs_flow_at_every_size(size, pair, exporte
 
 @pytest.fixture(scope="module")
 def exported(tmp_path_factory):
-    from mdflow.kernels._core import open_context
+    from mdflow.kernels.core_library import open_context
 
     file = tmp_path_factory.mktemp("roads") / "roads.mdflow"
     assert main(["export", "--network", "fastflownet=roads", "-o", str(file)]) == 0

@@ -13,7 +13,7 @@ import toy
 from toy import Pairs, Translation
 
 from mdflow.config import SuperviseConfig
-from mdflow.system._spawning import can_spawn
+from mdflow.system.spawning import can_spawn
 from mdflow.training import supervise
 from mdflow.training.runs.folder import RunFolder, open_run
 

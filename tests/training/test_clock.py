@@ -4,8 +4,8 @@ import pytest
 
 from mdflow.config import PretrainConfig
 from mdflow.errors import InputError
-from mdflow.training import _clock
-from mdflow.training._clock import Clock
+from mdflow.training import clock as _clock
+from mdflow.training.clock import Clock
 from mdflow.training.runs.folder import RunFolder, open_run
 
 

@@ -11,14 +11,14 @@ from planning import plan_of
 from torch.utils.data import default_collate
 
 from mdflow.config import AugmentConfig, DistillConfig, OptimiserConfig
-from mdflow.data.augment._head_crops import CROP, crop_of
+from mdflow.data.augment.head_crops import CROP, crop_of
 from mdflow.data.sample import Sample
 from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.labels.samples import LabelSamples
 from mdflow.distillation.loss import label_terms
 from mdflow.ops.geometry import enlarge, inside_frame, warp
-from mdflow.training._head import camera_example, head_loss, learning_head
 from mdflow.training.devices import to_device
+from mdflow.training.head import camera_example, head_loss, learning_head
 from mdflow.training.optimiser import _with_rates, update
 from teachers import load
 
@@ -40,7 +40,7 @@ def crops(example, count, rng):
 
 @pytest.mark.parametrize("size", [(250, 330), (70, 90)])
 def test_a_crop_warps_back_and_starts_near_its_labels(network, size, monkeypatch):
-    monkeypatch.setattr("mdflow.data.augment._head_crops.NOISY", 0)
+    monkeypatch.setattr("mdflow.data.augment.head_crops.NOISY", 0)
     rng = np.random.default_rng(0)
     batch = crops(camera_example(network, pan(9, size), False, rng), 8, rng)
     counted = (batch["weight"] * inside_frame(batch["flow12"]))[:, 0] > 0

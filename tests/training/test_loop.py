@@ -11,10 +11,10 @@ from toy import Translation
 from mdflow.config import OptimiserConfig, RunConfig
 from mdflow.errors import InputError
 from mdflow.evaluation.examine import Examination
-from mdflow.networks._own import as_flow_network, check_crop
+from mdflow.networks.own import as_flow_network, check_crop
 from mdflow.system import processor
 from mdflow.training import loop
-from mdflow.training._clock import Clock
+from mdflow.training.clock import Clock
 from mdflow.training.loop import Average, make_optimiser, pick_device, precision, set_rate, to_device, update
 from mdflow.training.runs.folder import open_run
 from mdflow.training.runs.watch import LARGEST_BAD_ROW
@@ -313,7 +313,7 @@ def test_a_step_that_is_not_finite_leaves_no_trace_in_running_statistics(tmp_pat
 
 @pytest.mark.parametrize(("every", "steps"), [(0, ["0", "1", "2/3", "3/3"]), (30, ["0", "3/3"])])
 def test_a_log_file_gets_plain_lines_of_progress(tmp_path, monkeypatch, capsys, every, steps):
-    monkeypatch.setattr("mdflow.training._bar.LINE_EVERY", every)
+    monkeypatch.setattr("mdflow.training.bar.LINE_EVERY", every)
     network, config = Translation(), settings(tmp_path)
     loop.train(network, pull(network), stream, examine, config, 99, open_run(config), "stage", replan=lambda _: 3)
     *lines, rest = capsys.readouterr().err.split("\n")
@@ -324,7 +324,7 @@ def test_a_log_file_gets_plain_lines_of_progress(tmp_path, monkeypatch, capsys, 
 @pytest.mark.parametrize(("terminal", "pattern"), [(False, r"(\S+) so far, (\S+) left"), (True, r"([\d:]+)<([\d:]+)")])
 def test_the_time_left_adds_up_to_the_minutes_at_a_changing_pace(tmp_path, monkeypatch, capsys, terminal, pattern):
     time = SimpleNamespace(now=0, monotonic=lambda: time.now)
-    monkeypatch.setattr("mdflow.training._clock.time", time)
+    monkeypatch.setattr("mdflow.training.clock.time", time)
     monkeypatch.setattr("tqdm.std.time", time.monotonic)
     monkeypatch.setattr("sys.stderr.isatty", lambda: terminal)
     network, config = Translation(), settings(tmp_path, checkpoint_every=1000, score_every=1000)
@@ -344,7 +344,7 @@ def test_the_time_left_adds_up_to_the_minutes_at_a_changing_pace(tmp_path, monke
 
 def test_by_the_clock_the_rate_follows_the_time_that_is_over(tmp_path, monkeypatch):
     time = SimpleNamespace(now=0, monotonic=lambda: time.now)
-    monkeypatch.setattr("mdflow.training._clock.time", time)
+    monkeypatch.setattr("mdflow.training.clock.time", time)
     course = {"learning_rate": 1, "warm_up": 0.2, "constant": 0.5, "final": 0}
     network, config, rates = Translation(), settings(tmp_path, optimiser=course), {}
     clock, optimiser = Clock(1, folder := open_run(config)), torch.optim.SGD(network.parameters())

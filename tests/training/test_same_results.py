@@ -11,11 +11,11 @@ from pytorch_optimizer import SOAP
 from mdflow import Predictor
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.networks import create
-from mdflow.networks._one_decoder import one_decoder, start_with_one_decoder
+from mdflow.networks.one_decoder import one_decoder, start_with_one_decoder
 from mdflow.ops.geometry import enlarge
-from mdflow.training._soap import BETAS, COVARIANCES, RENEWED_EVERY, Soap
 from mdflow.training.loop import Average
 from mdflow.training.muon import Orthogonal
+from mdflow.training.soap import BETAS, COVARIANCES, RENEWED_EVERY, Soap
 from mdflow.training.unsupervised import Crops
 from teachers import load
 

@@ -6,13 +6,13 @@ from types import SimpleNamespace
 import pytest
 
 from mdflow.config import DistillConfig
-from mdflow.data._division import AS_IT_IS
+from mdflow.data.split import AS_IT_IS
 from mdflow.distillation.decide import best_size
 from mdflow.distillation.facts import Facts, binnings, candidates
 from mdflow.distillation.training_data import Material
-from mdflow.evaluation._binning import Scale
+from mdflow.evaluation.binning import Scale
 from mdflow.networks import create
-from mdflow.networks._sizes import WITH_HEAD, best_trade
+from mdflow.networks.sizes import WITH_HEAD, best_trade
 
 
 @pytest.mark.parametrize(

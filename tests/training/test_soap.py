@@ -6,8 +6,8 @@ from torch import nn
 
 from mdflow.config import OptimiserConfig
 from mdflow.system.pickled import read_pickled
-from mdflow.training._soap import MOMENTUM
 from mdflow.training.optimiser import make_optimiser
+from mdflow.training.soap import MOMENTUM
 
 CONFIG = OptimiserConfig(soap=True, learning_rate=0.02)
 X = torch.randn(4, 2, 8, 8, generator=torch.Generator().manual_seed(0))
@@ -64,7 +64,7 @@ def test_a_device_without_eigh_has_its_bases_found_on_the_cpu(monkeypatch):
         return layer.weight.cpu()
 
     usual, seen = trained("cpu"), set()
-    monkeypatch.setattr("mdflow.training._soap.NO_EIGH", ("cuda",))
+    monkeypatch.setattr("mdflow.training.soap.NO_EIGH", ("cuda",))
     for name in ("eigh", "qr"):
         real = getattr(torch.linalg, name)
         monkeypatch.setattr(torch.linalg, name, lambda one, real=real: seen.add(one.device.type) or real(one))

@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from ._binding import OUTPUTS, Context
+from .binding import OUTPUTS, Context
 
 __all__ = ["BothWays", "DenseFlow"]
 __version__ = "0.6.0"

@@ -1,5 +1,5 @@
 // A flow takes the motion of a moving camera where a codec has copied blocks, or where it is one period off.
-// mdflow/ops/_camera_step.py is the reference, and has the reasons for the numbers. Lengths are |dx| + |dy| in quarters of
+// mdflow/ops/camera_step.py is the reference, and has the reasons for the numbers. Lengths are |dx| + |dy| in quarters of
 // the cells that are compared.
 
 #pragma once

@@ -1,4 +1,4 @@
-// FastFlowNet's refinement head. Its reference is mdflow/networks/_head.py. The frames' sides are multiples of 32.
+// FastFlowNet's refinement head. Its reference is mdflow/networks/head.py. The frames' sides are multiples of 32.
 
 #pragma once
 

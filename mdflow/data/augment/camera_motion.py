@@ -8,7 +8,7 @@ import numpy as np
 
 from mdflow.data.augment.copy_paste import placed
 from mdflow.data.sample import Sample
-from mdflow.ops._arrays import pixel_grid
+from mdflow.ops.arrays import pixel_grid
 
 PACES = 1.0, 12.0  # pixels: the slowest and the fastest standard deviation of a pan
 

@@ -17,7 +17,7 @@ from mdflow.data.augment.distractors import add_wall, shadowed, vignetted
 from mdflow.data.batches import Batch, either_way, planes
 from mdflow.data.sample import Dataset
 from mdflow.data.scenes.scenery import draw_outline, random_direction
-from mdflow.ops._arrays import pixel_grid
+from mdflow.ops.arrays import pixel_grid
 from mdflow.system import ranks
 
 OUTLINES, SIDE = 256, 96  # how many shapes things have, and their size in pixels

@@ -3,7 +3,7 @@
 import cv2
 import numpy as np
 
-from mdflow.ops._arrays import pixel_grid
+from mdflow.ops.arrays import pixel_grid
 
 
 def waves(size: tuple[int, ...], length: float, rng: np.random.Generator) -> np.ndarray:

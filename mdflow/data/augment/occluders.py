@@ -9,9 +9,9 @@ from collections.abc import Sequence
 import cv2
 import numpy as np
 
-from mdflow.data._h264 import after_h264
 from mdflow.data.augment.copy_paste import _pasted
 from mdflow.data.augment.distractors import add_wall, banded, shadowed, vignetted, waves
+from mdflow.data.h264 import after_h264
 from mdflow.data.scenes.scenery import random_direction
 
 Labelled = tuple[np.ndarray, ...]  # two images (H,W,3) uint8, their flow (2,H,W), and where that is known (H,W)

@@ -8,7 +8,7 @@ import cv2
 import numpy as np
 from tqdm import tqdm
 
-from mdflow.data.curation._small_things import contrast_of, detailed, travel
+from mdflow.data.curation.small_things import contrast_of, detailed, travel
 from mdflow.errors import InputError
 
 SMALL_WIDTH = 320

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import numpy as np
 
-from mdflow.data.datasets._written import is_written_folder, is_written_image
+from mdflow.data.datasets.written import is_written_folder, is_written_image
 from mdflow.data.decoding.containers import is_still
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES, VIDEO_SUFFIXES
 from mdflow.data.io import read_flow, read_images, read_mask

@@ -9,9 +9,9 @@ import numpy as np
 
 from mdflow.data.datasets.files import FileDataset, PairFiles, folders_below, list_folders, list_images, require_folder
 from mdflow.data.decoding.levels import say_once
-from mdflow.data.sequences._paired import Pair, counterparts, paired, unrelated_among
 from mdflow.data.sequences.beside import is_beside
 from mdflow.data.sequences.films import Film, arrange, listed
+from mdflow.data.sequences.paired import Pair, counterparts, paired, unrelated_among
 from mdflow.data.sequences.stills import ImageFiles
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home

@@ -4,14 +4,13 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from mdflow.data.curation.curated import Curated
-from mdflow.data.datasets._inner_folders import part_at
-from mdflow.data.datasets._left_out import say_written
-from mdflow.data.datasets._written import is_curated
 from mdflow.data.datasets.chairs import FlyingChairs
 from mdflow.data.datasets.files import entries, list_folders
 from mdflow.data.datasets.frames import Frames
 from mdflow.data.datasets.hd1k import Hd1k
+from mdflow.data.datasets.inner_folders import part_at
 from mdflow.data.datasets.kitti import Kitti2012, Kitti2012Multiview, Kitti2015, Kitti2015Multiview, KittiRaw, _name_of
+from mdflow.data.datasets.left_out import say_written
 from mdflow.data.datasets.middlebury import Middlebury
 from mdflow.data.datasets.own_pairs import OwnPairs
 from mdflow.data.datasets.sintel import Sintel
@@ -19,6 +18,7 @@ from mdflow.data.datasets.spring import Spring
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.datasets.things import SceneFlow, ThingsSubset
 from mdflow.data.datasets.videos import Videos
+from mdflow.data.datasets.written import is_curated
 from mdflow.data.decoding.levels import say_once
 from mdflow.data.packing.packed import Packed
 from mdflow.data.packing.shards import Shards

@@ -21,7 +21,7 @@ def labelled_only(dataset: Dataset, source: str) -> Dataset:
             "use mdflow pretrain for unlabelled frames."
         )
     if isinstance(dataset, OwnPairs):
-        from mdflow.data._flow_files import check_convention  # here, since it imports PyTorch
+        from mdflow.data.flow_files import check_convention  # here, since it imports PyTorch
 
         check_convention(dataset, places, source)
     if len(places) == len(dataset):

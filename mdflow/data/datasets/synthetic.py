@@ -7,8 +7,8 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.sample import Sample
-from mdflow.data.scenes._drives.dashcam import Drive
-from mdflow.data.scenes._featureless import featureless
+from mdflow.data.scenes.drives.dashcam import Drive
+from mdflow.data.scenes.featureless import featureless
 from mdflow.data.scenes.hardness import hard_textures, with_shadows
 from mdflow.data.scenes.recording import compress, expose, open_shutter
 from mdflow.data.scenes.regular import regular_surfaces

@@ -8,9 +8,9 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.curation.curate import curate as curate_clip
-from mdflow.data.datasets._left_out import frames_beside_videos, say_left_out
 from mdflow.data.datasets.files import entries, folders_below, is_film, list_folders, list_images, natural
 from mdflow.data.datasets.frames import FrameFolder, _say_if_paired
+from mdflow.data.datasets.left_out import frames_beside_videos, say_left_out
 from mdflow.data.decoding.levels import say_once
 from mdflow.data.decoding.stacks import Stack, open_film, stacks_among
 from mdflow.data.decoding.video import Video

@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from mdflow.data.decoding._alpha import without_alpha
+from mdflow.data.decoding.alpha import without_alpha
 from mdflow.data.decoding.levels import choose_levels, to_8_bits
 from mdflow.data.io import in_colour
 from mdflow.data.limits import check_pixels

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from mdflow.data.decoding._alpha import without_alpha
+from mdflow.data.decoding.alpha import without_alpha
 from mdflow.data.decoding.damage import Damage, check_claim
 from mdflow.data.decoding.levels import say_once
 from mdflow.errors import missing

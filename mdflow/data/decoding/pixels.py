@@ -9,7 +9,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from mdflow.data.decoding._alpha import may_have_alpha, with_alpha, without_alpha
+from mdflow.data.decoding.alpha import may_have_alpha, with_alpha, without_alpha
 from mdflow.data.decoding.containers import check_image_bytes
 from mdflow.data.decoding.damage import Damage
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from itertools import pairwise, product
 from math import isfinite, prod
 
-from mdflow.data.decoding._ome import Series, first_series
-from mdflow.data.decoding._times import SECONDS_IN
+from mdflow.data.decoding.ome import Series, first_series
+from mdflow.data.decoding.times import SECONDS_IN
 
 NAMES = {"C": "channels", "Z": "depths", "P": "positions"}
 _CHANNELS_ALONE = "The stack has one time and depth: its channels are taken as frames."

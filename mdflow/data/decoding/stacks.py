@@ -13,7 +13,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from mdflow.data.decoding._alpha import without_alpha
+from mdflow.data.decoding.alpha import without_alpha
 from mdflow.data.decoding.damage import Damage
 from mdflow.data.decoding.levels import Levels, levels_of_sequence
 from mdflow.data.decoding.noise import structure

@@ -7,7 +7,7 @@ import cv2
 import numpy as np
 from av.sidedata.sidedata import SideDataContainer
 
-from mdflow.data.decoding._alpha import without_alpha
+from mdflow.data.decoding.alpha import without_alpha
 from mdflow.data.decoding.levels import Levels, to_8_bits
 
 

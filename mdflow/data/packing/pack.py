@@ -15,7 +15,7 @@ from mdflow.data.order import runs_of
 from mdflow.data.packing.packed import DESCRIPTION, arrays_of, open_store, sample_key
 from mdflow.data.sample import Dataset, Sample, evenly, spread
 from mdflow.errors import InputError
-from mdflow.system._spawning import ByFile, can_spawn, spawning
+from mdflow.system.spawning import ByFile, can_spawn, spawning
 from mdflow.system.storage import require_room, whole_file
 
 if TYPE_CHECKING:

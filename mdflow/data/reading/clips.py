@@ -5,10 +5,10 @@ from collections.abc import Sequence
 from os.path import commonpath
 from pathlib import Path
 
-from mdflow.data.datasets._left_out import frames_beside_videos, say_left_out, say_written
 from mdflow.data.datasets.files import is_image, list_images
 from mdflow.data.datasets.frames import _say_if_paired, clip_folders, folders_of_frames, frames_below
 from mdflow.data.datasets.known import LABELLED, known_layout
+from mdflow.data.datasets.left_out import frames_beside_videos, say_left_out, say_written
 from mdflow.data.datasets.videos import list_videos, videos_below
 from mdflow.data.decoding.stacks import is_stack
 from mdflow.errors import InputError

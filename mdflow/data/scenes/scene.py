@@ -7,7 +7,7 @@ from functools import cached_property
 import cv2
 import numpy as np
 
-from mdflow.ops import _arrays
+from mdflow.ops import arrays
 
 BEND_ITERATIONS = 8  # a bend shrinks distances by at most MAX_BEND_SLOPE: 0.35**8 is far below 1e-3 px
 MAX_BEND_SLOPE = 0.35
@@ -58,7 +58,7 @@ class View:
 
 def pixel_grid(height: int, width: int) -> np.ndarray:
     """The points (x, y) of a frame's pixels, (height,width,2) float32."""
-    return _arrays.pixel_grid((height, width)).copy()
+    return arrays.pixel_grid((height, width)).copy()
 
 
 def look(bend: np.ndarray, points: np.ndarray) -> np.ndarray:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from itertools import pairwise
 from pathlib import Path
 
-from mdflow.data.sequences._pauses import places_at, seconds_of
+from mdflow.data.sequences.pauses import places_at, seconds_of
 
 COUNTERS = {"f", "fr", "frame", "frames", "img", "image", "im", "t", "time", "pic", "picture", "photo", "page"}
 """Words before the number that counts frames: img_t003_c01 is the fourth image of a channel."""

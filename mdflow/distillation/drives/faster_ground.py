@@ -6,7 +6,7 @@ import cv2
 import numpy as np
 
 from mdflow.data.sample import Sample, _added_in, _Completed
-from mdflow.ops._arrays import length, pixel_grid
+from mdflow.ops.arrays import length, pixel_grid
 
 FASTEST = 0.25  # the most that is added, as a share of the distance to the ground at the frame's lower edge
 NEAREST = 0.3  # of its distance that a point keeps; only labels far outside the frame would come nearer

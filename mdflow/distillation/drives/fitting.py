@@ -3,7 +3,7 @@
 import cv2
 import numpy as np
 
-from mdflow.ops._arrays import length
+from mdflow.ops.arrays import length
 
 NARROWING = 16, 8, 4, 2, 1, 1, 1  # times the tolerance, in each iteration
 CELLS, REACH = 80, 1.5  # across the frame's longer side; the deviation in such cells of the blur that spreads residuals

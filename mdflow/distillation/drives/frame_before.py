@@ -9,7 +9,7 @@ import numpy as np
 
 from mdflow.distillation.drives.fitting import corrected, robust_solution
 from mdflow.distillation.labels.labels import LabelledPair, Origin
-from mdflow.ops._arrays import length, pixel_grid, sampled, stays_inside
+from mdflow.ops.arrays import length, pixel_grid, sampled, stays_inside
 
 SAMPLES = 4000  # pixels of a frame, about, that the cameras are fitted to
 ENOUGH = 0.1  # of a frame's pixels must be visible in both other frames

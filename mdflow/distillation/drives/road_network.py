@@ -11,7 +11,7 @@ from safetensors.torch import load_file
 
 from mdflow.config import _ROADS
 from mdflow.inference.predictor import image_tensor
-from mdflow.networks._parts import PartsHead
+from mdflow.networks.parts import PartsHead
 from mdflow.networks.raft import FACTOR, RAFT
 from teachers import WEIGHTS, load
 

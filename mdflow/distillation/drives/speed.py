@@ -13,7 +13,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from mdflow.data.scenes._drives.rendering import Part
+from mdflow.data.scenes.drives.rendering import Part
 from mdflow.distillation.drives.ego_motion import Motion, Point, agreement, coordinates_of
 from mdflow.distillation.drives.road_network import View
 

@@ -10,11 +10,11 @@ from typing import NamedTuple
 
 import numpy as np
 
-from mdflow.data._division import ForTraining
-from mdflow.data._for_threads import for_thread
-from mdflow.data._frame_sizes import clips_by_name
+from mdflow.data.for_threads import for_thread
+from mdflow.data.frame_sizes import clips_by_name
 from mdflow.data.sample import Dataset, _spread_order
-from mdflow.data.scenes._drives.rendering import Part
+from mdflow.data.scenes.drives.rendering import Part
+from mdflow.data.split import ForTraining
 from mdflow.distillation.drives.ego_motion import (
     Motion,
     Point,

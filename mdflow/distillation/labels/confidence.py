@@ -5,10 +5,10 @@ import torch
 from torch import Tensor
 
 from mdflow.config import ConfidenceConfig
-from mdflow.ops._unexplained import CENSUS_RADIUS, unexplained
 from mdflow.ops.geometry import _is_readable
 from mdflow.ops.losses import inside_border
 from mdflow.ops.occlusion import visible_inside
+from mdflow.ops.unexplained import CENSUS_RADIUS, unexplained
 
 
 @torch.no_grad()

@@ -9,10 +9,10 @@ from itertools import chain, islice
 import torch
 
 from mdflow.config import DistillConfig
-from mdflow.data._division import ForTraining
-from mdflow.data._flow_files import FlowFiles
-from mdflow.data._for_threads import for_thread
-from mdflow.data._spread import own_places
+from mdflow.data.flow_files import FlowFiles
+from mdflow.data.for_threads import for_thread
+from mdflow.data.split import ForTraining
+from mdflow.data.spread import own_places
 from mdflow.errors import InputError
 from mdflow.system import ranks
 

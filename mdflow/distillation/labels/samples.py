@@ -8,16 +8,16 @@ import numpy as np
 import torch
 
 from mdflow.config import AugmentConfig
-from mdflow.data._large_frames import part_of
-from mdflow.data.augment._hard_views import HardViews
-from mdflow.data.augment._head_crops import Example, crop_of
-from mdflow.data.augment._plain_crops import SHIFT, enlarged_crop, plain_crop
+from mdflow.data.augment.hard_views import HardViews
+from mdflow.data.augment.head_crops import Example, crop_of
+from mdflow.data.augment.plain_crops import SHIFT, enlarged_crop, plain_crop
 from mdflow.data.batches import Batch, cut, scaled
+from mdflow.data.large_frames import part_of
 from mdflow.data.sample import Sample, _Pairs
 from mdflow.distillation.drives.faster_ground import with_faster_ground
 from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.labels.scale import labelling_shrink
-from mdflow.ops._motion_weights import motion_weights
+from mdflow.ops.motion_weights import motion_weights
 
 FOR_HEAD = "head/"
 VIEWED = 720, 1280  # the part of a larger frame that an augmented view is of; from more it would alias

@@ -7,18 +7,18 @@ from functools import partial
 
 import numpy as np
 
-from mdflow.data._division import AS_IT_IS, ForTraining, bounded
-from mdflow.data._flow_files import FlowFiles
-from mdflow.data._large_frames import WIDE_WINDOW, WINDOW, binned, windowed
 from mdflow.data.batches import _covering
+from mdflow.data.flow_files import FlowFiles
+from mdflow.data.large_frames import WIDE_WINDOW, WINDOW, binned, windowed
 from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.split import AS_IT_IS, ForTraining, bounded
 from mdflow.distillation.labels.labels import BothWays, LabelledPair
 from mdflow.distillation.labels.scale import FITS, labelling_shrink
-from mdflow.inference._at_speed import AtSpeed
+from mdflow.inference.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
 from mdflow.kernels.review import has_review
-from mdflow.networks._sizes import for_shrunk_frames
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.sizes import for_shrunk_frames
 
 Source = Callable[[ForTraining, int], LabelledPair]  # labels the pair at an index of a video
 

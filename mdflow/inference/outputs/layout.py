@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from mdflow.data.datasets._written import PREDICTED, beginning, has_flow_pictures
+from mdflow.data.datasets.written import PREDICTED, beginning, has_flow_pictures
 from mdflow.system.ownership import Layout, json_lines
 
 CLIPS = "clips.jsonl"

@@ -18,19 +18,19 @@ from mdflow.errors import InputError
 from mdflow.migrations.configs import RECIPES
 from mdflow.migrations.runs import read_config
 from mdflow.networks import create
-from mdflow.networks._own import is_code, require_named
-from mdflow.networks._sizes import set_size, size_of
 from mdflow.networks.checkpoint import load_weights, read_network, save_network
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.own import is_code, require_named
+from mdflow.networks.sizes import set_size, size_of
 from mdflow.system import ranks
 from mdflow.system.ownership import OutputFolder
 from mdflow.system.paths import utf8_name
 from mdflow.system.pickled import read_pickled
 from mdflow.system.settings import _as_yaml, _flat, _typed, build
 from mdflow.system.storage import write_whole, writing
-from mdflow.training.runs._events import forget_events
-from mdflow.training.runs._resuming import may_change, note_changes
+from mdflow.training.runs.events import forget_events
 from mdflow.training.runs.layout import EVENTS_SUFFIX, LOGS, REPORT, RESULTS, RUN
+from mdflow.training.runs.resuming import may_change, note_changes
 
 Run = TypeVar("Run", bound=RunConfig)
 

@@ -6,7 +6,7 @@ import cv2
 import numpy as np
 import torch
 
-from mdflow.inference._core.preset import adviser
+from mdflow.inference.core.preset import adviser
 from mdflow.inference.refiner.carrying import carried
 
 

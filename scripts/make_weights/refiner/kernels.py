@@ -9,7 +9,7 @@ import numpy as np
 import torch
 
 from mdflow.errors import InputError
-from mdflow.kernels._core import call
+from mdflow.kernels.core_library import call
 from mdflow.kernels.review import CAMERA, FEATURES, LARGEST, MOST, SECOND, Candidate, checked
 
 MARGIN = 4  # as in descriptor.h

@@ -9,9 +9,9 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
-from mdflow.inference._core.plan import in_a_row
+from mdflow.inference.core.plan import in_a_row
 from mdflow.inference.refiner.cells import Grid
-from mdflow.kernels._core import call
+from mdflow.kernels.core_library import call
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import chained, convolution
 from scripts.make_weights.refiner.pipeline import Review, shrunk

@@ -5,7 +5,7 @@ import numpy as np
 
 from mdflow.data.augment.distractors import waves
 from mdflow.data.augment.occluders import Labelled
-from mdflow.ops._arrays import sampled, stays_inside
+from mdflow.ops.arrays import sampled, stays_inside
 from scripts.make_weights.refiner.pairs import SIZE
 
 

@@ -4,7 +4,7 @@ A light network blurs motion across edges, and loses what is smaller than the wa
 fine ones, four kinds of step take turns: a *search* for each cell's best match however far off, a *vote* in which a
 learned scorer chooses among a cell's own motion, its neighbours' and that match, a variational step that *settles* the
 flow by learned weights, and a plain *solve* for the last part of a pixel. Before the solve, copied blocks and matches
-that are one period off take the camera's motion (mdflow.ops._camera_step).
+that are one period off take the camera's motion (mdflow.ops.camera_step).
 The way back may take the same steps and *meet* the way there: each then knows what the other has found.
 Which steps a speed takes is its plan (mdflow.inference.refiner.plans).
 
@@ -19,7 +19,6 @@ import cv2
 import numpy as np
 import torch
 
-from mdflow.inference._resolve import name_of
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import shipped_network
 from mdflow.inference.refiner.carrying import better_of, carried
@@ -41,10 +40,11 @@ from mdflow.inference.refiner.plans import (
 )
 from mdflow.inference.refiner.refinement import SMALLEST, gray_levels
 from mdflow.inference.refiner.stored import plan_of
+from mdflow.inference.resolve import name_of
 from mdflow.kernels.refinement import refine_flow
 from mdflow.kernels.review import CAMERA
 from mdflow.kernels.settling import Overlay, rimmed
-from mdflow.ops import _camera_step
+from mdflow.ops import camera_step as _camera_step
 from scripts.make_weights.refiner.ambiguities import follow_outlines, hold_overlays
 from scripts.make_weights.refiner.backward import inverse, sketch_back
 from scripts.make_weights.refiner.grids import SAMPLES, affine_flow, camera_model, halved, shrunk  # noqa: F401

@@ -6,8 +6,8 @@ import cv2
 import numpy as np
 import torch
 
-from mdflow.inference._core.built_in import SCALES, shipped_weights
-from mdflow.inference._images import image_tensor
+from mdflow.inference.core.built_in import SCALES, shipped_weights
+from mdflow.inference.images import image_tensor
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import _Pyramid
 from mdflow.inference.refiner.stored import plan_of

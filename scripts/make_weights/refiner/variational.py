@@ -1,11 +1,11 @@
-"""The learned variational step as the refiner trains it; mdflow.networks._variational has the step itself."""
+"""The learned variational step as the refiner trains it; mdflow.networks.variational has the step itself."""
 
 from torch import Tensor
 
 from mdflow.inference.refiner.plans import Settle
 from mdflow.kernels.settling import CLUES
-from mdflow.networks._solver import Sweeps, neighbours, relaxed
-from mdflow.networks._variational import LOUD, START, VariationalStep, linear, with_neighbours
+from mdflow.networks.solver import Sweeps, neighbours, relaxed
+from mdflow.networks.variational import LOUD, START, VariationalStep, linear, with_neighbours
 
 __all__ = ["LOUD", "START", "Settler", "Sweeps", "linear", "neighbours", "relaxed", "with_neighbours"]
 

@@ -13,12 +13,12 @@ from torch import Tensor, nn
 from mdflow.config import SupervisedConfig
 from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
-from mdflow.inference._at_speed import AtSpeed
-from mdflow.inference._core.preset import SHRINK
-from mdflow.inference._resolve import WITH_LADDERFLOW
+from mdflow.inference.at_speed import AtSpeed
+from mdflow.inference.core.preset import SHRINK
 from mdflow.inference.predictor import Predictor, image_tensor, shrunk_to
 from mdflow.inference.refiner.plans import Settle, Vote
 from mdflow.inference.refiner.stored import plan_of, with_plan
+from mdflow.inference.resolve import WITH_LADDERFLOW
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.losses import supervised_loss

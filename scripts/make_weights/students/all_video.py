@@ -9,7 +9,7 @@ import cv2
 import numpy as np
 
 from mdflow.data.batches import Batch
-from mdflow.data.scenes._drives.chance import Chance
+from mdflow.data.scenes.drives.chance import Chance
 from scripts.make_weights.refiner.pairs import Pairs
 from scripts.make_weights.students import Stage
 from scripts.make_weights.students.blank_scenes import blank_scene, sprites, waiting_car

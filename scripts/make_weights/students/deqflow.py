@@ -22,7 +22,7 @@ from scripts.make_weights.students import Stage
 from scripts.make_weights.students.descent import Losses, descend, distance, soap, unexplained
 from scripts.make_weights.students.mixed import mixed_batches
 from teachers import load
-from teachers._from_raft import as_deqflow
+from teachers.from_raft import as_deqflow
 
 KEPT, DRAWS = 48, 3  # pairs that are kept, and steps until the next one comes
 UNROLLED = 2  # iterations of the phantom gradient

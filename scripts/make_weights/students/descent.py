@@ -9,7 +9,7 @@ from torch import Tensor
 from torch.distributed.optim import ZeroRedundancyOptimizer
 
 from mdflow.system import ranks
-from mdflow.training._soap import Soap
+from mdflow.training.soap import Soap
 from scripts.make_weights.students import Stage
 
 Losses = dict[str, Tensor]

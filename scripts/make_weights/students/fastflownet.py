@@ -9,13 +9,13 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from mdflow.data.augment._head_crops import Example
+from mdflow.data.augment.head_crops import Example
 from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
-from mdflow.networks._head import HEAD
-from mdflow.networks._modes import for_training
-from mdflow.networks._sizes import at_size, set_size
-from mdflow.training._head import example_of, head_loss
+from mdflow.networks.head import HEAD
+from mdflow.networks.modes import for_training
+from mdflow.networks.sizes import at_size, set_size
+from mdflow.training.head import example_of, head_loss
 from scripts.make_weights.students import Stage, head
 from scripts.make_weights.students.all_video import STRIDE, all_video
 from scripts.make_weights.students.descent import Losses, descend, soap

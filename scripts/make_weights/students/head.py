@@ -9,19 +9,19 @@ import numpy as np
 import torch
 from torch.utils.data import default_collate
 
-from mdflow.data.augment._head_crops import Example, crop_of
-from mdflow.data.augment._small_objects import with_small_objects
 from mdflow.data.augment.camera_motion import at_rest, filmed
+from mdflow.data.augment.head_crops import Example, crop_of
 from mdflow.data.augment.occluders import encoded
+from mdflow.data.augment.small_objects import with_small_objects
 from mdflow.data.batches import Batch, _covering, cut
 from mdflow.data.decoding.video import Video
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.refiner.plans import PLANS, Settle, weights_of
-from mdflow.networks._head import STEPS, Head, HeadStep
-from mdflow.training._head import example_of, head_loss
+from mdflow.networks.head import STEPS, Head, HeadStep
 from mdflow.training.devices import to_device
+from mdflow.training.head import example_of, head_loss
 from scripts.make_weights.refiner.lessons import DRAWN, with_bends
 from scripts.make_weights.refiner.noisy_pairs import with_grain
 from scripts.make_weights.refiner.pairs import SIZE, Pairs

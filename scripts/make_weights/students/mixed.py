@@ -9,8 +9,8 @@ import torch
 from torch.utils.data import default_collate
 
 from mdflow.config import ConfidenceConfig
-from mdflow.data.augment._hard_views import HardViews
-from mdflow.data.augment._plain_crops import plain_crop
+from mdflow.data.augment.hard_views import HardViews
+from mdflow.data.augment.plain_crops import plain_crop
 from mdflow.data.batches import Batch, _covering
 from mdflow.data.decoding.video import Video
 from mdflow.data.sample import Sample, _Pairs

@@ -13,10 +13,10 @@ from safetensors.torch import load_file, save_file
 from torch import Tensor
 
 from mdflow.data.batches import Batch
-from mdflow.networks._parts import PartsHead
+from mdflow.networks.parts import PartsHead
 from mdflow.networks.raft import FACTOR, Refinement
 from mdflow.system import ranks
-from mdflow.system._local_ranks import run_on
+from mdflow.system.local_ranks import run_on
 from scripts.make_weights.students import Stage
 from scripts.make_weights.students.descent import Losses, descend, distance, soap, unexplained
 from scripts.make_weights.students.drives import Drives, flow_loss

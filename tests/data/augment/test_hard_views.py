@@ -4,8 +4,8 @@ import cv2
 import numpy as np
 import pytest
 
-from mdflow.data.augment import _hard_views, copy_paste
-from mdflow.data.augment._hard_views import HardViews
+from mdflow.data.augment import copy_paste, hard_views
+from mdflow.data.augment.hard_views import HardViews
 from mdflow.data.sample import Sample
 
 SIZE = 48, 64
@@ -49,7 +49,7 @@ def test_motion_from_a_part_of_a_pixel_to_a_tenth_of_the_view_is_added_to_a_stil
 def test_masked_labels_stay_masked_unless_one_frame_is_shown_twice(pair, bare, monkeypatch):
     nothing = np.zeros(pair.flow12.shape[:2], bool)
     views = HardViews([replace(pair, valid1=nothing, valid2=nothing)], SIZE, 0)
-    monkeypatch.setattr(_hard_views, "EXACT", 0)
+    monkeypatch.setattr(hard_views, "EXACT", 0)
     assert not any(views.sample(number).valid1.any() for number in range(5))
-    monkeypatch.setattr(_hard_views, "EXACT", 1)
+    monkeypatch.setattr(hard_views, "EXACT", 1)
     assert all(views.sample(number).valid1.mean() > 0.7 for number in range(5))

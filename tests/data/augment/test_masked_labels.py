@@ -11,14 +11,14 @@ import pytest
 import torch
 
 from mdflow.config import AugmentConfig
-from mdflow.data.augment import _hard_views, copy_paste
-from mdflow.data.augment._hard_views import HardViews
-from mdflow.data.augment._plain_crops import enlarged_crop, plain_crop
+from mdflow.data.augment import copy_paste, hard_views
 from mdflow.data.augment.camera_motion import filmed
+from mdflow.data.augment.hard_views import HardViews
+from mdflow.data.augment.plain_crops import enlarged_crop, plain_crop
 from mdflow.data.batches import cut, label_planes, planes
 from mdflow.data.sample import Sample
 from mdflow.distillation.labels.samples import LabelSamples
-from mdflow.ops._arrays import pixel_grid
+from mdflow.ops.arrays import pixel_grid
 from mdflow.training.augment import draw_geometry
 from scripts.make_weights.refiner.lessons import with_bends
 
@@ -31,7 +31,7 @@ ONWARDS = np.array([[0.9, 0.08, 6], [-0.07, 1.1, -3]])
 def only_geometry(monkeypatch):
     for name in ("WALLED", "SHADOWED", "VIGNETTED", "THINGS"):
         monkeypatch.setattr(copy_paste, name, 0)
-    monkeypatch.setattr(_hard_views, "EXACT", 0)
+    monkeypatch.setattr(hard_views, "EXACT", 0)
     monkeypatch.setattr(copy_paste, "recoloured", lambda images, _: map(copy_paste.halved, images))
 
 

@@ -3,9 +3,9 @@
 import cv2
 import numpy as np
 
-from mdflow.data.augment._small_objects import with_small_objects
+from mdflow.data.augment.small_objects import with_small_objects
 from mdflow.data.sample import Sample
-from mdflow.ops._arrays import length, sampled
+from mdflow.ops.arrays import length, sampled
 
 
 def still_pair(valid=None):

@@ -11,12 +11,12 @@ import pytest
 from mdflow.commands import main
 from mdflow.config import PretrainConfig
 from mdflow.data import open_dataset, open_datasets
-from mdflow.data._division import Division
-from mdflow.data._training_sets import what_is_read, without_labels
+from mdflow.data.split import Division
 from mdflow.data.tolerant import Tolerant
+from mdflow.data.training_sets import what_is_read, without_labels
 from mdflow.errors import InputError
-from mdflow.training._start import open_training_data, sources_as_begun
-from mdflow.training.runs._resuming import DIVISION
+from mdflow.training.runs.resuming import DIVISION
+from mdflow.training.start import open_training_data, sources_as_begun
 
 DRIVES = (
     "2011_09_26/2011_09_26_drive_0001_sync 2011_09_26/2011_09_26_drive_0002_sync 2011_09_28/2011_09_28_drive_0001_sync"

@@ -18,7 +18,7 @@ from mdflow.distillation.drives.travel import Survey
 from mdflow.distillation.labels.labels import BACKWARD, FORWARD, LabelledPair, Origin
 from mdflow.distillation.labels.sources import both_ways
 from mdflow.distillation.labels.stages import stages_of, through
-from mdflow.ops._arrays import length, pixel_grid, sampled, stays_inside
+from mdflow.ops.arrays import length, pixel_grid, sampled, stays_inside
 
 DATA = Path(__file__).parents[3] / "data"
 

@@ -8,9 +8,9 @@ from toy import Pairs, Translation
 
 from mdflow.config import DistillConfig
 from mdflow.data import open_datasets
-from mdflow.data._division import Division, ForTraining
-from mdflow.data._for_threads import for_thread
 from mdflow.data.decoding.video import Video
+from mdflow.data.for_threads import for_thread
+from mdflow.data.split import Division, ForTraining
 from mdflow.data.tolerant import Tolerant
 from mdflow.distillation.labels.order import PairOrder
 from mdflow.distillation.labels.sources import FromNetwork, RefinedFlow

@@ -5,7 +5,7 @@ import numpy as np
 import pytest
 import torch
 
-from mdflow.inference._core.preset import adviser
+from mdflow.inference.core.preset import adviser
 from mdflow.inference.refiner.plans import PLANS, Settle, Vote, weights_of
 from scripts.make_weights.refiner.backward import inverse, sketch_back
 

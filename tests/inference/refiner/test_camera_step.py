@@ -13,18 +13,18 @@ import torch.nn.functional as F
 
 from mdflow import DenseFlow, Predictor, interpolate, read_flow, track, write_image
 from mdflow.commands import main
-from mdflow.inference._core.choice import exported_plan
+from mdflow.inference.core.choice import exported_plan
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import PLANS, _CameraStep
 from mdflow.inference.refiner.stored import plan_in, released
-from mdflow.kernels._core import library
+from mdflow.kernels.core_library import library
 from mdflow.kernels.native import without_kernels
 from mdflow.kernels.review import has_review
-from mdflow.networks._head_frames import KernelFrames, TensorFrames
-from mdflow.networks._sizes import on_binned_video
 from mdflow.networks.checkpoint import load_network, save_network
-from mdflow.ops import _camera_step
+from mdflow.networks.head_frames import KernelFrames, TensorFrames
+from mdflow.networks.sizes import on_binned_video
+from mdflow.ops import camera_step as _camera_step
 from scripts.make_weights.refiner.pipeline import Review
 from scripts.make_weights.refiner.preset import preset_flow
 from teachers import load

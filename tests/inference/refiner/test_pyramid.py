@@ -5,7 +5,7 @@ import numpy as np
 import pytest
 
 from mdflow import Predictor
-from mdflow.inference._core.choice import exported_plan
+from mdflow.inference.core.choice import exported_plan
 from mdflow.inference.refiner.plans import PLANS, _Pyramid
 from mdflow.inference.refiner.stored import plan_of, with_plan
 from mdflow.kernels.review import has_review

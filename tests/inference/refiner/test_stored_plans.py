@@ -8,11 +8,11 @@ import pytest
 
 from mdflow import Predictor
 from mdflow.errors import InputError
-from mdflow.inference._core.plan import packed
-from mdflow.inference._core.preset import preset_plan
+from mdflow.inference.core.plan import packed
+from mdflow.inference.core.preset import preset_plan
 from mdflow.inference.refiner.plans import _PLANAR, PLANS, Search, Settle, Solve, Vote, _PlanarSettle, weights_of
 from mdflow.inference.refiner.stored import PLAN, RELEASED, count_of_weights, plan_in, released, with_plan
-from mdflow.kernels._core import open_context
+from mdflow.kernels.core_library import open_context
 from mdflow.kernels.review import Candidate, has_review
 from mdflow.networks.checkpoint import load_network, save_network
 from scripts.make_weights.pack_presets import RECORDED

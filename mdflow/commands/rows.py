@@ -1,0 +1,133 @@
+"""The rows of `mdflow evaluate`: what each runs, and names that tell them apart."""
+
+import argparse
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import NamedTuple
+
+from mdflow.commands.predictor import _is_exported, _setup_of, name_and_checkpoint, parse_option, stage_file
+from mdflow.errors import InputError
+from mdflow.inference.adapted import is_run
+from mdflow.inference.setup import Setup
+from teachers import _options_of
+
+BASELINES = ("zero", "dis")
+SPLITS = {"train", "training", "val", "validation", "test", "testing"}
+
+
+class Row(NamedTuple):
+    """`label`: the --network or --speed as typed, by which programs find it in the JSON. `name`: all that made it."""
+
+    label: str
+    name: str
+    setup: Setup
+
+
+def chosen_rows(arguments: argparse.Namespace, compare: bool = True) -> list[Row]:
+    """A row for every --network and every --speed; beside a single --speed also each learned network within it.
+
+    Without `compare`, a --network and a --speed are one method, as for `predict`.
+    """
+    networks, speeds, checkpoint = arguments.network, arguments.speed, arguments.checkpoint
+    if not networks and not speeds:
+        if _is_exported(checkpoint):
+            return list(stage_rows(arguments, "exported", None, None, checkpoint))
+        raise InputError("No network was given; use --network NAME, or --speed.")
+    if not networks:
+        return preset_rows(arguments)
+    if not compare:
+        return [row for speed in speeds or [None] for row in network_rows(arguments, speed)]
+    wanting = [text for text in networks if "=" not in text and text.lower() not in BASELINES]
+    for_presets = speeds and (is_run(checkpoint) or not wanting)
+    of_networks = changed(arguments, checkpoint=None if for_presets else checkpoint)
+    of_presets = changed(arguments, checkpoint=checkpoint if for_presets else None, option=[], stage=[])
+    if speeds and arguments.size:
+        of_networks.fit = arguments.fit or "resize"
+    rows = []
+    for row in network_rows(of_networks, None):
+        if len(speeds) == 1 and row.setup.network.lower() not in BASELINES and not _is_exported(row.setup.weights):
+            within = _setup_of(of_networks, speeds[0], row.setup.network, row.setup.weights, dict(row.setup.options))
+            rows.append(Row(row.label, f"{row.name} --speed {speeds[0]}", within))
+            # Weights that the row above uses were not given in vain.
+            rows.append(Row(f"{row.label} alone", row.name, replace(row.setup, warnings=())))
+        else:
+            rows.append(row)
+    return rows + preset_rows(of_presets)
+
+
+def renamed(rows: list[Row], names: list[str] | None) -> list[Row]:
+    """The rows under the user's names, if there are any."""
+    if names and len(names) != len(rows):
+        raise InputError(
+            f"--brief has {len(names)} names; give none, or one for each of {', '.join(row.name for row in rows)}."
+        )
+    return [row._replace(name=name) for row, name in zip(rows, names, strict=True)] if names else rows
+
+
+def network_rows(arguments: argparse.Namespace, speed: str | None) -> Iterator[Row]:
+    """Every --network, with those of the options that it has."""
+    if arguments.checkpoint and len(arguments.network) > 1:
+        raise InputError("--checkpoint works with a single --network; for several, use --network NAME=FILE.")
+    named = [name_and_checkpoint(text, arguments.checkpoint) for text in arguments.network]
+    options = own_options(arguments.option, [name for name, _ in named])
+    for text, (name, checkpoint) in zip(arguments.network, named, strict=True):
+        yield from stage_rows(changed(arguments, option=options[name]), text, speed, name, checkpoint)
+
+
+def preset_rows(arguments: argparse.Namespace) -> list[Row]:
+    """Every --speed."""
+    return [row for speed in arguments.speed for row in stage_rows(arguments, speed, speed, None, arguments.checkpoint)]
+
+
+def stage_rows(
+    arguments: argparse.Namespace, text: str, speed: str | None, network: str | None, checkpoint: str | None
+) -> Iterator[Row]:
+    """The row of a network or a preset, or one for each --stage."""
+    for stage in arguments.stage or [None]:
+        label = f"{text} {stage}" if stage else text
+        setup = _setup_of(arguments, speed, network, stage_file(checkpoint, stage))
+        other = [f"({setup.network})"] if speed and not setup.built_in else []
+        yield Row(label, " ".join([label, *other, *flags_of(arguments)]), setup)
+
+
+def flags_of(arguments: argparse.Namespace) -> Iterator[str]:
+    """The given flags that change a flow."""
+    given = vars(arguments) | {"size": arguments.size and "x".join(map(str, arguments.size))}
+    usual = {"compile": False, "precision": "float32", "background": "still"}
+    for name in ("checkpoint", "fit", "size", "refine", "review", *usual):
+        value = given.get(name)
+        if value is not None and value != usual.get(name):
+            yield f"--{name}" if value is True else f"--no-{name}" if value is False else f"--{name} {value}"
+    if not given.get("camera_step", True):
+        yield "--no-camera-step"
+    yield from (f"--option {option}" for option in arguments.option)
+
+
+def changed(arguments: argparse.Namespace, **flags: object) -> argparse.Namespace:
+    """A copy in which these flags differ."""
+    return argparse.Namespace(**vars(arguments) | flags)
+
+
+def own_options(options: list[str], names: list[str]) -> dict[str, list[str]]:
+    """Those of the options that each network has; InputError for one that no network has."""
+    if not options:
+        return {name: [] for name in names}  # a network in an ONNX file may have any name
+    keys = {option: parse_option(option)[0] for option in options}
+    known = {name: _options_of(name) for name in names}
+    for key in keys.values():
+        if not any(key in own for own in known.values()):
+            has = "; ".join(f"'{name}' has {', '.join(own) or 'none'}" for name, own in known.items())
+            raise InputError(f"None of the networks has an option {key}: {has}.")
+    return {name: [option for option in options if keys[option] in own] for name, own in known.items()}
+
+
+def data_name(source: str, sources: list[str]) -> str:
+    """As much of the end of a path as tells it from the others, and more than a split's name such as "test"."""
+    parts = Path(source).parts
+    others = {Path(other).parts for other in sources} - {parts}
+    for count in range(1, len(parts)):
+        end = parts[-count:]
+        if end[0].lower() not in SPLITS and all(other[-count:] != end for other in others):
+            return "/".join(end)
+    return Path(source).as_posix()

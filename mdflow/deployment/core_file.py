@@ -1,0 +1,51 @@
+"""A .mdflow file as the commands run it: in the C library, without PyTorch."""
+
+import os
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+
+from mdflow.data.decoding.arrays import rgb_arrays
+from mdflow.deployment.runtime import _Exported
+from mdflow.errors import InputError
+from mdflow.kernels import core_library
+from mdflow.kernels.building import PRESETS
+from mdflow.ops.directions import BothDirections, JudgedDirections
+
+
+class CoreFile(_Exported):
+    """The file's first plan, or the preset that `speed` names. InputError if the library refuses the file."""
+
+    def __init__(self, path: Path, speed: str | None, background: str, camera_step: bool = True) -> None:
+        if core_library.library() is None:
+            raise InputError(f"'{path}' needs the C library; install g++, or give the .safetensors file in its place.")
+        asked = os.environ.get("OMP_NUM_THREADS", "")  # as PyTorch takes it
+        threads = min(int(asked), core_library.binding.MAX_THREADS) if asked.isdecimal() else 0  # 0: one a core
+        self.context = core_library.open_context(path, threads, background, speed, camera_step)
+
+    def _flow(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None) -> np.ndarray:
+        return self._compute([image1, image2], ["flow"], before)[0]
+
+    def _compute(
+        self, images: Sequence[np.ndarray], wanted: list[str], before: np.ndarray | None = None
+    ) -> list[np.ndarray]:
+        try:
+            return list(self.context.compute(images, False, wanted, before))
+        except ValueError as error:
+            raise InputError(str(error)) from error
+
+
+class ShippedPreset(CoreFile):
+    """A preset from the core's own file. For arrays it gives what mdflow.Predictor gives."""
+
+    def __init__(self, speed: str, background: str, camera_step: bool) -> None:
+        super().__init__(PRESETS, speed, background, camera_step)
+
+    def both(self, image1: Any, image2: Any) -> JudgedDirections:
+        """As mdflow.Predictor.both of two arrays, in one call of the core."""
+        frames = rgb_arrays(image1, image2)
+        wanted = ["flow", "backward_flow", "occlusion", "backward_occlusion"]
+        flow12, flow21, hidden1, hidden2 = self._compute(frames, wanted)
+        return JudgedDirections.of(BothDirections(flow12, flow21, hidden1 == 0, hidden2 == 0), *frames)

@@ -1,0 +1,80 @@
+"""The one place that decides whether the core or PyTorch computes a flow."""
+
+from typing import Any
+
+from mdflow.inference.core.built_in import built_in_plan
+from mdflow.inference.core.fastflownet import fastflownet_plan
+from mdflow.inference.core.plan import Plan
+from mdflow.inference.core.preset import SHRINK, preset_plan
+from mdflow.inference.refiner.stored import plan_of
+from mdflow.inference.setup import Setup
+from mdflow.kernels import core_library
+from mdflow.kernels.ladder import HIDDEN
+from mdflow.networks.fastflownet import FINEST, FastFlowNet
+from mdflow.networks.ladderflow import LadderFlow
+from mdflow.networks.unchanged import changed_part
+from mdflow.ops.padding import Fit, pad
+
+LIMITS = {  # of the networks' options
+    FastFlowNet: {"coarse_passes": 8, "fine_iterations": 32, "finest_iterations": 0},
+    LadderFlow: {"hidden": HIDDEN, "fine_steps": 0, "shrink": 1},
+}
+
+
+def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
+    """The plan by which the core computes the flow of two arrays, or else the reason why PyTorch runs.
+
+    `fit`: how the frames at hand meet the network, if there are any.
+    """
+    if setup.built_in and setup.refiner and core_library.available():
+        return built_in_plan(setup.refiner, setup.camera_step)
+    if setup.compile or setup.precision != "float32":
+        return f"{'compilation' if setup.compile else setup.precision} was asked for"
+    if isinstance(plan := exported_plan(network, setup.refiner, setup.fit, setup.camera_step), str):
+        return f"the C library does not compute {plan}"
+    reasons: dict[str, object] = {
+        "the network is not on the CPU": not plan.tensors[0].is_cpu,
+        "the frames are too large for the C library": fit and not core_library.binding.takes(*fit.original),
+    }
+    if not setup.refiner:
+        stride = network._strides.get(network.shrink, 1) * network.binning
+        is_padded = fit == pad(fit.original, stride) if fit else setup.fit in (None, "pad")
+        reasons |= {
+            "the network has no head": not network.head,  # and so needs no compiled core
+            "a variational refinement follows": setup.refine,
+            "the frames are not simply padded": not is_padded,
+        }
+    reason = next((reason for reason, holds in reasons.items() if holds), None)
+    return reason or (plan if core_library.available() else "the C library is not compiled, or is switched off")
+
+
+def exported_preset(network: Any, setup: Setup) -> Plan | str:
+    """The plan of a setup's preset, whose network is open; or else what no core can compute."""
+    if setup.built_in:
+        return built_in_plan(setup.speed, setup.camera_step)
+    return exported_plan(network, setup.speed, setup.fit, setup.camera_step)
+
+
+def exported_plan(
+    network: Any, refiner: str | None = None, fit: str | None = None, camera_step: bool = True
+) -> Plan | str:
+    """The plan of a FastFlowNet, or of a LadderFlow before a preset's `refiner`; or else what no core can compute.
+
+    `camera_step`: whether the refiner takes it.
+    """
+    kind = type(network)
+    if kind is not (LadderFlow if refiner else FastFlowNet):
+        name = getattr(network, "name", type(network).__name__)
+        return f"the network {name}{' before the refiner' * bool(refiner)}"
+    for option, most in LIMITS[kind].items():
+        if (getattr(network, option) or 0) > most:
+            return f"the option {option}={getattr(network, option)} (it takes at most {most})"
+    if part := changed_part(network):
+        return f"{part}, which is quantised or otherwise changed"
+    if not refiner and network._follows_frames() and network._head_cell() == 2 ** (FINEST + 1):
+        return "the option seen_side with a head that replaces the finest decoder"
+    if not refiner:
+        return fastflownet_plan(network)
+    if fit not in SHRINK:
+        return f"the fit {fit or 'pad'}"
+    return preset_plan(network, SHRINK[fit], *plan_of(refiner, network, camera_step))

@@ -1,0 +1,96 @@
+"""The images and flows that a Predictor takes and gives, as arrays and as tensors."""
+
+import cv2
+import numpy as np
+import torch
+from torch import Tensor
+
+from mdflow.data.limits import check_pixels
+from mdflow.errors import InputError
+from mdflow.inference.refiner.refinement import gray_levels
+from mdflow.networks.calling import HIGHEST, LOWEST, remedy_for
+from mdflow.ops.padding import Size
+
+Image = np.ndarray | Tensor
+
+
+def image_tensor(image: Image) -> Tensor:
+    """An image as (B,3,H,W) float32 in [0,1], from the kinds that Predictor takes; InputError for others."""
+    if isinstance(image, np.ndarray):
+        if image.dtype != np.uint8 or image.ndim != 3 or image.shape[-1] != 3:
+            raise InputError(f"Expected an (H,W,3) uint8 RGB array, got {image.shape} {image.dtype}.")
+        image = torch.from_numpy(np.ascontiguousarray(image)).permute(2, 0, 1)[None]
+    if not isinstance(image, Tensor) or image.dim() != 4 or image.shape[1] != 3:
+        found = tuple(image.shape) if isinstance(image, Tensor) else type(image).__name__
+        raise InputError(f"Expected an (H,W,3) uint8 array or a (B,3,H,W) tensor, got {found}.")
+    if not image.numel():
+        raise InputError(f"Expected images with at least one pixel, got {tuple(image.shape)}.")
+    check_pixels(image.shape[3], image.shape[2], "The image")
+    if image.dtype == torch.uint8:
+        return image.float().div_(255)
+    if not image.is_floating_point():
+        raise InputError(f"Expected a tensor of uint8, or of floats in [0,1]; got {image.dtype}.")
+    low, high = image.aminmax()
+    if not (low >= LOWEST) & (high <= HIGHEST):  # true for NaN
+        raise InputError(_out_of_range(low.item(), high.item()))
+    return image.float()
+
+
+def _out_of_range(low: float, high: float) -> str:
+    if not np.isfinite([low, high]).all():
+        return "The image has NaN or infinite pixels; fill them first, for example by torch.nan_to_num."
+    remedy = remedy_for(low, high)
+    return f"Expected a tensor of uint8, or of floats in [0,1]; this one has {low:.3g} to {high:.3g}: {remedy}."
+
+
+def _as_array(tensor: Tensor) -> np.ndarray:
+    """The first of (B,C,H,W) as (H,W,C), C-contiguous as OpenCV needs it."""
+    planes = tensor[0].float().cpu().numpy()
+    if len(planes) > 1 and planes.flags.c_contiguous:
+        return cv2.merge(list(planes))  # several times as fast as NumPy
+    return np.ascontiguousarray(planes.transpose(1, 2, 0))
+
+
+def shrunk_to(image: np.ndarray, size: Size) -> np.ndarray:
+    """An array at a size (height, width) of up to half of its own: by halves OpenCV is several times as fast."""
+    half = cv2.resize(image, [-(-side // 2) for side in image.shape[1::-1]])
+    if len(half) > 3 * size[0]:
+        return shrunk_to(cv2.GaussianBlur(half, (3, 3), 0, borderType=cv2.BORDER_REPLICATE), size)
+    if len(half) > 1.5 * size[0]:  # or fine patterns would turn into coarse ones
+        half = cv2.GaussianBlur(half, (3, 3), 0, borderType=cv2.BORDER_REPLICATE)
+    return cv2.resize(half, size[::-1])
+
+
+def size_of(image: Image) -> Size:
+    """(height, width) of an array (H,W,3) or a tensor (B,3,H,W)."""
+    height, width = image.shape[-2:] if isinstance(image, Tensor) else image.shape[:2]
+    return height, width
+
+
+def flow_planes(flow: Image) -> np.ndarray:
+    """A flow (H,W,2) or a tensor of such (B,2,H,W) as an array (B,2,H,W)."""
+    return flow.detach().float().cpu().numpy() if isinstance(flow, Tensor) else flow.transpose(2, 0, 1)[None]
+
+
+def flows_before(before: Image | None, shape: tuple[int, ...]) -> list[np.ndarray | None]:
+    """For each flow of a batch (B,2,H,W) the one before it, if any; InputError for another shape."""
+    if before is None:
+        return [None] * shape[0]
+    planes = flow_planes(before)
+    if planes.shape != shape:
+        raise InputError(f"The flow before must have the images' size, got {tuple(before.shape)}.")
+    return list(planes)
+
+
+def rgb_batch(image: Image) -> list[np.ndarray]:
+    """An array, or each image of a tensor, as (H,W,3) uint8."""
+    if isinstance(image, Tensor):
+        return list((255 * image).round().clamp(0, 255).byte().permute(0, 2, 3, 1).contiguous().cpu().numpy())
+    return [image]
+
+
+def gray_batch(image: Image) -> list[np.ndarray]:
+    """An array, or each image of a tensor, as gray levels (H,W)."""
+    if isinstance(image, Tensor):
+        return [gray_levels(_as_array(one[None])) for one in image]
+    return [gray_levels(image)]

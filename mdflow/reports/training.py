@@ -1,0 +1,155 @@
+"""What a training without labels gave: a page with a conclusion, a picture and three rows, and the rest folded away."""
+
+from collections.abc import Mapping, Sequence
+from html import escape
+from pathlib import Path
+
+import numpy as np
+
+from mdflow.data.io import read_image, write_image
+from mdflow.data.sample import Dataset, Sample
+from mdflow.errors import InputError
+from mdflow.evaluation.examine import Examiner, shrunk
+from mdflow.evaluation.reference import REFERENCE
+from mdflow.evaluation.validation import Figures
+from mdflow.inference.outputs.visualize import SMALLEST_CAPTION, flow_to_colour, panel, typical_speed
+from mdflow.networks.network import FlowNetwork
+from mdflow.reports import page, sections
+from mdflow.reports.conclusion import ROAD_MISSED, TRUE_ERROR, Ending, conclusion, start_and_result
+from mdflow.reports.last_table import (
+    CLASSICAL,
+    DECIDING,
+    DIS,
+    FAST,
+    MEANINGS,
+    ON_MOVING,
+    Learned,
+    columns_of,
+    legend_of,
+    true_errors,
+)
+from mdflow.training.runs.history import read_metrics
+
+MOVING_MEANING = "The reference blurs small moving things, so only large differences on them count."
+TRUTH_MEANING = "Ground truth, where there is a column for it, was used neither for training nor for any choice."
+BRIEFLY = {
+    DECIDING: "Validation is the label-free score by which the run compares the start and the result.",
+    REFERENCE: MEANINGS[REFERENCE][0],
+    "score": MEANINGS["score"][0],
+}
+COMPLETED = (
+    "Left to right: a frame, its pseudo-labels from the pair alone, what the whole video added, and the completed "
+    "pseudo-labels. Orange comes from the ground plane, blue from the frame before, and green is fixed to the camera."
+)
+LIKE_ZERO_FLOW = "not clearly better than zero flow"  # in the remark on a result that finds no motion
+FEWEST_POINTS = 3  # of a curve
+
+
+def label_free_figures(
+    networks: Mapping[str, Learned], examiner: Examiner, judges: Mapping[str, Dataset], binning: int = 1
+) -> dict[str, Figures]:
+    """The last table of a run without a reference flow: each network's label-free score and EPE, before and after."""
+    rows = dict[str, FlowNetwork]()
+    for role, one in networks.items():
+        rows |= {f"{role} at the start": one.start, role: one.result}
+    return {
+        name: {"score": examiner(one).score} | true_errors(judges, one, "pad", binning) for name, one in rows.items()
+    }
+
+
+def mask_picture(role: str, pair: Sample) -> str:
+    """A pair that a network has learned from: its pseudo-label, and what the mask keeps of it."""
+    assert pair.flow12 is not None  # it is labelled
+    flows = [flow_to_colour(pair.flow12, typical_speed(pair.flow12), kept) for kept in (None, pair.known1)]
+    picture = panel([[shrunk(pair.image1), *flows]], [["frame 1", "pseudo-label", "what the mask keeps"]])
+    kept = f"the mask keeps {100 * pair.known1.mean():.0f} % of its pixels"
+    return page.picture(picture, f"The {role} has learned from {pair.name}; {kept}, and drops the black ones.")
+
+
+def write_report(
+    folder: Path,
+    lead: str,
+    remarks: Sequence[str],
+    networks: Mapping[str, Learned],
+    figures: Mapping[str, Figures],
+    examiner: Examiner,
+    shown: Mapping[str, Dataset],
+    examples: Sequence[tuple[str, Sample]],
+) -> None:
+    """Write report.html and before_after.png.
+
+    `lead` says what was trained. `examiner` has made the curves. The first set `shown` is the video.
+    """
+    (*others, last), first = networks.values(), next(iter(shown.values()))[0]
+    flows = sections._flows_of(first, last.resized, last.result)
+    body = [flow_picture(first, flows), *three_rows(figures), *completed_labels(folder)]
+    body.append(folded("What the run did", *map(page.note, [lead, *remarks])))
+    body.append(folded("All figures", *all_figures(figures)))
+    stages = read_metrics(folder) if (folder / "metrics.jsonl").exists() else {}
+    if any(f"{stage}/held-out" in stages for stage in stages):  # a distillation may have left out every turn
+        body.append(folded("Training curves", *sections.charts([folder], examiner(last.resized).score, FEWEST_POINTS)))
+    body.append(folded("Pseudo-labels and the confidence mask", *(mask_picture(*one) for one in examples)))
+    body += [folded("The student, before and after", page.picture(*sections.comparison(first, *one))) for one in others]
+    for name, dataset in shown.items():
+        body.append(folded(f"Before and after: {name}", *sections.pictures(dataset, last.resized, last.result)))
+    write_image(folder / "before_after.png", sections._panel_of(first, flows)[0])
+    sentence = conclusion(figures, ending_of(folder, list(networks)[-1], last, remarks))
+    page.write_page(folder / "report.html", page.page("Flow learned from unlabelled video", sentence, body))
+
+
+def ending_of(folder: Path, role: str, network: Learned, remarks: Sequence[str]) -> Ending:
+    """What became of the network that the run gives to deploy."""
+    before, after = network.resized.state_dict(), network.result.state_dict()
+    return Ending(
+        file=f"{role}.safetensors",
+        is_unchanged=before.keys() == after.keys() and all(before[key].cpu().equal(after[key].cpu()) for key in after),
+        was_refused=any(folder.glob(f"checkpoints/refused_*_{role}.safetensors")),
+        finds_no_motion=any(LIKE_ZERO_FLOW in remark for remark in remarks),
+        misses_road=any(remark.startswith(ROAD_MISSED) for remark in remarks),
+    )
+
+
+def flow_picture(pair: Sample, flows: Sequence[np.ndarray]) -> str:
+    """A frame, and its flow before and after training on one colour scale."""
+    scale = max(map(typical_speed, flows))
+    row = [shrunk(pair.image1), *(flow_to_colour(flow, scale) for flow in flows)]
+    caption = f"{pair.name}. The hue is the direction of motion; white is none, and full colour is {scale:.1f} px."
+    titles = ["frame", "flow before training", "flow after training"]
+    return page.picture(panel([row], [titles], _caption=max(SMALLEST_CAPTION, row[0].shape[1] // 14)), caption)
+
+
+def three_rows(figures: Mapping[str, Figures]) -> list[str]:
+    """The table of the start and the result, below DIS if the run has measured it, and what its columns mean."""
+    start, result = start_and_result(figures)
+    rows = {DIS: figures[DIS]} if DIS in figures else {}
+    rows |= {"the start": figures[start], "the result": figures[result]}
+    meanings = [meaning for key, meaning in BRIEFLY.items() if key in figures[result]]
+    if REFERENCE in figures[result] and FAST not in figures:
+        meanings.append(CLASSICAL)
+    if any(key.startswith(TRUE_ERROR) for key in figures[result]):
+        meanings.append("The EPE on a named set is the true error in pixels.")
+    if start.endswith(("size", "head")):
+        meanings.append("The start already has the result's input scale and head, so the difference is the training's.")
+    table = sections.figure_table(rows, columns_of(figures), len(rows) - 1)
+    return [table, page.note(" ".join(["Lower is better.", *meanings]))]
+
+
+def completed_labels(folder: Path) -> list[str]:
+    """The section with the run folder's picture of completed pseudo-labels, if it has one that can be read."""
+    try:
+        return [page.section("Completed pseudo-labels", page.picture(read_image(folder / "completed.png"), COMPLETED))]
+    except InputError:
+        return []
+
+
+def all_figures(figures: Mapping[str, Figures]) -> list[str]:
+    """The whole last table, below its legend."""
+    has_moving = any(ON_MOVING.key in row for row in figures.values())
+    meaning = " ".join([*legend_of(figures), *[MOVING_MEANING] * has_moving, TRUTH_MEANING])
+    marked = list(figures).index(start_and_result(figures)[1])
+    return [page.note(meaning), sections.figure_table(figures, [*columns_of(figures), ON_MOVING], marked)]
+
+
+def folded(title: str, *body: str) -> str:
+    """HTML that shows only its title until that is clicked; nothing if there is no body."""
+    return f"<details><summary>{escape(title)}</summary>{''.join(body)}</details>" if body else ""

@@ -1,0 +1,102 @@
+"""What a training starts from, by its config: the network and the data."""
+
+import logging
+from collections.abc import Sequence
+
+import torch
+
+from mdflow.config import _FROM_TEACHER, _ROADS, AUTO, SHIPPED, UNTRAINED, NetworkConfig, RunConfig, SuperviseConfig
+from mdflow.data import open_datasets
+from mdflow.data.batches import Cached
+from mdflow.data.sample import Dataset
+from mdflow.data.split import stored_length
+from mdflow.data.tolerant import Tolerant
+from mdflow.data.training_sets import before_extension, without_labels
+from mdflow.errors import InputError
+from mdflow.evaluation.validation import is_well_trained
+from mdflow.networks.network import FlowNetwork
+from mdflow.networks.own import is_code
+from mdflow.networks.sizes import keep_size
+from mdflow.system import ranks
+from mdflow.training.devices import pick_device
+from mdflow.training.runs.resuming import DIVISION
+from teachers import _has_own_file, _is_near_shipped, _is_published, load, untrained
+
+GIVEN = "the given module"  # as `init`
+
+
+def starting_network(config: NetworkConfig, run: RunConfig) -> FlowNetwork:
+    """The network with its starting weights, on the run's device; InputError if it has nothing to train."""
+    torch.manual_seed(run.seed)
+    if (start := start_of(config)) == UNTRAINED:
+        network = untrained(config.name, **config.options)
+    else:
+        network = load(config.name, None if start == SHIPPED else start, **config.options)
+    keep_size(network)
+    only_teaches = config is getattr(run, "student", None) and getattr(run, "student_steps", None) == 0
+    if not only_teaches and not any(parameter.requires_grad for parameter in network.parameters()):
+        raise InputError(f"'{config.name}' has no weights to train; choose another network.")
+    return network.to(pick_device(run.device))
+
+
+def warn_of_slow_start(config: NetworkConfig, run: RunConfig) -> None:
+    """Warn if a network from random weights will learn nothing on the run's device."""
+    is_slow = config.name.lower() == "lightflow" and pick_device(run.device).type == "cpu"
+    if is_slow and start_of(config) == UNTRAINED and ranks.number() == 0:
+        logging.getLogger(__name__).warning(
+            "Warning: from nothing, LightFlow stays at zero flow for hours of a CPU. Start it from the shipped "
+            "weights: --init shipped, or for a student --student-init shipped."
+        )
+
+
+def is_trained(network: FlowNetwork, may_open_shipped: bool = True) -> bool:
+    """Whether weights are only fine-tuned. Those whose file does not say how they were trained are tried."""
+    return network._fine_tuned or (may_open_shipped and _is_near_shipped(network)) or is_well_trained(network)
+
+
+def start_of(config: NetworkConfig) -> str:
+    """Where the network's weights come from: a file, SHIPPED or UNTRAINED."""
+    start = str(config.init)
+    if start == AUTO:
+        start = SHIPPED if _has_own_file(config.name) or _is_published(config.name) else UNTRAINED
+    return start
+
+
+def origin_of(config: NetworkConfig) -> str:
+    """Where the network's weights come from, for people."""
+    start = start_of(config)
+    words = {UNTRAINED: "scratch", SHIPPED: "the shipped weights", _FROM_TEACHER: "the teacher's weights"}
+    words |= {"published": "the published weights", _ROADS: "the shipped weights for roads"}
+    if _is_published(config.name):
+        words[SHIPPED] = "the published weights"
+    elif is_code(config.name):
+        words[UNTRAINED] = words[SHIPPED] = "the weights that its code gives it"
+    return f"from {words.get(start, start)}"
+
+
+def open_training_data(config: RunConfig, sources: Sequence[str] = ()) -> Dataset:
+    """The dataset to train on, in memory if config.data.cache; `sources` replace the config's."""
+    dataset = Tolerant(open_sources(config, sources or config.data.sources), config.data.unreadable)
+    return Cached(dataset) if config.data.cache else dataset
+
+
+def sources_as_begun(config: RunConfig) -> Sequence[str]:
+    """The sources of a resumed run, which does not change over to KITTI's multi-view extension.
+
+    A run that began on the extension has a stored split, of another number of pairs than the benchmark gives.
+    """
+    earlier, split = [before_extension(one) for one in config.data.sources], config.out / DIVISION
+    if earlier == list(config.data.sources):
+        return config.data.sources
+    is_earlier = ranks.number() == 0 and (
+        not split.exists() or stored_length(split) == len(open_sources(config, earlier))
+    )
+    return earlier if ranks.from_first(is_earlier) else config.data.sources
+
+
+def open_sources(config: RunConfig, sources: Sequence[str], **synthetic: object) -> Dataset:
+    """The sources, of which a supervised run takes the labelled pairs; `synthetic` replaces settings of that set."""
+    settings = config.data.synthetic.model_dump() | synthetic
+    if not isinstance(config, SuperviseConfig) and sources is not config.data.held_out:
+        sources = [without_labels(one) for one in sources]
+    return open_datasets(sources, labelled=isinstance(config, SuperviseConfig), **settings)
