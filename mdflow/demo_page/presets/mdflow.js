@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 86b5c2032994320fcc0c1886457288f768b08c6a23a3db182f38c4201eb1456a
+// Sources: 18d722c253be1010c279bd5d6e7633fa191750c9192884943f8244227f97abf6
