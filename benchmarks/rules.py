@@ -20,6 +20,7 @@ import torch
 from mdflow import Predictor
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample
+from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.ops.geometry import warp
@@ -109,7 +110,7 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("--pairs", type=int, default=8, help="at most, evenly spread over each source (default: 8)")
     parser.add_argument("--light", choices=("dim", "flicker"), help="spoil the frames first")
     arguments = parser.parse_args(words)
-    predictor, effects = pipeline.behind_ladderflow(arguments.speed), defaultdict(list)
+    predictor, effects = behind_ladderflow(arguments.speed), defaultdict(list)
     for dataset in map(open_dataset, arguments.sources):
         for index in np.unique(((np.arange(arguments.pairs) + 0.5) * len(dataset) / arguments.pairs).astype(int)):
             pair = dataset[int(index)]

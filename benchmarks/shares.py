@@ -18,10 +18,11 @@ from mdflow.commands.predictor import name_and_checkpoint
 from mdflow.data import open_dataset
 from mdflow.data.datasets.labelled import labelled_only
 from mdflow.data.sample import Sample
+from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import PLANS
 from mdflow.reports.tables import text_table
-from scripts.make_weights.refiner.pipeline import Review, behind_ladderflow, reviewed, sketch
+from scripts.make_weights.refiner.pipeline import Review, reviewed, sketch
 from teachers import load
 
 Way = Callable[[Sample], np.ndarray]  # to its flow (H,W,2)

@@ -20,6 +20,7 @@ from mdflow.data.split import AS_IT_IS, LARGEST, bounded
 from mdflow.evaluation.reference import FlowOf, geometric_mean
 from mdflow.evaluation.video import is_fixed_camera
 from mdflow.inference.binned import SHORTEST
+from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
 from mdflow.networks.fastflownet import _BINNINGS
@@ -84,7 +85,7 @@ class Judge:
         if self.classical:
             others = [partial(mirrored, self.at(Scale(binning, 2)), False) for binning in (1, 2, 4)]
         else:
-            fast, balanced = Predictor(speed="fast"), Predictor(speed="balanced")
+            fast, balanced = behind_ladderflow("fast"), behind_ladderflow("balanced")
             others = [partial(on_binned, *one) for one in ((fast, 1), (balanced, 2), (balanced, 4))]
         return [partial(mirrored, own, True), *others]
 

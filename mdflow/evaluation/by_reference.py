@@ -27,6 +27,7 @@ from mdflow.evaluation import reference
 from mdflow.evaluation.reference import FlowOf, finite, geometric_mean, is_clearly_worse, mean_distance, ratio_of
 from mdflow.evaluation.validation import digest_of, predictor_of
 from mdflow.inference.at_speed import AtSpeed
+from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.predictor import Predictor
 from mdflow.networks.dis import DISFlow
 from mdflow.networks.network import FlowNetwork
@@ -93,12 +94,12 @@ class ByReference:
 
     def estimator(self) -> Predictor:
         """What gives the first estimate of the flow, and finds the occluded pixels."""
-        return Predictor(speed="balanced")
+        return behind_ladderflow("balanced")
 
     def voters(self, own: Sequence[np.ndarray], labels: Sequence[np.ndarray] | None) -> list[Sequence[np.ndarray]]:
         """Three estimates of all pairs' flows: that of `fast`, the estimator's `own`, and pseudo-labels."""
         labels = labels or self.flows(RefinedFlow(load("fastflownet"), refiner=True))
-        return [self.flows(Predictor(speed="fast")), own, labels]
+        return [self.flows(behind_ladderflow("fast")), own, labels]
 
     def vote(
         self, balanced: Sequence[np.ndarray], visible: Sequence[np.ndarray], labels: Sequence[np.ndarray] | None

@@ -13,6 +13,7 @@ import mdflow
 from mdflow.commands import main
 from mdflow.distillation.decide import decide
 from mdflow.distillation.facts import Facts
+from mdflow.inference.matching import behind_ladderflow
 from mdflow.kernels.core_library import library
 from mdflow.ops.arrays import length
 from mdflow.training.request import Request
@@ -48,7 +49,7 @@ def test_training_mends_the_road_also_in_the_c_library(tmp_path, capsys, monkeyp
     monkeypatch.syspath_prepend(DATA.parent / "core" / "python")
     monkeypatch.setattr("mdflow_core._library", library)
     core = partial(sys.modules["mdflow_core"].DenseFlow(weights=run / "mine.mdflow", rgb=True).calc, flow=None)
-    preset = mdflow.Predictor(speed="balanced")
+    preset = behind_ladderflow("balanced")  # whose road stands
     pairs = list(mdflow.open_dataset(DATA / "drive_test"))
     before, after = (
         np.mean([length(way(one.image1, one.image2) - one.flow12) for one in pairs]) for way in (preset, core)

@@ -15,6 +15,7 @@ from mdflow.errors import InputError
 from mdflow.inference.adapted import RESULT, speed_file
 from mdflow.inference.core.plan import packed
 from mdflow.inference.core.preset import SHRINK, given_plan, preset_plan
+from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.presets import PRESETS, shipped_network
 from mdflow.inference.refiner.plans import (
     _PLANAR,
@@ -39,7 +40,7 @@ from mdflow.opencv import DenseFlow
 from mdflow.ops.confidence import confidence_of
 from mdflow.ops.directions import forward_backward
 from scripts.make_weights import pack_presets
-from scripts.make_weights.refiner.pipeline import Review, behind_ladderflow, reviewed, sketch
+from scripts.make_weights.refiner.pipeline import Review, reviewed, sketch
 from scripts.make_weights.refiner.preset import preset_flow
 from teachers import load
 

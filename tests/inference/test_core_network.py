@@ -18,12 +18,12 @@ from mdflow import DenseFlow, InputError, Predictor, read_flow, read_image
 from mdflow.commands import main
 from mdflow.inference.core.choice import exported_plan
 from mdflow.inference.core.plan import packed
+from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.predictor import image_tensor
 from mdflow.kernels.core_library import library, open_context
 from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import save_network
 from scripts.make_weights import pack_presets
-from scripts.make_weights.refiner.pipeline import behind_ladderflow
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")

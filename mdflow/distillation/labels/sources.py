@@ -15,6 +15,7 @@ from mdflow.data.split import AS_IT_IS, ForTraining, bounded
 from mdflow.distillation.labels.labels import BothWays, LabelledPair
 from mdflow.distillation.labels.scale import FITS, labelling_shrink
 from mdflow.inference.at_speed import AtSpeed
+from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.predictor import Predictor
 from mdflow.kernels.review import has_review
 from mdflow.networks.network import FlowNetwork
@@ -89,7 +90,7 @@ class FromNetwork:
     def __post_init__(self) -> None:
         self.to_neighbours: BothWays = self.flow_of.both_ways
         if self.context and self.flow_of.refiner:  # a run without the refiner may not open a preset's weights
-            self.to_neighbours = partial(both_ways, Predictor(speed="balanced"))
+            self.to_neighbours = partial(both_ways, behind_ladderflow("balanced"))
 
     def __call__(self, video: ForTraining, index: int) -> LabelledPair:
         pair = self.cropped(video[index]) if self.size == AS_IT_IS else with_flow(video[index], self.flow_of, self.size)

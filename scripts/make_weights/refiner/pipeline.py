@@ -13,14 +13,12 @@ This is the reference of core/src/pipeline, which computes the presets. It train
 
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
-from typing import Any
 
 import cv2
 import numpy as np
 import torch
 
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.presets import shipped_network
 from mdflow.inference.refiner.carrying import better_of, carried
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import (
@@ -277,11 +275,6 @@ def _pyramid_flow(
             break
         review.advance(step, weights.get(str(place)))
     return Grid(review.flow.flows, review.flow.cell << halvings)
-
-
-def behind_ladderflow(speed: str, **arguments: Any) -> Predictor:
-    """A preset's refiner behind the LadderFlow behind which it was trained; it has no last step."""
-    return Predictor(shipped_network(speed, "ladderflow"), speed=speed, **arguments)
 
 
 def sketch(predictor: Predictor, image1: np.ndarray, image2: np.ndarray) -> Grid:

@@ -18,6 +18,7 @@ from mdflow.distillation.drives.travel import Survey
 from mdflow.distillation.labels.labels import BACKWARD, FORWARD, LabelledPair, Origin
 from mdflow.distillation.labels.sources import both_ways
 from mdflow.distillation.labels.stages import stages_of, through
+from mdflow.inference.matching import behind_ladderflow
 from mdflow.ops.arrays import length, pixel_grid, sampled, stays_inside
 
 DATA = Path(__file__).parents[3] / "data"
@@ -35,7 +36,7 @@ def truths():
 
 def completed_pair(survey, image1, image2, name="drive/000000"):
     """The pair with the preset's flow, after the stages before the mask."""
-    way = partial(both_ways, mdflow.Predictor(speed="balanced"))
+    way = partial(both_ways, behind_ladderflow("balanced"))  # as a labeller: its road stands
     flow12, flow21 = way(image1, image2)
     *stages, _ = stages_of(DistillConfig(complete_labels=True), "travels", survey, torch.device("cpu"))
     return through(stages, LabelledPair.of(Sample(name, image1, image2, flow12, flow21=flow21), both_ways=way))

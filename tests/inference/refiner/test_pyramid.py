@@ -6,10 +6,11 @@ import pytest
 
 from mdflow import Predictor
 from mdflow.inference.core.choice import exported_plan
+from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.refiner.plans import PLANS, _Pyramid
 from mdflow.inference.refiner.stored import plan_of, with_plan
 from mdflow.kernels.review import has_review
-from scripts.make_weights.refiner.pipeline import _halvings, behind_ladderflow, sketch
+from scripts.make_weights.refiner.pipeline import _halvings, sketch
 from scripts.make_weights.refiner.preset import preset_flow
 from teachers import load
 
