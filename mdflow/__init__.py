@@ -39,7 +39,7 @@ _HOMES = {
     "Predictor": "mdflow.inference.predictor",
     "flow_to_colour": "mdflow.inference.outputs.visualize",
     "open_dataset": "mdflow.data",
-    **{name: f"mdflow.applications._{name}" for name in ("interpolate", "track", "warp")},
+    **{name: f"mdflow.applications.{name}" for name in ("interpolate", "track", "warp")},
     **dict.fromkeys(("distill", "pretrain"), "mdflow.distillation.functions"),
     **dict.fromkeys(("read_flow", "read_image", "write_flow", "write_image"), "mdflow.data.io"),
 }

@@ -62,7 +62,12 @@ def test_an_exported_file_keeps_saying_it(capsys):
 
 
 @pytest.mark.parametrize(
-    "line", ["predict small --fit half -o out", "track small -o out", "interpolate small -o o.mp4"]
+    "line",
+    [
+        "predict small --fit half -o out",
+        "track small --speed fast -o out",
+        "interpolate small --speed fastest -o o.mp4",
+    ],
 )
 def test_a_binning_that_is_dropped_is_named(line, capsys):
     text = said(f"{line} --checkpoint mine.safetensors", capsys)

@@ -87,7 +87,10 @@ def test_a_baseline_and_a_preset_side_by_side_have_the_figures_that_each_has_alo
         ),
         (
             "--network dis --speed fast --checkpoint ladderflow.safetensors",
-            {"dis": (None, None), "fast --checkpoint ladderflow.safetensors": ("ladderflow.safetensors", "fast")},
+            {
+                "dis": (None, None),
+                "fast (ladderflow) --checkpoint ladderflow.safetensors": ("ladderflow.safetensors", "fast"),
+            },
         ),
         (
             "--network raft --checkpoint a.pth --option iterations=4 --speed fast --speed best",

@@ -16,9 +16,9 @@ pytestmark = pytest.mark.filterwarnings("ignore:.*(CUDA|cuda|pin_memory)")
 FEW = "--size 64x64 --set score_pairs=1 --set data.workers=0"
 SCENES = "--set data.synthetic.size=[64,64] --set data.synthetic.length=2 --set data.synthetic.texture_count=2"
 COMMANDS = {
-    "predict": "frames -o out --both --confidence",
+    "predict": "frames -o out --speed balanced --network ladderflow --both --confidence",
     "predict unreviewed": "frames -o out --no-review --speed fast",
-    "evaluate": "--speed fast --data synthetic?length=1&size=[64,64]&texture_count=2",
+    "evaluate": "--speed fast --network ladderflow --data synthetic?length=1&size=[64,64]&texture_count=2",
     "evaluate without labels": "--network ladderflow --data frames",
     "supervise": f"--network ladderflow -o run --steps 1 {FEW} {SCENES} --batch-size 1",
     "pretrain": f"--network fastflownet --data frames -o run --steps 2 --set self_from=0 {FEW} {SCENES} --batch-size 1",

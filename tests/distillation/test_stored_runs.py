@@ -170,7 +170,7 @@ def test_new_settings_and_changed_recipes_change_no_stored_file(runs, tmp_path):
     for name, settings in today.items():
         write_meaning(begin(Request({"out": runs / "today" / name, "device": "cpu"}, overrides=settings.split())))
     later_release(tmp_path)
-    variables = os.environ | {"PYTHONPATH": os.pathsep.join([str(tmp_path), str(ARCHIVE.parent)])}
+    variables = os.environ | {"PYTHONPATH": os.pathsep.join(map(str, [tmp_path, ARCHIVE.parent, ARCHIVE.parents[1]]))}
     done = subprocess.run([sys.executable, "-c", IN_LATER], cwd=tmp_path, env=variables, capture_output=True, text=True)
     assert done.stdout.splitlines() == ["True 3 0.5 1.0 0.9", "[]"], done.stderr
 
