@@ -11,4 +11,5 @@ shared: {pairs: 250, synthetic: 0.5, motion: [1, 64], hard: 0.35, regular: 0.05,
 stages:
   video1: {method: train_all_video, network.init: roads, seed: 21, minutes: 30, learning_rate: 7.0e-4, decay: 0.05}
   video2: {method: train_all_video, seed: 22, minutes: 40, learning_rate: 6.0e-4, decay: 0.85, known: 527}
-  fastflownet: {mean: [video2], options: {coarse_passes: 0}}
+  video3: {method: train_all_video, seed: 23, minutes: 6.5, learning_rate: 1.5e-4, decay: 0.85, known: 1150}
+  fastflownet: {mean: [video3], options: {coarse_passes: 0}}

@@ -3,6 +3,7 @@
 from collections import deque
 from collections.abc import Callable, Iterator
 from dataclasses import replace
+from functools import partial
 from itertools import count
 
 import cv2
@@ -12,13 +13,14 @@ from mdflow.data.batches import Batch
 from mdflow.data.scenes.drives.chance import Chance
 from scripts.make_weights.refiner.pairs import Pairs
 from scripts.make_weights.students import Stage
-from scripts.make_weights.students.blank_scenes import blank_scene, sprites, waiting_car
+from scripts.make_weights.students.blank_scenes import blank_scene, faint_scene, fast_things, sprites, waiting_car
 from scripts.make_weights.students.drives import Drives, Pair
 from scripts.make_weights.students.mixed import mixed_batches
 
 STRIDE = 16  # of frames that were shrunk to half; their coarse levels may be odd
 # Pixels of a sample. The presets show the network a half to an eighth of a frame's sides.
 LARGE_DRIVE, SMALL_DRIVE, SCENE = (45_000, 260_000), (9_000, 70_000), (20_000, 150_000)
+HALVED = 45_000, 90_000  # a scene as `balanced` shows it
 CROP = 130_000  # pixels of a sample at most
 UPRIGHT, WAITING, SPRITES = 0.12, 0.06, 0.12  # shares of the drives, of the small drives, and of the blank scenes
 REUSE = 10  # samples of each scene that is made
@@ -64,6 +66,7 @@ def all_video(stage: Stage) -> Iterator[dict[str, Batch]]:
         return pair.scaled(pixels, rng).batch(CROP, STRIDE, rng)
 
     hard, blank = reused(scene, stage.pairs, rng), reused(lambda: blank_scene(chance), stage.pairs, rng)
+    faint, fast = (reused(partial(make, chance), stage.pairs, rng) for make in (faint_scene, fast_things))
     for general in mixed_batches(stage):
         small = waiting_car(chance, drives.pair().image1) if rng.random() < WAITING else drive()
         yield {
@@ -71,5 +74,7 @@ def all_video(stage: Stage) -> Iterator[dict[str, Batch]]:
             "small drive": sample(small, SMALL_DRIVE),
             "general": general,
             "hard": sample(next(hard), SCENE),
+            "faint": sample(next(faint), HALVED),
+            "fast": sample(next(fast), HALVED),
             "blank": sprites(chance).batch(CROP, STRIDE, rng) if rng.random() < SPRITES else sample(next(blank), SCENE),
         }

@@ -164,9 +164,14 @@ def blank_scene(chance: Chance) -> Pair:
         noise = chance.scale(0.5, 24) * chance.odds(0.75)
         return recorded(chance, composed(fixed_camera(chance, size)), noise, 0.4)
     if kind < 0.68:
-        return recorded(chance, composed(faint_motion(chance, size)), chance.scale(0.4, 2.5), 0.1)
+        return faint_scene(chance)
     pair = recorded(chance, composed(panning_camera(chance, size)), chance.scale(0.3, 5), 0.7)
     return copied_in_part(chance, pair, 0.3)
+
+
+def faint_scene(chance: Chance) -> Pair:
+    """A pair of `faint_motion`."""
+    return recorded(chance, composed(faint_motion(chance, drawn_size(chance))), chance.scale(0.4, 2.5), 0.1)
 
 
 def far_clouds(chance: Chance) -> Pair:
