@@ -1,38 +1,40 @@
 # Written by benchmarks/shipped_errors.py.
 balanced:
   epe:
-    chairs: 1.3037
-    eth3d: 0.8366
-    kitti2015: 2.2423
-    kitti_stereo: 1.3161
+    chairs: 1.4341
+    eth3d: 0.8167
+    kitti2015: 2.7688
+    kitti_stereo: 1.3288
     middlebury: 0.1298
-    middlebury2014: 5.8434
-    oxford: 1.3616
-    piv: 0.1305
-    room_test: 0.3842
-    sintel_alley_1: 0.1307
-    sintel_clean: 1.632
-    sintel_final: 15.9995
+    middlebury2014: 6.3821
+    oxford: 2.3176
+    piv: 0.1308
+    room_test: 0.3649
+    sintel_alley_1: 0.1322
+    sintel_clean: 2.838
+    sintel_final: 17.6645
   sha256:
-    mdflow/inference/weights/0.1/ladderflow.safetensors: d29a98b0357092307c70639d78e51c38dbb50f329906bf1e62111f4d4c0e47af
     mdflow/inference/weights/balanced.safetensors: d153a6bb00903d26dd070f4d4803652bcc2f0a857102d8f08e077dda9296d8bc
+    mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
+    mdflow/inference/weights/last_step.safetensors: cf7d9dc7cba9d6726ca740e9889e2fe7f8dbab9f9d65443041995098a6ad1d9d
 best:
   epe:
-    chairs: 1.2448
-    eth3d: 0.7384
-    kitti2015: 2.4123
-    kitti_stereo: 1.3052
-    middlebury: 0.1162
-    middlebury2014: 6.04
-    oxford: 1.6262
-    piv: 0.1189
-    room_test: 0.3704
-    sintel_alley_1: 0.1162
-    sintel_clean: 1.4003
-    sintel_final: 16.5752
+    chairs: 1.3315
+    eth3d: 0.732
+    kitti2015: 2.8722
+    kitti_stereo: 1.3043
+    middlebury: 0.1169
+    middlebury2014: 6.401
+    oxford: 2.2894
+    piv: 0.1192
+    room_test: 0.3544
+    sintel_alley_1: 0.117
+    sintel_clean: 2.6955
+    sintel_final: 17.5995
   sha256:
-    mdflow/inference/weights/0.1/ladderflow.safetensors: d29a98b0357092307c70639d78e51c38dbb50f329906bf1e62111f4d4c0e47af
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
+    mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
+    mdflow/inference/weights/last_step.safetensors: cf7d9dc7cba9d6726ca740e9889e2fe7f8dbab9f9d65443041995098a6ad1d9d
 dis:
   epe:
     chairs: 3.1112
@@ -50,38 +52,40 @@ dis:
   sha256: {}
 fast:
   epe:
-    chairs: 1.6551
-    eth3d: 0.8677
-    kitti2015: 3.1937
-    kitti_stereo: 1.3928
-    middlebury: 0.1614
-    middlebury2014: 5.891
-    oxford: 1.6329
-    piv: 0.1405
-    room_test: 0.4674
-    sintel_alley_1: 0.1567
-    sintel_clean: 3.1085
-    sintel_final: 17.8243
+    chairs: 2.3669
+    eth3d: 0.8407
+    kitti2015: 3.3909
+    kitti_stereo: 1.4205
+    middlebury: 0.1745
+    middlebury2014: 6.7363
+    oxford: 1.6494
+    piv: 0.1378
+    room_test: 0.459
+    sintel_alley_1: 0.1565
+    sintel_clean: 3.285
+    sintel_final: 17.4126
   sha256:
-    mdflow/inference/weights/0.1/ladderflow.safetensors: d29a98b0357092307c70639d78e51c38dbb50f329906bf1e62111f4d4c0e47af
     mdflow/inference/weights/fast.safetensors: e6636eb005d639291d4cc5d64c8977fc99a7ba0d3a061ee27957f37fa1c05acd
+    mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
+    mdflow/inference/weights/last_step.safetensors: cf7d9dc7cba9d6726ca740e9889e2fe7f8dbab9f9d65443041995098a6ad1d9d
 fastest:
   epe:
-    chairs: 2.2072
-    eth3d: 0.9804
-    kitti2015: 6.7563
-    kitti_stereo: 1.5219
-    middlebury: 0.2729
-    middlebury2014: 9.2874
-    oxford: 1.6561
-    piv: 0.3208
-    room_test: 0.4728
-    sintel_alley_1: 0.2634
-    sintel_clean: 4.2934
-    sintel_final: 18.553
+    chairs: 2.1866
+    eth3d: 0.9105
+    kitti2015: 5.0799
+    kitti_stereo: 1.5266
+    middlebury: 0.272
+    middlebury2014: 8.3305
+    oxford: 1.4406
+    piv: 0.3395
+    room_test: 0.4816
+    sintel_alley_1: 0.2622
+    sintel_clean: 4.2449
+    sintel_final: 16.437
   sha256:
-    mdflow/inference/weights/0.1/ladderflow.safetensors: d29a98b0357092307c70639d78e51c38dbb50f329906bf1e62111f4d4c0e47af
     mdflow/inference/weights/fast.safetensors: e6636eb005d639291d4cc5d64c8977fc99a7ba0d3a061ee27957f37fa1c05acd
+    mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
+    mdflow/inference/weights/last_step.safetensors: cf7d9dc7cba9d6726ca740e9889e2fe7f8dbab9f9d65443041995098a6ad1d9d
 fastflownet:
   epe:
     chairs: 2.0731

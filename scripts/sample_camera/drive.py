@@ -8,7 +8,7 @@ import tempfile
 from collections.abc import Iterable
 from pathlib import Path
 
-import _roadside as roadside
+import roadside
 import av
 import cv2
 import numpy as np
