@@ -23,4 +23,4 @@ mdflow_module(mdflow_page src/mdflow.cpp EXCLUDE_FROM_ALL)
 set_target_properties(mdflow_page PROPERTIES RUNTIME_OUTPUT_DIRECTORY page)
 target_compile_features(mdflow_page PRIVATE cxx_std_17)
 target_compile_options(mdflow_page PRIVATE -fwasm-exceptions -DMDFLOW_NO_PRESETS)
-target_link_options(mdflow_page PRIVATE -sENVIRONMENT=worker)
+target_link_options(mdflow_page PRIVATE -sENVIRONMENT=worker -sMALLOC=emmalloc) # the smaller allocator

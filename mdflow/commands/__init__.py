@@ -20,8 +20,15 @@ from mdflow.system.threads import wait_asleep
 from mdflow.system.values import integer, named
 
 INTERRUPTED = 130  # 128 + SIGINT, as shells count
-NO_MEMORY = ("DefaultCPUAllocator", "bad_alloc", "Insufficient memory", "Failed to allocate", "Cannot allocate memory")
-"""What the errors of PyTorch, C++, OpenCV, ONNX Runtime and the system say when memory runs out."""
+NO_MEMORY = (
+    "DefaultCPUAllocator",
+    "bad_alloc",
+    "Insufficient memory",
+    "Failed to allocate",
+    "Cannot allocate memory",
+    "failed to map segment",
+)
+"""What the errors of PyTorch, C++, OpenCV, ONNX Runtime, the system and its loader say when memory runs out."""
 
 VERBS = {
     "quickstart": "train and evaluate on small synthetic scenes in minutes",

@@ -31,7 +31,7 @@ from scripts.make_weights.refiner.lessons import ADDED
 from scripts.make_weights.refiner.noisy_pairs import dots_in_eddies, with_grain
 from scripts.make_weights.refiner.pairs import pairs_of
 from scripts.make_weights.refiner.plain_scenes import drifting_spots
-from scripts.make_weights.refiner.whole_preset import Learner, losses
+from scripts.make_weights.refiner.whole_preset import Learner, losses, network_of
 
 SPEED = "balanced"
 DOTS, GRAIN = 0.05, 0.08  # the share of all pairs, and of the rendered ones
@@ -79,7 +79,7 @@ def main() -> None:
     optimiser = make_optimiser(learner.steps, OPTIMISER)
     with open_run(config, resume=True) as folder:
         train(learner, step, stream, examine, config, steps, folder, "noise", optimiser=optimiser)
-    end = learner.preset().network._refiners[SPEED]
+    end = network_of(learner.preset())._refiners[SPEED]
     weights = {place: first + TRUST * (end[place] - first) for place, first in start.items()}
     write_trained(SPEED, arguments.folder, plan, weights)
 

@@ -8,10 +8,10 @@ import tempfile
 from collections.abc import Iterable
 from pathlib import Path
 
-import roadside
 import av
 import cv2
 import numpy as np
+import roadside
 from cards import View, look_up, noise
 from traffic import traffic
 

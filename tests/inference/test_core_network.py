@@ -14,7 +14,7 @@ import pytest
 import torch
 from noisy import panning
 
-from mdflow import DenseFlow, InputError, Predictor, read_flow, read_image
+from mdflow import InputError, Predictor, read_flow, read_image
 from mdflow.commands import main
 from mdflow.inference.core.choice import exported_plan
 from mdflow.inference.core.plan import packed
@@ -161,12 +161,6 @@ def test_the_binding_keeps_its_network_when_the_file_is_gone(tmp_path, monkeypat
     Path(file).unlink()
     dense.clear()
     assert np.array_equal(copy.copy(dense).calc(*PAIR), expected)
-
-
-def test_dense_flow_says_that_it_leaves_a_head_out(tmp_path, caplog):
-    save_network(file := tmp_path / "teacher.safetensors", result())
-    DenseFlow(checkpoint=file)
-    assert "replaces the trained head" in caplog.text and "Predictor(checkpoint=" in caplog.text
 
 
 def test_blank_areas_are_as_in_pytorch_with_a_new_head_and_with_a_stored_one():

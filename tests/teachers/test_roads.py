@@ -35,9 +35,9 @@ def test_they_see_the_road_at_any_frame_size(name, times, pair):
     assert share_missed(mdflow.Predictor(load(name, "roads")), pair, times) < 0.4
 
 
-def test_the_usual_weights_and_the_preset_do_not(pair):
-    for predictor in mdflow.Predictor(speed="balanced"), mdflow.Predictor(checkpoint="shipped"):
-        assert share_missed(predictor, pair, 1) > 0.5
+def test_the_default_preset_does_too_and_the_usual_weights_do_not(pair):
+    assert share_missed(mdflow.Predictor(), pair, 1) < 0.4
+    assert share_missed(mdflow.Predictor(load("fastflownet")), pair, 1) > 0.5
 
 
 def test_a_car_that_stands_has_no_flow(pair):

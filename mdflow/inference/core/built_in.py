@@ -10,7 +10,7 @@ from safetensors.numpy import load_file
 
 from mdflow.inference.core.plan import Plan
 from mdflow.inference.core.preset import shrunk_plan
-from mdflow.inference.refiner.plans import LastStep
+from mdflow.inference.refiner.plans import LastStep, Step, Vote
 from mdflow.inference.refiner.stored import plan_of
 from mdflow.inference.setup import PRESET_NETWORK, WEIGHTS
 from mdflow.networks.checkpoint import load_network
@@ -22,27 +22,38 @@ LAST_STEP = WEIGHTS / "last_step.safetensors"
 class Scale(NamedTuple):
     """A preset's network sees frames at 1/shrink of their size, but keeps a shorter side of `least_side` pixels.
 
-    The last step works on cells of `cell` pixels, with the weights that the preset `learned_at` has trained.
+    The last step works on cells of `cell` pixels.
     """
 
     shrink: int
     least_side: int
     cell: int
-    learned_at: str
 
 
 SCALES = {
-    "fastest": Scale(8, 0, 16, "fastest"),
-    "fast": Scale(4, 0, 8, "fast"),
-    "balanced": Scale(2, 96, 8, "balanced"),
-    "best": Scale(2, 96, 8, "balanced"),
+    "fastest": Scale(8, 0, 16),
+    "fast": Scale(4, 64, 8),
+    "balanced": Scale(2, 96, 8),
+    "best": Scale(2, 96, 8),
 }
+# Behind this network their last vote gains 2 % at most, and draws a blank ground's zero into the things on it.
+WITHOUT_LAST_VOTE = "fast", "best"
+
+
+def refiner_of(speed: str, camera_step: bool = True) -> tuple[tuple[Step, ...], dict[str, np.ndarray]]:
+    """The refiner's steps behind the presets' network, and their weights by place."""
+    plan, weights = plan_of(speed, camera_step=camera_step)
+    places = list(range(len(plan)))
+    if speed in WITHOUT_LAST_VOTE:
+        places.remove(max(place for place in places if isinstance(plan[place], Vote)))
+    kept = {str(new): weights[str(old)] for new, old in enumerate(places) if str(old) in weights}
+    return tuple(plan[place] for place in places), kept
 
 
 def plan_with(network: FastFlowNet, last_steps: Mapping[str, np.ndarray], speed: str, camera_step: bool = True) -> Plan:
     """A preset's plan with these weights. The last step comes before the solve on single pixels, which has none."""
-    ((*steps, solve), weights), scale = plan_of(speed, camera_step=camera_step), SCALES[speed]
-    weights = {**weights, str(len(steps)): last_steps[scale.learned_at]}
+    ((*steps, solve), weights), scale = refiner_of(speed, camera_step), SCALES[speed]
+    weights = {**weights, str(len(steps)): last_steps[speed]}
     return shrunk_plan(network, scale.shrink, scale.least_side, (*steps, LastStep(scale.cell), solve), weights)
 
 

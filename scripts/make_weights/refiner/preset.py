@@ -6,11 +6,10 @@ import cv2
 import numpy as np
 import torch
 
-from mdflow.inference.core.built_in import SCALES, shipped_weights
+from mdflow.inference.core.built_in import SCALES, refiner_of, shipped_weights
 from mdflow.inference.images import image_tensor
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import _Pyramid
-from mdflow.inference.refiner.stored import plan_of
 from mdflow.networks.network import FlowNetwork
 from scripts.make_weights.refiner.last_step import after_last_step
 from scripts.make_weights.refiner.lighting import evenly_lit
@@ -37,7 +36,7 @@ def shrunk_flow(network: FlowNetwork, speed: str, image1: np.ndarray, image2: np
 
 def before_last_step(network: FlowNetwork, speed: str, images: Sequence[np.ndarray]) -> tuple[Review, Grid]:
     """A preset's review of two images up to its last step, and the network's flow on that step's cells."""
-    (plan, weights), lit, seen = plan_of(speed), evenly_lit(*images), []
+    (plan, weights), lit, seen = refiner_of(speed), evenly_lit(*images), []
 
     def first_flow(image1: np.ndarray, image2: np.ndarray) -> Grid:
         seen.append(shrunk_flow(network, speed, image1, image2))
@@ -55,6 +54,6 @@ def preset_flow(speed: str, image1: np.ndarray, image2: np.ndarray) -> np.ndarra
     """The flow (2,H,W) of a preset with the shipped weights."""
     network, last_steps = shipped_weights()
     review, first = before_last_step(network, speed, (image1, image2))
-    review.flow = after_last_step(review, first, last_steps[SCALES[speed].learned_at])
-    review.take(plan_of(speed)[0][-1])
+    review.flow = after_last_step(review, first, last_steps[speed])
+    review.take(refiner_of(speed)[0][-1])
     return review.result(given=(image1, image2))

@@ -46,15 +46,23 @@ NETWORK_WEIGHT = 0.1  # of its loss: all gradients are clipped together
 Samples = dict[str, Sequence[Tensor]]
 
 
+def network_of(preset: AtSpeed) -> FlowNetwork:
+    """The network that a preset was given. A built-in preset has none that could be trained here."""
+    assert preset.network is not None
+    return preset.network
+
+
 class Learner(AtSpeed):
     """A trainable copy of a preset, which learns from the pairs that `pair_of` gives by their numbers.
 
     Each step of the refiner learns from its own error, on what the steps before it make of a pair at that time.
     """
 
+    network: FlowNetwork
+
     def __init__(self, start: AtSpeed, pair_of: Callable[[int], Sample], first_place: int = 0) -> None:
         """With a `first_place` the steps before it stay as they are, and so does the network."""
-        super().__init__(copy.deepcopy(start.network).requires_grad_(not first_place), start.speed)
+        super().__init__(copy.deepcopy(network_of(start)).requires_grad_(not first_place), start.speed)
         self.pair_of, self.first_place, self.steps = pair_of, first_place, nn.ModuleDict()
         ladder = cast(LadderFlow, self.network)
         self.coarse_steps, ladder.coarse_steps = ladder.coarse_steps, 1  # one decoder takes them all, so one teaches it
@@ -102,7 +110,7 @@ class Learner(AtSpeed):
         kept = deque(self.first, KEPT)
         for number in count(start):
             if (number - start) % RENEWED == 0:
-                network = self.preset().network
+                network = network_of(self.preset())
             kept.append(self.samples_of(network, FIRST + number))
             rng = np.random.default_rng(number)
             drawn = {NETWORK: kept[-1].get(NETWORK, ())}

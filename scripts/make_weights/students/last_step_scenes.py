@@ -7,7 +7,7 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.scenes.drives.chance import Chance
-from scripts.make_weights.students import Stage, head
+from scripts.make_weights.students import Stage, cutouts, head
 from scripts.make_weights.students.all_video import upright
 from scripts.make_weights.students.blank_scenes import (
     birds,
@@ -24,7 +24,7 @@ from scripts.make_weights.students.drives import Drives, Pair
 
 # The kinds of pairs, and how many of each come in turn. A "general" one is a synthetic scene or real video.
 KINDS = {"general": 20, "blank": 20, "drive": 14, "waiting": 7, "clouds": 7, "speaker": 5, "birds": 4}
-KINDS |= {"fast": 7, "convoy": 4, "swaying": 5, "upright": 2, "sprites": 2}
+KINDS |= {"fast": 7, "convoy": 4, "swaying": 5, "upright": 2, "sprites": 2, "flat": 12, "flying": 6}
 LARGE = 0.2  # share of the drives that are enlarged, to 720p at most
 
 
@@ -85,6 +85,14 @@ class Makers:
     def sprites(self) -> Pair:
         """A game."""
         return sprites(self.chance)
+
+    def flat(self) -> Pair:
+        """Things on one colour."""
+        return cutouts.on_flat_ground(self.drives.rng)
+
+    def flying(self) -> Pair:
+        """Things that cross a large frame fast."""
+        return cutouts.flying(self.drives.rng)
 
     def general(self) -> Pair:
         """One of the head's pairs."""

@@ -313,7 +313,8 @@ def test_the_switch_leaves_the_hole_in_python_in_the_commands_and_in_the_library
         return read_flow(next(tmp_path.glob("flows/**/*.flo")))[0]
 
     off = Predictor(**which, camera_step=False)(*compressed)
-    assert error(off, constant(PAN), SKY) > 2 > 0.3 > error(Predictor(**which)(*compressed), constant(PAN), SKY)
+    hole = 2 if has_head else 0.6  # a preset's network has learned to fill most of it
+    assert error(off, constant(PAN), SKY) > hole > 0.3 > error(Predictor(**which)(*compressed), constant(PAN), SKY)
     run("export", *flags, "-o", tmp_path / "on.mdflow")
     run("export", *flags, "--no-camera-step", "-o", tmp_path / "off.mdflow")
     ways = [
@@ -336,20 +337,22 @@ def test_track_and_interpolate_have_the_switch(compressed, tmp_path, monkeypatch
     frames = [str(tmp_path / f"{n}.png") for n in (0, 1)]
     for path, frame in zip(frames, compressed, strict=True):
         write_image(path, frame)
-    call, skies = Predictor.__call__, []
+    call, steps = Predictor.__call__, []
 
     def watched(self, *pair):
-        skies.append(np.abs((flow := call(self, *pair))[SKY][..., 0]).mean())
+        flow = call(self, *pair)
+        on, off = (call(Predictor(speed="fast", camera_step=step), *pair) for step in (True, False))
+        steps.append([np.array_equal(flow, on), np.array_equal(flow, off)])
         return flow
 
     monkeypatch.setattr(Predictor, "__call__", watched)
     for step, flags in ((True, []), (False, ["--no-camera-step"])):
-        skies.clear()
+        steps.clear()
         for verb, out in (("track", "tracks"), ("interpolate", "slow.mp4")):
             assert not main([verb, *frames, *flags, "--speed", "fast", "--overwrite", "-o", str(tmp_path / out)])
         track(compressed, [(400, 60)], speed="fast", camera_step=step)
         interpolate(*compressed, speed="fast", camera_step=step)
-        assert len(skies) >= 4 and all((sky > PAN - 1) == step for sky in skies)
+        assert len(steps) >= 4 and all(one == [step, not step] for one in steps)
 
 
 def test_the_refiners_of_the_first_release_go_without_it():
