@@ -10,7 +10,7 @@ from safetensors.numpy import load_file
 
 from mdflow.inference.core.plan import Plan
 from mdflow.inference.core.preset import shrunk_plan
-from mdflow.inference.refiner.plans import LastStep, Step, Vote
+from mdflow.inference.refiner.plans import LastStep, Step
 from mdflow.inference.refiner.stored import plan_of
 from mdflow.inference.setup import PRESET_NETWORK, WEIGHTS
 from mdflow.networks.checkpoint import load_network
@@ -36,16 +36,15 @@ SCALES = {
     "balanced": Scale(2, 96, 8),
     "best": Scale(2, 96, 8),
 }
-# Behind this network their last vote gains 2 % at most, and draws a blank ground's zero into the things on it.
-WITHOUT_LAST_VOTE = "fast", "best"
+# Which of a stored plan's steps follow this network, in order. It gives a blank ground no motion, and a late vote draws
+# that zero into the things on the ground. So `fast` leaves its last vote out, and `best` takes it one step earlier.
+PLACES = {"fast": (0, 1, 2, 3, *range(5, 10)), "best": (*range(21), 22, 21, *range(23, 27))}
 
 
 def refiner_of(speed: str, camera_step: bool = True) -> tuple[tuple[Step, ...], dict[str, np.ndarray]]:
     """The refiner's steps behind the presets' network, and their weights by place."""
     plan, weights = plan_of(speed, camera_step=camera_step)
-    places = list(range(len(plan)))
-    if speed in WITHOUT_LAST_VOTE:
-        places.remove(max(place for place in places if isinstance(plan[place], Vote)))
+    places = [place for place in PLACES.get(speed, range(len(plan))) if place < len(plan)]
     kept = {str(new): weights[str(old)] for new, old in enumerate(places) if str(old) in weights}
     return tuple(plan[place] for place in places), kept
 
