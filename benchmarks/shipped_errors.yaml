@@ -19,22 +19,22 @@ balanced:
     mdflow/inference/weights/last_step.safetensors: cf7d9dc7cba9d6726ca740e9889e2fe7f8dbab9f9d65443041995098a6ad1d9d
 best:
   epe:
-    chairs: 1.3315
-    eth3d: 0.732
-    kitti2015: 2.8722
-    kitti_stereo: 1.3043
-    middlebury: 0.1169
-    middlebury2014: 6.401
-    oxford: 2.2894
-    piv: 0.1192
-    room_test: 0.3544
-    sintel_alley_1: 0.117
-    sintel_clean: 2.6955
-    sintel_final: 17.5995
+    chairs: 1.3698
+    eth3d: 0.7093
+    kitti2015: 2.8559
+    kitti_stereo: 1.3074
+    middlebury: 0.1166
+    middlebury2014: 6.4172
+    oxford: 2.2816
+    piv: 0.1188
+    room_test: 0.3529
+    sintel_alley_1: 0.1168
+    sintel_clean: 2.6971
+    sintel_final: 17.583
   sha256:
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
     mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
-    mdflow/inference/weights/last_step.safetensors: cf7d9dc7cba9d6726ca740e9889e2fe7f8dbab9f9d65443041995098a6ad1d9d
+    mdflow/inference/weights/last_step.safetensors: df7650bb1a8a80d7c5a620c03d489e47d088ee73f004110de42226d55c3e120c
 dis:
   epe:
     chairs: 3.1112
@@ -52,22 +52,22 @@ dis:
   sha256: {}
 fast:
   epe:
-    chairs: 2.3669
-    eth3d: 0.8407
-    kitti2015: 3.3909
-    kitti_stereo: 1.4205
-    middlebury: 0.1745
-    middlebury2014: 6.7363
-    oxford: 1.6494
-    piv: 0.1378
-    room_test: 0.459
-    sintel_alley_1: 0.1565
-    sintel_clean: 3.285
-    sintel_final: 17.4126
+    chairs: 2.2577
+    eth3d: 0.8696
+    kitti2015: 3.2743
+    kitti_stereo: 1.4298
+    middlebury: 0.1793
+    middlebury2014: 7.0334
+    oxford: 1.2326
+    piv: 0.1337
+    room_test: 0.4645
+    sintel_alley_1: 0.1584
+    sintel_clean: 3.3607
+    sintel_final: 17.1642
   sha256:
     mdflow/inference/weights/fast.safetensors: e6636eb005d639291d4cc5d64c8977fc99a7ba0d3a061ee27957f37fa1c05acd
     mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
-    mdflow/inference/weights/last_step.safetensors: cf7d9dc7cba9d6726ca740e9889e2fe7f8dbab9f9d65443041995098a6ad1d9d
+    mdflow/inference/weights/last_step.safetensors: df7650bb1a8a80d7c5a620c03d489e47d088ee73f004110de42226d55c3e120c
 fastest:
   epe:
     chairs: 2.1866
