@@ -1,42 +1,42 @@
 # The manual's results. After a change, run: python -m benchmarks.results
 headline:
-  commit: dbde70c7
+  commit: '43350944'
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
     room_test:
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
       test: room_test
       frame: [384, 512]
-      epe: {DIS: 0.7719, fastest: 0.4728, fast: 0.4674, balanced: 0.3842, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.3931,
-        roads: 0.5058, trained: 0.3901}
+      epe: {DIS: 0.7719, fastest: 0.4816, fast: 0.4645, balanced: 0.3649, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.3931,
+        roads: 0.5058, trained: 0.3929}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.282, 0.276, 0.289]
-        fast: [0.646, 0.636, 0.659]
-        balanced: [1.589, 1.531, 1.64]
-        shipped: [10.922, 10.694, 33.963]
-        at the chosen size: [2.786, 2.664, 3.05]
-        with the head: [1.464, 1.425, 1.569]
-        roads: [2.217, 2.154, 2.389]
-        trained: [1.468, 1.406, 1.583]
-      dis_ms: 12.4
+        fastest: [0.34, 0.286, 0.523]
+        fast: [0.765, 0.536, 0.843]
+        balanced: [1.832, 1.202, 2.124]
+        shipped: [13.566, 8.996, 32.614]
+        at the chosen size: [3.886, 2.509, 4.481]
+        with the head: [1.688, 1.104, 2.145]
+        roads: [2.893, 1.956, 4.176]
+        trained: [1.77, 1.062, 3.085]
+      dis_ms: 22.3
     drive_test:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: drive_test
       frame: [360, 640]
-      epe: {DIS: 6.5767, fastest: 7.199, fast: 7.0604, balanced: 6.9568, shipped: 6.5514, at the chosen size: 7.2232, with the head: 7.0185,
-        roads: 1.8728, trained: 1.7483}
+      epe: {DIS: 6.5767, fastest: 7.2158, fast: 3.5517, balanced: 2.5725, shipped: 6.5514, at the chosen size: 7.2232, with the head: 7.0185,
+        roads: 1.8728, trained: 1.7637}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.271, 0.265, 0.279]
-        fast: [0.63, 0.623, 0.643]
-        balanced: [1.628, 1.579, 1.704]
-        shipped: [11.842, 11.14, 17.589]
-        at the chosen size: [1.186, 1.141, 1.317]
-        with the head: [0.932, 0.913, 0.957]
-        roads: [2.296, 2.234, 2.391]
-        trained: [0.924, 0.907, 0.946]
-      dis_ms: 14.9
+        fastest: [0.349, 0.297, 0.439]
+        fast: [0.763, 0.626, 0.958]
+        balanced: [1.997, 1.679, 2.17]
+        shipped: [13.358, 11.713, 14.952]
+        at the chosen size: [1.617, 1.325, 9.918]
+        with the head: [1.007, 0.876, 1.145]
+        roads: [2.94, 2.641, 3.981]
+        trained: [1.024, 0.871, 1.316]
+      dis_ms: 22.5
 cameras:
   commit: 8a5b1646
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads

@@ -25,7 +25,7 @@ from mdflow.reports.tables import Column
 from mdflow.system import ranks
 from mdflow.training.new_head import has_new_head
 
-DECIDING, TIME, DIS, FAST = "deciding", "time", "OpenCV's DIS", "--speed fast (in the reference)"
+DECIDING, TIME, DIS, FAST = "deciding", "time", "OpenCV's DIS", "--speed fast"
 COLUMNS = (
     Column(DECIDING, "validation", ".3f"),
     Column(REFERENCE, "EPE to reference", ".3f"),
@@ -36,7 +36,7 @@ ON_MOVING = Column("moving", "EPE to reference on small moving things", ".3f")  
 MEANINGS = {
     REFERENCE: (
         "EPE to reference is the distance in pixels from an estimate of the flow on held-out pairs, not a true error.",
-        "That estimate is the median of the presets fast and balanced and of pseudo-labels, so fast looks too good.",
+        "That estimate is the median of pseudo-labels and of two presets' refiners, so fast may look too good.",
     ),
     DECIDING: (
         "The column validation is the score that compares a network before and after training.",
