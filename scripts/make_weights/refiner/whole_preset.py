@@ -66,7 +66,7 @@ class Learner(AtSpeed):
         self.pair_of, self.first_place, self.steps = pair_of, first_place, nn.ModuleDict()
         ladder = cast(LadderFlow, self.network)
         self.coarse_steps, ladder.coarse_steps = ladder.coarse_steps, 1  # one decoder takes them all, so one teaches it
-        self.first = [self.samples_of(start.network, number) for number in range(FIRST)]
+        self.first = [self.samples_of(network_of(start), number) for number in range(FIRST)]
         plan, weights = plan_of(self.speed, self.network)
         for place in sorted(self.first[0].keys() - {NETWORK}, key=int):
             step, typical = plan[int(place)], torch.cat([samples[place][0] for samples in self.first]).float()

@@ -17,7 +17,7 @@ def _noise(rng: np.random.Generator, height: int, width: int, finest: float, con
 def _with_things(rng: np.random.Generator, frames: list[np.ndarray], pan: int, reach: int, finest: float) -> Pair:
     """The pair after up to three things have been put on a ground that moves sideways by `pan` pixels."""
     height, width = frames[0].shape[:2]
-    flow = np.zeros((height, width, 2), np.float32) + np.float32([pan, 0])
+    flow = np.full((height, width, 2), (pan, 0), np.float32)
     for _ in range(rng.integers(1, 4)):
         rows, columns = (int(side) for side in rng.integers(height // 10, height * (5 if pan == 0 else 2) // 10, 2))
         way = rng.integers(-reach, reach + 1, 2) // (1, 2)
