@@ -32,7 +32,7 @@ class Scale(NamedTuple):
 
 SCALES = {
     "fastest": Scale(8, 0, 16),
-    "fast": Scale(4, 64, 8),
+    "fast": Scale(4, 32, 8),
     "balanced": Scale(2, 96, 8),
     "best": Scale(2, 96, 8),
 }
