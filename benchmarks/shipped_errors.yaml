@@ -16,25 +16,25 @@ balanced:
   sha256:
     mdflow/inference/weights/balanced.safetensors: d153a6bb00903d26dd070f4d4803652bcc2f0a857102d8f08e077dda9296d8bc
     mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
-    mdflow/inference/weights/last_step.safetensors: cf7d9dc7cba9d6726ca740e9889e2fe7f8dbab9f9d65443041995098a6ad1d9d
+    mdflow/inference/weights/last_step.safetensors: 72f18d8c76c7b746269bb36d84b53d9d12ed04d3d07eb29e4e0acc7f0e0977b9
 best:
   epe:
-    chairs: 1.3698
-    eth3d: 0.7093
-    kitti2015: 2.8559
-    kitti_stereo: 1.3074
+    chairs: 1.3317
+    eth3d: 0.7316
+    kitti2015: 2.8786
+    kitti_stereo: 1.3067
     middlebury: 0.1166
-    middlebury2014: 6.4172
-    oxford: 2.2816
+    middlebury2014: 6.4021
+    oxford: 2.2929
     piv: 0.1188
-    room_test: 0.3529
+    room_test: 0.3543
     sintel_alley_1: 0.1168
-    sintel_clean: 2.6971
-    sintel_final: 17.583
+    sintel_clean: 2.6972
+    sintel_final: 17.5934
   sha256:
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
     mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
-    mdflow/inference/weights/last_step.safetensors: df7650bb1a8a80d7c5a620c03d489e47d088ee73f004110de42226d55c3e120c
+    mdflow/inference/weights/last_step.safetensors: 72f18d8c76c7b746269bb36d84b53d9d12ed04d3d07eb29e4e0acc7f0e0977b9
 dis:
   epe:
     chairs: 3.1112
@@ -67,25 +67,25 @@ fast:
   sha256:
     mdflow/inference/weights/fast.safetensors: e6636eb005d639291d4cc5d64c8977fc99a7ba0d3a061ee27957f37fa1c05acd
     mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
-    mdflow/inference/weights/last_step.safetensors: df7650bb1a8a80d7c5a620c03d489e47d088ee73f004110de42226d55c3e120c
+    mdflow/inference/weights/last_step.safetensors: 72f18d8c76c7b746269bb36d84b53d9d12ed04d3d07eb29e4e0acc7f0e0977b9
 fastest:
   epe:
     chairs: 2.1866
-    eth3d: 0.9105
-    kitti2015: 5.0799
-    kitti_stereo: 1.5266
+    eth3d: 0.9103
+    kitti2015: 5.0849
+    kitti_stereo: 1.5265
     middlebury: 0.272
-    middlebury2014: 8.3305
-    oxford: 1.4406
+    middlebury2014: 8.3333
+    oxford: 1.4352
     piv: 0.3395
     room_test: 0.4816
     sintel_alley_1: 0.2622
-    sintel_clean: 4.2449
-    sintel_final: 16.437
+    sintel_clean: 4.2447
+    sintel_final: 16.4456
   sha256:
     mdflow/inference/weights/fast.safetensors: e6636eb005d639291d4cc5d64c8977fc99a7ba0d3a061ee27957f37fa1c05acd
     mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
-    mdflow/inference/weights/last_step.safetensors: cf7d9dc7cba9d6726ca740e9889e2fe7f8dbab9f9d65443041995098a6ad1d9d
+    mdflow/inference/weights/last_step.safetensors: 72f18d8c76c7b746269bb36d84b53d9d12ed04d3d07eb29e4e0acc7f0e0977b9
 fastflownet:
   epe:
     chairs: 2.0731

@@ -2,8 +2,8 @@
 
 python -m scripts.make_weights.train_last_step FOLDER --network FILE --videos CLIP... [--start FILE] [--speed SPEED ...]
 
-Writes FOLDER/last_step.safetensors, with the weights of each preset. The folder keeps the scenes, so after a stop
-name only the presets that are left.
+Writes FOLDER/last_step.safetensors, with the weights of each preset but `best`. The folder keeps the scenes, so after
+a stop name only the presets that are left.
 """
 
 import argparse
@@ -25,7 +25,7 @@ from scripts.make_weights.students.descent import Losses, descend, soap
 from scripts.make_weights.students.last_step_scenes import scenes
 from teachers import load
 
-SPEEDS = "best", "balanced", "fast", "fastest"  # each starts from the one before, unless --start has its weights
+SPEEDS = "balanced", "fast", "fastest"  # each starts from the one before, unless --start has its weights
 BATCH = 4  # pairs
 
 

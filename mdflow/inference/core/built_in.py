@@ -59,8 +59,10 @@ def plan_with(network: FastFlowNet, last_steps: Mapping[str, np.ndarray], speed:
 @cache
 def shipped_weights() -> tuple[FastFlowNet, Mapping[str, np.ndarray]]:
     """The presets' network and their last steps, on the CPU, whatever modes the first caller is in."""
+    steps = load_file(LAST_STEP)
+    steps["best"] = steps["balanced"]  # weights of its own gain nothing
     with torch.random.fork_rng([]), torch.inference_mode(False), torch.device("cpu"):
-        return cast(FastFlowNet, load_network(PRESET_NETWORK).float().eval()), load_file(LAST_STEP)
+        return cast(FastFlowNet, load_network(PRESET_NETWORK).float().eval()), steps
 
 
 @cache
