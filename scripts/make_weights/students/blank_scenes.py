@@ -208,6 +208,25 @@ def fast_things(chance: Chance) -> Pair:
     return recorded(chance, composed(layers), chance.scale(0.2, 2) * chance.odds(0.5), 0.15)
 
 
+def fast_camera(chance: Chance) -> Pair:
+    """A camera swings, rolls and zooms by up to a quarter of the frame, and near things pass faster than far ones."""
+    size = drawn_size(chance)
+    places = (pixel_grid(size) - np.array(size[::-1], np.float32) / 2).astype(np.float32)
+    zoom, roll, shear = chance.rng.normal(0, chance.scale(0.02, 0.2), 3) * (1, 1, 0.4)
+    linear = np.array([[zoom + shear, roll], [-roll, zoom - shear]], np.float32)
+    slant = 1 + places @ chance.rng.normal(0, 0.4 / size[1], 2).astype(np.float32)
+    flow = (motion(chance, 15, 130) + places @ linear) * slant[..., None]
+    layers = [ground(one_of(chance, size, {surfaces.photo: 0.85, surfaces.skyline: 0.15}), flow)]
+    for _ in range(chance.count(0, 4)):
+        radii = chance.scale(20, 160) * np.exp(chance.rng.normal(0, 0.5, 2))
+        mask = outline(chance, size, chance.rng.random(2) * size[::-1], radii)
+        own = flow * np.float32(chance.uniform(0.8, 1.5)) + motion(chance, 1, 40)
+        layers.append(Layer(surfaces.photo(chance, size), mask, own))
+    pair = composed(layers)
+    pair.image2[:] *= chance.uniform(0.9, 1.1)
+    return recorded(chance, pair, chance.scale(0.2, 3), 0.15)
+
+
 def convoy(chance: Chance) -> Pair:
     """Cars or parcels move alike over a smooth ground, before a fixed camera."""
     size, radii = drawn_size(chance), chance.scale(14, 45) * np.array([chance.uniform(1, 2.2), 1])
