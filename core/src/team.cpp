@@ -103,7 +103,10 @@ struct Team::State {
     const void *with = nullptr;
     int count = 0;
 
-    State(int size, int cores) : size(size), crowded(size > cores) {}
+    State(int size, int cores) : size(size), crowded(size > cores)
+    {
+        announce([] {});  // MinGW allocates at a mutex's first lock, and a helper or the destructor could not report that
+    }
     ~State()
     {
         announce([&] { ended = true; });

@@ -47,12 +47,16 @@ int main()
     }
     CHECK(failures > 0);
 
+    // A helper thread of MinGW allocates as it starts and ends, at no fixed time. So only one thread gives a sure count.
     long count = -allocations;
-    CHECK(Context("fast", 2).status == MDFLOW_OK);
+    CHECK(Context("fast", 1).status == MDFLOW_OK);
     count += allocations;
-    for (long which = 0; which < count; which += which < count - 8 ? count / 16 + 1 : 1) {
-        failing = allocations + which;
+    for (failures = 0;; failures++) {
+        failing = allocations + failures;
         const Context starved("fast", 2);
+        failing = -1;
+        if (starved.status == MDFLOW_OK) break;
         CHECK(starved.status == MDFLOW_NO_MEMORY && !starved.context);
     }
+    CHECK(failures > count);
 }
