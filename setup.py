@@ -31,8 +31,8 @@ class WithKernels(build_py):
             return super().run()
         shutil.rmtree(self.build_lib, ignore_errors=True)  # or files that are gone would come back from there
         super().run()
-        for file in (*building._core_files(), building._CORE / building._BINDING, building.PRESETS):
-            copy = Path(self.build_lib, "mdflow", "kernels", "core", file.relative_to(building._CORE))
+        for file in (*building._core_files(), building.CORE / building.BINDING, building.PRESETS):
+            copy = Path(self.build_lib, "mdflow", "kernels", "core", file.relative_to(building.CORE))
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(file, copy)
         shutil.copytree(Path("configs", "recipes"), Path(self.build_lib, "mdflow", "_recipes"))
@@ -42,9 +42,7 @@ class WithKernels(build_py):
         """The core on every system, the kernels for training on Linux with x86-64."""
         processors: list[list[str]] = [[], *building.FLAGS.values()] if X86 else [[]]
         for flags in processors:
-            self.add_library(
-                building._core_name(flags), building._core_command(compiler, flags), building._core_sources()
-            )
+            self.add_library(building.core_name(flags), building.core_command(compiler, flags), building.core_sources())
         for flags in building.VARIANTS if X86 and sys.platform == "linux" else []:
             command = [*compiler, *building.OPTIONS, *flags]
             self.add_library(

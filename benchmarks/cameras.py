@@ -43,10 +43,10 @@ def trained(row: str, camera: Path, seed: int, minutes: float, out: Path) -> Pat
     """The folder of a finished run."""
     video = camera / ("learn" if (camera / "learn").is_dir() else "clips")
     words = [*ROWS[row].split(), video, "--minutes", minutes, "--seed", seed]
-    return _finish(words, out / f"{row}_{camera.name}_seed{seed}")
+    return finished_run(words, out / f"{row}_{camera.name}_seed{seed}")
 
 
-def _finish(words: Sequence[object], run: Path, module: str = "mdflow") -> Path:
+def finished_run(words: Sequence[object], run: Path, module: str = "mdflow") -> Path:
     """Run or resume a command of mdflow into a folder, unless its report is there; that folder."""
     if not (run / "report.html").exists():
         subprocess.run([sys.executable, "-m", module, *map(str, words), "-o", str(run), "--resume"], check=True)

@@ -24,7 +24,7 @@ from mdflow.distillation.recipe import recipe_turn
 from mdflow.distillation.renewal import Window
 from mdflow.networks import create
 from mdflow.reports.tables import text_table
-from mdflow.training.runs.folder import flat
+from mdflow.system.settings import flat
 
 STEP = 0.02  # seconds
 WARM_UP = 20  # steps, in which the workers start

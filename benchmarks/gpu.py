@@ -22,7 +22,7 @@ from benchmarks.timing import Ways, machine, print_times, take_turns
 from mdflow import Predictor
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.data.batches import Batch
-from mdflow.deployment.profile import _count_operations
+from mdflow.deployment.profile import count_operations
 from mdflow.distillation.paper import teach_teacher
 from mdflow.errors import InputError
 from mdflow.networks import create
@@ -178,7 +178,7 @@ def head_ways(images: tuple[Tensor, Tensor]) -> Ways:
     ways: Ways = {}
     for name, options in {"shipped": {}, **heads}.items():
         network = load("fastflownet", **options).to(images[0].device)
-        count = _count_operations("fastflownet", size_of(network), images[0].shape[-2:])
+        count = count_operations("fastflownet", size_of(network), images[0].shape[-2:])
         ways[f"{name}, {count} operations"] = partial(Predictor(network), *images)
         if images[0].is_cuda:
             ways[f"{name}, --compile"] = partial(Predictor(network, compile=True), *images)

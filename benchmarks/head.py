@@ -25,7 +25,7 @@ from mdflow import Predictor, open_dataset
 from mdflow.data.sample import Sample, spread
 from mdflow.evaluation.by_reference import as_users_call
 from mdflow.evaluation.reference import FlowOf
-from mdflow.networks.fastflownet import _BINNINGS
+from mdflow.networks.fastflownet import BINNINGS
 from mdflow.networks.sizes import SMALLEST_BINNED, WITH_HEAD, as_flags, binning_of, size_of
 from mdflow.ops.arrays import length
 from mdflow.reports.tables import text_table
@@ -40,7 +40,7 @@ def other_sizes(pair: Sample) -> dict[str, FlowOf]:
     """The shipped weights and head at each binning and input scale that suits the frames."""
     return {
         f"binning={binning}, shrink={size['shrink']}": Predictor(load("fastflownet", **size, binning=binning))
-        for binning, size in product(_BINNINGS, WITH_HEAD)
+        for binning, size in product(BINNINGS, WITH_HEAD)
         if SMALLEST_BINNED <= min(pair.image1.shape[:2]) // (binning * size["shrink"]) <= LARGEST
     }
 

@@ -21,7 +21,7 @@ from pathlib import Path
 import numpy as np
 from scipy import stats
 
-from benchmarks.cameras import _finish
+from benchmarks.cameras import finished_run
 from benchmarks.shares import error, from_frames, pairs_at
 from benchmarks.snapshots import steps_of, taking_snapshots, weights_at
 from mdflow import Predictor
@@ -48,7 +48,7 @@ def trained(row: str, seed: int, init: Path | None, arguments: argparse.Namespac
     if row in STUDENTS:
         words += ["--student-init", student_of(row, seed, init, arguments)]
     with taking_snapshots(run):
-        return _finish(words, run) / f"{role}.safetensors"
+        return finished_run(words, run) / f"{role}.safetensors"
 
 
 def student_of(row: str, seed: int, init: Path | None, arguments: argparse.Namespace) -> Path:

@@ -11,7 +11,7 @@ import json
 from collections.abc import Sequence
 from pathlib import Path
 
-from benchmarks.cameras import _finish
+from benchmarks.cameras import finished_run
 from mdflow import Predictor, open_dataset
 from mdflow.evaluation.evaluate import evaluate
 from mdflow.reports.tables import text_table
@@ -31,7 +31,7 @@ def row_of(name: str, arguments: argparse.Namespace) -> list[str]:
     """Train a network unless that is done; its row of the table."""
     words = ["pretrain", "--network", name, "--init", "untrained", "--data", DATA / "room.mp4"]
     words += ["--minutes", arguments.minutes, "--seed", arguments.seed]
-    run = _finish(words, arguments.out / f"{name}_seed{arguments.seed}")
+    run = finished_run(words, arguments.out / f"{name}_seed{arguments.seed}")
     clock = json.loads((run / CLOCK).read_bytes())
     start, end, steps = (clock[key]["pretrain"] for key in ("starts", "ends", "done"))
     errors = error_of(name) if has_shipped(name) else "", error_of(name, run / "network.safetensors")

@@ -20,8 +20,8 @@ import torch
 
 import mdflow
 from mdflow.data.datasets.synthetic import Synthetic
-from mdflow.data.scenes.scene import flow_to, view, visible_in
 from mdflow.reports.tables import text_table
+from mdflow.synthetic.scene import flow_to, view, visible_in
 
 SIZE = 256
 THRESHOLDS = (1, 2, 4, 8, 16)  # pixels

@@ -25,7 +25,7 @@ from scipy.stats import spearmanr
 from benchmarks.shares import error, from_frames, pairs_at
 from mdflow import Predictor
 from mdflow.data import open_dataset
-from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.sample import PairList, Sample
 from mdflow.data.split import read_division
 from mdflow.distillation.labels.sources import RefinedFlow
 from mdflow.distillation.rollback import settle
@@ -68,7 +68,7 @@ def cases(run: Path, test: str, distances: Sequence[float]) -> Iterator[Case]:
     files = [saved / f"{name}.safetensors" for name in (f"refused_{turn.stage}", f"kept_{turn.stage}", "../teacher")]
     end, pairs = load_network(next(filter(Path.exists, files))), pairs_at(test)
     starts = {file.stem: load_network(file) for file in sorted(saved.glob("start_*.safetensors"))}  # the student first
-    held_out, start = read_division(run / DIVISION, _Pairs()).pairs, starts["start_teacher"]
+    held_out, start = read_division(run / DIVISION, PairList()).pairs, starts["start_teacher"]
     validation = ByReference(held_out, starts.values(), read_yaml(run / "config.yaml").get("refiner", True))
     set_size(start, size_of(end))
     before, network = error(from_frames(Predictor(start)), pairs), copy.deepcopy(start)

@@ -35,8 +35,8 @@ def _one_error(value: Any, check: ValidatorFunctionWrapHandler) -> Any:
 
 def _known_format(number: int) -> int:
     """The checked number of a stored file's format."""
-    if number > _FORMAT:
-        raise PydanticCustomError("format", f"This mdflow reads formats up to {_FORMAT}, so install a newer one")
+    if number > FORMAT:
+        raise PydanticCustomError("format", f"This mdflow reads formats up to {FORMAT}, so install a newer one")
     return number
 
 
@@ -63,12 +63,12 @@ def _whole_recipe(recipe: dict[str, Any]) -> dict[str, Any]:
     return recipe
 
 
-_FORMAT = 1  # of config.yaml and plan.yaml; mdflow/migrations/configs.py reads the earlier ones
+FORMAT = 1  # of config.yaml and plan.yaml; mdflow/migrations/configs.py reads the earlier ones
 
 # Both recipes of `distill` read a setting, unless its type names one. Other commands read all that they have.
 _Type = TypeVar("_Type")
 _OnlyPaper = Annotated[_Type, "paper"]
-_OnlyOffline = Annotated[_Type, "offline"]
+OnlyOffline = Annotated[_Type, "offline"]
 
 Weight = Annotated[float, Field(ge=0)]
 Share = Annotated[float, Field(ge=0, le=1)]
@@ -80,9 +80,9 @@ Seed = Annotated[int, Field(ge=0, lt=2**32)]
 
 # Words for weights to start from, where else a file is named.
 UNTRAINED, SHIPPED, AUTO = "untrained", "shipped", "auto"
-_ROADS = "roads"  # the shipped weights for drives
-_FROM_TEACHER = "teacher"
-_CLASSICAL = "classical"  # as `reference_flow`
+ROADS = "roads"  # the shipped weights for drives
+FROM_TEACHER = "teacher"
+CLASSICAL = "classical"  # as `reference_flow`
 _Reference = Annotated[Literal["classical"] | bool, WrapValidator(_one_error)]
 
 
@@ -198,7 +198,7 @@ class OptimiserConfig(Settings):
 class RunConfig(Settings):
     """What all trainings have, beside the groups below."""
 
-    format: Annotated[Count, AfterValidator(_known_format)] = _FORMAT
+    format: Annotated[Count, AfterValidator(_known_format)] = FORMAT
     """The format of a stored `config.yaml` or `plan.yaml`. Your own files need none."""
     out: Path = Path("runs/run")
     """The run folder."""
@@ -416,15 +416,15 @@ class DistillConfig(RunConfig):
     """As in `pretrain`; false: every turn is taken and kept; classical: an added head starts from random weights."""
     offline: bool = False
     """Whether pseudo-labels are made once for a pair and learned many times. `recipe: paper` is the same as false."""
-    pairs: _OnlyOffline[Count] = 256
+    pairs: OnlyOffline[Count] = 256
     """Most pairs that get pseudo-labels in an offline turn; with `renew`, the most that are kept at once."""
-    renew: _OnlyOffline[bool] = False
+    renew: OnlyOffline[bool] = False
     """Whether new pairs replace the oldest during a turn. The default recipe does so unless you set `pairs`."""
     refiner: bool = False
     """Whether pseudo-labels may go through the refiner, which learned from synthetic truth; false: a plain step."""
-    complete_labels: _OnlyOffline[bool] = False
+    complete_labels: OnlyOffline[bool] = False
     """Whether the ground plane and the frame before complete the pseudo-labels of a camera that travels."""
-    road_weights: _OnlyOffline[bool] = False
+    road_weights: OnlyOffline[bool] = False
     """Whether FastFlowNet and RAFT start from the weights `roads` if the camera travels, unless `init` is given."""
     label_folder: Path | None = None
     """Folder of flow files, named as the frames, that are the pseudo-labels in place of a network's flow."""
@@ -454,41 +454,41 @@ class DistillConfig(RunConfig):
     @property
     def _may_see_roads(self) -> bool:
         """Whether the shipped RAFT may look for the ground: not in a run that otherwise opens no shipped weights."""
-        return self.reference_flow != _CLASSICAL and bool(self.refiner or self.reference_flow)
+        return self.reference_flow != CLASSICAL and bool(self.refiner or self.reference_flow)
 
     @property
     def _may_add_head(self) -> bool:
         """Whether FastFlowNet may get a head: the shipped one comes with the refiner, since both are supervised."""
-        return self.refiner or self.reference_flow == _CLASSICAL
+        return self.refiner or self.reference_flow == CLASSICAL
 
 
 # The defaults above are what stored runs and Python programs build on; a recipe says how it differs from them.
 # An installed package has a copy of the recipes beside this file, a checkout has them at its top.
 _INSTALLED = Path(__file__).with_name("_recipes")
-_RECIPES = _INSTALLED if _INSTALLED.is_dir() else Path(__file__).parents[1] / "configs" / "recipes"
+RECIPE_FOLDER = _INSTALLED if _INSTALLED.is_dir() else Path(__file__).parents[1] / "configs" / "recipes"
 
 
-def _recipes_of(verb: str) -> dict[str, Path]:
+def recipes_of(verb: str) -> dict[str, Path]:
     """The files of a command's recipes by name."""
-    return {path.stem: path for path in sorted((_RECIPES / verb).glob("*.yaml"))}
+    return {path.stem: path for path in sorted((RECIPE_FOLDER / verb).glob("*.yaml"))}
 
 
 def _installed(verb: str) -> tuple[dict[str, Any], ...]:
     """A command's recipes, each with its `name`."""
-    return tuple({"name": name} | deepcopy(_read_recipe(file)) for name, file in _recipes_of(verb).items())
+    return tuple({"name": name} | deepcopy(read_recipe(file)) for name, file in recipes_of(verb).items())
 
 
 def _named_recipe(verb: str, name: str, stored: Sequence[dict[str, Any]] = ()) -> dict[str, Any]:
     """One of the recipes that a file has `stored`, or else the installed one; not to be changed."""
     if found := [one for one in stored if one["name"] == name]:
         return found[0]
-    files = _recipes_of(verb)
+    files = recipes_of(verb)
     if name not in files:
         raise InputError(f"Unknown recipe '{name}': {hint(name, files)}")
-    return _read_recipe(files[name])
+    return read_recipe(files[name])
 
 
-def _recipe(verb: str, name: str, network: str = "", stored: Sequence[dict[str, Any]] = ()) -> dict[str, Any]:
+def recipe_settings(verb: str, name: str, network: str = "", stored: Sequence[dict[str, Any]] = ()) -> dict[str, Any]:
     """The settings of a recipe, with those that it has for a network; InputError for an unknown name."""
     recipe = _named_recipe(verb, name, stored)
     settings = {key: one for key, one in recipe.items() if key not in ("name", "networks", "turns")}
@@ -496,23 +496,23 @@ def _recipe(verb: str, name: str, network: str = "", stored: Sequence[dict[str, 
 
 
 @cache
-def _read_recipe(file: Path) -> dict[str, Any]:
+def read_recipe(file: Path) -> dict[str, Any]:
     """A recipe's file, which is read once; not to be changed."""
     return read_yaml(file)
 
 
-def _recipe_turns(verb: str, name: str, stored: Sequence[dict[str, Any]] = ()) -> dict[str, Any]:
+def recipe_turns(verb: str, name: str, stored: Sequence[dict[str, Any]] = ()) -> dict[str, Any]:
     """The table of a recipe for its turns; not to be changed."""
     return _named_recipe(verb, name, stored)["turns"]
 
 
 @cache
-def _only_in(mark: str, kind: type[Settings] = DistillConfig) -> tuple[str, ...]:
+def only_in(mark: str, kind: type[Settings] = DistillConfig) -> tuple[str, ...]:
     """The settings whose type has a mark, such as the one recipe that reads them, by keys such as "augment.zoom"."""
     keys = []
     for name, field in kind.model_fields.items():
         if isinstance(group := field.annotation, type) and issubclass(group, Settings):
-            keys += [f"{name}.{key}" for key in _only_in(mark, group)]
+            keys += [f"{name}.{key}" for key in only_in(mark, group)]
         elif mark in field.metadata:
             keys.append(name)
     return tuple(keys)

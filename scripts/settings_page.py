@@ -40,7 +40,7 @@ A group such as `--set 'network.options={iterations: 6}'` is merged with the fil
 The keys of `plan.yaml`, such as `share`, are listed under [A turn](#a-turn).
 This page is made from `mdflow/config.py` and `mdflow/distillation/turn.py` by `make settings`.
 """
-_RECIPES = """## Recipes
+RECIPE_FOLDER = """## Recipes
 
 Every `pretrain` and `distill` follows a [recipe](training.md#recipes), whose [values](../configs/recipes) replace the
 general defaults. This page shows `pretrain` with `scratch` and `fastflownet`, and `distill` with `offline`.
@@ -84,7 +84,7 @@ _COMMON = {
 def settings_page() -> str:
     """The page as Markdown: what every training has, then each verb's own, then the groups in their order."""
     places = groups()
-    sections = [_common(), _RECIPES, section("Every training", RunConfig)]
+    sections = [_common(), RECIPE_FOLDER, section("Every training", RunConfig)]
     sections += [section(f"`{verb}`", kind, own_defaults(kind)) for verb, kind in VERBS.items()]
     sections += [section(heading(found), kind, above=common_key(found)) for kind, found in places.items()]
     return "\n".join([OPENING, *sections, _turn()])
@@ -106,7 +106,7 @@ def _turn() -> str:
             is_plain = not (field.is_required() or field.default_factory or isinstance(field.default, Size))
             default = shown(field.default) if is_plain else ""
             rows.append(f"| `{above}{name}` | {default} | {_takes(schema[name])} | {cell(meaning)} |")
-    fixed, offline = (key for key in Turn.model_fields if key in FIXED), config._only_in("offline", Turn)
+    fixed, offline = (key for key in Turn.model_fields if key in FIXED), config.only_in("offline", Turn)
     lead = _TURN.format(fixed=_keys(fixed), offline=_keys(offline))
     return "\n".join([lead, "| key | default | takes | |", "|---|---|---|---|", *rows, ""])
 
@@ -134,9 +134,9 @@ def _defaults_of(kind: type[Settings]) -> dict[str, Any]:
     """The defaults of a class; for a command, with the values that its default recipe lays over them."""
     base = {}
     if kind is PretrainConfig:
-        base = config._recipe("pretrain", "scratch", NetworkConfig().name)
+        base = config.recipe_settings("pretrain", "scratch", NetworkConfig().name)
     elif kind is DistillConfig:
-        base = config._recipe("distill", "offline")
+        base = config.recipe_settings("distill", "offline")
     found = build(kind, base=base).model_dump(mode="json")
     return found | {"recipe_values": "the installed ones"} if kind is DistillConfig else found
 
@@ -192,7 +192,7 @@ def own_defaults(kind: type[RunConfig]) -> str:
             f"The table below includes the default recipe. Without any recipe it would have {listed(others)}."
         )
     if kind is DistillConfig:
-        sentences += [f"Only the recipe `{one}` reads {_keys(config._only_in(one))}." for one in ("paper", "offline")]
+        sentences += [f"Only the recipe `{one}` reads {_keys(config.only_in(one))}." for one in ("paper", "offline")]
     return "\n\n".join(sentences)
 
 

@@ -4,11 +4,11 @@ import logging
 from pathlib import Path
 from types import ModuleType
 
-from mdflow.config import _ROADS, SHIPPED
+from mdflow.config import ROADS, SHIPPED
 from mdflow.errors import InputError, hint
 from mdflow.migrations.weights import all_options
 from mdflow.networks import NETWORKS, create, options_of
-from mdflow.networks.checkpoint import _has_head, _says_fine_tuned, described_in, load_weights, read_network, restore
+from mdflow.networks.checkpoint import described_in, has_head, load_weights, read_network, restore, says_fine_tuned
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import is_code, refuse_own
 from mdflow.system.values import named
@@ -29,8 +29,8 @@ from teachers import (
     raft_mdflow,
     raft_small,
 )
-from teachers.recognise import _network_of, recognised
-from teachers.release import Release, State, _benchmarks_in, read_states, without_wrapper
+from teachers.recognise import network_of, recognised
+from teachers.release import Release, State, benchmarks_in, read_states, without_wrapper
 
 RELEASES: dict[str, Release] = {
     "fastflownet": fastflownet.RELEASE,
@@ -69,16 +69,16 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     name = known_name(name)
     knows_roads = _means_roads(checkpoint)
     if is_published := published_weights.is_asked_for(checkpoint):
-        weights = _published_weights(name, str(checkpoint))
+        weights = weights_to_fetch(name, str(checkpoint))
         checkpoint = weights.fetch() if weights else None
     elif str(checkpoint) == SHIPPED and not Path(SHIPPED).is_file():
         checkpoint = None
     elif knows_roads:
         checkpoint = _road_weights(name)
         options = ({"seen_side": 0} if options.keys() & {"shrink", "binning"} else {}) | options
-    if checkpoint is not None and not _is_published(name):
+    if checkpoint is not None and not has_publisher(name):
         require_file(Path(checkpoint))
-    benchmarks = _benchmarks_in(Path(checkpoint).stem) if checkpoint and _is_published(name) else ()
+    benchmarks = benchmarks_in(Path(checkpoint).stem) if checkpoint and has_publisher(name) else ()
     if name in from_torchvision.RELEASES and checkpoint is not None and Path(checkpoint).is_file():
         name = from_torchvision.RELEASES[name].network
     if is_code(name):
@@ -90,7 +90,7 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     else:
         network = load_release(name, Path(checkpoint), options)
     network._trained_on = network._trained_on or benchmarks
-    is_trained = _says_fine_tuned(Path(checkpoint)) if checkpoint else has_shipped(name)
+    is_trained = says_fine_tuned(Path(checkpoint)) if checkpoint else has_shipped(name)
     network._fine_tuned = is_published or knows_roads or is_trained
     network.knows_roads = knows_roads
     return network.eval()
@@ -99,21 +99,21 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
 def start_for_drives(name: str, options: dict[str, object]) -> str | None:
     """The shipped weights that a training on a drive starts from; None if the network has none for these options."""
     others = {key: one for key, one in options.items() if key not in ("shrink", "binning")}
-    return _ROADS if name in _KNOW_ROADS and _fits_shipped(name, others) else None
+    return ROADS if name in _KNOW_ROADS and fits_shipped(name, others) else None
 
 
 def _means_roads(checkpoint: str | Path | None) -> bool:
     """Whether a checkpoint names the shipped weights for drives, and no file of the user's."""
-    return str(checkpoint) == _ROADS and not Path(_ROADS).is_file()
+    return str(checkpoint) == ROADS and not Path(ROADS).is_file()
 
 
 def _road_weights(name: str) -> Path:
     """The file of a network's weights for drives; InputError if it has none."""
     if name not in _KNOW_ROADS:
         raise InputError(
-            f"mdflow ships no weights '{_ROADS}' for '{name}'; choose the network {' or '.join(_KNOW_ROADS)}."
+            f"mdflow ships no weights '{ROADS}' for '{name}'; choose the network {' or '.join(_KNOW_ROADS)}."
         )
-    return WEIGHTS / f"{name}_{_ROADS}.safetensors"
+    return WEIGHTS / f"{name}_{ROADS}.safetensors"
 
 
 def untrained(name: str, **options: object) -> FlowNetwork:
@@ -134,12 +134,12 @@ def _source_of(name: str) -> ModuleType:
     return _PUBLISHERS.get(name.partition(":")[0], imported)
 
 
-def _is_published(name: str) -> bool:
+def has_publisher(name: str) -> bool:
     """Whether another package has weights for the network."""
     return is_code(name) and _source_of(name) is not imported
 
 
-def _published_weights(name: str, checkpoint: str | Path) -> published_weights.Weights | None:
+def weights_to_fetch(name: str, checkpoint: str | Path) -> published_weights.Weights | None:
     """What "published" or "published:NAME" would fetch; None for ptlflow's default, InputError if there are none."""
     name = known_name(name)
     if name.startswith("ptlflow:") and ":" not in str(checkpoint):
@@ -148,7 +148,7 @@ def _published_weights(name: str, checkpoint: str | Path) -> published_weights.W
     return published_weights.weights_of(ours, checkpoint)
 
 
-def _options_of(name: str) -> list[str]:
+def option_names(name: str) -> list[str]:
     """The options of whatever `load` takes."""
     return _source_of(name).options_of(name) if is_code(name) else list(options_of(blueprint(name)[0]))
 
@@ -194,33 +194,33 @@ def require_file(path: Path) -> None:
 
 def has_shipped(name: str) -> bool:
     """Whether weights of the network `name` come with mdflow."""
-    return _has_own_file("raft" if named(name, KNOWN) in from_raft.NAMES else name)
+    return has_own_file("raft" if named(name, KNOWN) in from_raft.NAMES else name)
 
 
-def _has_own_file(name: str) -> bool:
+def has_own_file(name: str) -> bool:
     """Whether the network's shipped weights are not made of RAFT's. Only such weights are meant by `init: auto`."""
     return (WEIGHTS / f"{named(name, KNOWN)}.safetensors").exists()
 
 
-def _read_shipped(name: str) -> tuple[str, dict[str, object], State]:
+def read_shipped(name: str) -> tuple[str, dict[str, object], State]:
     """What read_network gives, of shipped weights."""
     return from_raft.read(name, WEIGHTS) if name in from_raft.NAMES else read_network(WEIGHTS / f"{name}.safetensors")
 
 
-def _fits_shipped(name: str, options: dict[str, object]) -> bool:
+def fits_shipped(name: str, options: dict[str, object]) -> bool:
     """Whether the network has shipped weights, and they still give good flow under these options."""
     changed = {key: value for key, value in options.items() if not key.endswith(_HARMLESS + _HARMLESS_SOLVING)}
     if not changed or not has_shipped(name):
         return has_shipped(name)
-    usual = _read_shipped(known_name(name))[1] | {"upsampling": "convex"}
+    usual = read_shipped(known_name(name))[1] | {"upsampling": "convex"}
     return all(usual.get(key) == value for key, value in changed.items())
 
 
-def _is_near_shipped(network: FlowNetwork) -> bool:
+def is_near_shipped(network: FlowNetwork) -> bool:
     """Whether its weights differ from the shipped ones by as little as fine-tuning moves them."""
     if not has_shipped(name := network.description()["network"]):
         return False
-    shipped = _read_shipped(known_name(name))[2]
+    shipped = read_shipped(known_name(name))[2]
     both = [(one.detach().cpu(), shipped[key].float()) for key, one in network.named_parameters() if key in shipped]
     both = [(own, its) for own, its in both if own.dim() > 1]  # a bias may be zero in any network
     near = [own.shape == its.shape and bool((own - its).norm() <= 0.3 * its.norm()) for own, its in both]
@@ -230,8 +230,8 @@ def _is_near_shipped(network: FlowNetwork) -> bool:
 def load_shipped(name: str, options: dict[str, object]) -> FlowNetwork:
     """The weights in teachers/weights; a network without parameters needs none."""
     if has_shipped(name):
-        file = WEIGHTS / f"{name if _has_own_file(name) else 'raft'}.safetensors"
-        return restore_named(name, [_read_shipped(name)], options, file)
+        file = WEIGHTS / f"{name if has_own_file(name) else 'raft'}.safetensors"
+        return restore_named(name, [read_shipped(name)], options, file)
     if name in NETWORKS and name not in RELEASES:
         network = create(name, **options)
         if not list(network.parameters()):
@@ -268,12 +268,12 @@ def load_release(name: str, path: Path, options: dict[str, object]) -> FlowNetwo
     if name not in RELEASES:
         raise InputError(f"No release of '{name}' is known; give a .safetensors file instead of '{path}'.")
     if name == "lightflow" and "div_flow" not in options:
-        options = lightflow._options_in(path) | options
+        options = lightflow.options_in(path) | options
     state = without_wrapper(saved[0])
     try:
         return _load_unnamed(name, state, options, path)
     except InputError as error:
-        if (other := _network_of(state, RELEASES)) not in (None, RELEASES[name].network):
+        if (other := network_of(state, RELEASES)) not in (None, RELEASES[name].network):
             raise InputError(
                 f"The weights in '{path}' do not fit '{name}': they are those of '{other}'; choose that network."
             ) from error
@@ -282,7 +282,7 @@ def load_release(name: str, path: Path, options: dict[str, object]) -> FlowNetwo
 
 def _load_unnamed(name: str, state: State, options: dict[str, object], path: Path) -> FlowNetwork:
     """The network of tensors that do not say its options."""
-    if name == "fastflownet" and _has_head(state) and "head" not in options:
+    if name == "fastflownet" and has_head(state) and "head" not in options:
         options = {"head": True, "fine_iterations": 0} | options  # as `distill` leaves it
         if "shrink" not in options:
             logging.getLogger(__name__).warning(
@@ -311,7 +311,7 @@ def _load_unnamed(name: str, state: State, options: dict[str, object], path: Pat
 
 def usual_options(name: str) -> dict[str, object]:
     """The options of the shipped weights, or else of a network as mdflow trains it."""
-    return _read_shipped(name)[1] if _has_own_file(name) else all_options(name, {})
+    return read_shipped(name)[1] if has_own_file(name) else all_options(name, {})
 
 
 def where_to_find(name: str) -> str:

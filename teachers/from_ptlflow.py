@@ -12,7 +12,7 @@ from mdflow.errors import InputError, hint, missing
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import OwnNetwork, reason
 from teachers.imported import from_file
-from teachers.release import _benchmarks_in
+from teachers.release import benchmarks_in
 
 # The weights that are taken unless others are named: first those that were tuned on no benchmark.
 PREFERRED = ("things", "zero_shot", "mixed", "mix", "sintel")
@@ -92,7 +92,7 @@ def load(name: str, checkpoint: Path | None, options: dict[str, object]) -> Flow
         raise InputError(f"'{chosen}' is neither a file nor weights of '{name}'; it has {', '.join(known) or 'none'}.")
     log.warning("%s, weights %s: %s; its training data may allow research only.", name, chosen, terms_of(kind))
     network = untrained(name, options)
-    network._trained_on = _benchmarks_in(Path(chosen).stem)
+    network._trained_on = benchmarks_in(Path(chosen).stem)
     from ptlflow import restore_model
 
     try:

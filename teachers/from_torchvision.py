@@ -10,7 +10,7 @@ from mdflow.networks.checkpoint import load_weights
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import reason
 from teachers import raft, raft_small
-from teachers.release import Release, _benchmarks_in
+from teachers.release import Release, benchmarks_in
 
 RELEASES = {"torchvision:raft_large": raft.RELEASE, "torchvision:raft_small": raft_small.RELEASE}
 USUAL = "C_T_V2"  # of FlyingChairs and FlyingThings3D; raft_large's DEFAULT has also learned Sintel and KITTI
@@ -59,5 +59,5 @@ def load(name: str, checkpoint: Path | None, options: dict[str, object]) -> Flow
             f"Cannot get the weights of '{name}': {reason(error)}; download {weights.url} and give that file."
         ) from error
     load_weights(network, network.grown(release_of(name).convert(state)), Path(Path(weights.url).name))
-    network._trained_on = _benchmarks_in(weights.name)
+    network._trained_on = benchmarks_in(weights.name)
     return network

@@ -18,7 +18,7 @@ from typing import Any
 from torch import nn
 
 from mdflow.errors import InputError
-from mdflow.networks.checkpoint import _read_file, load_weights, read_network
+from mdflow.networks.checkpoint import load_weights, read_file, read_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import OwnNetwork, as_flow_network, holder_of_weights, reason
 from teachers.import_scope import home_of, import_scope
@@ -57,7 +57,7 @@ def from_file(
 ) -> FlowNetwork:
     """A network with the weights and options of one of our files, or with a state dict that any program saved."""
     if path.suffix == ".safetensors":
-        description, state = _read_file(path)
+        description, state = read_file(path)
         if "network" in description:
             _, recorded, state = read_network(path)
             options = recorded | options

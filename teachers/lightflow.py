@@ -20,7 +20,7 @@ def convert(state: State) -> State:
     return rename(state, {rf"{theirs}\.": f"{ours}." for theirs, ours in BLOCKS.items()})
 
 
-def _options_in(path: Path) -> dict[str, object]:
+def options_in(path: Path) -> dict[str, object]:
     """The div_flow that FlowNetL's training saves beside the weights; its command line leaves that a string."""
     content = read_pickled(path.read_bytes(), path)
     if not isinstance(content, dict) or "div_flow" not in content:

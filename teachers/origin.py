@@ -5,7 +5,7 @@ from pathlib import Path
 
 from teachers import published_weights
 from teachers.download import has_checksum
-from teachers.release import _benchmarks_in
+from teachers.release import benchmarks_in
 
 # Both repositories have a fastflownet_chairs.pth; MDFlow's is known by its checksum.
 OF_FASTFLOWNET = re.compile(r"fastflownet_(chairs|things3d|ft_(mix|sintel|kitti))")
@@ -39,4 +39,4 @@ def benchmarks_of(release: str, path: Path) -> tuple[str, ...]:
     """The benchmarks whose ground truth a released file has likely learned. MDFlow's have seen only the frames."""
     if release == "raft_mdflow" or (release == "fastflownet" and not OF_FASTFLOWNET.search(path.name.lower())):
         return ()
-    return ("sintel",) if path.name == "pwc_net.pth.tar" else _benchmarks_in(path.stem)
+    return ("sintel",) if path.name == "pwc_net.pth.tar" else benchmarks_in(path.stem)

@@ -43,7 +43,7 @@ def recognised(name: str, state: State, candidates: list[dict[str, object]], pat
     return chosen
 
 
-def _network_of(state: State, releases: dict[str, Release]) -> str | None:
+def network_of(state: State, releases: dict[str, Release]) -> str | None:
     """The first network whose parameters are all in the state, under its release's keys or under ours."""
     for release in releases.values():
         needed = _shapes(dict(create(release.network, **release.options).named_parameters()))

@@ -76,7 +76,7 @@ def rename(state: State, patterns: dict[str, str]) -> State:
     return renamed
 
 
-def _benchmarks_in(weights: str) -> tuple[str, ...]:
+def benchmarks_in(weights: str) -> tuple[str, ...]:
     """The benchmarks that published weights were likely trained on, by their name.
 
     RAFT's schedule, which most follow, mixes three of them in its stage "sintel", and later stages start from that.

@@ -57,7 +57,7 @@ QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, exc
     "data/decoding": "*",
     "data/packing": "*",
     "data/reading": "*",
-    "data/scenes": "drives featureless recording scene",
+    "synthetic": "drives featureless recording scene",
     "data/sequences": "*",
     "demo_page": "desk guard upload viewing",
     "deployment": "frame",

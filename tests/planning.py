@@ -3,7 +3,7 @@
 from mdflow.distillation.asked import read_request
 from mdflow.distillation.plan import make_plan
 from mdflow.distillation.recipe import in_rounds, recipe_turn, steps_of
-from mdflow.training.runs.folder import flat
+from mdflow.system.settings import flat
 
 
 def planned(request):

@@ -35,6 +35,7 @@ APART = {
     "distillation.__init__": "labels",
     "distillation.labels": "labels",
     "distillation.drives": "labels",
+    "synthetic": "data",  # it reads images for its textures, and gives a data set and the augmentations' shapes
 }
 FLOOR = {room: floor for floor, rooms in enumerate(FLOORS) for room in rooms}
 
@@ -141,6 +142,12 @@ def test_nobody_asks_for_the_class_of_a_light_network():
 def test_no_file_or_folder_begins_with_an_underscore():
     parts = {part for path in LIBRARY + TEACHERS for part in path.relative_to(ROOT).parts}
     assert {part for part in parts if part.startswith("_")} == {"__init__.py", "__main__.py"}
+
+
+def test_no_module_imports_the_private_name_of_another():
+    for path in LIBRARY + TEACHERS + sorted((ROOT / "scripts").rglob("*.py")):
+        ours = [name for name in imported(path) if name.startswith(("mdflow.", "teachers.", "scripts."))]
+        assert not [name for name in ours if "._" in name and ".__" not in name], path
 
 
 def test_only_scripts_know_the_commands():

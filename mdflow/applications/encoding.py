@@ -15,7 +15,7 @@ from mdflow.applications.other_streams import add_other_streams, say_lost_tags
 from mdflow.applications.pictures import Pixels, bits_of, chroma_of, is_transparent, progressive
 from mdflow.applications.source import Source, side_data
 from mdflow.applications.videos import Say, at_rate, frame_rate, with_pauses, without_repeats
-from mdflow.data.decoding.upright import _is_sideways
+from mdflow.data.decoding.upright import is_sideways
 
 LOST_SIDE_DATA = {
     "A53_CC": "the closed captions",
@@ -93,7 +93,7 @@ def _add_video(
         options["x264-params"] = ":".join(_hdr10(frame, "mastering-display", "cll"))
         stream = output.add_stream("libx264", rate, options)
     assert isinstance(stream, av.VideoStream)
-    codec, sideways = stream.codec_context, _is_sideways(frame)
+    codec, sideways = stream.codec_context, is_sideways(frame)
     codec.width, codec.height = (frame.height, frame.width) if sideways else (frame.width, frame.height)
     codec.pix_fmt, codec.colorspace, codec.color_range = pixels.format, pixels.matrix, pixels.range
     codec.color_primaries, codec.color_trc = pixels.primaries, pixels.transfer

@@ -16,7 +16,7 @@ from av.video.reformatter import ColorRange, Interpolation
 
 from mdflow.applications.videos import SMALL_SHARE, Say, Timed, change
 from mdflow.data.decoding.alpha import without_alpha
-from mdflow.data.decoding.upright import _as_flagged, _has_alpha, _is_sideways
+from mdflow.data.decoding.upright import as_flagged, has_alpha, is_sideways
 
 BT709, UNSPECIFIED, BT470, BT601 = 1, 2, 5, 6  # ITU-T H.273; the last two are one matrix
 EXACT = Interpolation.BILINEAR | 0x40000  # FFmpeg's SWS_ACCURATE_RND, which PyAV 17 does not name
@@ -39,7 +39,7 @@ class Pixels:
         """Those of a frame; but 4:2:0, which all players show, unless the input needs a better player too."""
         bits = 10 if bits_of(frame) > 8 else 8
         chroma = chroma_of(frame) if bits > 8 or codec in ("h264", "hevc") else "420"
-        if frame.width % 2 or frame.height % 2 or (chroma == "422" and _is_sideways(frame)):
+        if frame.width % 2 or frame.height % 2 or (chroma == "422" and is_sideways(frame)):
             chroma = "444"
         tags = frame.color_primaries, frame.color_trc
         if _is_yuv(frame):
@@ -60,7 +60,7 @@ class Pixels:
         )
         size = yuv.width, yuv.height
         planes = [cv2.resize(self._values(plane), size, interpolation=cv2.INTER_NEAREST) for plane in yuv.planes]
-        return _as_flagged(cv2.merge(planes), frame)
+        return as_flagged(cv2.merge(planes), frame)
 
     def frame(self, image: np.ndarray) -> av.VideoFrame:
         """Such an array for the encoder."""
@@ -95,7 +95,7 @@ def chroma_of(frame: av.VideoFrame) -> str:
 
 def is_transparent(frame: av.VideoFrame) -> bool:
     """Whether a frame has alpha, and uses it."""
-    return _has_alpha(frame) and bool(frame.to_ndarray(format="rgba", threads=1)[..., 3].min() < 255)
+    return has_alpha(frame) and bool(frame.to_ndarray(format="rgba", threads=1)[..., 3].min() < 255)
 
 
 def _is_yuv(frame: av.VideoFrame) -> bool:
@@ -104,7 +104,7 @@ def _is_yuv(frame: av.VideoFrame) -> bool:
 
 def _opaque_rgb(frame: av.VideoFrame, matrix: int) -> av.VideoFrame:
     rgba, rgb = ("rgba64le", "rgb48le") if bits_of(frame) > 8 else ("rgba", "rgb24")
-    image = without_alpha(frame.to_ndarray(format=rgba if _has_alpha(frame) else rgb, threads=1))
+    image = without_alpha(frame.to_ndarray(format=rgba if has_alpha(frame) else rgb, threads=1))
     opaque = av.VideoFrame.from_ndarray(np.ascontiguousarray(image), rgb)
     opaque.colorspace = matrix
     return opaque

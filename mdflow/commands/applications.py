@@ -8,7 +8,7 @@ from tqdm import tqdm
 
 from mdflow.applications.inputs import Predict, open_predictor
 from mdflow.commands.binned import BY_WEIGHTS, announce
-from mdflow.commands.predictor import _add_camera_step_argument, _takes_camera_step
+from mdflow.commands.predictor import add_camera_step_argument, takes_camera_step
 from mdflow.data.reading.footage import Footage
 from mdflow.inference.presets import PRESETS
 
@@ -23,15 +23,13 @@ def add_common_arguments(parser: argparse.ArgumentParser, speed: str) -> None:
     )
     parser.set_defaults(usual_speed=speed)
     parser.add_argument("--checkpoint", metavar="PATH", help="your own weights: a file, or a folder of mdflow adapt")
-    _add_camera_step_argument(parser)
+    add_camera_step_argument(parser)
     parser.add_argument("--overwrite", action="store_true", help="replace earlier results")
 
 
 def predictor_of(arguments: argparse.Namespace) -> Predict:
     """The predictor that the common flags ask for; its binning is announced."""
-    predict = open_predictor(
-        arguments.speed, arguments.checkpoint, _takes_camera_step(arguments), arguments.usual_speed
-    )
+    predict = open_predictor(arguments.speed, arguments.checkpoint, takes_camera_step(arguments), arguments.usual_speed)
     announce(predict, BY_WEIGHTS)
     return predict
 

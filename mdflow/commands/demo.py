@@ -10,8 +10,8 @@ import torch
 from mdflow.commands.binned import BY_WEIGHTS, announce
 from mdflow.commands.predictor import (
     STAGES,
-    _open_weights,
     name_and_checkpoint,
+    network_of_setup,
     open_network,
     parse_size,
     require_empty_folder,
@@ -19,7 +19,7 @@ from mdflow.commands.predictor import (
 from mdflow.commands.speed import add_speed_argument
 from mdflow.demo_page.desk import Desk, Networks, numbered
 from mdflow.demo_page.upload import Limits
-from mdflow.deployment.runtime import _Exported
+from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError, missing
 from mdflow.inference.adapted import is_run
 from mdflow.inference.core.choice import exported_plan, exported_preset
@@ -116,7 +116,7 @@ def write_static(arguments: argparse.Namespace) -> None:
             exported[numbered(path.name, exported)] = _read_exported(path)
             continue
         network = open_network(name, file, [])
-        if isinstance(network, _Exported):
+        if isinstance(network, ExportedNetwork):
             raise InputError(f"'{text}' is an ONNX file; --static takes a network, which it exports itself.")
         networks[numbered(name if file is None else f"{name}, {Path(file).stem}", networks)] = network
     checkpoint = getattr(arguments, "checkpoint", None)
@@ -146,7 +146,7 @@ def _read_exported(path: Path) -> bytes:
 def _recipe_at(speed: str, checkpoint: str | None) -> Plan:
     """A preset for the core, with the shipped weights or those of a checkpoint."""
     setup = resolve(speed, None, checkpoint or None, for_core=True)
-    network = _open_weights(setup)
+    network = network_of_setup(setup)
     found = exported_preset(network, setup)
     if isinstance(found, str):
         raise InputError(
@@ -187,7 +187,7 @@ def open_networks(texts: list[str], device: torch.device) -> Networks:
         name, file = name_and_checkpoint(text, None)
         for shown, checkpoint in checkpoints(name, file):
             network = open_network(name, checkpoint, [])
-            ready = network if isinstance(network, _Exported) else Predictor(network, device=device)
+            ready = network if isinstance(network, ExportedNetwork) else Predictor(network, device=device)
             networks[numbered(shown, networks)] = ready
     return networks
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from mdflow.commands import unlabelled
 from mdflow.commands.training import add_training_arguments
-from mdflow.config import DistillConfig, _recipes_of
+from mdflow.config import DistillConfig, recipes_of
 from mdflow.distillation import distill
 from mdflow.training.request import Request
 
@@ -25,7 +25,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--rounds", type=int, help="most rounds; both networks train in each (default 1)")
     parser.add_argument(
         "--recipe",
-        choices=list(_recipes_of("distill")),
+        choices=list(recipes_of("distill")),
         help="offline (default): pseudo-labels once for each pair; paper: for each batch",
     )
     parser.add_argument(

@@ -14,10 +14,10 @@ import numpy as np
 from mdflow.commands.binned import announce
 from mdflow.commands.predictor import (
     STAGES,
-    _open,
-    _predictor_of,
     add_predictor_arguments,
+    open_setup,
     parse_option,
+    predictor_of,
     require_empty_folder,
 )
 from mdflow.commands.rows import (
@@ -27,11 +27,11 @@ from mdflow.commands.rows import (
 )
 from mdflow.commands.speed import add_speed_argument
 from mdflow.data import DATASETS, for_source, open_dataset, split_options
-from mdflow.data.datasets.known import _found_with, _was_read_as_frames, place_of
+from mdflow.data.datasets.known import found_with, place_of, was_read_as_frames
 from mdflow.data.io import write_image
 from mdflow.data.packing.packed import Packed
 from mdflow.data.sample import Dataset
-from mdflow.deployment.runtime import _Exported
+from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError
 from mdflow.evaluation.error_maps import Method, error_maps, stacked
 from mdflow.evaluation.evaluate import PairResult, evaluate_pairs, figures_of
@@ -195,7 +195,7 @@ def recognise_source(source: str) -> str:
     path = split_options(source)[0]
     if not Path(path).exists():
         raise InputError(f"'{path}' does not exist; expected a data set's root, a video, or a folder of frames.")
-    return _found_with(Path(path), split_options(source)[1])[0]
+    return found_with(Path(path), split_options(source)[1])[0]
 
 
 def sets_at(name: str, root: str) -> Iterator[tuple[str, str, Dataset]]:
@@ -217,24 +217,26 @@ def passes_at(path: Path) -> list[str]:
     return [render for render in passes if (place["root"] / place["split"] / render).is_dir()]
 
 
-def opened(chosen: Chosen, options: list[str]) -> "FlowNetwork | _Exported":
+def opened(chosen: Chosen, options: list[str]) -> "FlowNetwork | ExportedNetwork":
     """The network with its weights."""
-    return _open(resolve(chosen.speed, chosen.name, chosen.checkpoint, dict(map(parse_option, options))))
+    return open_setup(resolve(chosen.speed, chosen.name, chosen.checkpoint, dict(map(parse_option, options))))
 
 
 def measure(
     arguments: argparse.Namespace, sets: list[tuple[str, str, Dataset]], panels: list[np.ndarray] | None = None
 ) -> Iterator[Measured]:
     """Every network on every set, with error maps into `panels`; all are opened before the first is measured."""
-    networks = [(row, _open(row.setup)) for row in renamed(chosen_rows(arguments), getattr(arguments, "brief", None))]
+    networks = [
+        (row, open_setup(row.setup)) for row in renamed(chosen_rows(arguments), getattr(arguments, "brief", None))
+    ]
     sources = [source for _, source, _ in sets]
     for set_name, source, dataset in sets:
         usual = FITS_OF_SETS.get(set_name, "pad")
         # Programs read the label-free scores of a data set's scene, which earlier releases took for plain frames.
-        is_scene = arguments.json and source in arguments.data and _was_read_as_frames(Path(split_options(source)[0]))
+        is_scene = arguments.json and source in arguments.data and was_read_as_frames(Path(split_options(source)[0]))
         methods, label_free = [], arguments.label_free or bool(is_scene)
         for (label, name, setup), network in networks:
-            predictor = _predictor_of(setup, network, arguments.device, usual)
+            predictor = predictor_of(setup, network, arguments.device, usual)
             announce(predictor, name=f"{name} on {data_name(source, sources)}")
             results = list(evaluate_pairs(predictor, dataset, label_free, progress=True))
             fit = shown_fit(predictor, setup.fit or usual, arguments.size)
@@ -248,9 +250,9 @@ def measure(
             )
 
 
-def shown_fit(predictor: "Predictor | _Exported", fit: str, size: list[int] | None) -> str:
+def shown_fit(predictor: "Predictor | ExportedNetwork", fit: str, size: list[int] | None) -> str:
     """How frames met the network, in words; an exported file pads by itself."""
-    if isinstance(predictor, _Exported):
+    if isinstance(predictor, ExportedNetwork):
         return "pad (in the file)"
     return f"{fit} {size[0]}x{size[1]}" if size else fit
 
@@ -327,9 +329,9 @@ def submit(arguments: argparse.Namespace) -> None:
     with own_folder(arguments.submission, SUBMITTED, arguments.overwrite, vars(arguments)) as folder:
         require_empty_folder(folder.path, arguments.overwrite)
         folder.require_free(folder.path / f"{benchmark}.zip" for benchmark in roots)
-        network = _open(networks[0])
+        network = open_setup(networks[0])
         for benchmark, root in roots.items():
-            predictor = _predictor_of(networks[0], network, arguments.device, FITS_OF_SETS.get(benchmark, "pad"))
+            predictor = predictor_of(networks[0], network, arguments.device, FITS_OF_SETS.get(benchmark, "pad"))
             announce(predictor)
             print(f"Wrote {write_submission(predictor, benchmark, Path(root), folder.path)}.")
 

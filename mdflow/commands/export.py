@@ -8,18 +8,18 @@ from pathlib import Path
 
 from mdflow.commands.binned import say_binning
 from mdflow.commands.predictor import (
-    _add_camera_step_argument,
-    _open_weights,
-    _takes_camera_step,
+    add_camera_step_argument,
     name_and_checkpoint,
+    network_of_setup,
     open_weights,
     parse_option,
     parse_size,
+    takes_camera_step,
 )
 from mdflow.commands.speed import add_speed_argument
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample, spread
-from mdflow.deployment.export import Difference, _difference, _longest_side, compare, to_onnx
+from mdflow.deployment.export import Difference, compare, difference_on, longest_side_of, to_onnx
 from mdflow.deployment.frame import WHITE
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.errors import InputError
@@ -56,7 +56,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--option", action="append", default=[], metavar="KEY=VALUE", help="constructor option of the network"
     )
-    _add_camera_step_argument(parser)
+    add_camera_step_argument(parser)
     parser.add_argument("-o", "--out", type=Path, required=True, metavar="FILE", help="output .onnx or .mdflow file")
     parser.add_argument("--size", type=parse_size, default=SIZE, metavar="HxW", help="image size (default 448x1024)")
     parser.add_argument("--dynamic", action="store_true", help="accept images of any size; the export may take minutes")
@@ -88,7 +88,7 @@ def run(arguments: argparse.Namespace) -> None:
 def _export_network(arguments: argparse.Namespace) -> None:
     name, checkpoint = name_and_checkpoint(arguments.network, arguments.checkpoint)
     network = open_weights(name, checkpoint, arguments.option)
-    if not _takes_camera_step(arguments):
+    if not takes_camera_step(arguments):
         network = without_camera_step(network)
     if arguments.out.suffix == ".mdflow":
         _export_to_core(network, arguments)
@@ -115,7 +115,7 @@ def _export_network(arguments: argparse.Namespace) -> None:
         if not (difference.largest <= largest * scale and difference.mean <= mean * scale):  # NaN too
             raise InputError(f"The exported '{name}' differs from PyTorch by {in_words(difference)}.")
     takes = "any size" if arguments.dynamic else f"{size[0]}x{size[1]}"
-    if arguments.dynamic and (longest := _longest_side(network)):
+    if arguments.dynamic and (longest := longest_side_of(network)):
         takes += f" up to {longest}x{longest}"
     print(
         f"Wrote {arguments.out}, {arguments.out.stat().st_size / 2**20:.1f} MiB: two (1,3,H,W) {arguments.images} RGB"
@@ -139,7 +139,7 @@ def _export_preset(arguments: argparse.Namespace) -> None:
         raise InputError(f"'{checkpoint}' does not exist; give a folder of mdflow adapt, or a .safetensors file.")
     setup = resolve(speed, name or None, checkpoint, dict(map(parse_option, arguments.option)), for_core=True)
     name, checkpoint = setup.network, setup.weights
-    found = exported_preset(_open_weights(setup), replace(setup, camera_step=_takes_camera_step(arguments)))
+    found = exported_preset(network_of_setup(setup), replace(setup, camera_step=takes_camera_step(arguments)))
     if isinstance(found, str):
         raise InputError(
             f"The C library computes ladderflow with its usual hidden, fine_steps and shrink, not this {name}; "
@@ -168,7 +168,7 @@ def _export_to_core(network: FlowNetwork, arguments: argparse.Namespace) -> None
     if has_review():
         samples = images_of(arguments.data, (256, 384), any_size=True)
         context = open_context(content)
-        difference = _difference(network, lambda *pair: context.compute(pair, False)[0], samples)
+        difference = difference_on(network, lambda *pair: context.compute(pair, False)[0], samples)
         if not difference.mean <= _HEAD_DIFFERENCES[1] * max(difference.largest_flow, 1):  # NaN too
             raise InputError(f"The C library differs from PyTorch by {in_words(difference)}; export to .onnx instead.")
         _warn_of_worst_pixel(difference)

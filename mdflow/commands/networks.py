@@ -7,7 +7,7 @@ from mdflow.deployment.profile import measure_cost
 from mdflow.networks import options_of
 from mdflow.reports.tables import text_table
 from mdflow.system.values import named
-from teachers import KNOWN, RELEASES, _read_shipped, blueprint, has_shipped, published_weights, require_known, untrained
+from teachers import KNOWN, RELEASES, blueprint, has_shipped, published_weights, read_shipped, require_known, untrained
 from teachers.release import Release
 
 SIZE = (448, 1024)
@@ -83,7 +83,7 @@ def cost_line(name: str, size: tuple[int, int]) -> list[str]:
 
 def shipped_line(name: str) -> str:
     """A network whose weights come with mdflow, and which of their options are not the network's own."""
-    network, recorded, _ = _read_shipped(name)
+    network, recorded, _ = read_shipped(name)
     usual = options_of(network)
     chosen = ", ".join(f"{option}={value}" for option, value in recorded.items() if value != usual[option].default)
     return f"{name} ({chosen}: not counted above)" if chosen else name

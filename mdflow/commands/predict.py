@@ -22,13 +22,13 @@ from mdflow.commands.outputs import (
 )
 from mdflow.commands.predictor import (
     STAGES,
-    _open,
-    _predictor_of,
-    _setup_of,
     add_predictor_arguments,
     make_predictor,
     name_and_checkpoint,
+    open_setup,
+    predictor_of,
     require_empty_folder,
+    setup_of,
     stage_file,
 )
 from mdflow.commands.speed import add_speed_argument, how_long, say_speed, speed_of
@@ -39,7 +39,7 @@ from mdflow.data.reading.clips import clips_among
 from mdflow.data.reading.footage import Footage, expanded, open_footage
 from mdflow.data.reading.piped import PIPE, PipedFootage
 from mdflow.deployment.core_file import ShippedPreset
-from mdflow.deployment.runtime import OnnxPredictor, _Exported
+from mdflow.deployment.runtime import ExportedNetwork, OnnxPredictor
 from mdflow.errors import InputError
 from mdflow.inference.adapted import is_run
 from mdflow.inference.outputs.disk import DiskUse
@@ -155,11 +155,11 @@ def predict_many(clips: dict[str, Path], arguments: argparse.Namespace) -> None:
         each_clip(clips, disk, settings, waiting, work)
 
 
-def weights_of(predictor: "Predictor | _Exported", arguments: argparse.Namespace) -> list[str]:
+def weights_of(predictor: "Predictor | ExportedNetwork", arguments: argparse.Namespace) -> list[str]:
     """Hashes of the files that the flags name, or else of the network's weights."""
     named = [arguments.onnx, arguments.checkpoint, (arguments.network or "").partition("=")[2]]
     hashes = [content_of(Path(file)) for file in named if file and Path(file).is_file()]
-    if isinstance(predictor, _Exported):
+    if isinstance(predictor, ExportedNetwork):
         return [content_of(PRESETS)] if isinstance(predictor, ShippedPreset) else hashes
     from mdflow.networks.checkpoint import digest
 
@@ -196,7 +196,7 @@ def choose_pairs(footage: Footage, arguments: argparse.Namespace) -> None:
 
 def write_results(
     footage: Footage,
-    predictor: "Predictor | _Exported",
+    predictor: "Predictor | ExportedNetwork",
     arguments: argparse.Namespace,
     folder: OutputFolder,
     later: float = 0,
@@ -220,7 +220,7 @@ def write_results(
     return pairs
 
 
-def choose_predictor(arguments: argparse.Namespace) -> "Predictor | _Exported":
+def choose_predictor(arguments: argparse.Namespace) -> "Predictor | ExportedNetwork":
     """What --network or --onnx names."""
     if arguments.onnx:
         if arguments.network or arguments.checkpoint or arguments.stage:
@@ -231,12 +231,12 @@ def choose_predictor(arguments: argparse.Namespace) -> "Predictor | _Exported":
     if name:
         name, checkpoint = name_and_checkpoint(name, checkpoint)
         name = name if checkpoint else with_weights(name)
-    setup = _setup_of(arguments, speed, name, stage_file(checkpoint, arguments.stage))
+    setup = setup_of(arguments, speed, name, stage_file(checkpoint, arguments.stage))
     if setup.built_in and arguments.device in ("auto", "cpu"):  # the core needs no PyTorch, and no GPU
         print(say_speed(speed, setup), flush=True)
         return ShippedPreset(speed, setup.background, setup.camera_step)
-    predictor = _predictor_of(setup, _open(setup), arguments.device)
-    if speed and not isinstance(predictor, _Exported):
+    predictor = predictor_of(setup, open_setup(setup), arguments.device)
+    if speed and not isinstance(predictor, ExportedNetwork):
         print(say_speed(speed, predictor._setup), flush=True)
         if is_run(arguments.checkpoint):
             print(f"Its weights are {setup.weights}.", flush=True)
@@ -256,7 +256,7 @@ def with_weights(name: str) -> str:
 
 
 def predict(
-    predictor: "Predictor | _Exported",
+    predictor: "Predictor | ExportedNetwork",
     footage: Footage,
     results: Results | GrayFlow,
     disk: DiskUse,

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 import yaml
 
 from mdflow.data.datasets.files import entries
-from mdflow.deployment.runtime import OnnxPredictor, _Exported
+from mdflow.deployment.runtime import ExportedNetwork, OnnxPredictor
 from mdflow.errors import InputError
 from mdflow.inference.resolve import resolve
 from mdflow.inference.setup import Setup
@@ -70,7 +70,7 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
         default=argparse.SUPPRESS,  # or the settings of a folder that was begun without it would differ
         help="whether a blank background stands still (default), or moves with the things on it, as a radar map's does",
     )
-    _add_camera_step_argument(parser)
+    add_camera_step_argument(parser)
     parser.add_argument(
         "--compile",
         action="store_true",
@@ -82,7 +82,7 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--device", default="auto", help="cpu, cuda, or auto")
 
 
-def _add_camera_step_argument(parser: argparse.ArgumentParser) -> None:
+def add_camera_step_argument(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--no-camera-step",
         dest="camera_step",
@@ -92,7 +92,7 @@ def _add_camera_step_argument(parser: argparse.ArgumentParser) -> None:
     )
 
 
-def _takes_camera_step(arguments: argparse.Namespace) -> bool:
+def takes_camera_step(arguments: argparse.Namespace) -> bool:
     return getattr(arguments, "camera_step", True)
 
 
@@ -104,7 +104,7 @@ def name_and_checkpoint(text: str, checkpoint: str | None) -> tuple[str, str | N
     return name, file or checkpoint
 
 
-def _setup_of(
+def setup_of(
     arguments: argparse.Namespace,
     speed: str | None,
     network: "str | FlowNetwork | None",
@@ -116,8 +116,8 @@ def _setup_of(
         _refuse_flags("A .mdflow file", arguments)
         refine, background = bool(getattr(arguments, "refine", None)), getattr(arguments, "background", "still")
         setup = Setup("exported", weights=checkpoint, speed=speed, refine=int(refine), background=background)
-        return replace(setup, camera_step=_takes_camera_step(arguments))
-    if _is_exported(checkpoint):
+        return replace(setup, camera_step=takes_camera_step(arguments))
+    if is_exported(checkpoint):
         refuse_flags_of_networks(arguments, speed)
     given = vars(arguments)  # a verb, or a program that made the arguments itself, may have only some
     names = ("fit", "refine", "review", "compile", "precision", "background", "camera_step")
@@ -129,7 +129,7 @@ def _setup_of(
     return resolve(speed, network, checkpoint or None, options, **flags)
 
 
-def _is_exported(checkpoint: str | None) -> bool:
+def is_exported(checkpoint: str | None) -> bool:
     return Path(checkpoint or "").suffix == ".onnx" or _is_for_core(checkpoint)
 
 
@@ -137,20 +137,20 @@ def _is_for_core(checkpoint: str | None) -> bool:
     return Path(checkpoint or "").suffix.lower() == ".mdflow"
 
 
-def open_network(name: str, checkpoint: str | None, options: list[str]) -> "FlowNetwork | _Exported":
+def open_network(name: str, checkpoint: str | None, options: list[str]) -> "FlowNetwork | ExportedNetwork":
     """The network with the weights of a file, the shipped ones, or (checkpoint "untrained") fresh ones of the seed 0.
 
     A checkpoint .onnx is a predictor already: the network and its fit are in the file.
     """
-    return _open(resolve(None, name, checkpoint, dict(map(parse_option, options))))
+    return open_setup(resolve(None, name, checkpoint, dict(map(parse_option, options))))
 
 
 def open_weights(name: str, checkpoint: str | None, options: list[str]) -> "FlowNetwork":
     """As open_network, for verbs that make something of the weights; InputError for an ONNX file."""
-    return _open_weights(resolve(None, name, checkpoint, dict(map(parse_option, options))))
+    return network_of_setup(resolve(None, name, checkpoint, dict(map(parse_option, options))))
 
 
-def _open(setup: Setup) -> "FlowNetwork | _Exported":
+def open_setup(setup: Setup) -> "FlowNetwork | ExportedNetwork":
     if _is_for_core(setup.weights):
         from mdflow.deployment.core_binning import binning_in
         from mdflow.deployment.core_file import CoreFile
@@ -158,12 +158,12 @@ def _open(setup: Setup) -> "FlowNetwork | _Exported":
         file = CoreFile(path := Path(str(setup.weights)), setup.speed, setup.background, setup.camera_step)
         file._binning = binning_in(path.read_bytes())
         return file
-    return OnnxPredictor(str(setup.weights)) if _is_exported(setup.weights) else _open_weights(setup)
+    return OnnxPredictor(str(setup.weights)) if is_exported(setup.weights) else network_of_setup(setup)
 
 
-def _open_weights(setup: Setup) -> "FlowNetwork":
+def network_of_setup(setup: Setup) -> "FlowNetwork":
     """The network of a setup, whose warnings are printed."""
-    if _is_exported(setup.weights):
+    if is_exported(setup.weights):
         raise InputError(
             f"'{setup.weights}' is already exported; give the .safetensors file that it was exported from."
         )
@@ -211,23 +211,23 @@ def stage_file(folder: str | None, stage: str | None) -> str | None:
 
 
 def make_predictor(
-    network: "FlowNetwork | _Exported", arguments: argparse.Namespace, fit: str = "pad", speed: str | None = None
-) -> "Predictor | _Exported":
+    network: "FlowNetwork | ExportedNetwork", arguments: argparse.Namespace, fit: str = "pad", speed: str | None = None
+) -> "Predictor | ExportedNetwork":
     """The network as the flags say, then as the speed does; `fit` where neither settles it.
 
     An ONNX file pads, whatever the set's fit is.
     """
-    if isinstance(network, _Exported):
+    if isinstance(network, ExportedNetwork):
         refuse_flags_of_networks(arguments, speed)
-        return _predictor_of(_setup_of(arguments, None, "onnx", None), network, arguments.device)
-    return _predictor_of(_setup_of(arguments, speed, network, None), network, arguments.device, fit)
+        return predictor_of(setup_of(arguments, None, "onnx", None), network, arguments.device)
+    return predictor_of(setup_of(arguments, speed, network, None), network, arguments.device, fit)
 
 
-def _predictor_of(
-    setup: Setup, network: "FlowNetwork | _Exported", device: str, fit: str | None = None
-) -> "Predictor | _Exported":
+def predictor_of(
+    setup: Setup, network: "FlowNetwork | ExportedNetwork", device: str, fit: str | None = None
+) -> "Predictor | ExportedNetwork":
     """The predictor of a setup whose network is open; `fit` is the one that is usual for the data."""
-    if isinstance(network, _Exported):
+    if isinstance(network, ExportedNetwork):
         network.refine = setup.refine
         return network
     from mdflow.inference.predictor import Predictor
@@ -239,7 +239,7 @@ def _predictor_of(
 def refuse_flags_of_networks(arguments: argparse.Namespace, speed: str | None = None) -> None:
     """Raise InputError if a flag was given that an ONNX file, where all is settled, cannot follow."""
     _refuse_flags("An ONNX file", arguments, speed)
-    if not _takes_camera_step(arguments):
+    if not takes_camera_step(arguments):
         raise InputError("An ONNX file runs as it was exported; give --no-camera-step to `mdflow export` instead.")
 
 

@@ -4,7 +4,7 @@ import argparse
 
 from mdflow.commands import unlabelled
 from mdflow.commands.training import add_training_arguments
-from mdflow.config import PretrainConfig, _recipes_of
+from mdflow.config import PretrainConfig, recipes_of
 from mdflow.distillation import pretraining
 from mdflow.training.request import Request
 
@@ -13,7 +13,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     """The flags of `mdflow pretrain`."""
     parser.add_argument("--network", metavar="NAME", help="the network to train (default fastflownet)")
     parser.add_argument(
-        "--recipe", choices=list(_recipes_of("pretrain")), help="default scratch, or finetune from trained weights"
+        "--recipe", choices=list(recipes_of("pretrain")), help="default scratch, or finetune from trained weights"
     )
     add_training_arguments(parser, PretrainConfig)
     unlabelled.add_unlabelled_arguments(parser)

@@ -9,7 +9,7 @@ import torch
 from mdflow.commands.predictor import open_network, parse_option, parse_size
 from mdflow.config import UNTRAINED
 from mdflow.deployment.latency import measure_latency
-from mdflow.deployment.profile import _count_operations, block_costs, measure_cost
+from mdflow.deployment.profile import block_costs, count_operations, measure_cost
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
 from mdflow.inference.binned import unwatched
@@ -60,7 +60,7 @@ def _profile(arguments: argparse.Namespace) -> None:
     blocks, memory = block_costs(name, options, size)
     print(f"{arguments.network} at {size[0]}x{size[1]}: {cost.parameters / 1e6:.2f} M parameters, ", end="")
     print(f"{cost.multiply_adds / 1e9:.2f} G multiply-adds, {memory / 2**20:.0f} MiB of activations at most.")
-    operations = _count_operations(name, options, size)
+    operations = count_operations(name, options, size)
     print(f"A pair takes {operations} tensor operations. A GPU launches each on its own, unless it is compiled.\n")
     shares = [[name, f"{count / 1e9:.3f}", f"{100 * count / cost.multiply_adds:.1f}"] for name, count in blocks.items()]
     print(text_table(["block", "G multiply-adds", "%"], shares))

@@ -6,11 +6,11 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from mdflow.commands.predictor import _is_exported, _setup_of, name_and_checkpoint, parse_option, stage_file
+from mdflow.commands.predictor import is_exported, name_and_checkpoint, parse_option, setup_of, stage_file
 from mdflow.errors import InputError
 from mdflow.inference.adapted import is_run
 from mdflow.inference.setup import Setup
-from teachers import _options_of
+from teachers import option_names
 
 BASELINES = ("zero", "dis")
 SPLITS = {"train", "training", "val", "validation", "test", "testing"}
@@ -31,7 +31,7 @@ def chosen_rows(arguments: argparse.Namespace, compare: bool = True) -> list[Row
     """
     networks, speeds, checkpoint = arguments.network, arguments.speed, arguments.checkpoint
     if not networks and not speeds:
-        if _is_exported(checkpoint):
+        if is_exported(checkpoint):
             return list(stage_rows(arguments, "exported", None, None, checkpoint))
         raise InputError("No network was given; use --network NAME, or --speed.")
     if not networks:
@@ -46,8 +46,8 @@ def chosen_rows(arguments: argparse.Namespace, compare: bool = True) -> list[Row
         of_networks.fit = arguments.fit or "resize"
     rows = []
     for row in network_rows(of_networks, None):
-        if len(speeds) == 1 and row.setup.network.lower() not in BASELINES and not _is_exported(row.setup.weights):
-            within = _setup_of(of_networks, speeds[0], row.setup.network, row.setup.weights, dict(row.setup.options))
+        if len(speeds) == 1 and row.setup.network.lower() not in BASELINES and not is_exported(row.setup.weights):
+            within = setup_of(of_networks, speeds[0], row.setup.network, row.setup.weights, dict(row.setup.options))
             rows.append(Row(row.label, f"{row.name} --speed {speeds[0]}", within))
             # Weights that the row above uses were not given in vain.
             rows.append(Row(f"{row.label} alone", row.name, replace(row.setup, warnings=())))
@@ -86,7 +86,7 @@ def stage_rows(
     """The row of a network or a preset, or one for each --stage."""
     for stage in arguments.stage or [None]:
         label = f"{text} {stage}" if stage else text
-        setup = _setup_of(arguments, speed, network, stage_file(checkpoint, stage))
+        setup = setup_of(arguments, speed, network, stage_file(checkpoint, stage))
         other = [f"({setup.network})"] if speed and not setup.built_in else []
         yield Row(label, " ".join([label, *other, *flags_of(arguments)]), setup)
 
@@ -114,7 +114,7 @@ def own_options(options: list[str], names: list[str]) -> dict[str, list[str]]:
     if not options:
         return {name: [] for name in names}  # a network in an ONNX file may have any name
     keys = {option: parse_option(option)[0] for option in options}
-    known = {name: _options_of(name) for name in names}
+    known = {name: option_names(name) for name in names}
     for key in keys.values():
         if not any(key in own for own in known.values()):
             has = "; ".join(f"'{name}' has {', '.join(own) or 'none'}" for name, own in known.items())

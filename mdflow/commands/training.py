@@ -94,10 +94,10 @@ def build_config(
 
     Of a resumed run over that run's own settings.
     """
-    return run_config(kind, arguments.resume, arguments.config, arguments.set, base, **_flags_of(arguments), **flags)
+    return run_config(kind, arguments.resume, arguments.config, arguments.set, base, **flags_of(arguments), **flags)
 
 
-def _flags_of(arguments: argparse.Namespace) -> dict[str, Any]:
+def flags_of(arguments: argparse.Namespace) -> dict[str, Any]:
     """The settings that the flags of all training verbs give."""
     same = {
         name: getattr(arguments, name) for name in ("out", "steps", "batch_size", "seed", "device", "checkpoint_every")

@@ -3,7 +3,7 @@
 import argparse
 from typing import Any
 
-from mdflow.commands.training import _flags_of
+from mdflow.commands.training import flags_of
 from mdflow.training.held_out import open_labelled
 from mdflow.training.request import Request
 
@@ -18,7 +18,7 @@ def add_unlabelled_arguments(parser: argparse.ArgumentParser) -> None:
 
 def request_of(arguments: argparse.Namespace, **flags: Any) -> Request:
     """What the command line asks for."""
-    flags |= _flags_of(arguments) | {"minutes": arguments.minutes}
+    flags |= flags_of(arguments) | {"minutes": arguments.minutes}
     judges = {root: open_labelled(root) for root in arguments.judge}
     recipe = arguments.recipe
     return Request(flags, recipe, arguments.config, arguments.set, arguments.resume, arguments.overwrite, judges)

@@ -6,7 +6,7 @@ from pathlib import Path
 from mdflow.data.datasets.files import FileDataset
 from mdflow.data.datasets.frames import Frames
 from mdflow.data.datasets.inner_folders import keep_under
-from mdflow.data.datasets.known import DATASETS, _found_with, _inner_folder, place_of
+from mdflow.data.datasets.known import DATASETS, found_with, inner_folder, place_of
 from mdflow.data.datasets.labelled import labelled_only
 from mdflow.data.datasets.left_out import say_left_out, say_written
 from mdflow.data.datasets.options import build
@@ -30,24 +30,24 @@ def open_dataset(source: Path | str, **options) -> Dataset:
     options = given | options
     path = Path(place)
     if name:
-        return _built_at(path, name, (place_of(name, path) if place else {}) | options)
+        return built_at(path, name, (place_of(name, path) if place else {}) | options)
     if not path.exists():
         raise InputError(
             f"{path} does not exist; expected a video, a folder of frames or videos, or a data set's root."
         )
-    name, found = _found_with(path, options)
-    dataset = _built_at(path, name, found | ({"frames": True} if name == "video" and path.is_dir() else {}) | options)
+    name, found = found_with(path, options)
+    dataset = built_at(path, name, found | ({"frames": True} if name == "video" and path.is_dir() else {}) | options)
     if isinstance(dataset, Frames):
         say_left_out(path, [path, *dataset.sequences, *dataset.beside])
     return dataset
 
 
-def _built_at(path: Path, name: str, options: dict[str, object]) -> Dataset:
+def built_at(path: Path, name: str, options: dict[str, object]) -> Dataset:
     """The dataset, without its pairs outside of the path."""
     if name in ("pairs", "video", "frames") and "root" in options:
         say_written(Path(str(options["root"])))
     dataset = build(name, options)
-    if isinstance(dataset, FileDataset) and (folder := _inner_folder(name, path)):
+    if isinstance(dataset, FileDataset) and (folder := inner_folder(name, path)):
         keep_under(dataset, folder)
     return dataset
 

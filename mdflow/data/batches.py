@@ -18,10 +18,10 @@ from mdflow.data.by_runs import RunReader, places_by_run, regrouped
 from mdflow.data.datasets.videos import NEIGHBOURS
 from mdflow.data.order import RUNS_AT_ONCE, groups, runs_of
 from mdflow.data.previous import WithPrevious, before
-from mdflow.data.sample import Dataset, Sample, _Completed
+from mdflow.data.sample import CompletedSample, Dataset, Sample
 from mdflow.errors import InputError
 from mdflow.system import ranks
-from mdflow.system.memory import _shareable_bytes
+from mdflow.system.memory import shareable_bytes
 from mdflow.system.spawning import ByFile, can_spawn, in_one_piece, spawning, taken_apart
 from mdflow.system.stopping import ignore_stop_signal, kill_helpers, leave_at_once
 
@@ -136,7 +136,7 @@ class Cached:
         return before(self.dataset, index)
 
 
-class _Covering:
+class Covering:
     """A dataset whose pairs are shrunk until they just cover a size (height, width)."""
 
     def __init__(self, dataset: Dataset, size: tuple[int, int]) -> None:
@@ -146,7 +146,7 @@ class _Covering:
         return len(self.dataset)
 
     def __getitem__(self, index: int) -> Sample:
-        return _covering(self.dataset[index], self.size)
+        return covering(self.dataset[index], self.size)
 
 
 def with_flows(pair: Sample, kind: type) -> Sample:
@@ -157,8 +157,8 @@ def with_flows(pair: Sample, kind: type) -> Sample:
 
 def reverse(pair: Sample) -> Sample:
     """The pair played backwards; what is known of one frame only is left out."""
-    added = {"added1": pair.added2, "added2": pair.added1} if isinstance(pair, _Completed) else {}
-    return (_Completed if added else Sample)(
+    added = {"added1": pair.added2, "added2": pair.added1} if isinstance(pair, CompletedSample) else {}
+    return (CompletedSample if added else Sample)(
         name=pair.name,
         image1=pair.image2,
         image2=pair.image1,
@@ -196,7 +196,7 @@ def cut(pair: Sample, size: tuple[int, int], resize: bool, rng: np.random.Genera
     return replace(pair, **parts)
 
 
-def _covering(pair: Sample, size: tuple[int, int]) -> Sample:
+def covering(pair: Sample, size: tuple[int, int]) -> Sample:
     """The pair, shrunk until it just covers a size."""
     height, width = pair.image1.shape[:2]
     cover = max(size[0] / height, size[1] / width)
@@ -275,13 +275,13 @@ def batches(
     if any(1 < len(run) <= NEIGHBOURS for run in runs):
         ahead = -(-RUNS_AT_ONCE // max(workers, 1))  # the runs that are mixed next
         run_bytes = NEIGHBOURS * frames.size[0] * frames.size[1] * (12 + 9 * labels + 3 * previous)
-        if not workers or (ahead * workers + 2 * RUNS_AT_ONCE) * run_bytes < _shareable_bytes():
+        if not workers or (ahead * workers + 2 * RUNS_AT_ONCE) * run_bytes < shareable_bytes():
             each = ([places] for places in places_by_run(positions, runs))
-            return regrouped(_loaded(RunReader(frames.__getitem__), each, workers, ahead), positions)
-    return _loaded(frames, positions, workers, max(min(_AHEAD, config.steps), 1))
+            return regrouped(loaded(RunReader(frames.__getitem__), each, workers, ahead), positions)
+    return loaded(frames, positions, workers, max(min(_AHEAD, config.steps), 1))
 
 
-def _loaded(samples: object, sampler: Iterable[list], workers: int, ahead: int = _AHEAD) -> Iterator[Batch]:
+def loaded(samples: object, sampler: Iterable[list], workers: int, ahead: int = _AHEAD) -> Iterator[Batch]:
     """The batches that a sampler names, by so many workers; the same ones by this process where none can start."""
     workers = workers if workers and can_spawn(samples) else 0
     if workers:

@@ -11,12 +11,12 @@ from pathlib import Path
 
 import numpy as np
 
-from mdflow.data.batches import _covering, nearest, reverse
+from mdflow.data.batches import covering, nearest, reverse
 from mdflow.data.decoding.formats import READERS
 from mdflow.data.flow_fit import CHECKED, CHECKED_SIZE, UNEXPLAINED, contradicted, error_ratio, fault_of, refuse_faults
 from mdflow.data.io import read_flow
 from mdflow.data.limits import files_below
-from mdflow.data.sample import Dataset, Sample, _spread_order, evenly
+from mdflow.data.sample import Dataset, Sample, evenly, spread_order
 from mdflow.errors import InputError
 from mdflow.system import ranks
 
@@ -60,7 +60,7 @@ class FlowFiles:
         for place in places:
             pair = video[place]
             if forward := self.file_of(pair.name, backward=False):
-                small = _covering(Sample(pair.name, pair.image1, pair.image2), size)
+                small = covering(Sample(pair.name, pair.image1, pair.image2), size)
                 flow12, valid1 = read_for(forward, pair, small)
                 backward = self.file_of(pair.name, backward=True)
                 flow21, valid2 = read_for(backward, pair, small) if backward else (None, None)
@@ -84,7 +84,7 @@ class FlowFiles:
     def some_pairs(self, video: Dataset) -> list[Sample]:
         """Up to CHECKED pairs with a file, from all over the video; InputError if there are none."""
         pairs = []
-        for tried, place in enumerate(islice(_spread_order(len(video), len(video)), TRIED + 2)):
+        for tried, place in enumerate(islice(spread_order(len(video), len(video)), TRIED + 2)):
             if self.find((pair := video[place]).name, False, 0):
                 pairs.append(pair)
             if len(pairs) == CHECKED or (pairs and tried > 8 * CHECKED):
@@ -121,7 +121,7 @@ class FlowFiles:
         """The pair at the size of the check with a file's flow as flow12, so reversed for backward flow."""
         if not (path := self.find(pair.name, backward, offset)):
             return None
-        small = _covering(Sample(pair.name, pair.image1, pair.image2), CHECKED_SIZE)
+        small = covering(Sample(pair.name, pair.image1, pair.image2), CHECKED_SIZE)
         flow, known = read_for(path, pair, small)
         return replace(reverse(small) if backward else small, flow12=flow, valid1=known)
 
@@ -167,7 +167,7 @@ def check_convention(dataset: Dataset, places: Sequence[int], source: str) -> No
     faults = []
     for at in evenly(len(places), CHECKED):
         with suppress(InputError):  # training skips and names such a pair
-            faults.append(fault_of(_covering(dataset[places[at]], CHECKED_SIZE)))
+            faults.append(fault_of(covering(dataset[places[at]], CHECKED_SIZE)))
     refuse_faults([None if fault == UNEXPLAINED else fault for fault in faults], f"The flow files in '{source}'")
 
 

@@ -4,7 +4,7 @@ from contextlib import AbstractContextManager
 from copy import copy
 from dataclasses import replace
 
-from mdflow.data.batches import Cached, _Covering
+from mdflow.data.batches import Cached, Covering
 from mdflow.data.datasets.files import FileDataset
 from mdflow.data.datasets.videos import Videos
 from mdflow.data.mixture import Mixture
@@ -19,7 +19,7 @@ def for_thread(dataset: Dataset, lock: AbstractContextManager[object]) -> Datase
     """
     if isinstance(dataset, FileDataset):
         return dataset
-    if not isinstance(dataset, Videos | Mixture | Tolerant | Cached | _Covering):
+    if not isinstance(dataset, Videos | Mixture | Tolerant | Cached | Covering):
         return Locked(dataset, lock)
     own = copy(dataset)
     if isinstance(own, Videos):

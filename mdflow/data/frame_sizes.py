@@ -12,7 +12,7 @@ import numpy as np
 from mdflow.data.datasets.files import FileDataset
 from mdflow.data.datasets.videos import Videos
 from mdflow.data.parts import stretches
-from mdflow.data.sample import Dataset, Sample, _spread_order
+from mdflow.data.sample import Dataset, Sample, spread_order
 from mdflow.data.screening import has_flow
 from mdflow.data.split import TRIES, filmed_sources, has_synthetic_scenes, sources_of
 
@@ -75,7 +75,7 @@ class FrameSizes:
     def with_motion(self) -> Iterator[Sample]:
         """Pairs of the usual size from all over the video."""
         places = [place for clip in self.clips if self.is_usual(clip.shape) for place in clip.places]
-        for place in map(places.__getitem__, _spread_order(len(places), TRIES)):
+        for place in map(places.__getitem__, spread_order(len(places), TRIES)):
             pair = self.video[place]
             if self.is_usual(pair.image1.shape) and has_flow(pair, self.video, place, moving=True):
                 yield pair

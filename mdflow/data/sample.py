@@ -66,16 +66,16 @@ class Sample:
 
 
 @dataclass(frozen=True)
-class _Completed(Sample):
+class CompletedSample(Sample):
     """A pair with pseudo-labels. `added1` and `added2` mark the valid ones that do not come from its own two frames."""
 
     added1: np.ndarray | None = None
     added2: np.ndarray | None = None
 
 
-def _added_in(pair: Sample) -> np.ndarray:
+def added_in(pair: Sample) -> np.ndarray:
     """The mask (H,W) of the labels of frame 1 that do not come from the pair's own two frames."""
-    return pair.added1 if isinstance(pair, _Completed) else np.zeros(pair.image1.shape[:2], bool)
+    return pair.added1 if isinstance(pair, CompletedSample) else np.zeros(pair.image1.shape[:2], bool)
 
 
 class Dataset(Protocol):
@@ -88,7 +88,7 @@ class Dataset(Protocol):
     def __getitem__(self, index: int) -> Sample: ...
 
 
-class _Pairs(list[Sample]):
+class PairList(list[Sample]):
     """A dataset in memory."""
 
     name = "pairs"
@@ -104,7 +104,7 @@ def evenly(length: int, count: int) -> list[int]:
     return np.linspace(0, length - 1, min(count, length)).astype(int).tolist()
 
 
-def _spread_order(length: int, count: int) -> Iterator[int]:
+def spread_order(length: int, count: int) -> Iterator[int]:
     """Up to `count` places of a dataset, such that those so far are always spread over it."""
     chosen = sorted(set(evenly(length, count)))
     step = 1 << max(len(chosen) - 1, 1).bit_length()

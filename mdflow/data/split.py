@@ -17,17 +17,17 @@ from typing import Any
 import numpy as np
 from torch.utils.data import get_worker_info
 
-from mdflow.data.batches import _covering, cut
+from mdflow.data.batches import covering, cut
 from mdflow.data.held_out import LONGEST, split
 from mdflow.data.large_frames import WIDE_WINDOW, binned, windowed
 from mdflow.data.order import runs_of
 from mdflow.data.previous import WithPrevious, before
 from mdflow.data.repeats import Changes, is_repeat, neighbours
-from mdflow.data.sample import Dataset, Sample, _Pairs, _spread_order, evenly
+from mdflow.data.sample import Dataset, PairList, Sample, evenly, spread_order
 from mdflow.data.screening import has_flow
 from mdflow.errors import InputError
 from mdflow.system import ranks
-from mdflow.system.settings import _warn_once
+from mdflow.system.settings import warn_once
 from mdflow.system.storage import write_whole
 
 SOURCES = 8  # at most so many give held-out stretches, all of whose frames are read
@@ -49,7 +49,7 @@ class Division:
     `binning`: of the pairs of both parts; checksums are of the frames as they are.
     """
 
-    pairs: _Pairs
+    pairs: PairList
     frames: frozenset[int]
     training: Sequence[int]
     length: int
@@ -59,7 +59,7 @@ class Division:
     def within(self, pixels: int) -> "Division":
         """The division with a part of each validating pair, if that is needed to have so many pixels in all."""
         each = pixels // len(self.pairs)
-        return replace(self, pairs=_Pairs(bounded(pair, AS_IT_IS, each) for pair in self.pairs))
+        return replace(self, pairs=PairList(bounded(pair, AS_IT_IS, each) for pair in self.pairs))
 
     def save(self, path: Path) -> None:
         """Write it as one file of arrays."""
@@ -80,7 +80,7 @@ def read_division(path: Path, video: Dataset) -> Division:
             parts: dict[str, dict[str, Any]] = {}
             for number, name in (key.split("_") for key in file if "_" in key):
                 parts.setdefault(number, {})[name] = file[f"{number}_{name}"]
-            pairs = _Pairs(Sample(str(one.pop("name")), **one) for one in parts.values())
+            pairs = PairList(Sample(str(one.pop("name")), **one) for one in parts.values())
             training = file["training"].tolist() if file["length"] == len(video) else range(len(video))
             frames, binning = frozenset(file["frames"].tolist()), int(file.get("binning", 1))
             return Division(pairs, frames, training, len(video), bool(file["screened"]), binning)
@@ -117,7 +117,7 @@ def divide(
         read |= {index: pair} if index in wanted[:JUDGED] else {}  # to reach it again could take seconds
 
     def with_motion() -> Iterator[tuple[int, Sample]]:
-        for index in dict.fromkeys([*wanted, *_spread_order(len(places), TRIES)]):
+        for index in dict.fromkeys([*wanted, *spread_order(len(places), TRIES)]):
             if has_flow(pair := read.pop(index, None) or source[places[index]], source, places[index], moving=True):
                 frames.update(() if other is None else checksums(pair))
                 yield index, WithPrevious(source)[places[index]] if previous else pair
@@ -127,9 +127,9 @@ def divide(
     if callable(binning):
         binning = binning(list(first.values())) if first else 1
     chosen = chain(first.items(), found) if first else ((index, source[places[index]]) for index in wanted)
-    pairs = {index: windowed(_covering(binned(pair, binning), size), WIDE_WINDOW) for index, pair in chosen}
+    pairs = {index: windowed(covering(binned(pair, binning), size), WIDE_WINDOW) for index, pair in chosen}
     return Division(
-        _Pairs(map(pairs.__getitem__, sorted(pairs))), frozenset(frames), training, len(video), bool(first), binning
+        PairList(map(pairs.__getitem__, sorted(pairs))), frozenset(frames), training, len(video), bool(first), binning
     )
 
 
@@ -149,7 +149,7 @@ def without_repeats(
 
 def bounded(pair: Sample, size: tuple[int, int], most: int = LARGEST) -> Sample:
     """The pair, shrunk to cover a size. Of more than `most` pixels a part is cut, at a place that they decide."""
-    pair = _covering(pair, size)
+    pair = covering(pair, size)
     height, width = pair.image1.shape[:2]
     if (share := (most / (height * width)) ** 0.5) >= 1:
         return pair
@@ -209,7 +209,7 @@ class ForTraining:
     @classmethod
     def whole(cls, video: Dataset) -> "ForTraining":
         """The video without a held-out part or a binning."""
-        return cls(video, Division(_Pairs(), frozenset(), range(len(video)), len(video)))
+        return cls(video, Division(PairList(), frozenset(), range(len(video)), len(video)))
 
     def __len__(self) -> int:
         return len(self.video)
@@ -250,7 +250,7 @@ class ForTraining:
             if is_fit and is_repeat(pair, self.video, place, self.changes):
                 self.repeats.add(place)
                 if ranks.number() == 0 and not getattr(get_worker_info(), "id", 0):
-                    _warn_once(REPEATS)
+                    warn_once(REPEATS)
             self.usable[place] = is_fit and place not in self.repeats
         return pair if self.usable[place] else None
 

@@ -1,13 +1,13 @@
 """The pairs that a short run learns from: few, but from all over the video."""
 
-from mdflow.data.batches import _covering
-from mdflow.data.sample import Dataset, Sample, _spread_order
+from mdflow.data.batches import covering
+from mdflow.data.sample import Dataset, Sample, spread_order
 from mdflow.system import ranks
 
 
 def own_places(length: int, count: int) -> list[int]:
     """This rank's share of up to `count` places of a video, at least one; any first ones are spread over it."""
-    places = list(_spread_order(length, count))
+    places = list(spread_order(length, count))
     return places[ranks.number() % len(places) :: ranks.count()]
 
 
@@ -28,5 +28,5 @@ class Spread:
     def __getitem__(self, index: int) -> Sample:
         if index not in self.pairs:
             pair = self.video[self.places[index]]
-            self.pairs[index] = _covering(Sample(pair.name, pair.image1, pair.image2), self.size)
+            self.pairs[index] = covering(Sample(pair.name, pair.image1, pair.image2), self.size)
         return self.pairs[index]

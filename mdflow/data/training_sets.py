@@ -32,7 +32,7 @@ def without_labels(source: str) -> str:
     name, found = found_at(Path(place))
     if name not in KITTI:
         return source
-    name = kitti._name_of(found | given, labelled=False)
+    name = kitti.name_of(found | given, labelled=False)
     return source if name in KITTI else f"{name}={source}"
 
 
@@ -82,7 +82,7 @@ def scoring(dataset: FileDataset, is_test: bool) -> str:
     sentence = f"The benchmark scores {'them' if count == len(dataset) else f'{count} of them'}"
     sentence += " on its server." if is_test else ", so a figure on this split is one on training data."
     folder = dataset.pairs[0].image1.parent
-    if dataset.name in KITTI and kitti._extended(folder.parent, kitti.Kitti2012._cameras):
+    if dataset.name in KITTI and kitti.extended(folder.parent, kitti.Kitti2012._cameras):
         sentence += f" For the other frames of the multi-view extension, give {dataset.name}_multiview={folder.parent}."
     return sentence
 
@@ -90,5 +90,5 @@ def scoring(dataset: FileDataset, is_test: bool) -> str:
 def is_scored(name: str, pair: PairFiles) -> bool:
     """Whether a pair of a set is one of its benchmark's."""
     if name.startswith(KITTI):
-        return pair.name.endswith("_10") and pair.image1.parent.name not in kitti._RIGHT
+        return pair.name.endswith("_10") and pair.image1.parent.name not in kitti.RIGHT
     return name in BENCHMARKS and pair.image1.parent.parent.name != "albedo"

@@ -15,12 +15,12 @@ from mdflow.data.io import write_image
 from mdflow.data.reading.footage import Footage
 from mdflow.demo_page.upload import Limits, excerpt, open_upload, without_folders
 from mdflow.demo_page.viewing import Viewing, estimate
-from mdflow.deployment.runtime import _Exported
+from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
 from mdflow.networks.checkpoint import load_network
 
-Networks = dict[str, Predictor | _Exported]
+Networks = dict[str, Predictor | ExportedNetwork]
 
 IMAGES_A_SECOND = 8.0
 LARGEST_RESULT = 2 * 10**9

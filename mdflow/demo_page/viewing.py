@@ -10,7 +10,7 @@ import numpy as np
 from torch import Tensor
 
 from mdflow.data.io import write_flow, write_image
-from mdflow.deployment.runtime import _Exported
+from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.evaluation.quality import label_free_scores
 from mdflow.inference.outputs.results import ColourScale, VideoFile
 from mdflow.inference.outputs.visualize import error_image, flow_to_colour, gray_image, occlusion_image, panel
@@ -38,7 +38,7 @@ def confidence_map(image1: Tensor, image2: Tensor, flow12: Tensor, flow21: Tenso
     return confidence(image1, image2, flow12, flow21)
 
 
-def estimate(predictor: Predictor | _Exported, image1: np.ndarray, image2: np.ndarray) -> Estimate:
+def estimate(predictor: Predictor | ExportedNetwork, image1: np.ndarray, image2: np.ndarray) -> Estimate:
     """What the network says of two frames (H,W,3) uint8; one that never saw the truth is scored without it."""
     tensor1, tensor2 = image_tensor(image1), image_tensor(image2)
     both = predictor.both(tensor1, tensor2)

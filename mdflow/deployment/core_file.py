@@ -8,14 +8,14 @@ from typing import Any
 import numpy as np
 
 from mdflow.data.decoding.arrays import rgb_arrays
-from mdflow.deployment.runtime import _Exported
+from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError
 from mdflow.kernels import core_library
 from mdflow.kernels.building import PRESETS
 from mdflow.ops.directions import BothDirections, JudgedDirections
 
 
-class CoreFile(_Exported):
+class CoreFile(ExportedNetwork):
     """The file's first plan, or the preset that `speed` names. InputError if the library refuses the file."""
 
     def __init__(self, path: Path, speed: str | None, background: str, camera_step: bool = True) -> None:

@@ -17,7 +17,7 @@ from torch.export import Dim, ExportedProgram
 
 from mdflow.data.sample import Sample
 from mdflow.deployment import steps as _steps
-from mdflow.deployment.frame import _LONGEST_SIDE, CORE_INPUTS, CORE_OUTPUT, put_in_frame
+from mdflow.deployment.frame import CORE_INPUTS, CORE_OUTPUT, LONGEST_SIDE, put_in_frame
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError, missing
 from mdflow.inference.binned import unwatched
@@ -80,7 +80,7 @@ def to_onnx(network: FlowNetwork, size: Size, dynamic: bool = False, kind: str =
             "--dynamic cannot do. Give your video's --size in place of --dynamic, or add --option seen_side=0 for a "
             "file that sees frames whole, and is less accurate on larger ones."
         )
-    longest = _longest_side(network) if dynamic else None
+    longest = longest_side_of(network) if dynamic else None
     if longest and max(size) > longest:
         raise InputError(
             f"With --dynamic '{network.name}' takes sides of up to {longest} px, got {size[0]}x{size[1]}; "
@@ -91,13 +91,13 @@ def to_onnx(network: FlowNetwork, size: Size, dynamic: bool = False, kind: str =
     for node in model.graph.node:
         node.ClearField("metadata_props")
         node.ClearField("doc_string")
-    onnx.helper.set_model_props(model, network.description() | ({_LONGEST_SIDE: str(longest)} if longest else {}))
+    onnx.helper.set_model_props(model, network.description() | ({LONGEST_SIDE: str(longest)} if longest else {}))
     return put_in_frame(model, network.stride, None if dynamic else size, kind)
 
 
-def _longest_side(network: FlowNetwork) -> int | None:
+def longest_side_of(network: FlowNetwork) -> int | None:
     """The limit of its file for any size, in pixels, if it has one."""
-    return cast(LadderFlow, network)._longest_side() if hasattr(network, "_longest_side") else None
+    return cast(LadderFlow, network).longest_side() if hasattr(network, "longest_side") else None
 
 
 def traced(network: FlowNetwork, size: Size, dynamic: bool):  # onnx is optional: no type
@@ -111,7 +111,7 @@ def traced(network: FlowNetwork, size: Size, dynamic: bool):  # onnx is optional
     whole = LastFlow(network.cpu()).eval()
     try:
         with torch.no_grad(), without_asides(), _lean_tracing(dynamic):
-            if dynamic and _longest_side(network):
+            if dynamic and longest_side_of(network):
                 return _by_steps(cast(LadderFlow, network))
             images = _blank(rows * network.stride, columns * network.stride)
             shapes = (free, free) if dynamic else None
@@ -219,11 +219,11 @@ def write_model(model, path: Path) -> None:
 
 def compare(network: FlowNetwork, path: Path, samples: Iterable[Sample]) -> Difference:
     """How far the exported file's flow is from the network's on the images of `samples`."""
-    return _difference(network, OnnxPredictor(path), samples)
+    return difference_on(network, OnnxPredictor(path), samples)
 
 
 @unwatched()
-def _difference(network: FlowNetwork, exported: Callable[..., np.ndarray], samples: Iterable[Sample]) -> Difference:
+def difference_on(network: FlowNetwork, exported: Callable[..., np.ndarray], samples: Iterable[Sample]) -> Difference:
     """How far exported(image1, image2) is from the network's flow in PyTorch."""
     predictor = Predictor(network)
     distances, largest_flow = [], 0.0

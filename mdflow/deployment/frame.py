@@ -8,7 +8,7 @@ if TYPE_CHECKING:  # a deployment machine has no PyTorch
 INPUTS = ("image1", "image2")
 CORE_INPUTS, CORE_OUTPUT = ("frame_padded1", "frame_padded2"), "frame_flow"
 WHITE = {"uint8": 255.0, "float": 1.0}  # what stands for 1 in images of a type
-_LONGEST_SIDE = "longest_side"  # in the metadata of a file for any size that has a limit
+LONGEST_SIDE = "longest_side"  # in the metadata of a file for any size that has a limit
 
 HEAD = """
 <ir_version: 10, opset_import: ["": {opset}]>

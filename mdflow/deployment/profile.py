@@ -109,7 +109,7 @@ def shares_of_modules(network: FlowNetwork, names: Iterable[str]) -> dict[str, f
     return {name: 100 * sum(counts.get(f"{root}.{name}", {}).values()) / everything for name in names}
 
 
-def _count_operations(name: str, options: dict[str, object], size: Size) -> int:
+def count_operations(name: str, options: dict[str, object], size: Size) -> int:
     """The tensor operations for one pair, each of which a GPU has to launch. A cost volume is one, and a view none."""
     with _counting(name):
         network, images, counter = countable(name, options), torch.empty(2, 1, 3, *size), _Operations()

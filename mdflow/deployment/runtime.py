@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from mdflow.data.decoding.arrays import rgb_arrays
-from mdflow.deployment.frame import _LONGEST_SIDE, INPUTS, WHITE
+from mdflow.deployment.frame import INPUTS, LONGEST_SIDE, WHITE
 from mdflow.errors import InputError, missing
 from mdflow.inference.binned import BY_EXPORT, Watch
 from mdflow.inference.refiner.refinement import refine
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 _FIVE_LEVELS = 1024  # the longest side for which LadderFlow needs no more
 
 
-class _Exported(ABC):
+class ExportedNetwork(ABC):
     """An exported file, called as mdflow.Predictor is."""
 
     refine = 0
@@ -64,7 +64,7 @@ class _Exported(ABC):
         return JudgedDirections.of(both, image_tensor(image1).cpu(), image_tensor(image2).cpu())
 
 
-class OnnxPredictor(_Exported):
+class OnnxPredictor(ExportedNetwork):
     """A file of `mdflow export` or `mdflow quantize`, called as mdflow.Predictor is.
 
     `size` is the (height, width) that the file takes, None for any; smaller images are padded to it. `threads` is
@@ -83,7 +83,7 @@ class OnnxPredictor(_Exported):
         height, width = inputs[INPUTS[0]].shape[2:]
         self.size = (height, width) if isinstance(height, int) and isinstance(width, int) else None
         metadata = self.session.get_modelmeta().custom_metadata_map
-        self._longest = int(metadata.get(_LONGEST_SIDE, 0))
+        self._longest = int(metadata.get(LONGEST_SIDE, 0))
         self._fixed_levels = metadata.get("network") == "ladderflow" and not self.size and not self._longest
         with suppress(KeyError, TypeError, ValueError):  # another network, or a file that was made by other means
             self._binning = int(json.loads(metadata["options"])["binning"])

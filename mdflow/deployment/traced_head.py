@@ -20,7 +20,7 @@ from mdflow.deployment.optimizer import optimize
 from mdflow.deployment.steps import DOMAIN
 from mdflow.networks.head import HEAD, STEPS
 from mdflow.networks.network import FlowNetwork
-from mdflow.ops.geometry import _FOR_ONNX
+from mdflow.ops.geometry import FOR_ONNX
 
 INPUTS = ["head_image1", "head_image2", "head_flow", "head_trend"]
 EXAMPLE = 96, 160  # pixels
@@ -60,11 +60,11 @@ class ForOnnx(TorchFunctionMode):
     """Within, this thread traces the forms that an export takes."""
 
     def __enter__(self) -> Any:
-        self.token = _FOR_ONNX.set(True)
+        self.token = FOR_ONNX.set(True)
         return super().__enter__()
 
     def __exit__(self, *error: Any) -> None:
-        _FOR_ONNX.reset(self.token)
+        FOR_ONNX.reset(self.token)
         super().__exit__(*error)
 
     def __torch_function__(self, function: Any, types: Any, arguments: Any = (), named: Any = None) -> Any:

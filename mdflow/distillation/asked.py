@@ -5,19 +5,18 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from mdflow.config import _FROM_TEACHER, SHIPPED, DistillConfig, _recipe
+from mdflow.config import FROM_TEACHER, SHIPPED, DistillConfig, recipe_settings
 from mdflow.distillation.checks import check_settings
 from mdflow.distillation.recipe import OTHER, recipe_of, steps_of
 from mdflow.distillation.stored_plan import stored_turns
 from mdflow.distillation.turn import RATE, Turn, is_per_turn
 from mdflow.errors import InputError
 from mdflow.migrations.configs import lists_last_role, migrated
-from mdflow.system.settings import _validated, nested, overlay
+from mdflow.system.settings import flat, nested, overlay, validated
 from mdflow.training.messages import warn
 from mdflow.training.request import Request
-from mdflow.training.runs.folder import flat
 from mdflow.training.start import start_of
-from teachers import _fits_shipped, from_raft
+from teachers import fits_shipped, from_raft
 
 
 class Asked(NamedTuple):
@@ -43,13 +42,15 @@ class Asked(NamedTuple):
 def read_request(request: Request) -> Asked:
     """Read the flags and the file of a request; InputError for settings that do not go together."""
     if request.recipe:
-        request = replace(request, flags=request.flags | {"offline": _recipe("distill", request.recipe)["offline"]})
+        request = replace(
+            request, flags=request.flags | {"offline": recipe_settings("distill", request.recipe)["offline"]}
+        )
     values, implied, stored = request.file_values(), dict[str, Any](), list[Turn]()
     of_last_role, values = lists_last_role(values), migrated(values, request.file) if request.file else values
     if request.file and "turns" in values:
         values, implied, stored = read_plan(values, request.file, "steps" in request.typed_flags())
     elif "recipe" in values:
-        values["offline"] = _recipe("distill", str(values.pop("recipe")))["offline"]
+        values["offline"] = recipe_settings("distill", str(values.pop("recipe")))["offline"]
     request = replace(request, values=values).with_one_optimiser(DistillConfig)
     values, flags = flat(request.file_values()), request.typed_flags()
     if len(left := {key: one for key, one in values.items() if not is_beaten(key, flags)}) < len(values):
@@ -57,7 +58,7 @@ def read_request(request: Request) -> Asked:
     request = request.as_begun(DistillConfig)
     typed, request = request.typed(), replace(request, values=overlay(implied, request.file_values()))
     plain = request.config(DistillConfig, {"offline": True})
-    base, recipe = base_of(request, plain), _recipe("distill", recipe_of(plain), stored=plain.recipe_values)
+    base, recipe = base_of(request, plain), recipe_settings("distill", recipe_of(plain), stored=plain.recipe_values)
     config = request.config(DistillConfig, overlay(recipe, base))
     check_settings(config, flags.keys() if typed.keys() & {"offline", "recipe"} else ())
     resumed = stored_turns(config.out, Turn) if request.goes_on(config) else None
@@ -87,9 +88,9 @@ def base_of(request: Request, asked: DistillConfig) -> dict[str, Any]:
             )
         base |= {f"{role}_steps": 0 for role in OTHER if role not in named} | {"unsupervised": 0.0}
     name = request.name_of("student", asked)
-    if name in from_raft.NAMES and asked.offline and _fits_shipped(name, asked.student.options):
+    if name in from_raft.NAMES and asked.offline and fits_shipped(name, asked.student.options):
         base["student"] = {"init": SHIPPED}
-    if start_of(asked.student) == _FROM_TEACHER:
+    if start_of(asked.student) == FROM_TEACHER:
         base["student"] = {"name": asked.teacher.name}
     return base
 
@@ -100,8 +101,8 @@ def read_plan(plan: dict[str, Any], file: Path, by_steps: bool) -> tuple[dict[st
     `steps` or `minutes` that were written into the settings replace the turns' lengths.
     """
     try:
-        offline = _recipe("distill", str(plan.get("recipe")))["offline"]
-        turns = [_validated(Turn, one).changed({}) for one in plan["turns"]]
+        offline = recipe_settings("distill", str(plan.get("recipe")))["offline"]
+        turns = [validated(Turn, one).changed({}) for one in plan["turns"]]
         if not turns or len({one.stage for one in turns if one.stage.endswith(one.role)}) < len(turns):
             raise InputError("it needs turns, each with a stage of its own that ends in its role")
         if len({(one.role, one.network, one.start) for one in turns}) > len({one.role for one in turns}):

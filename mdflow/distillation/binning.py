@@ -6,14 +6,14 @@ from dataclasses import dataclass, field, replace
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.data.frame_sizes import FrameSizes, Shape
 from mdflow.data.large_frames import WIDE_WINDOW, binned, stays_whole, windowed
-from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.sample import PairList, Sample
 from mdflow.data.split import Division, checksums
 from mdflow.distillation.turn import Size, Turn
 from mdflow.evaluation.binning import PAIRS, Scale, best_scale, try_scales
-from mdflow.networks.fastflownet import _BINNINGS, LARGE
+from mdflow.networks.fastflownet import BINNINGS, LARGE
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import binning_of, size_of
-from mdflow.system.settings import _warn_once
+from mdflow.system.settings import warn_once
 
 
 @dataclass
@@ -31,7 +31,7 @@ class Chooser:
         shapes = [*(clip.shape for clip in frames.clips), *(pair.image1.shape[:2] for pair in pairs)]
         others = [shape for shape in shapes if not frames.is_usual(shape)]
         if others and max(height * width for height, width in shapes) >= LARGE:
-            _warn_once(mixed_sizes(frames.usual.shape, others))
+            warn_once(mixed_sizes(frames.usual.shape, others))
             if not all(frames.is_usual(pair.image1.shape) for pair in pairs):
                 pairs = self.usual = frames.usual_pairs(pairs, PAIRS)
         if frames.pixels < LARGE:
@@ -43,7 +43,7 @@ class Chooser:
         """The division, validating on frames of the size that most of the video has."""
         if not self.usual:
             return division
-        pairs = _Pairs(windowed(binned(pair, division.binning), WIDE_WINDOW) for pair in self.usual)
+        pairs = PairList(windowed(binned(pair, division.binning), WIDE_WINDOW) for pair in self.usual)
         # A video that is too short to hold pairs out has no checksums, and keeps all pairs for training.
         return replace(
             division, pairs=pairs, frames=division.frames and division.frames.union(*map(checksums, self.usual))
@@ -52,7 +52,7 @@ class Chooser:
 
 def for_whole_frames(frames: FrameSizes) -> int:
     """The least binning at which frames are labelled whole, as the ground before a travelling camera needs them."""
-    return next((one for one in _BINNINGS if stays_whole(frames.pixels / one**2)), _BINNINGS[-1])
+    return next((one for one in BINNINGS if stays_whole(frames.pixels / one**2)), BINNINGS[-1])
 
 
 def mixed_sizes(usual: Shape, others: Sequence[Shape]) -> str:

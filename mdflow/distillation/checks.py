@@ -10,7 +10,7 @@ from typing import Any
 import torch
 from torch.nn.modules.batchnorm import _BatchNorm
 
-from mdflow.config import UNTRAINED, DistillConfig, _only_in
+from mdflow.config import UNTRAINED, DistillConfig, only_in
 from mdflow.data.previous import require_previous
 from mdflow.data.sample import Dataset
 from mdflow.distillation.paper import unread_by, without_effect
@@ -24,11 +24,10 @@ from mdflow.networks.own import check_crop
 from mdflow.networks.sizes import size_of
 from mdflow.ops.losses import output_weights
 from mdflow.system import ranks
-from mdflow.system.settings import _warn_once
+from mdflow.system.settings import flat, warn_once
 from mdflow.training.devices import pick_device
-from mdflow.training.optimiser import _ENCODER
+from mdflow.training.optimiser import ENCODER_GROUP
 from mdflow.training.pseudo_labels.uncertainty import foretelling
-from mdflow.training.runs.folder import flat
 
 LEVELS = "supervised.level_weights"
 
@@ -61,7 +60,7 @@ def unread(typed: Mapping[str, Any], turns: Sequence[Turn], run: DistillConfig) 
             yield f"{key} has no effect: the {role} has no turn."
         elif name == "share" and not (by_clock and len(roles) > 1):
             yield f"{key} has no effect: it divides --minutes between two networks that learn."
-        elif (key.startswith(PER_TURN) and key not in read) or (key in _only_in("offline") and not run.offline):
+        elif (key.startswith(PER_TURN) and key not in read) or (key in only_in("offline") and not run.offline):
             yield f"{key} has no effect: no turn of this plan reads it."
         elif value and key == "never_worse" and not run.reference_flow:
             yield f"{key} has no effect: it needs reference_flow=true."
@@ -173,13 +172,13 @@ def runnable(turn: Turn, run: DistillConfig) -> Turn:
         changes["labels"] = "files" if run.label_folder else turn.role
     for key, value in changes.items():
         reason = "the run has no minutes" if key == "steps" else f"label_folder is {run.label_folder or 'none'}"
-        _warn_once(f"{turn.role}_turn.{key} has no effect, and becomes {value}: {reason}.")
+        warn_once(f"{turn.role}_turn.{key} has no effect, and becomes {value}: {reason}.")
     return turn.model_copy(update=changes)
 
 
 def why_without_effect(key: str, turn: Turn, network: FlowNetwork, config: DistillConfig) -> str:
     """Why the recipe, the network or other values leave a key of the turn no effect; empty if they do not."""
-    if key in _only_in("offline", Turn) and not config.offline:
+    if key in only_in("offline", Turn) and not config.offline:
         return "only the recipe offline has it"
     if key.startswith(("size", "one_decoder", "head_rate")) and not size_of(network):
         return f"only FastFlowNet has it, and this is {turn.network}"
@@ -190,7 +189,7 @@ def why_without_effect(key: str, turn: Turn, network: FlowNetwork, config: Disti
         "frozen_update": ("update" not in dict(network.named_children()), f"{turn.network} has no update block"),
         "iterations": (not hasattr(network, "iterations"), f"{turn.network} has no iterations"),
         "matching": (not network._matches_all_pairs, f"only RAFT has it, and this is {turn.network}"),
-        "encoder_factor": (_ENCODER not in network.parameter_groups, f"{turn.network} names no encoder"),
+        "encoder_factor": (ENCODER_GROUP not in network.parameter_groups, f"{turn.network} names no encoder"),
         "noise_factor": (not turn.noisy, "it needs noisy=true or auto"),
         "head_rate": (not has_head, "the network has no head"),
         "one_decoder": (turn.start != UNTRAINED and not has_one_decoder(network), "the weights have five decoders"),

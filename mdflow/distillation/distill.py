@@ -25,7 +25,7 @@ from mdflow.networks.sizes import set_size
 from mdflow.reports.completed import completed_picture, missed_road
 from mdflow.reports.last_table import Learned
 from mdflow.system import local_ranks, ranks
-from mdflow.training.devices import _advice_on_memory, _training_modes
+from mdflow.training.devices import advice_on_memory, training_modes
 from mdflow.training.messages import announce, list_left_out, say, say_data, say_time, warn, write_results
 from mdflow.training.request import Request, described
 from mdflow.training.runs.folder import Onlooker, RunFolder, check_run, open_run
@@ -34,7 +34,7 @@ from mdflow.training.start import origin_of
 PASSES = {True: 1.3, False: 3.0}  # offline: samples and labels; online: both directions, and the other network
 
 
-@_training_modes()
+@training_modes()
 def run_distillation(request: Request) -> session.Trained:
     """Train, then write teacher.safetensors, student.safetensors and report.html into the run folder."""
     ranks.join()
@@ -47,7 +47,7 @@ def run_distillation(request: Request) -> session.Trained:
     )
 
 
-@_training_modes()
+@training_modes()
 def dry_run(request: Request) -> None:
     """Do what a run does before its first step, and print its plan. Nothing is written or downloaded."""
     ranks.join()
@@ -82,7 +82,7 @@ def train(plan: Plan, video: Video, began: float) -> session.Trained:
     """What each rank does."""
     config, request, material = plan.starts, plan.request, split(plan, video)
     steps = {role: sum(turn.steps or 0 for turn in plan.turns if turn.role == role) for role in plan.networks}
-    with open_run(plan.config, request.resume, request.overwrite) as folder, _advice_on_memory(config):
+    with open_run(plan.config, request.resume, request.overwrite) as folder, advice_on_memory(config):
         lead = announce(folder, config, [(getattr(config, role), steps[role]) for role in steps])
         work = {turn.role: (plan.networks[turn.role], turn.config(config), steps[turn.role]) for turn in plan.turns}
         say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])

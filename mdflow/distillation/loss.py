@@ -11,9 +11,9 @@ from mdflow.networks.head import HEAD
 from mdflow.networks.modes import fewer_iterations
 from mdflow.networks.network import FlowNetwork
 from mdflow.training.head import head_loss
-from mdflow.training.pseudo_labels.uncertainty import _judged
+from mdflow.training.pseudo_labels.uncertainty import judged_flow
 from mdflow.training.supervise import freeze_batch_norm
-from mdflow.training.unsupervised import _forward_terms, add_terms
+from mdflow.training.unsupervised import add_terms, forward_terms
 
 
 def label_terms(
@@ -26,13 +26,13 @@ def label_terms(
     weight = batch.get("weight", valid)
     features = network.encode_pair(image1, image2) if turn.matching and network._matches_all_pairs else None
     with fewer_iterations(network, turn.most_iterations()):
-        distance, flow = _judged(network, image1, image2, batch["flow12"], weight, config.supervised, features)
+        distance, flow = judged_flow(network, image1, image2, batch["flow12"], weight, config.supervised, features)
     terms = {"supervised": config.labels * distance if turn.photometric else distance}
     if features:
         terms["matching"] = turn.matching * matching_loss(features[0][0], features[1][0], batch["flow12"], valid)
     if turn.photometric and config.unsupervised and plain.any():
         visible = batch.get("own1", valid)[plain].float()  # where labels were completed, the frames mislead
-        own = _forward_terms(image1[plain], image2[plain], flow[plain], visible, config.loss)
+        own = forward_terms(image1[plain], image2[plain], flow[plain], visible, config.loss)
         add_terms(terms, own, config.unsupervised * float(plain.float().mean()))
     if crops := {key.removeprefix(FOR_HEAD): one for key, one in batch.items() if key.startswith(FOR_HEAD)}:
         terms["head"] = head_loss(network.get_submodule(HEAD), crops)

@@ -5,7 +5,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from mdflow.config import DistillConfig, _only_in
+from mdflow.config import DistillConfig, only_in
 from mdflow.data.batches import Batch
 from mdflow.distillation.labels.confidence import reliable_mask
 from mdflow.distillation.multi_frame import hidden_labels
@@ -14,10 +14,10 @@ from mdflow.networks.modes import fewer_iterations
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import for_shrunk_frames
 from mdflow.ops.occlusion import visible_inside
+from mdflow.system.settings import flat
 from mdflow.training.pretrain import cut_coloured, cut_crops
 from mdflow.training.pseudo_labels.imitation import imitation_loss, pseudo_labels
 from mdflow.training.pseudo_labels.uncertainty import sureness
-from mdflow.training.runs.folder import flat
 from mdflow.training.supervise import freeze_batch_norm
 from mdflow.training.unsupervised import unsupervised_loss
 
@@ -80,7 +80,7 @@ def teach_teacher(
 def without_effect(config: DistillConfig) -> dict[str, Any]:
     """The settings that only these steps read and that an offline config has changed, with their defaults."""
     usual, own = (flat(one.model_dump()) for one in (DistillConfig(), config))
-    return {key: usual[key] for key in _only_in("paper") if config.offline and own[key] != usual[key]}
+    return {key: usual[key] for key in only_in("paper") if config.offline and own[key] != usual[key]}
 
 
 def unread_by(turn: Turn) -> tuple[str, ...]:

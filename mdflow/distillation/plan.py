@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
-from mdflow.config import AUTO, SHIPPED, UNTRAINED, DistillConfig, _only_in
+from mdflow.config import AUTO, SHIPPED, UNTRAINED, DistillConfig, only_in
 from mdflow.distillation.asked import Asked
 from mdflow.distillation.checks import check_turns, reset_factors, runnable, unread, with_fitting_weights
 from mdflow.distillation.paper import without_effect
@@ -18,10 +18,9 @@ from mdflow.distillation.starts import networks_of, starts_for, with_starts
 from mdflow.distillation.stored_plan import edited_settings, lowered, resumed_turns, unheeded
 from mdflow.distillation.turn import PER_TURN, RATE, SCHEDULE, Turn
 from mdflow.networks.network import FlowNetwork
-from mdflow.system.settings import build, nested, overlay
+from mdflow.system.settings import build, flat, nested, overlay
 from mdflow.training.messages import warn
 from mdflow.training.request import Request, for_device
-from mdflow.training.runs.folder import flat
 from mdflow.training.start import start_of
 
 
@@ -118,7 +117,7 @@ def warnings_of(
     """Check each turn against its network, and name what has no effect, except for the keys that were `told`."""
     flags, goes_on = asked.request.typed_flags(), asked.resumed is not None
     # A config file may list settings that nobody chose, and a plan lists those of the other recipe too.
-    edits = {key: one for key, one in asked.typed.items() if asked.stored and key not in _only_in("offline")}
+    edits = {key: one for key, one in asked.typed.items() if asked.stored and key not in only_in("offline")}
     yield from unread({key: one for key, one in (edits | flags).items() if key not in told}, plan.turns, plan.starts)
     yield from reset_factors(flags if "format" in asked.typed else asked.typed, plan.turns, recipe)
     yield from check_turns(plan.turns, recipe, plan.networks, plan.starts, goes_on)
@@ -148,9 +147,9 @@ def from_plan(asked: Asked, fresh: Sequence[Turn]) -> Iterator[Turn]:
             ("share",): any(key.endswith(("rounds", "_steps", "_turn.share")) for key in typed),
             ("shift",): f"{role}_turn.shift" in typed,
             ("labels",): "label_folder" in flags,
-            _only_in("network", Turn): turn.network != new.network,
-            _only_in("weights", Turn): turn.start != new.start == UNTRAINED,
-            _only_in("offline", Turn): typed.keys() & {"offline", "recipe"} and not asked.config.offline,
+            only_in("network", Turn): turn.network != new.network,
+            only_in("weights", Turn): turn.start != new.start == UNTRAINED,
+            only_in("offline", Turn): typed.keys() & {"offline", "recipe"} and not asked.config.offline,
         }
         settings = {key: flat(turn.settings).get(key, one) for key, one in flat(new.settings).items()}
         fixed = [] if turn.size == "auto" else [*turn.options(), "binning"]

@@ -18,7 +18,7 @@ from mdflow.networks.fastflownet import LARGE
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import Size, as_flags, at_size, binning_of, size_of
 from mdflow.reports.last_table import Learned
-from mdflow.system.settings import _flat as flat
+from mdflow.system.settings import flat
 from mdflow.training.unsupervised import PHOTOMETRIC
 
 DECIDES = """  Validation compares flows on held-out pairs, and refuses pseudo-labels that are clearly worse.

@@ -8,7 +8,7 @@ from functools import partial
 
 import numpy as np
 
-from mdflow.config import UNTRAINED, PretrainConfig, _recipe
+from mdflow.config import UNTRAINED, PretrainConfig, recipe_settings
 from mdflow.data.sample import Sample
 from mdflow.data.split import AS_IT_IS
 from mdflow.distillation import session
@@ -28,7 +28,7 @@ from mdflow.reports.last_table import Learned
 from mdflow.system import local_ranks, ranks
 from mdflow.system.settings import overlay
 from mdflow.training import pretrain
-from mdflow.training.devices import _advice_on_memory, _training_modes
+from mdflow.training.devices import advice_on_memory, training_modes
 from mdflow.training.messages import announce, list_left_out, say, say_data, say_time, warn, write_results
 from mdflow.training.request import Request, described, for_device, network_of, only_network
 from mdflow.training.runs.folder import open_run
@@ -41,7 +41,7 @@ NO_GAIN = "The trained weights are not ahead of those that the run began with, c
 STILL, FAST = 0.5, 10  # pixels a frame: video moves too little to learn from, or further than random weights match
 
 
-@_training_modes()
+@training_modes()
 def run(request: Request) -> session.Trained:
     """Train, then write network.safetensors and report.html into the run folder."""
     ranks.join()
@@ -58,7 +58,7 @@ def config_of(request: Request) -> tuple[str, PretrainConfig]:
     asked = request.config(PretrainConfig)
     opened = partial(network_of, config=asked, request=request)
     recipe = asked.recipe or ("finetune" if session.starts_trained("network", asked, opened) else "scratch")
-    base = _recipe("pretrain", recipe, request.name_of("network", asked)) | {"recipe": recipe}
+    base = recipe_settings("pretrain", recipe, request.name_of("network", asked)) | {"recipe": recipe}
     if start_of(asked.network) != UNTRAINED:
         base.pop("network", None)  # weights bring their options
     is_light = recipe == "scratch" and request.name_of("network", asked) == "fastflownet"
@@ -80,7 +80,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
     binning = binning_for(config, "network", network, has_open_size(network, config))
     material = session.material_of(config, dataset, request, size_for(config, [network]), binning)
     binning = material.division.binning
-    with open_run(config, request.resume, request.overwrite) as folder, _advice_on_memory(config), ExitStack() as stack:
+    with open_run(config, request.resume, request.overwrite) as folder, advice_on_memory(config), ExitStack() as stack:
         lead = announce(folder, config, [(config.network, config.steps)])
         say(described(recipe, request, config))
         (network,) = folder.keep_start(network=network)

@@ -5,11 +5,11 @@ from functools import reduce
 from itertools import product
 from typing import Any
 
-from mdflow.config import _FROM_TEACHER, UNTRAINED, DistillConfig, RunConfig, _recipe, _recipe_turns
+from mdflow.config import FROM_TEACHER, UNTRAINED, DistillConfig, RunConfig, recipe_settings, recipe_turns
 from mdflow.distillation.turn import RATE, Turn, is_per_turn
 from mdflow.networks.own import is_code
 from mdflow.system import ranks
-from mdflow.system.settings import _validated, nested, overlay
+from mdflow.system.settings import nested, overlay, validated
 from mdflow.training.devices import pick_device
 from mdflow.training.start import GIVEN, start_of
 
@@ -33,7 +33,7 @@ def recipe_turn(
     if is_new(config, role):  # the head would learn to mend the flow of random weights
         row.pop("head_rate", None)
     row.setdefault("frozen_norm", not (is_new(config, role) or is_code(own.name) or start_of(own) == GIVEN))
-    turn = _validated(Turn, {key: value for key, value in row.items() if key in Turn.model_fields})
+    turn = validated(Turn, {key: value for key, value in row.items() if key in Turn.model_fields})
     if "samples_per_pair" in row:
         batch_size = turn.steered(typed).values()["batch_size"]
         turn = turn.changed({"pair_every": max(row["samples_per_pair"] * ranks.count() // batch_size, 1)})
@@ -69,11 +69,11 @@ def shared_out(turns: Sequence[Turn], forward: float) -> list[Turn]:
 def row_of(config: DistillConfig, role: str, trained: bool) -> dict[str, Any]:
     """What the config's recipe says of a role: defaults, then the role, then the network."""
     name, state = recipe_of(config), "trained" if trained else "new"
-    table = _recipe_turns("distill", name, config.recipe_values)
-    is_mutual = all(config.turns()) and start_of(config.student) != _FROM_TEACHER
+    table = recipe_turns("distill", name, config.recipe_values)
+    is_mutual = all(config.turns()) and start_of(config.student) != FROM_TEACHER
     kind = role if role == "teacher" or is_mutual else "student_alone"
     entries = table["defaults"], table["roles"].get(kind, {}), table["networks"].get(getattr(config, role).name, {})
-    settings = _recipe("distill", name, stored=config.recipe_values)
+    settings = recipe_settings("distill", name, stored=config.recipe_values)
     row = reduce(overlay, [{"settings": settings}, *(entry.get(state, {}) for entry in entries)])
     row = overlay(row, row.get(pick_device(config.device).type, {}))
     if role == "student" and start_of(config.student) == UNTRAINED:
@@ -93,7 +93,7 @@ def recipe_of(config: DistillConfig) -> str:
 
 def owner_of_start(config: RunConfig, role: str) -> str:
     """The role whose weights a role starts from: a student may take the teacher's."""
-    return "teacher" if role == "student" and start_of(getattr(config, role)) == _FROM_TEACHER else role
+    return "teacher" if role == "student" and start_of(getattr(config, role)) == FROM_TEACHER else role
 
 
 def is_new(config: RunConfig, role: str) -> bool:

@@ -12,7 +12,7 @@ from typing import cast
 import numpy as np
 
 from mdflow.config import DistillConfig
-from mdflow.data.batches import Batch, _loaded
+from mdflow.data.batches import Batch, loaded
 from mdflow.data.sample import Sample
 from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.labels.samples import LabelSamples
@@ -61,7 +61,7 @@ class Window:
             lower_edge=turn.lower_edge,
             faster=turn.faster,
         )
-        return _loaded(samples, self.keys(turn, start), self.config.data.workers, AHEAD)
+        return loaded(samples, self.keys(turn, start), self.config.data.workers, AHEAD)
 
     def keys(self, turn: Turn, start: int) -> Iterator[list[tuple[int, int, bool]]]:
         """For each step this rank's samples, once their pairs are labelled. All ranks have as many plain crops."""

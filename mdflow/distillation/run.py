@@ -11,7 +11,7 @@ from functools import partial
 import numpy as np
 import torch
 
-from mdflow.config import _CLASSICAL, _FROM_TEACHER, DistillConfig
+from mdflow.config import CLASSICAL, FROM_TEACHER, DistillConfig
 from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
 from mdflow.data.split import AS_IT_IS
@@ -43,7 +43,7 @@ from mdflow.training.devices import pick_device
 from mdflow.training.head import camera_example, learning_head
 from mdflow.training.loop import Step, train
 from mdflow.training.new_head import add_new_head, add_road_head, views_of
-from mdflow.training.optimiser import _with_rates
+from mdflow.training.optimiser import with_rates
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.resuming import LABELS
 
@@ -111,12 +111,12 @@ class Run:
     @property
     def shares_weights(self) -> bool:
         """Whether both are one architecture, so that each turn can go on from the weights of the one before."""
-        return str(self.config.student.init) == _FROM_TEACHER
+        return str(self.config.student.init) == FROM_TEACHER
 
     @property
     def is_classical(self) -> bool:
         """Whether validation and the head go without shipped weights."""
-        return self.config.reference_flow == _CLASSICAL
+        return self.config.reference_flow == CLASSICAL
 
     @property
     def decides(self) -> bool:
@@ -239,7 +239,7 @@ class Run:
         learner = self.networks[turn.role]
         head = learning_head(learner) if turn.trains_head(learner) else nullcontext()
         with one_decoder(learner, turn.one_decoder), frozen_update(learner, turn.frozen_update), head:
-            optimiser = _with_rates(learner, config.optimiser, turn.rate_factors(learner))
+            optimiser = with_rates(learner, config.optimiser, turn.rate_factors(learner))
             train(
                 learner,
                 step,

@@ -9,7 +9,7 @@ from pathlib import Path
 from mdflow.config import SHIPPED, DistillConfig, NetworkConfig, PretrainConfig, RunConfig
 from mdflow.data.frame_sizes import FrameSizes
 from mdflow.data.large_frames import WHOLE, Binned
-from mdflow.data.sample import Dataset, Sample, _Pairs, spread
+from mdflow.data.sample import Dataset, PairList, Sample, spread
 from mdflow.data.split import AS_IT_IS, sources_of
 from mdflow.distillation.plan_text import binning_line
 from mdflow.distillation.recipe import is_new, owner_of_start
@@ -35,7 +35,7 @@ from mdflow.training.start import (
     is_trained,
     start_of,
 )
-from teachers import _published_weights, load, published_weights
+from teachers import load, published_weights, weights_to_fetch
 
 NO_MOTION = (
     "The run has gained nothing of use: its result is not clearly better than zero flow on the held-out video. "
@@ -80,7 +80,7 @@ def starts_trained(role: str, config: PretrainConfig | DistillConfig, network_in
     """Whether the starting weights of a role are trained, so that `pretrain` and `distill` only fine-tune them."""
     own = getattr(config, role := owner_of_start(config, role))
     if published_weights.is_asked_for(own.init):
-        _published_weights(own.name, own.init)  # refuses a name without any
+        weights_to_fetch(own.name, own.init)  # refuses a name without any
     elif start_of(own) != SHIPPED:
         if is_new(config, role):
             return False
@@ -162,10 +162,10 @@ def conclude(
             *remarks,
         ]
     if folder.writes:
-        pairs = _Pairs(validation.pairs if isinstance(validation, ByReference) else validation)
+        pairs = PairList(validation.pairs if isinstance(validation, ByReference) else validation)
         examiner = examiner_of(pairs, config)
         figures = figures or label_free_figures(networks, examiner, judges, binning)
-        video = _Pairs(validation.by_motion()[:SHOWN_PAIRS]) if isinstance(validation, ByReference) else pairs
+        video = PairList(validation.by_motion()[:SHOWN_PAIRS]) if isinstance(validation, ByReference) else pairs
         shown = {name: Binned(one, binning) for name, one in judges.items()}
         write_report(folder.path, lead, remarks, networks, figures, examiner, {"your video": video, **shown}, examples)
         print("", table_of(figures), "", *legend_of(figures), "", sep="\n")

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from mdflow.config import _CLASSICAL, _FROM_TEACHER, AUTO, SHIPPED, UNTRAINED, DistillConfig, NetworkConfig
+from mdflow.config import AUTO, CLASSICAL, FROM_TEACHER, SHIPPED, UNTRAINED, DistillConfig, NetworkConfig
 from mdflow.distillation.asked import Asked
 from mdflow.distillation.recipe import OTHER, steps_of
 from mdflow.errors import InputError
@@ -14,7 +14,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import is_code
 from mdflow.training.request import Request, network_of
 from mdflow.training.start import start_of
-from teachers import _fits_shipped, _is_published, published_weights, start_for_drives
+from teachers import fits_shipped, has_publisher, published_weights, start_for_drives
 
 STUDENTS = "raft", "pwcnet", "lightflow"  # the paper trains them from nothing, and so do options that spoil weights
 DEEPER = {"coarse_steps": 1, "finest_steps": 1, "coarse_passes": 1, "iterations": 4}  # of a student than its teacher
@@ -31,7 +31,7 @@ def starts_for(asked: Asked, on_drive: bool) -> dict[str, dict[str, Any]]:
             wants_roads = (
                 on_drive and config.road_weights and config.refiner and asked.cameras(role) <= {AUTO, "travels"}
             )
-            if name in STUDENTS and not (may_ship and _fits_shipped(name, own.options)):
+            if name in STUDENTS and not (may_ship and fits_shipped(name, own.options)):
                 start = UNTRAINED
             elif wants_roads:
                 start = start_for_drives(name, own.options) or start
@@ -47,7 +47,7 @@ def with_starts(config: DistillConfig, starts: Mapping[str, Mapping[str, Any]]) 
 
 def is_downloaded(own: NetworkConfig) -> bool:
     """Whether the starting weights come from their publisher."""
-    return published_weights.is_asked_for(own.init) or (_is_published(own.name) and start_of(own) == SHIPPED)
+    return published_weights.is_asked_for(own.init) or (has_publisher(own.name) and start_of(own) == SHIPPED)
 
 
 def roles_of(config: DistillConfig) -> list[str]:
@@ -56,7 +56,7 @@ def roles_of(config: DistillConfig) -> list[str]:
     Without shipped weights, a student that keeps its random ones has nothing to teach.
     """
     is_idle = start_of(config.student) == UNTRAINED and list(steps_of(config)) == ["teacher"]
-    if is_idle and config.offline and config.reference_flow == _CLASSICAL and not is_code(config.student.name):
+    if is_idle and config.offline and config.reference_flow == CLASSICAL and not is_code(config.student.name):
         return ["teacher"]
     return list((config.label_folder and steps_of(config)) or OTHER)
 
@@ -66,7 +66,7 @@ def networks_of(config: DistillConfig, request: Request, download: bool = True) 
     for role in () if download else OTHER:
         if is_downloaded(own := getattr(config, role)):
             config = config.model_copy(update={role: own.model_copy(update={"init": Path(UNTRAINED)})})
-    if start_of(config.student) != _FROM_TEACHER:
+    if start_of(config.student) != FROM_TEACHER:
         return {role: network_of(role, config, request) for role in roles_of(config)}
     teacher = network_of("teacher", config, request)
     return {"student": student_from(teacher, config), "teacher": teacher}

@@ -7,7 +7,7 @@ from typing import Any, TypeVar
 import numpy as np
 
 from mdflow import __version__
-from mdflow.config import _FORMAT, DistillConfig
+from mdflow.config import FORMAT, DistillConfig
 from mdflow.data.split import Division
 from mdflow.distillation.facts import Facts
 from mdflow.distillation.recipe import OTHER
@@ -16,10 +16,10 @@ from mdflow.errors import InputError
 from mdflow.migrations.configs import RECIPES, NewerFormat, migrated
 from mdflow.migrations.runs import BEFORE_PLANS, read_record
 from mdflow.system import ranks
-from mdflow.system.settings import Settings, _as_yaml, nested, read_yaml
+from mdflow.system.settings import Settings, as_yaml, flat, nested, read_yaml
 from mdflow.system.storage import write_whole
 from mdflow.training.request import ANEW, stored_settings
-from mdflow.training.runs.folder import RunFolder, flat
+from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.resuming import DIVISION, MEMORY, PLAN, PLAN_COPY, STEPS
 
 AnyTurn = TypeVar("AnyTurn", bound=Settings)
@@ -43,11 +43,11 @@ def store_plan(
         division.save(folder.path / DIVISION)
         split = {"pairs": division.length, "training": len(division.training), "file": DIVISION}
         split["validation"] = [pair.name for pair in division.pairs]
-        plan: dict[str, object] = {"format": _FORMAT, "mdflow": __version__, "recipe": recipe, "split": split}
+        plan: dict[str, object] = {"format": FORMAT, "mdflow": __version__, "recipe": recipe, "split": split}
         plan |= {"facts": facts.model_dump(exclude_defaults=True)} if facts else {}
         plan |= {"turns": [turn.model_dump(mode="json") for turn in turns]} | ({"settings": run} if run else {})
         for name in PLAN, PLAN_COPY:
-            write_whole(folder.path / name, (NOTE * bool(run) + _as_yaml(plan, flow_style=None)).encode())
+            write_whole(folder.path / name, (NOTE * bool(run) + as_yaml(plan, flow_style=None)).encode())
 
 
 def beside_turns(settings: dict[str, Any], turns: Sequence[Turn]) -> dict[str, Any]:

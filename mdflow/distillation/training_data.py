@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 
-from mdflow.config import _CLASSICAL, DataConfig, DistillConfig, RunConfig
+from mdflow.config import CLASSICAL, DataConfig, DistillConfig, RunConfig
 from mdflow.data.frame_sizes import FrameSizes
 from mdflow.data.sample import Dataset
 from mdflow.data.split import AS_IT_IS, Binning, Division, ForTraining, divide, read_division, sources_of
@@ -26,7 +26,7 @@ from mdflow.evaluation.validation import labelled_size
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import binning_of, on_binned_video, size_of
 from mdflow.system import ranks
-from mdflow.system.memory import _release_pages
+from mdflow.system.memory import release_pages
 from mdflow.training.devices import pick_device
 from mdflow.training.new_head import VIEW, VIEWS
 from mdflow.training.runs.folder import begun
@@ -56,7 +56,7 @@ class Material:
 
     def validation(self, labellers: Iterable[FlowNetwork] = (), stages: Sequence[Stage] = ()) -> ByReference:
         """On the held-out pairs, with these networks' pseudo-labels as they are now; `stages` complete the flow."""
-        kind = ByClassicalReference if getattr(self.config, "reference_flow", True) == _CLASSICAL else ByReference
+        kind = ByClassicalReference if getattr(self.config, "reference_flow", True) == CLASSICAL else ByReference
         return kind(self.division.pairs, labellers, getattr(self.config, "refiner", True), stages=stages)
 
     def binned_for(self, networks: Mapping[str, FlowNetwork], turns: Iterable[Turn]) -> AbstractContextManager[None]:
@@ -70,7 +70,7 @@ class Material:
         """A turn's config with as many pairs and workers as a folder has room for; InputError if for hardly any."""
         sides = max((pair.image1.shape[:2] for pair in self.division.pairs), key=math.prod)
         padded = math.prod(side + -side % learner.stride for side in sides)
-        padded += VIEWS * math.prod(VIEW) * (config.reference_flow == _CLASSICAL)  # an untrained head also has views
+        padded += VIEWS * math.prod(VIEW) * (config.reference_flow == CLASSICAL)  # an untrained head also has views
         each = PIXEL_BYTES * math.prod(sides) + HEAD_BYTES * padded * turn.trains_head(learner)
         room, least = ranks.from_first(room_at(cache)), min(config.pairs, FEWEST * ranks.count())
         if room < least * PIXEL_BYTES * math.prod(sides):  # the head's files may then take the disk's other half
@@ -112,7 +112,7 @@ def set_up(
     whole, and held-out pairs have the frame before.
     """
     found, frames = None, FrameSizes(other if other is not None and is_synthetic(video) else video)
-    chooser = Chooser(getattr(config, "reference_flow", True) == _CLASSICAL, frames)
+    chooser = Chooser(getattr(config, "reference_flow", True) == CLASSICAL, frames)
     if ranks.number() == 0 and resumed and (resumed / DIVISION).exists():
         found = read_division(resumed / DIVISION, video)
     elif ranks.number() == 0:
@@ -121,7 +121,7 @@ def set_up(
         way = for_whole_frames(frames) if travels and way is chooser else way
         found = divide(video, config.score_pairs, size, other, way, travels)
         found = chooser.on_usual_pairs(found) if other is None else found
-    _release_pages()  # of the whole frames
+    release_pages()  # of the whole frames
     division, tried = ranks.from_first((found, chooser.tried))
     assert division is not None
     return Material(config, ForTraining(video, division), division, size, frames, tried)

@@ -10,14 +10,13 @@ from typing import Annotated, Any, Literal, TypeVar
 
 from pydantic import Field, NonNegativeInt, SerializerFunctionWrapHandler, model_serializer
 
-from mdflow.config import Count, DistillConfig, Positive, Share, Weight, _only_in, _OnlyOffline
+from mdflow.config import Count, DistillConfig, OnlyOffline, Positive, Share, Weight, only_in
 from mdflow.errors import InputError, hint
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import at_size, size_of
 from mdflow.system import ranks
-from mdflow.system.settings import Settings, _validated, build, nested, overlay
-from mdflow.system.settings import _flat as flat
-from mdflow.training.optimiser import _ENCODER, _HEAD
+from mdflow.system.settings import Settings, build, flat, nested, overlay, validated
+from mdflow.training.optimiser import ENCODER_GROUP, HEAD_GROUP
 
 RATE, CROP = "optimiser.learning_rate", "augment.crop"
 FIXED = {"stage", "role", "network", "start", "settings"}  # what `ROLE_turn` does not set
@@ -80,35 +79,35 @@ class Turn(Settings):
     """Factor on the turn's learning rate for the network's encoder. Giving the turn a rate resets it to 1."""
     camera: Literal["auto", Camera] = "auto"
     """How the camera moves; auto: it is measured. With a fixed one and a head, small moving things count more."""
-    noisy: _OnlyOffline[OfWeights[Literal["auto"] | bool]] = False
+    noisy: OnlyOffline[OfWeights[Literal["auto"] | bool]] = False
     """Whether `noise_factor` applies, and the head learns only masked labels; auto: if a moving camera is noisy."""
     videos: OfWeights[dict[Literal["noisy", Camera], dict[str, Any]]] = Field(default_factory=dict)
     """The values that the turn takes with a `camera`, or if it is `noisy`. A value that you give replaces them."""
-    noise_factor: _OnlyOffline[OfWeights[Positive]] = 1
+    noise_factor: OnlyOffline[OfWeights[Positive]] = 1
     """Factor on the encoder's and the head's rates in noisy video. Giving the turn any rate but 0 resets it to 1."""
-    least_gain: _OnlyOffline[OfWeights[Weight]] = 0
+    least_gain: OnlyOffline[OfWeights[Weight]] = 0
     """By how much the column `validation` must fall, or else the old and the new weights are averaged."""
     warm_up_steps: Count = 1
     """Fewest steps in which the learning rate rises, unless `optimiser.warm_up` is 0."""
     size: OfNetwork[Literal["auto"] | Size] = Size()
     """FastFlowNet's options below; auto: they are chosen on the held-out pairs."""
-    seen_side: _OnlyOffline[OfWeights[NonNegativeInt]] = 0
+    seen_side: OnlyOffline[OfWeights[NonNegativeInt]] = 0
     """`size: auto` takes an input scale that shrinks the frames' shorter side to this or less; 0: any."""
-    head_rate: _OnlyOffline[OfNetwork[Weight]] = 0
+    head_rate: OnlyOffline[OfNetwork[Weight]] = 0
     """Learning rate of FastFlowNet's refinement head; 0: the head does not learn."""
-    held_still: _OnlyOffline[OfWeights[Annotated[float, Field(gt=0, le=1)]]] = 1
+    held_still: OnlyOffline[OfWeights[Annotated[float, Field(gt=0, le=1)]]] = 1
     """Factor on the motion amid which the head holds blank areas still. Below 1 the head loses its camera step."""
     one_decoder: OfNetwork[bool] = False
     """Whether all levels of FastFlowNet share one decoder. The weights must be untrained, or have learned that way."""
-    plain: _OnlyOffline[Share] = 0
+    plain: OnlyOffline[Share] = 0
     """Share of the training samples that are plain crops, without augmentation."""
-    lower_edge: _OnlyOffline[Share] = 0
+    lower_edge: OnlyOffline[Share] = 0
     """Share of the plain crops that hold the frame's lower edge, where a road is fastest and a bonnet begins."""
-    faster: _OnlyOffline[Share] = 0
+    faster: OnlyOffline[Share] = 0
     """Share of the plain crops in which the ground before a travelling camera is warped to pass faster."""
-    enlarged: _OnlyOffline[OfNetwork[Share]] = 0
+    enlarged: OnlyOffline[OfNetwork[Share]] = 0
     """Share of the plain crops that have twice the scale, as FastFlowNet's fine iterations see them, if it has any."""
-    halved: _OnlyOffline[bool] = False
+    halved: OnlyOffline[bool] = False
     """Whether plain crops come from frames at the reduced scale at which the network makes pseudo-labels."""
     photometric: bool = False
     """Whether the turn also has the photometric and smoothness losses. The recipe `offline` has them on plain crops."""
@@ -118,11 +117,11 @@ class Turn(Settings):
     """Whether RAFT's update block keeps its weights."""
     iterations: OfNetwork[Count | None] = None
     """Most iterations of RAFT in a training step; none: all. It labels and is stored with all of its iterations."""
-    matching: _OnlyOffline[OfWeights[Weight]] = 0
+    matching: OnlyOffline[OfWeights[Weight]] = 0
     """Weight of a loss that makes RAFT's features match where the pseudo-labels point."""
-    first_pairs: _OnlyOffline[Count] = 24
+    first_pairs: OnlyOffline[Count] = 24
     """Number of pairs that each process labels at the start of the turn, one in each step."""
-    pair_every: _OnlyOffline[Count] = 16
+    pair_every: OnlyOffline[Count] = 16
     """Steps between newly labelled pairs, after the first pairs."""
     settings: dict[str, Any]
     """The turn's batch size, augmentation, mask, losses and optimiser, with the learning rate that applies."""
@@ -185,8 +184,12 @@ class Turn(Settings):
         """The factors on the turn's rate of those `parameter_groups` that have a rate of their own."""
         faster = self.noise_factor if self.noisy is True else 1
         # The groups must not depend on `noisy`: a checkpoint has the optimiser's state by group.
-        factors = {_ENCODER: faster * self.encoder_factor} if (self.encoder_factor, self.noise_factor) != (1, 1) else {}
-        return factors | ({_HEAD: faster * self.head_rate / self.values()[RATE]} if self.trains_head(learner) else {})
+        factors = (
+            {ENCODER_GROUP: faster * self.encoder_factor} if (self.encoder_factor, self.noise_factor) != (1, 1) else {}
+        )
+        return factors | (
+            {HEAD_GROUP: faster * self.head_rate / self.values()[RATE]} if self.trains_head(learner) else {}
+        )
 
     def values(self) -> dict[str, Any]:
         """The turn's settings and own values, by the keys that `ROLE_turn` takes."""
@@ -215,7 +218,7 @@ class Turn(Settings):
             else:
                 raise InputError(f"Unknown setting '{self.role}_turn.{key}': {hint(key, self.values())}")
         checked = flat(build(DistillConfig, base=nested(settings)).model_dump(mode="json"))
-        turn = _validated(Turn, own | {"settings": nested({key: checked[key] for key in settings})})
+        turn = validated(Turn, own | {"settings": nested({key: checked[key] for key in settings})})
         if "rate_share" in values and RATE not in values:
             return turn.at_rate(checked[RATE] / self.rate_share)
         return turn
@@ -250,4 +253,4 @@ class Turn(Settings):
 
 def is_per_turn(key: str, offline: bool) -> bool:
     """Whether each turn of a recipe has its own value of a setting."""
-    return key.startswith(PER_TURN) and key not in _only_in("paper" if offline else "offline")
+    return key.startswith(PER_TURN) and key not in only_in("paper" if offline else "offline")

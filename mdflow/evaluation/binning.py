@@ -23,7 +23,7 @@ from mdflow.inference.binned import SHORTEST
 from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
-from mdflow.networks.fastflownet import _BINNINGS
+from mdflow.networks.fastflownet import BINNINGS
 from mdflow.networks.sizes import WITH_HEAD, at_size, best_trade, most_shrink, work_at
 from mdflow.ops.arrays import length, sampled, stays_inside
 from mdflow.ops.motion_weights import motion_weights
@@ -66,7 +66,7 @@ class Judge:
 
     def scales(self, shorter_side: int) -> list[Scale]:
         """The sizes that suit such frames."""
-        every = map(Scale._make, product(_BINNINGS, [HALF.shrink] if self.classical else [1, 2, 4]))
+        every = map(Scale._make, product(BINNINGS, [HALF.shrink] if self.classical else [1, 2, 4]))
         wide = (one for one in every if one.binning == 1 or shorter_side // one.binning >= SHORTEST)
         return [one for one in wide if one.shrink <= max(most_shrink(shorter_side // one.binning, one.binning), 2)]
 
@@ -155,7 +155,7 @@ class Trials:
         both = zip(pairs, flows, strict=True)
         self.each = [Trial(pair, [flow, *(way(pair) for way in others)], self.is_fixed) for pair, flow in both]
         suitable = judge.scales(min(min(pair.image1.shape[:2]) for pair in pairs))
-        self.scales = [one for one in suitable if base * one.binning in _BINNINGS]
+        self.scales = [one for one in suitable if base * one.binning in BINNINGS]
         self.found: dict[Scale, np.ndarray] = {}
 
     def tried(self, tries_full_scale: bool = True) -> dict[Scale, float]:

@@ -35,7 +35,7 @@ from mdflow.networks.sizes import Size, at_size, size_of, sizes_for
 from mdflow.ops.arrays import length, sampled
 from mdflow.ops.motion_weights import motion_weights
 from mdflow.system import ranks
-from mdflow.system.memory import _release_pages
+from mdflow.system.memory import release_pages
 from teachers import load
 
 CLOSE = 0.9, 1.25  # ratios of two networks' errors, between which their flows on mirrored frames count too
@@ -79,8 +79,8 @@ class ByReference:
         self.mirrored: dict[bytes, list[float]] = {}
         self.times: dict[tuple[str, str], float] = {}
 
-        balanced, visible = zip(*ranks._divided(partial(with_visible, self.preset), pairs), strict=True)
-        self.completed = ranks._divided(partial(completed, self.preset, stages), pairs) if stages else []
+        balanced, visible = zip(*ranks.divided_among(partial(with_visible, self.preset), pairs), strict=True)
+        self.completed = ranks.divided_among(partial(completed, self.preset, stages), pairs) if stages else []
         labels = {one: self.flows(RefinedFlow(one, refiner)) for one in labellers}
         self.label_errors = {digest_of(one): mean_distance(labels[one][self.few], self.views) for one in labels}
         least = min(*self.label_errors.values(), mean_distance(balanced[self.few], self.views)) if labels else 0
@@ -111,12 +111,12 @@ class ByReference:
 
     def flows(self, flow_of: FlowOf, part: slice = slice(None)) -> list[np.ndarray]:
         """The flow (H,W,2) of each held-out pair, or of a part of them."""
-        return ranks._divided(lambda pair: flow_of(pair.image1, pair.image2), self.pairs[part])
+        return ranks.divided_among(lambda pair: flow_of(pair.image1, pair.image2), self.pairs[part])
 
     @cached_property
     def views(self) -> list[Sample]:
         """The preset's median over mirrored and shrunk frames. It judges pseudo-labels, which have no part in it."""
-        views = ranks._divided(partial(reference.over_views, self.preset), self.pairs[self.few])
+        views = ranks.divided_among(partial(reference.over_views, self.preset), self.pairs[self.few])
         return list(map(reference.only_own, views, self.completed[self.few])) or views
 
     def label_error(self, network: FlowNetwork) -> float:
@@ -166,7 +166,7 @@ class ByReference:
             return mean_over(apart, self.references[place].known1[THINNED], self.weights[place][THINNED])
 
         if ranks.any_of((digest := digest_of(network)) not in self.mirrored):
-            self.mirrored[digest] = ranks._divided(on, range(len(flows)))
+            self.mirrored[digest] = ranks.divided_among(on, range(len(flows)))
         return self.mirrored[digest]
 
     def seconds(self, network: FlowNetwork, fit: str = "pad") -> float:
@@ -190,11 +190,11 @@ class ByReference:
         def by_turns(place: int) -> list[tuple[float, float, float, float, float, np.ndarray, float]]:
             found = [on(place, way) for way in ways]
             if self.weights[place].size > WHOLE:  # such maps leave holes of hundreds of megabytes
-                _release_pages()
+                release_pages()
             return found
 
         places = range(len(self.pairs))[slice(None) if fit == "pad" else self.few]
-        found = ranks._divided(by_turns, places)
+        found = ranks.divided_among(by_turns, places)
         self.errors = dict(list(self.errors.items())[-REMEMBERED:])
         pixels = sum(self.moving(place).sum() for place in places)
         for network, own in zip(networks, zip(*found, strict=True), strict=True):

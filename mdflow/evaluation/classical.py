@@ -24,7 +24,10 @@ class ByClassicalReference(ByReference):
 
     def voters(self, own: Sequence[np.ndarray], labels: Sequence[np.ndarray] | None) -> list[Sequence[np.ndarray]]:
         """The estimator's `own` flows, and those on mirrored and on shrunk frames."""
-        return [own, *(ranks._divided(partial(flow_in_view, self.preset, view=one), self.pairs) for one in VIEWS[:2])]
+        return [
+            own,
+            *(ranks.divided_among(partial(flow_in_view, self.preset, view=one), self.pairs) for one in VIEWS[:2]),
+        ]
 
     def finds_motion(self, network: FlowNetwork) -> bool:
         """Whether a network is clearly ahead of zero flow. To be ahead of its own random start says little."""

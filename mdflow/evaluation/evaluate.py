@@ -8,7 +8,7 @@ import numpy as np
 from tqdm import tqdm
 
 from mdflow.data.sample import Dataset, Sample
-from mdflow.deployment.runtime import _Exported
+from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError
 from mdflow.evaluation.metrics import Tallies, summarise, tally
 from mdflow.evaluation.quality import guess_error, label_free_scores, middle
@@ -16,7 +16,7 @@ from mdflow.inference.binned import unwatched
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.networks.network import FlowNetwork
 
-AnyPredictor = Predictor | _Exported
+AnyPredictor = Predictor | ExportedNetwork
 
 
 @dataclass(frozen=True)

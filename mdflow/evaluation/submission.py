@@ -8,8 +8,8 @@ from pathlib import Path
 import numpy as np
 from tqdm import tqdm
 
-from mdflow.data import _built_at
-from mdflow.data.datasets.kitti import _RIGHT
+from mdflow.data import built_at
+from mdflow.data.datasets.kitti import RIGHT
 from mdflow.data.datasets.known import place_of
 from mdflow.data.io import write_flow
 from mdflow.data.sample import Dataset
@@ -47,11 +47,11 @@ def kitti2012_parts(root: Path) -> Iterator[Part]:
 def _test_set(name: str, path: Path, split: str, **options: object) -> Dataset:
     """The test split of a root, or what lies under a folder of it; InputError for frames that no server scores."""
     place = {"split": split} | place_of(name, at_home(path))
-    if place["split"] == "training" or place.get("camera") in _RIGHT:
+    if place["split"] == "training" or place.get("camera") in RIGHT:
         raise InputError(
             f"The server of {name} does not score the frames in {path}; give {Path(str(place['root']), split)}."
         )
-    return _built_at(at_home(path), name, place | options)
+    return built_at(at_home(path), name, place | options)
 
 
 SUBMISSIONS: dict[str, Callable[[Path], Iterator[Part]]] = {

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 import numpy as np
 
 from mdflow.config import RunConfig
-from mdflow.data.batches import _Covering
+from mdflow.data.batches import Covering
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset, spread
 from mdflow.evaluation.examine import PANEL_ROWS, Examination, Examiner
@@ -84,4 +84,4 @@ class OnShrunkFrames(Examiner):
 def examiner_of(held_out: Dataset, config: RunConfig) -> Examiner:
     """What gives the curves and panels of a training without labels; by the clock, of the panel's pairs alone."""
     pairs = min(config.score_pairs, PANEL_ROWS) if getattr(config, "minutes", None) else config.score_pairs
-    return OnShrunkFrames(_Covering(held_out, validated_size(config)), pairs)
+    return OnShrunkFrames(Covering(held_out, validated_size(config)), pairs)

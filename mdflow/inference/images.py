@@ -43,7 +43,7 @@ def _out_of_range(low: float, high: float) -> str:
     return f"Expected a tensor of uint8, or of floats in [0,1]; this one has {low:.3g} to {high:.3g}: {remedy}."
 
 
-def _as_array(tensor: Tensor) -> np.ndarray:
+def as_array(tensor: Tensor) -> np.ndarray:
     """The first of (B,C,H,W) as (H,W,C), C-contiguous as OpenCV needs it."""
     planes = tensor[0].float().cpu().numpy()
     if len(planes) > 1 and planes.flags.c_contiguous:
@@ -92,5 +92,5 @@ def rgb_batch(image: Image) -> list[np.ndarray]:
 def gray_batch(image: Image) -> list[np.ndarray]:
     """An array, or each image of a tensor, as gray levels (H,W)."""
     if isinstance(image, Tensor):
-        return [gray_levels(_as_array(one[None])) for one in image]
+        return [gray_levels(as_array(one[None])) for one in image]
     return [gray_levels(image)]

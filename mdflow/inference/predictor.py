@@ -24,7 +24,7 @@ from mdflow.inference.core.preset import given_plan
 from mdflow.inference.host import float32_by_default, in_float32, processor_by_default
 from mdflow.inference.images import (
     Image,
-    _as_array,
+    as_array,
     flows_before,
     gray_batch,
     image_tensor,
@@ -219,7 +219,7 @@ class Predictor:
                 with self._mixed(self._device().type):
                     flows = self._forward(*(self._fitted(image, fit) for image in pair), last_only=True)
                 flow = self._refined(*pair, fit.undo(flows[-1].float()), before)
-            return flow.contiguous() if isinstance(image1, Tensor) else _as_array(flow)
+            return flow.contiguous() if isinstance(image1, Tensor) else as_array(flow)
 
     def both(self, image1: Image, image2: Image) -> JudgedDirections:
         """Flows in both directions, the visibility by their forward-backward check, and how likely they are right."""
@@ -241,7 +241,7 @@ class Predictor:
             flow21 = self._refined(*pair[::-1], fit.undo(flows21[-1].float()))
         both = flow12, flow21, forward_backward(flow12, flow21), forward_backward(flow21, flow12)
         if not isinstance(image1, Tensor):
-            arrays = [_as_array(tensor) for tensor in both]
+            arrays = [as_array(tensor) for tensor in both]
             found = BothDirections(*arrays[:2], *(mask[..., 0] > 0.5 for mask in arrays[2:]))
             return JudgedDirections.of(found, *pair)
         return JudgedDirections.of(BothDirections(*(tensor.contiguous() for tensor in both)), *pair)

@@ -196,9 +196,9 @@ def refiners_in(file: Path | str | None) -> list[str]:
     """The presets for whose refiner a file has weights."""
     if file is None or not is_safetensors(file):
         return []
-    from mdflow.networks.checkpoint import _read_file, _without_refiners
+    from mdflow.networks.checkpoint import read_file, without_refiners
 
-    return list(_without_refiners(_read_file(Path(file))[1])[1])
+    return list(without_refiners(read_file(Path(file))[1])[1])
 
 
 def is_safetensors(file: Path | str) -> bool:

@@ -2,7 +2,7 @@
 
 from torch import Tensor
 
-from mdflow.ops.geometry import _resized
+from mdflow.ops.geometry import interpolated
 from mdflow.ops.padding import Fit, Size, resize
 
 
@@ -11,12 +11,12 @@ class Stretch(Fit):
 
     def apply(self, image: Tensor) -> Tensor:
         """Image (B,3,H,W) at the size `inner`."""
-        return _resized(image, self.inner, antialias=False)
+        return interpolated(image, self.inner, antialias=False)
 
     def undo(self, flow: Tensor) -> Tensor:
         """The network's flow (B,2,h,w) on the original frames, in their pixels."""
         scale = flow.new_tensor([self.original[1] / self.inner[1], self.original[0] / self.inner[0]])
-        return _resized((flow * scale.view(1, 2, 1, 1)).contiguous(), self.original, antialias=False)
+        return interpolated((flow * scale.view(1, 2, 1, 1)).contiguous(), self.original, antialias=False)
 
 
 def stretch(original: Size, stride: int, size: Size | None = None) -> Fit:

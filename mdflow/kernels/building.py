@@ -24,9 +24,9 @@ MATRIX_FLAGS = ["-mavx512bw", "-mavx512vl", "-mavx512bf16", "-mamx-tile", "-mamx
 OPTIONS = ["-O3", "-fno-trapping-math", "-std=c++17", "-fopenmp", "-shared", "-fPIC"]
 VARIANTS = [*FLAGS.values(), FLAGS["AVX512"] + MATRIX_FLAGS]  # those that a wheel has
 # The core's sources: an installed package has a copy beside this file, a checkout has them at its top.
-_CORE = SOURCES.with_name("core") if SOURCES.with_name("core").is_dir() else SOURCES.parents[2] / "core"
-_BINDING = "python/mdflow_core/binding.py"
-PRESETS = _CORE / "weights" / "presets.mdflow"  # scripts/make_weights/pack_presets.py writes it
+CORE = SOURCES.with_name("core") if SOURCES.with_name("core").is_dir() else SOURCES.parents[2] / "core"
+BINDING = "python/mdflow_core/binding.py"
+PRESETS = CORE / "weights" / "presets.mdflow"  # scripts/make_weights/pack_presets.py writes it
 _STEPS = SOURCES.with_name("core_steps.cpp")
 _CORE_OPTIONS = "-O3 -fno-trapping-math -fno-math-errno -ffp-contract=fast -std=c++17 -pthread -shared -fPIC -Wno-psabi"
 _CORE_OPTIONS += " -fvisibility=hidden -DMDFLOW_EXPORTS -DMDFLOW_ONE_TARGET -DMDFLOW_NO_PRESETS"
@@ -55,24 +55,24 @@ def prebuilt_library(folder: Path, flags: Sequence[str]) -> Path:
 
 def _core_files() -> list[Path]:
     """All that the core's library is made of."""
-    found = [file for folder in ("include", "src") for file in (_CORE / folder).rglob("*")]
+    found = [file for folder in ("include", "src") for file in (CORE / folder).rglob("*")]
     return sorted(file for file in found if file.suffix in (".h", ".cpp"))
 
 
-def _core_sources() -> list[str]:
+def core_sources() -> list[str]:
     """core_steps.cpp has the pipeline, for the one processor that the compiler is told of."""
     return [
         str(_STEPS),
-        *(str(_CORE / "src" / f"{name}.cpp") for name in ("mdflow", "model", "network", "heap", "team")),
+        *(str(CORE / "src" / f"{name}.cpp") for name in ("mdflow", "model", "network", "heap", "team")),
     ]
 
 
-def _core_command(compiler: Sequence[str], flags: Sequence[str]) -> list[str]:
+def core_command(compiler: Sequence[str], flags: Sequence[str]) -> list[str]:
     flags = ["-mavx512bw", *flags] if "-mavx512f" in flags else flags  # PyTorch's AVX512 includes it
-    return [*compiler, *_CORE_OPTIONS.split(), *flags, f"-I{_CORE / 'include'}", f"-I{_CORE / 'src'}"]
+    return [*compiler, *_CORE_OPTIONS.split(), *flags, f"-I{CORE / 'include'}", f"-I{CORE / 'src'}"]
 
 
-def _core_name(words: Sequence[str]) -> str:
+def core_name(words: Sequence[str]) -> str:
     """As `library_name`, and the same wherever the sources lie."""
     content = b"".join(file.read_bytes() for file in (*_core_files(), _STEPS))
     return f"core-{hashlib.sha256(content + ' '.join([_CORE_OPTIONS, *words]).encode()).hexdigest()[:16]}.so"

@@ -60,7 +60,7 @@ class CensusDistance(torch.autograd.Function):
     def backward(context, gradient: Tensor) -> tuple[Tensor | None, Tensor | None, None]:
         gray1, gray2 = context.saved_tensors
         if torch.is_grad_enabled():
-            return recorded_gradients(_plain_distance, (gray1, gray2, context.radius), gradient)
+            return recorded_gradients(plain_distance, (gray1, gray2, context.radius), gradient)
         if has_kernel(gray1, gray2):
             return *kernel_gradients(gray1, gray2, gradient, context.radius, context.needs_input_grad), None
         gradients = [torch.zeros_like(gray1) if needed else None for needed in context.needs_input_grad[:2]]
@@ -70,7 +70,7 @@ class CensusDistance(torch.autograd.Function):
         return gradients[0], gradients[1], None
 
 
-def _plain_distance(gray1: Tensor, gray2: Tensor, radius: int) -> Tensor:
+def plain_distance(gray1: Tensor, gray2: Tensor, radius: int) -> Tensor:
     """`CensusDistance` in operations that autograd follows."""
 
     def windows(gray: Tensor) -> Tensor:

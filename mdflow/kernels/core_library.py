@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 def _load_binding() -> Any:
     """mdflow_core's own file, so that neither package needs the other to be installed."""
-    spec = importlib.util.spec_from_file_location(f"{__name__}_binding", building._CORE / building._BINDING)
+    spec = importlib.util.spec_from_file_location(f"{__name__}_binding", building.CORE / building.BINDING)
     assert spec is not None and spec.loader is not None  # it is a .py file
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
@@ -32,13 +32,13 @@ binding = _load_binding()
 def library() -> ctypes.CDLL | None:
     """The wheel's library for this processor, else one that is compiled once and kept; None without a compiler."""
     flags = loading.core_flags()
-    found = loading.load(building.PREBUILT / building._core_name(flags))
+    found = loading.load(building.PREBUILT / building.core_name(flags))
     compiler = None if found else building.compiler_command()
     if compiler is None:
         return found
     try:
-        name = building._core_name([*compiler, *flags])
-        return loading.kept(name, building._core_command(compiler, flags), building._core_sources())
+        name = building.core_name([*compiler, *flags])
+        return loading.kept(name, building.core_command(compiler, flags), building.core_sources())
     except (OSError, subprocess.CalledProcessError) as error:
         warnings.warn(f"mdflow's core could not be compiled: {getattr(error, 'stderr', None) or error}", stacklevel=2)
         return None

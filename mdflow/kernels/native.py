@@ -118,13 +118,13 @@ def computes(*maps: Tensor) -> bool:
     return runs_native(*maps) and len({each.dtype for each in maps}) == 1
 
 
-def _learns(*maps: Tensor) -> bool:
+def is_training_step(*maps: Tensor) -> bool:
     """Whether these are float32 maps of a training step, for a kernel that compilers and tracers cannot follow."""
     learns = torch.is_grad_enabled() and any(one.requires_grad for one in maps)
-    return learns and all(_is_eager(one) and one.dtype == torch.float32 for one in maps) and runs_native(*maps)
+    return learns and all(is_eager(one) and one.dtype == torch.float32 for one in maps) and runs_native(*maps)
 
 
-def _is_eager(maps: Tensor) -> bool:
+def is_eager(maps: Tensor) -> bool:
     """Whether maps lie in the CPU's memory, and no compiler, transform or counter follows the operators."""
     if torch.compiler.is_compiling() or type(maps) is not Tensor or torch.jit.is_tracing():
         return False
@@ -187,10 +187,10 @@ def required_library() -> ctypes.CDLL:
 
 def call(function: str, tensors: Sequence[Tensor | None], sizes: Sequence[int], *flags: int | float) -> None:
     """A function of the library, on as many threads as PyTorch takes; flags that are numbers of C's type float too."""
-    _prepared(function, tensors, sizes, *flags)()
+    prepared(function, tensors, sizes, *flags)()
 
 
-def _prepared(
+def prepared(
     function: str, tensors: Sequence[Tensor | None], sizes: Sequence[int], *flags: float
 ) -> Callable[[], None]:
     """`call` for later; the caller keeps the tensors alive."""

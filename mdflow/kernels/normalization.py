@@ -71,13 +71,13 @@ def _change_nothing(x: Tensor, scale: Tensor, shift: Tensor, relu: bool, shortcu
 
 
 def _plain_norm(x: Tensor, least: float, relu: bool) -> Tensor:
-    """`_InstanceNorm` in PyTorch's operations."""
+    """`InstanceNormFunction` in PyTorch's operations."""
     variance, mean = torch.var_mean(x, (2, 3), correction=0, keepdim=True)
     y = (x - mean) * (variance + least).rsqrt()
     return y.relu() if relu else y
 
 
-class _InstanceNorm(torch.autograd.Function):
+class InstanceNormFunction(torch.autograd.Function):
     """Instance normalisation of maps (B,C,H,W), or the ReLU of that, with a gradient; in float32."""
 
     @staticmethod

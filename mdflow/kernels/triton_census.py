@@ -5,7 +5,7 @@ import triton
 import triton.language as tl
 from torch import Tensor
 
-from mdflow.kernels.census import SOFTNESS, TOLERANCE, _plain_distance
+from mdflow.kernels.census import SOFTNESS, TOLERANCE, plain_distance
 from mdflow.kernels.native import require_gray
 from mdflow.kernels.triton_tiles import DEVICES, inside, tile_pixels, tiles
 from mdflow.kernels.twice import recorded_gradients
@@ -62,7 +62,7 @@ def _save(ctx, inputs: tuple, output: Tensor) -> None:
 def _differentiate(context, gradient: Tensor) -> tuple[Tensor | None, Tensor | None, None]:
     gray1, gray2 = context.saved_tensors
     if torch.is_grad_enabled():
-        return recorded_gradients(_plain_distance, (gray1, gray2, context.radius), gradient)
+        return recorded_gradients(plain_distance, (gray1, gray2, context.radius), gradient)
     needed1, needed2, _ = context.needs_input_grad
     return (
         census_gradient(gradient, gray1, gray2, context.radius) if needed1 else None,

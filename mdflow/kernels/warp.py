@@ -8,13 +8,13 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from mdflow.kernels.native import PIECE, _learns, call, channels_last, require, require_multiple
+from mdflow.kernels.native import PIECE, call, channels_last, is_training_step, require, require_multiple
 from mdflow.kernels.twice import recorded_gradients, sampled
 
 
 def has_warp(maps: Tensor, flow: Tensor) -> bool:
     """Whether `Warp` gives what mdflow.ops.geometry.warp does, which never leaves a side of one pixel."""
-    return _learns(maps, flow) and maps.shape[1] % PIECE == 0 and min(maps.shape[2:]) > 1
+    return is_training_step(maps, flow) and maps.shape[1] % PIECE == 0 and min(maps.shape[2:]) > 1
 
 
 class Warp(torch.autograd.Function):

@@ -14,7 +14,7 @@ from torch import Tensor
 from mdflow.errors import InputError
 from mdflow.kernels.activation import activation_gradient
 from mdflow.kernels.kept import once
-from mdflow.kernels.native import _is_eager, _prepared, call, channels_last, require, require_multiple, required_library
+from mdflow.kernels.native import call, channels_last, is_eager, prepared, require, require_multiple, required_library
 from mdflow.kernels.twice import recorded_gradients
 
 PLACES = {(3, 3): 36, (5, 1): 8, (1, 5): 8, (1, 1): 1}  # products of a tile, by kernel
@@ -42,7 +42,7 @@ def winograd(
     Then F.leaky_relu of a slope (1: none) and F.channel_shuffle by `parts` (1: none). The result has its channels last
     in memory. turned: the convolution that takes a gradient of the outputs to one of the inputs.
     """
-    return (_convolved if _is_eager(x) else torch.ops.mdflow.winograd.default)(
+    return (_convolved if is_eager(x) else torch.ops.mdflow.winograd.default)(
         x, weight, bias, groups, turned, slope, parts
     )
 
@@ -137,12 +137,10 @@ def _all_gradients(
     else:
         before, of_bias, y = torch.empty_like(gradient), x.new_empty(outputs), channels_last(y)
         sizes = [y.numel() // outputs, parts, outputs // parts]
-        steps = [_prepared("activation_gradient", [gradient, y, before, of_bias], sizes, float(slope))]
-    sums = _prepared("weight_gradient", [x, before, of_weight], [batch, *size, inputs, outputs, groups], *kernel)
+        steps = [prepared("activation_gradient", [gradient, y, before, of_bias], sizes, float(slope))]
+    sums = prepared("weight_gradient", [x, before, of_weight], [batch, *size, inputs, outputs, groups], *kernel)
     values = once(weight, (True, groups), lambda: transform_weights(weight, groups, True))
-    back = _prepared(
-        "convolve", [before, values, zeros, of_x], [batch, *size, outputs, inputs, groups], *kernel, 1.0, 1
-    )
+    back = prepared("convolve", [before, values, zeros, of_x], [batch, *size, outputs, inputs, groups], *kernel, 1.0, 1)
     for step in *steps, sums, back:
         step()
     return of_x, of_weight, of_bias
@@ -175,7 +173,7 @@ class WinogradConvolution(torch.autograd.Function):
         if torch.is_grad_enabled():
             return recorded_gradients(_plain_convolution, (x, weight, bias, ctx.groups, ctx.slope, ctx.parts), gradient)
         of_x, of_weight, of_bias, *_ = ctx.needs_input_grad
-        if of_x and of_weight and _is_eager(gradient):
+        if of_x and of_weight and is_eager(gradient):
             *found, sums = _all_gradients(x, weight, y, gradient, ctx.groups, ctx.slope, ctx.parts)
             return *found, sums if of_bias else None, None, None, None
         if ctx.alone:

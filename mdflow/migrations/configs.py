@@ -12,10 +12,9 @@ from copy import deepcopy
 from pathlib import Path
 from typing import Any
 
-from mdflow.config import _FORMAT, _RECIPES, UNTRAINED, PretrainConfig, _read_recipe
+from mdflow.config import FORMAT, RECIPE_FOLDER, UNTRAINED, PretrainConfig, read_recipe
 from mdflow.errors import InputError
-from mdflow.system.settings import _flat as flat
-from mdflow.system.settings import nested, overlay, read_yaml
+from mdflow.system.settings import flat, nested, overlay, read_yaml
 
 RECIPES = "recipe_values"
 
@@ -84,7 +83,7 @@ def config_with_recipes(values: dict[str, Any]) -> dict[str, Any]:
     if SINCE_MATCHING not in flat(values):
         small = RAFT_BEFORE_MATCHING | {"student_options": SMALL_RAFT_OPTIONS}
         offline_table(recipes)["untrained_student"] = deepcopy({"raft": RAFT_BEFORE_MATCHING, "raft_small": small})
-    return {"format": _FORMAT, RECIPES: recipes, "offline": False} | values
+    return {"format": FORMAT, RECIPES: recipes, "offline": False} | values
 
 
 def lists_last_role(values: Mapping[str, Any]) -> bool:
@@ -104,19 +103,19 @@ def plan_with_recipes(plan: dict[str, Any], file: Path) -> dict[str, Any]:
         stated = *IN_FIRST_PLANS, *(f"{role}{key}" for role, *_ in starts for key in (".name", ".init", "_turn"))
         others = {key: one for key, one in flat(read_yaml(record)).items() if not key.startswith(stated)}
         plan = plan | {"settings": nested(others)}
-    return {"format": _FORMAT, RECIPES: recipes} | plan
+    return {"format": FORMAT, RECIPES: recipes} | plan
 
 
 def is_numbered(values: Mapping[str, Any], file: Path) -> bool:
     """Whether a file has a format number; NewerFormat if that is above today's."""
-    if isinstance(number := values.get("format"), int) and number > _FORMAT:
-        raise NewerFormat(f"'{file}' has format {number}, but this mdflow reads up to {_FORMAT}; install a newer one.")
+    if isinstance(number := values.get("format"), int) and number > FORMAT:
+        raise NewerFormat(f"'{file}' has format {number}, but this mdflow reads up to {FORMAT}; install a newer one.")
     return "format" in values
 
 
 def stored_recipes() -> list[dict[str, Any]]:
     """A copy of the recipes in configs/recipes/stored.yaml."""
-    return list(deepcopy(_read_recipe(_RECIPES / "stored.yaml")["distill"]))
+    return list(deepcopy(read_recipe(RECIPE_FOLDER / "stored.yaml")["distill"]))
 
 
 def offline_table(recipes: list[dict[str, Any]]) -> dict[str, Any]:

@@ -11,7 +11,7 @@ from torch.nn.modules.batchnorm import _BatchNorm
 from torch.utils._pytree import tree_map
 
 from mdflow.networks.modes import MEANT, evaluating
-from mdflow.ops.geometry import _is_readable
+from mdflow.ops.geometry import is_readable
 
 Flows = TypeVar("Flows")
 LOWEST, HIGHEST = -0.5, 2  # of a float image: resampling may leave [0,1]
@@ -55,7 +55,7 @@ def warn_of_mode(network: Any) -> None:
 
 def warn_of_range(network: nn.Module, *images: Tensor) -> None:
     """Warn of images that are not in [0,1]. Reading them makes a GPU wait, so there only the first pair is read."""
-    if not all(_is_readable(one) and one.numel() for one in images):
+    if not all(is_readable(one) and one.numel() for one in images):
         return
     if not images[0].is_cpu:
         is_recorded = torch.cuda.is_initialized() and torch.cuda.is_current_stream_capturing()

@@ -34,7 +34,7 @@ def save_network(path: Path, network: FlowNetwork, half: bool = False) -> None:
 
     `half` stores the weights in half precision, as shipped ones are; they load as float32 all the same.
     """
-    state = _tensors_of(network, half)
+    state = tensors_of(network, half)
     metadata = network.description() | (_FINE_TUNED if getattr(network, "_fine_tuned", False) else {})
     # A head lies in the metadata, so that the file's tensors are those of the published architecture.
     if head := {key: state.pop(key) for key in _head_keys(network, state)}:
@@ -57,7 +57,7 @@ def _head_in(metadata: dict[str, str], path: Path) -> dict[str, Tensor]:
     raise InputError(f"The weights '{path}' are damaged: their head does not fit its checksum; get the file again.")
 
 
-def _tensors_of(network: FlowNetwork, half: bool = False) -> dict[str, Tensor]:
+def tensors_of(network: FlowNetwork, half: bool = False) -> dict[str, Tensor]:
     """What its file holds."""
     weights = holder_of_weights(network).state_dict()
     # Copies: safetensors refuses a tensor that two layers share.
@@ -71,7 +71,7 @@ def _tensors_of(network: FlowNetwork, half: bool = False) -> dict[str, Tensor]:
     return state
 
 
-def _says_fine_tuned(path: Path) -> bool:
+def says_fine_tuned(path: Path) -> bool:
     """Whether a file that could be loaded was written of a network that is `_fine_tuned`."""
     if path.suffix != ".safetensors" or not path.is_file():
         return False
@@ -118,7 +118,7 @@ def restore(
 
 def _created_for(state: dict[str, Tensor], name: str, options: dict[str, object]) -> FlowNetwork:
     """A network to load `state` into. If that has a head of its own, the shipped head is not opened."""
-    if options.get("head") is not True or not _has_head(state):
+    if options.get("head") is not True or not has_head(state):
         return create(name, **options)
     network = cast(FastFlowNet, create(name, **options | {"head": False}))
     network._set_head(True, empty_head())
@@ -126,12 +126,12 @@ def _created_for(state: dict[str, Tensor], name: str, options: dict[str, object]
     return network
 
 
-def _has_head(state: dict[str, Tensor]) -> bool:
+def has_head(state: dict[str, Tensor]) -> bool:
     """Whether a FastFlowNet's state dict has the weights of a refinement head."""
     return any(key.startswith(f"{HEAD}.steps.") for key in state)
 
 
-def _read_file(path: Path) -> tuple[dict[str, str], dict[str, Tensor]]:
+def read_file(path: Path) -> tuple[dict[str, str], dict[str, Tensor]]:
     """The metadata and tensors of any .safetensors file."""
     try:
         with utf8_name(path) as name, safe_open(name, framework="pt") as file:
@@ -144,7 +144,7 @@ def _read_file(path: Path) -> tuple[dict[str, str], dict[str, Tensor]]:
 
 def read_network(path: Path) -> tuple[str, dict[str, object], dict[str, Tensor]]:
     """(network name, all constructor options, state dict) of a file written by save_network."""
-    description, state = _read_file(path)
+    description, state = read_file(path)
     if not {"network", "options"} <= description.keys():
         raise InputError(f"'{path}' does not say which network it holds; expected a file written by mdflow.")
     if description.get("sha256", known := digest(state)) != known:  # files of earlier versions have none
@@ -192,9 +192,9 @@ def load_weights(network: FlowNetwork, state: dict[str, Tensor], path: Path) -> 
     Convolutions that are quantised in the state become so in the network (mdflow.networks.quantized).
     """
     holder = holder_of_weights(network)
-    state, refiners = _without_refiners(state)
+    state, refiners = without_refiners(state)
     quantized_like(cast(FlowNetwork, holder), state)
-    if isinstance(getattr(holder, HEAD, None), Head) and _has_head(state):
+    if isinstance(getattr(holder, HEAD, None), Head) and has_head(state):
         state = with_limits(state, f"{HEAD}.")
     expected = holder.state_dict(keep_vars=True)
     given, own = _head_keys(network, state), _head_keys(network, expected)
@@ -237,7 +237,7 @@ def _completed(state: dict[str, Tensor], expected: dict[str, Tensor]) -> dict[st
     return state | counts | {key: stored[places[key]] for key in missing if places[key] in stored}
 
 
-def _without_refiners(state: dict[str, Tensor]) -> tuple[dict[str, Tensor], dict[str, dict[str, np.ndarray]]]:
+def without_refiners(state: dict[str, Tensor]) -> tuple[dict[str, Tensor], dict[str, dict[str, np.ndarray]]]:
     """The network's own tensors of a file, and FlowNetwork._refiners."""
     refiners: dict[str, dict[str, np.ndarray]] = {}
     for key, packed in state.items():

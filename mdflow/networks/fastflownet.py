@@ -37,14 +37,14 @@ from mdflow.networks.pooling import binned, on_grid, pooled
 from mdflow.networks.upsampling import BORDERS
 from mdflow.ops.camera_step import BINNED_CELL, CELL
 from mdflow.ops.correlation import LocalCorrelation
-from mdflow.ops.geometry import _is_any_size, _resized, enlarge, resize_flow, warp
+from mdflow.ops.geometry import enlarge, interpolated, is_any_size, resize_flow, warp
 from mdflow.ops.tracing import without_autocast
 
 RADIUS = 4
 FINEST, COARSEST = 2, 6  # pyramid levels, at 1/4 and 1/64 of the image
 LEVELS = COARSEST - FINEST + 1
 LARGE = 720 * 1280  # pixels: in frames of so many a motion of 100 px was not found any more
-_BINNINGS = 1, 2, 4, 8
+BINNINGS = 1, 2, 4, 8
 
 
 def center_dense_displacements() -> list[tuple[int, int]]:
@@ -125,7 +125,7 @@ class FastFlowNet(FlowNetwork):
         check_choice("border", border, BORDERS)
         if shrink not in self._strides:
             raise InputError(f"FastFlowNet needs a shrink of 1, 2 or 4, got {shrink}.")
-        if binning not in _BINNINGS:
+        if binning not in BINNINGS:
             raise InputError(f"FastFlowNet needs a binning of 1, 2, 4 or 8, got {binning}.")
         if seen_side < 0 or seen_side % self.stride:
             raise InputError(f"FastFlowNet needs a seen_side of 0 or a multiple of {self.stride}, got {seen_side}.")
@@ -203,7 +203,7 @@ class FastFlowNet(FlowNetwork):
 
         A file that is exported for frames of any size sees them whole.
         """
-        if self.training or not self._follows_frames() or image.dim() != 4 or _is_any_size(image):
+        if self.training or not self._follows_frames() or image.dim() != 4 or is_any_size(image):
             return self
         size = _size_for(min(map(int, image.shape[2:])), self.seen_side)
         vars(sized := copy.copy(self)).update(size, seen_side=0, stride=self._strides[size["shrink"]] * size["binning"])
@@ -230,7 +230,7 @@ class FastFlowNet(FlowNetwork):
         is_stretched = self._binned_by() > 1 and any(side % self.stride for side in sides)
         if is_stretched:
             fitting = [side + -side % self.stride for side in sides]
-            image1, image2 = (_resized(image, fitting, antialias=False) for image in (image1, image2))
+            image1, image2 = (interpolated(image, fitting, antialias=False) for image in (image1, image2))
         image1, image2 = (binned(image, self._binned_by()) for image in (image1, image2))
         images, real = torch.cat(self._centred(image1, image2)), {}
         for size in (size for size in (4, 2) if size <= self._shrunk_by()):
@@ -443,7 +443,7 @@ class FastFlowNet(FlowNetwork):
 
 def _size_for(shorter_side: int, seen_side: int) -> dict[str, int]:
     """The `shrink` and `binning` at which the network sees at most `seen_side` pixels of a frame's shorter side."""
-    binning = next((one for one in _BINNINGS if shorter_side <= 2 * one * seen_side), _BINNINGS[-1])
+    binning = next((one for one in BINNINGS if shorter_side <= 2 * one * seen_side), BINNINGS[-1])
     return {"shrink": 1 if shorter_side <= seen_side else 2, "binning": binning}
 
 

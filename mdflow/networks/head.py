@@ -21,7 +21,7 @@ from mdflow.networks.head_frames import KernelFrames, TensorFrames, frames_for
 from mdflow.networks.variational import VariationalStep
 from mdflow.ops.camera_step import CELL, corrected
 from mdflow.ops.fixed import Fixed
-from mdflow.ops.geometry import _is_readable, enlarge, resize_flow
+from mdflow.ops.geometry import enlarge, is_readable, resize_flow
 from mdflow.ops.tracing import without_autocast
 
 HEAD = "refinement"  # the name of a FastFlowNet's submodule, with which the keys of the head's weights begin
@@ -89,7 +89,7 @@ class Head(nn.Module):
     def limits(self) -> Tensor | None:
         """The limits of `held_still`; None in a head of release 0.2.0."""
         limits = self._buffers.get("still_limits")
-        if limits is not None and _is_readable(limits):
+        if limits is not None and is_readable(limits):
             state = None if limits.is_inference() else limits._version
             if limits.is_cpu or state != self._seen_limits[0]:  # reading makes a GPU wait
                 self._seen_limits = state, int(limits.sum().sign())

@@ -31,14 +31,14 @@ from mdflow.networks.network import Features, FlowNetwork, check_images
 from mdflow.networks.unchanged import changed_part
 from mdflow.networks.upsampling import ConvexUpsampling
 from mdflow.ops.correlation import LocalCorrelation
-from mdflow.ops.geometry import _is_any_size, _vector, resize_flow, warp
+from mdflow.ops.geometry import is_any_size, resize_flow, vector, warp
 
 QUARTER = 4  # the finest level lies at 1/4 of the frame
 LEVELS = 5  # at least so many levels, the coarsest at 1/64
 WIDEST = 16  # cells along the longer side of the coarsest level: larger frames get more levels
 _EXPORTED_LEVELS = 7  # of a file for any size; those that a frame does not ask for have no effect
 FLOW_UNIT = 8.0  # the decoder sees flows in units of so many cells
-_PULL, _PULL_REACH, _PULL_STEP = (
+PULL, PULL_REACH, PULL_STEP = (
     0.3,
     1.5,
     0.6,
@@ -101,17 +101,17 @@ class LadderFlow(FlowNetwork):
         frame only, and can drift so far that no loss brings it back.
         """
         offsets = torch.tensor(DISPLACEMENTS, dtype=torch.float32).flip(1).T  # (x, y)
-        slopes = offsets * torch.exp(-offsets.square().sum(0) / (2 * _PULL_REACH**2))
+        slopes = offsets * torch.exp(-offsets.square().sum(0) / (2 * PULL_REACH**2))
         first, second, third, head = (one[0].weight for one in (self.motion1, self.motion2, self.motion3, self.head1))
         for weights in (first[:4], second[:4], third[:4], self.update.weight[:2], head[:4], self.head2.weight[:, :4]):
             weights.zero_()
         for channel, (axis, sign) in enumerate(product((0, 1), (1, -1))):
             shuffled = 3 * channel
-            first[channel, : len(DISPLACEMENTS), 0, 0] = sign * _PULL * F.normalize(slopes)[axis]
+            first[channel, : len(DISPLACEMENTS), 0, 0] = sign * PULL * F.normalize(slopes)[axis]
             second[channel, channel] = 1 / 9
             third[channel, shuffled, 1, 1] = 1
             self.update.weight[axis, shuffled, 1, 1] = head[channel, axis, 1, 1] = sign
-            self.head2.weight[axis, channel, 1, 1] = sign * _PULL_STEP
+            self.head2.weight[axis, channel, 1, 1] = sign * PULL_STEP
 
     def encode(self, image1: Tensor, image2: Tensor) -> tuple[Features, Features]:
         """Feature maps, each half as large as the one before: from 1/4 on, with `fine_steps` from 1/2."""
@@ -137,12 +137,12 @@ class LadderFlow(FlowNetwork):
         """Features of centred images, each level at half the size of the one before."""
         levels = [self.finest_features(images)]
         levels.append(chained(levels[0], self.eighth1, self.eighth2, self.eighth3))
-        count = _EXPORTED_LEVELS if _is_any_size(images) else levels_for(max(levels[0].shape[-2:]))
+        count = _EXPORTED_LEVELS if is_any_size(images) else levels_for(max(levels[0].shape[-2:]))
         while len(levels) < count:
             levels.append(halved(levels[-1]))
         return levels
 
-    def _longest_side(self) -> int:
+    def longest_side(self) -> int:
         """The longest side, in pixels, for which a file for any size has enough levels."""
         return self.shrink * QUARTER * WIDEST << (_EXPORTED_LEVELS - 1)
 
@@ -187,9 +187,9 @@ class LadderFlow(FlowNetwork):
             for _ in range(steps):
                 flow, state = self.step(feature1, feature2, context, flow, state)
                 flows.append(flow)
-            if _is_any_size(flow) and number - self.has_fine(features1) >= LEVELS:
+            if is_any_size(flow) and number - self.has_fine(features1) >= LEVELS:
                 # As levels_for: a further level counts only if the next finer one is too wide.
-                needed = (_vector(features1[number - 1].shape[-2:], flow).max() > WIDEST).float()
+                needed = (vector(features1[number - 1].shape[-2:], flow).max() > WIDEST).float()
                 flow, state = needed * flow, needed * state
         return flows, state
 
@@ -241,6 +241,6 @@ def handed_on(flow: Tensor, state: Tensor, size: torch.Size) -> tuple[Tensor, Te
 def halved(features: Tensor) -> Tensor:
     """Features at half the size, sides rounded up."""
     height, width = features.shape[-2:]
-    if _is_any_size(features) or height % 2 or width % 2:
+    if is_any_size(features) or height % 2 or width % 2:
         return F.interpolate(features, ((height + 1) // 2, (width + 1) // 2), mode="bilinear", align_corners=False)
     return F.avg_pool2d(features, 2)

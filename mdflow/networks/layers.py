@@ -11,7 +11,7 @@ from mdflow.kernels.cosines import cosines
 from mdflow.kernels.half import convolve_chain
 from mdflow.kernels.native import require_one_shape, runs_native
 from mdflow.networks.convolution import Convolution, link, takes_float, takes_half
-from mdflow.ops.geometry import _is_recorded, _resized, enlarge, warp
+from mdflow.ops.geometry import enlarge, interpolated, is_recorded, warp
 from mdflow.ops.layout import in_fast_layout, in_safe_layout
 
 HALF = (torch.bfloat16, torch.float16)
@@ -83,13 +83,13 @@ def leaky(x: Tensor, slope: float) -> Tensor:
 
 def activated_cost(cost: Tensor) -> Tensor:
     """LeakyReLU of a cost volume, in place but for one with a gradient or in an export, which may be a view."""
-    return F.leaky_relu(cost, 0.1, inplace=not cost.requires_grad and not _is_recorded())
+    return F.leaky_relu(cost, 0.1, inplace=not cost.requires_grad and not is_recorded())
 
 
 def halved(images: Tensor, stride: int) -> Tensor:
     """Images (B,C,H,W) at half of their size, sides rounded up to multiples of a network's stride."""
     size = [(side + 2 * stride - 1) // (2 * stride) * stride for side in images.shape[-2:]]
-    return _resized(images, size)
+    return interpolated(images, size)
 
 
 def scaled(images: Tensor, size: float, stride: int) -> Tensor:
@@ -133,7 +133,7 @@ def shuffle_channels(x: Tensor, groups: int) -> Tensor:
     """
     if groups == 1:
         return x
-    if _is_recorded():
+    if is_recorded():
         return F.channel_shuffle(x, groups)
     if x.dtype not in HALF:
         # Of channels that are last in memory in half of the time.

@@ -8,7 +8,7 @@ from mdflow.errors import InputError
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import initialize, joined
 from mdflow.networks.network import Features, FlowNetwork
-from mdflow.ops.geometry import _constant, resize_flow
+from mdflow.ops.geometry import constant, resize_flow
 
 MEAN = (0.411, 0.432, 0.45)  # of RGB images in [0,1], as FlowNet's PyTorch release has it
 FINEST = 2  # the fused flow stands at 1/4 of the image
@@ -57,7 +57,7 @@ class LightFlow(FlowNetwork):
 
     def encode(self, image1: Tensor, image2: Tensor) -> tuple[Features, Features]:
         """The images themselves, centred: the network looks at both together from its first layer on."""
-        mean = _constant(MEAN, image1).view(1, 3, 1, 1)
+        mean = constant(MEAN, image1).view(1, 3, 1, 1)
         return [image1 - mean], [image2 - mean]
 
     def estimate(self, features1: Features, features2: Features) -> list[Tensor]:

@@ -12,7 +12,7 @@ from mdflow.errors import InputError
 from mdflow.networks.layers import convolution, initialize
 from mdflow.networks.liteflownet2_level import FlowLevel
 from mdflow.networks.network import Features, FlowNetwork
-from mdflow.ops.geometry import _constant, resize_flow
+from mdflow.ops.geometry import constant, resize_flow
 
 WIDTHS = {1: 32, 2: 32, 3: 64, 4: 96, 5: 128, 6: 192}  # feature channels; level n stands at 1/2^(n-1)
 DEPTHS = {1: 1, 2: 3, 3: 2, 4: 2, 5: 1, 6: 1}  # convolutions of each level
@@ -66,7 +66,7 @@ class LiteFlowNet2(FlowNetwork):
 
     def encode(self, image1: Tensor, image2: Tensor) -> tuple[Features, Features]:
         """The centred BGR image and the feature maps of the finest to the coarsest flow level."""
-        x = torch.cat([image1, image2]).flip(1) - _constant(MEAN, image1).view(1, 3, 1, 1)
+        x = torch.cat([image1, image2]).flip(1) - constant(MEAN, image1).view(1, 3, 1, 1)
         maps = [x]
         for level, stage in enumerate(self.encoder, start=1):
             x = stage(x)

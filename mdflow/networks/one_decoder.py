@@ -15,7 +15,7 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from mdflow.networks.fastflownet import COARSEST, DISPLACEMENTS, FINEST, FastFlowNet
-from mdflow.networks.ladderflow import _PULL, _PULL_REACH, _PULL_STEP
+from mdflow.networks.ladderflow import PULL, PULL_REACH, PULL_STEP
 from mdflow.networks.layers import activated_cost, chained, joined
 
 # The last layer is that of this level, whose unit is about one cell: in the finest level's unit of five cells, each
@@ -106,7 +106,7 @@ def start_with_one_decoder(network: nn.Module) -> None:
     *hidden, head = layers_of(network)
     first, second, *shuffled, last = (layer[0].weight for layer in hidden)
     offsets = first.new_tensor(DISPLACEMENTS).flip(1).T
-    slopes = _PULL * F.normalize(offsets * torch.exp(-offsets.square().sum(0) / (2 * _PULL_REACH**2)))
+    slopes = PULL * F.normalize(offsets * torch.exp(-offsets.square().sum(0) / (2 * PULL_REACH**2)))
     for weight in (first, second, *shuffled, last, head.weight.transpose(0, 1)):
         weight[:4] = 0
     for channel, (axis, sign) in enumerate(product((0, 1), (1, -1))):
@@ -115,5 +115,5 @@ def start_with_one_decoder(network: nn.Module) -> None:
         for weight in shuffled:
             weight[channel, 3 * channel, 1, 1] = 1
         last[channel, channel, 1, 1] = 1
-        head.weight[axis, channel, 1, 1] = sign * _PULL_STEP * 2**HEAD / FastFlowNet.div_flow
+        head.weight[axis, channel, 1, 1] = sign * PULL_STEP * 2**HEAD / FastFlowNet.div_flow
     write_copies(network)

@@ -22,7 +22,7 @@ from mdflow.networks.raft_encoder import BottleneckBlock, ResidualEncoder
 from mdflow.networks.raft_lookup import PortableLookup
 from mdflow.networks.raft_update import MotionEncoder, UpdateBlock
 from mdflow.networks.upsampling import BORDERS, UPSAMPLING, BilinearUpsampling, ConvexUpsampling
-from mdflow.ops.geometry import _is_any_size, _is_recorded, _resized, coordinate_grid, resize_flow
+from mdflow.ops.geometry import coordinate_grid, interpolated, is_any_size, is_recorded, resize_flow
 
 FACTOR = 8  # its maps are at 1/8 of the image
 PREPROCESSING = ("symmetric", "centred")
@@ -166,7 +166,9 @@ class RAFT(FlowNetwork):
         if (binning := self._binning_for(image1)) > 1:
             own_size = [(image1.new_empty(image1.shape[0], 0, *image1.shape[2:]),) * 2]
             size = [FACTOR * round(int(side) / binning / FACTOR) for side in image1.shape[2:]]
-            image1, image2 = (_resized(F.avg_pool2d(one, binning), size, antialias=False) for one in (image1, image2))
+            image1, image2 = (
+                interpolated(F.avg_pool2d(one, binning), size, antialias=False) for one in (image1, image2)
+            )
         if self.preprocessing == "centred":
             image1, image2 = subtract_mean(image1, image2)
         else:
@@ -183,7 +185,7 @@ class RAFT(FlowNetwork):
 
     def _binning_for(self, image: Tensor) -> int:
         """The pixels a side that `seen_side` averages into one; 1 in a file that is exported for any size."""
-        if self.training or not self.seen_side or _is_any_size(image):
+        if self.training or not self.seen_side or is_any_size(image):
             return 1
         return -(-min(map(int, image.shape[2:])) // self.seen_side)
 
@@ -276,7 +278,7 @@ class Refinement:
         options = network.radius, network.align_corners, lookups
         self.origin = coordinate_grid(*features1.shape[-2:], features1.device)
         self._portable = None
-        if _is_recorded() and network.align_corners:
+        if is_recorded() and network.align_corners:
             self._portable = PortableLookup(features1, features2, network.radius)
         else:
             self.lookup = open_correlation(correlation, features1, features2, *options)

@@ -5,12 +5,12 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from mdflow.networks.convolution import Convolution
-from mdflow.ops.geometry import _is_recorded
+from mdflow.ops.geometry import is_recorded
 
 _KEPT = 2**28  # weights, or 1 GB, up to which they are computed once for all iterations; a pair of 1080p has 4.2 GB
 _ROWS = 2048  # pixels whose weights are computed at once beyond that
 
-_Attention = Tensor | tuple[Tensor, Tensor]
+Attention = Tensor | tuple[Tensor, Tensor]
 
 
 class MotionAggregation(nn.Module):
@@ -30,14 +30,14 @@ class MotionAggregation(nn.Module):
         query, key = self.query_key(context).flatten(2).chunk(2, dim=1)
         return (query.transpose(1, 2) @ key * query.shape[1] ** -0.5).softmax(dim=2)
 
-    def _attention_or_factors(self, context: Tensor) -> _Attention:
+    def _attention_or_factors(self, context: Tensor) -> Attention:
         """The `attention`, or of large frames the queries and keys (B,1,N,C) for it."""
-        if _is_recorded() or len(context) * (context.shape[2] * context.shape[3]) ** 2 <= _KEPT:
+        if is_recorded() or len(context) * (context.shape[2] * context.shape[3]) ** 2 <= _KEPT:
             return self.attention(context)
         query, key = self.query_key(context).flatten(2).chunk(2, dim=1)
         return _as_rows(query), _as_rows(key)
 
-    def forward(self, motion: Tensor, attention: _Attention) -> Tensor:
+    def forward(self, motion: Tensor, attention: Attention) -> Tensor:
         """Motion features (B,C,h,w) plus what the attended pixels move like."""
         values = self.value(motion).flatten(2)
         if isinstance(attention, Tensor):

@@ -7,8 +7,8 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from mdflow.errors import InputError
-from mdflow.kernels.native import _is_eager, _learns, computes
-from mdflow.kernels.normalization import _InstanceNorm, affine_, statistics
+from mdflow.kernels.native import computes, is_eager, is_training_step
+from mdflow.kernels.normalization import InstanceNormFunction, affine_, statistics
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.layers import chained
 
@@ -74,8 +74,8 @@ def normalized(
     factors = norm.factors(y) if computes(*maps) and maps[-1].shape == y.shape else None
     if factors is not None:
         return affine_(y, *factors, relu, shortcut)
-    if type(norm) is InstanceNorm and _learns(y) and not (norm._forward_hooks or norm._forward_pre_hooks):
-        y = _InstanceNorm.apply(y, EPSILON, relu)
+    if type(norm) is InstanceNorm and is_training_step(y) and not (norm._forward_hooks or norm._forward_pre_hooks):
+        y = InstanceNormFunction.apply(y, EPSILON, relu)
         if shortcut is not None and shortcut.shape == y.shape:
             return y.add_(shortcut).relu_()
     else:
@@ -162,7 +162,7 @@ class ResidualEncoder(nn.Module):
     def has_kernels(self, image: Tensor) -> bool:
         """Whether instances are normalised by a kernel, of several images as well as of one."""
         if torch.is_grad_enabled() and self.conv1.weight.requires_grad:
-            return computes(image) and _is_eager(image) and not torch.is_autocast_enabled("cpu")
+            return computes(image) and is_eager(image) and not torch.is_autocast_enabled("cpu")
         return computes(image)
 
 

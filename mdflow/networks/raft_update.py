@@ -11,7 +11,7 @@ from mdflow.kernels.gates import unit_gates, unit_state
 from mdflow.kernels.native import computes
 from mdflow.networks.convolution import Convolution, has_gradient
 from mdflow.networks.layers import Head, chained, joined
-from mdflow.networks.raft_aggregation import MotionAggregation, _Attention
+from mdflow.networks.raft_aggregation import Attention, MotionAggregation
 
 
 class MotionEncoder(nn.Module):
@@ -71,7 +71,7 @@ class ContextTerms(NamedTuple):
     """What the context adds to every iteration: a share of each GRU's gates, and GMA's attention."""
 
     shares: list[Tensor]
-    attention: _Attention | None
+    attention: Attention | None
 
 
 class UpdateBlock(nn.Module):

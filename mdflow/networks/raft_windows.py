@@ -9,7 +9,7 @@ import torch.nn.functional as F
 from torch import Tensor
 from torch.utils.checkpoint import checkpoint
 
-from mdflow.ops.geometry import _constant, sample
+from mdflow.ops.geometry import constant, sample
 from mdflow.ops.tracing import without_autocast
 
 TILE = 4  # pixels of image 1, each way
@@ -64,7 +64,7 @@ class Windows:
         """Where points (...,2) are read, in pixels: see mdflow.ops.geometry.sample."""
         if self.align_corners:
             return points
-        sides = _constant(self.size, points).flip(0)
+        sides = constant(self.size, points).flip(0)
         return points * (sides / (sides - 1).clamp_min(1)) - 0.5
 
     def corner(self, targets: Tensor) -> Tensor:
@@ -87,7 +87,7 @@ class Windows:
         height, width = self.size
         # A block that lies outside is moved to the margin, where all is zero as well; one that lies nowhere, of a
         # flow that is not finite, to the origin: its costs are not finite either way.
-        bounds = _constant([width, height], targets)
+        bounds = constant([width, height], targets)
         corner = torch.minimum(self.corner(targets).nan_to_num().clamp_min(-self.margin), bounds)
         x, y = (corner.long() + self.margin).unbind(1)
         steps = torch.arange(side, device=x.device)

@@ -6,10 +6,10 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from mdflow.kernels.native import _learns
+from mdflow.kernels.native import is_training_step
 from mdflow.kernels.sweeps import KernelSweeps, swept
 from mdflow.kernels.twice import recorded_gradients
-from mdflow.ops.geometry import _is_recorded
+from mdflow.ops.geometry import is_recorded
 
 
 def relaxed(equations: Tensor, beyond: Tensor) -> Tensor:
@@ -25,8 +25,8 @@ def relaxed(equations: Tensor, beyond: Tensor) -> Tensor:
     colours = padded.reshape(-1, 2).T.contiguous().view(2, 9, -1)
     # A trace gives sizes as tensors, and exports their // with booleans that cv2.dnn refuses.
     half_row: Any = torch.div(length, 2, rounding_mode="trunc") if torch.jit.is_tracing() else length // 2
-    if torch.is_grad_enabled() and not (_is_recorded() or torch.compiler.is_compiling()):
-        found = (KernelSweeps if _learns(colours, beyond) else Sweeps).apply(colours, beyond, half_row)
+    if torch.is_grad_enabled() and not (is_recorded() or torch.compiler.is_compiling()):
+        found = (KernelSweeps if is_training_step(colours, beyond) else Sweeps).apply(colours, beyond, half_row)
     else:
         found = swept(colours, beyond, half_row)
     return found.permute(1, 2, 0).reshape(2, batch, rows, length)[..., :height, :width]

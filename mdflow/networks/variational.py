@@ -15,7 +15,7 @@ from torch import Tensor, nn
 from mdflow.kernels.settling import BOLDEST, CLUES, EVIDENCE, STAY, VERDICTS
 from mdflow.networks.solver import relaxed
 from mdflow.ops.evidence import exp2, shifted, with_margin
-from mdflow.ops.geometry import _is_exporting
+from mdflow.ops.geometry import is_exporting
 
 START = -1.0, -4.0, -3.0, -1.0, -8.0, 0.0, 0.0, 2.0  # the verdicts at first, in octaves: about those of a plain solve
 LOUD = 2.0  # octaves for a unit of the last layer, which has far to go
@@ -110,7 +110,7 @@ def inverse(xx: Tensor, xy: Tensor, yy: Tensor, held: Tensor) -> Tensor:
 
 def summed(maps: Tensor) -> Tensor:
     """The sum over the first axis. An export takes a product with ones, which is faster in ONNX Runtime."""
-    if not _is_exporting():
+    if not is_exporting():
         return maps.sum(0)
     return (maps.new_ones(1, len(maps)) @ maps.flatten(1)).view(maps.shape[1:])
 

@@ -19,7 +19,7 @@ from torch import Tensor
 
 from mdflow.ops.evidence import shifted, with_margin
 from mdflow.ops.fixed import Fixed, Mix
-from mdflow.ops.geometry import _is_exporting, coordinate_grid, enlarge, target_points, warp
+from mdflow.ops.geometry import coordinate_grid, enlarge, is_exporting, target_points, warp
 
 CELL = 4
 BINNED_CELL = 2  # in pixels of binned frames, where cells of 4 would blur like windows into one another
@@ -216,7 +216,7 @@ def mean_of_like_cells(values: Tensor, way: Tensor, gray: Tensor) -> Tensor:
 
 def places_in(flow: Tensor) -> Tensor:
     """The column and the row of each cell, (1,2,h,w)."""
-    if _is_exporting():
+    if is_exporting():
         return coordinate_grid(flow.shape[2], flow.shape[3], flow.device, torch.long).type_as(flow)
     return target_points(torch.zeros_like(flow[:1]))
 

@@ -14,7 +14,7 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.ops.fixed import Fixed, Mix
-from mdflow.ops.geometry import _is_exporting, warp
+from mdflow.ops.geometry import is_exporting, warp
 
 UNIT = 16  # gray levels: colours are counted in this unit, since sums of their squares would overflow float16
 FINE_UNIT = 512  # the same of the finer frames, whose filters have whole weights and so stay exact in 16 bits
@@ -160,14 +160,14 @@ def spline_samples(image: Tensor, places: Tensor, fractions: Tensor) -> Tensor:
 
 def indices(vector: Tensor) -> Tensor:
     """0, 1, 2 ... for each of its values, on its device."""
-    if torch.jit.is_tracing() and not _is_exporting():  # a trace would record the device of an arange
+    if torch.jit.is_tracing() and not is_exporting():  # a trace would record the device of an arange
         return torch.ones_like(vector, dtype=torch.long).cumsum(0) - 1
     return torch.arange(vector.shape[0], device=vector.device)
 
 
 def channels_first(maps: Tensor) -> Tensor:
     """(B,C,h,w) as (C,B,h,w). A runtime would copy even a single pair's maps to transpose them."""
-    is_single = _is_exporting() and isinstance(maps.shape[0], int) and maps.shape[0] == 1
+    is_single = is_exporting() and isinstance(maps.shape[0], int) and maps.shape[0] == 1
     return maps.squeeze(0).unsqueeze(1) if is_single else maps.transpose(0, 1)
 
 

@@ -11,8 +11,8 @@ FEW_CHANNELS = 16  # up to so many an exported sampling is no faster as a table 
 _COLOURS = 3
 # With channels last, Apple's GPUs raise, abort or compute wrongly in BatchNorm, pooling and grid_sample
 # (pytorch#175189, #188371, #175190 and #174339).
-_CHANNELS_FIRST = ("mps",)
-_FOR_ONNX = ContextVar("for_onnx", default=False)  # whether this thread's torch.jit.trace becomes an ONNX file
+CHANNELS_FIRST = ("mps",)
+FOR_ONNX = ContextVar("for_onnx", default=False)  # whether this thread's torch.jit.trace becomes an ONNX file
 _MARGIN = 2  # pixels around a gathered map: both neighbours of a point far outside are read there
 _CUDA_FACTOR = 16  # CUDA's antialiasing keeps its filter in shared memory, which a factor near 100 exceeds
 
@@ -44,12 +44,12 @@ def sample(image: Tensor, points: Tensor, padding: str = "zeros", align_corners:
     releases that normalise by size−1 and forget the keyword: they sample up to half a pixel off.
     """
     height, width = image.shape[-2:]
-    scale = _constant([2 / max(width - 1, 1), 2 / max(height - 1, 1)], points).view(1, 2, 1, 1)
-    if _is_exporting() and image.shape[1] > FEW_CHANNELS:
-        size = _vector([width, height], points).view(1, 2, 1, 1)
+    scale = constant([2 / max(width - 1, 1), 2 / max(height - 1, 1)], points).view(1, 2, 1, 1)
+    if is_exporting() and image.shape[1] > FEW_CHANNELS:
+        size = vector([width, height], points).view(1, 2, 1, 1)
         return gathered_sampling(image, points if align_corners else (points * scale * size - 1) / 2, padding)
     grid = (points * scale - 1).permute(0, 2, 3, 1)
-    image = image.contiguous() if image.device.type in _CHANNELS_FIRST else image
+    image = image.contiguous() if image.device.type in CHANNELS_FIRST else image
     return F.grid_sample(image, grid, padding_mode=padding, align_corners=align_corners)
 
 
@@ -73,9 +73,9 @@ def warp(
     `origin` (B,2) is the place of flow12's first pixel in image2, for the full-image warping of crops
     (SMURF, Stone et al. 2021, section 3.3): a crop's loss then looks at the whole second frame.
     """
-    if _is_exporting() and origin is None and padding != "reflection":
+    if is_exporting() and origin is None and padding != "reflection":
         pixels = coordinate_grid(flow12.shape[2], flow12.shape[3], flow12.device, torch.long)
-        last = _vector([image2.shape[3] - 1, image2.shape[2] - 1], flow12).view(1, 2, 1, 1)
+        last = vector([image2.shape[3] - 1, image2.shape[2] - 1], flow12).view(1, 2, 1, 1)
         if not align_corners:
             shift = (pixels + flow12) * (last.clamp(max=1) / last.clamp(min=1))
             return _gathered(image2, pixels, flow12 + shift - 0.5, padding)
@@ -96,14 +96,14 @@ def resize_flow(flow: Tensor, size: tuple[int, int]) -> Tensor:
     height, width = flow.shape[-2:]
     if (height, width) == tuple(size):
         return flow
-    scale = _constant([size[1] / width, size[0] / height], flow).view(1, 2, 1, 1)
+    scale = constant([size[1] / width, size[0] / height], flow).view(1, 2, 1, 1)
     factor = size[1] // width
-    if not _is_any_size(flow) and tuple(size) == (height * factor, width * factor):
+    if not is_any_size(flow) and tuple(size) == (height * factor, width * factor):
         return enlarge(flow * scale, factor)
     shrinks = size[0] < height or size[1] < width
     # With two channels last in memory the interpolation takes four times as long.
     flow = (flow * scale).contiguous()
-    return _resized(flow, size, antialias=shrinks)
+    return interpolated(flow, size, antialias=shrinks)
 
 
 def bilinear_mix(factor: int, like: Tensor) -> Tensor:
@@ -124,7 +124,7 @@ def enlarge(image: Tensor, factor: int) -> Tensor:
     as long; PyTorch's own a quarter of the convolution's time.
     """
     batch, channels, height, width = image.shape
-    if not torch.compiler.is_compiling() or _is_exporting():
+    if not torch.compiler.is_compiling() or is_exporting():
         size = height * factor, width * factor
         if _suits_matrices(image, size):
             return _resized_by_matrices(image, size)
@@ -158,16 +158,16 @@ def range_map(flow21: Tensor) -> Tensor:
     return count.view(batch, 1, rows, columns)[..., _MARGIN:-_MARGIN, _MARGIN:-_MARGIN].contiguous()
 
 
-def _constant(values: Sequence[float], like: Tensor) -> Tensor:
+def constant(values: Sequence[float], like: Tensor) -> Tensor:
     """like.new_tensor(values) of a few numbers. A GPU fills them in: a copy from the host waits for all queued work."""
     if like.device.type == "cpu" or torch.compiler.is_compiling():
-        return _vector(values, like)
+        return vector(values, like)
     return torch.stack([like.new_full((), value) for value in values])
 
 
-def _resized(image: Tensor, size: Sequence[int], antialias: bool = True) -> Tensor:
+def interpolated(image: Tensor, size: Sequence[int], antialias: bool = True) -> Tensor:
     """F.interpolate's bilinear (B,C,*size) of an image, also by large factors on CUDA and with a gradient on MPS."""
-    if _is_exporting():
+    if is_exporting():
         return _antialiased(image, size) if antialias else F.interpolate(image, size, mode="bilinear")
     factor = max(image.shape[-2] / size[0], image.shape[-1] / size[1])
     if not antialias or image.device.type == "cpu" or (image.is_cuda and factor <= _CUDA_FACTOR):
@@ -180,7 +180,7 @@ def _suits_matrices(maps: Tensor, size: Sequence[int]) -> bool:
 
     A product with a matrix would spread one value that is not finite over the whole map.
     """
-    if not (torch.is_grad_enabled() and _is_readable(maps) and maps.requires_grad and maps.is_cpu):
+    if not (torch.is_grad_enabled() and is_readable(maps) and maps.requires_grad and maps.is_cpu):
         return False
     return 64 < max(*maps.shape[-2:], *size) <= 512 and bool(maps.detach().sum().isfinite())
 
@@ -200,12 +200,12 @@ def _triangle_filter(old: int, new: int, like: Tensor) -> Tensor:
     return shares / shares.sum(dim=1, keepdim=True)
 
 
-def _is_exporting() -> bool:
+def is_exporting() -> bool:
     """Whether the operations go into an ONNX file, by torch.export or by a trace."""
-    return torch.compiler.is_exporting() or (torch.jit.is_tracing() and _FOR_ONNX.get())
+    return torch.compiler.is_exporting() or (torch.jit.is_tracing() and FOR_ONNX.get())
 
 
-def _is_readable(tensor: Tensor) -> bool:
+def is_readable(tensor: Tensor) -> bool:
     """Whether Python may read its values, which no tracer allows, nor does vmap."""
     if torch.compiler.is_compiling() or torch.jit.is_tracing() or type(tensor) is not Tensor or tensor.is_meta:
         return False
@@ -213,31 +213,31 @@ def _is_readable(tensor: Tensor) -> bool:
     return not (modes or torch._C._are_functorch_transforms_active())
 
 
-def _is_recorded() -> bool:
+def is_recorded() -> bool:
     """Whether the operations go into a file, by torch.export or torch.jit.trace."""
-    return _is_exporting() or torch.jit.is_tracing()
+    return is_exporting() or torch.jit.is_tracing()
 
 
-def _is_any_size(maps: Tensor) -> bool:
+def is_any_size(maps: Tensor) -> bool:
     """Whether maps are being exported for frames of any size, so that no branch may depend on theirs."""
-    if not _is_exporting():
+    if not is_exporting():
         return False
     from torch.fx.experimental.symbolic_shapes import has_static_value  # it loads SymPy
 
     return not has_static_value(maps.shape[-1])
 
 
-def _vector(values: Sequence[float], like: Tensor) -> Tensor:
+def vector(values: Sequence[float], like: Tensor) -> Tensor:
     """like.new_tensor(values), which would fix sizes that an export or a trace leaves open."""
     if any(isinstance(value, torch.SymInt | torch.SymFloat | Tensor) for value in values):
         return torch.cat([like.new_full((1,), value) for value in values])
     return like.new_tensor(values)
 
 
-def _quotient(integers: Tensor, divisor: Tensor) -> Tensor:
+def quotient(integers: Tensor, divisor: Tensor) -> Tensor:
     """Rounded towards zero. The exporter's own divisions pass through floats, or booleans that cv2.dnn refuses."""
     exact = torch.div(integers, divisor, rounding_mode="trunc")
-    if _is_exporting() and torch.onnx.is_in_onnx_export():
+    if is_exporting() and torch.onnx.is_in_onnx_export():
         operator = torch._dynamo.dont_skip_tracing(torch.onnx.ops.symbolic)
         return operator("Div", (integers, divisor), dtype=exact.dtype, shape=exact.shape)
     return exact
@@ -254,24 +254,24 @@ def _gathered(image: Tensor, pixels: Tensor | int, offsets: Tensor, padding: str
     padded = F.pad(image, (_MARGIN,) * 4, mode="replicate" if padding == "border" else "constant")
     whole = offsets.floor()
     corner = whole.long() + (pixels + _MARGIN)
-    last = _vector([columns - 2, rows - 2], corner).view(1, 2, 1, 1)
+    last = vector([columns - 2, rows - 2], corner).view(1, 2, 1, 1)
     corner = corner.maximum(corner.new_tensor([0, 0]).view(1, 2, 1, 1)).minimum(last)  # TensorRT clips floats alone
     index, fraction = corner[:, 1:] * columns + corner[:, :1], offsets - whole
     if channels <= _COLOURS:  # rows of so few values are slower to copy and to weigh than planes
         planes, index = padded.flatten(2), torch.cat([index.flatten(2)] * channels, 1)
         right, down = fraction.flatten(2).split([1, 1], 1)
-        upper, lower = (_lerp(planes.gather(2, at), planes.gather(2, at + 1), right) for at in (index, index + columns))
-        return _lerp(upper, lower, down).unflatten(2, offsets.shape[-2:])
+        upper, lower = (lerp(planes.gather(2, at), planes.gather(2, at + 1), right) for at in (index, index + columns))
+        return lerp(upper, lower, down).unflatten(2, offsets.shape[-2:])
     table = padded.permute(0, 2, 3, 1).reshape(-1, channels)
     index = (torch.arange(batch, device=image.device).view(batch, 1, 1, 1) * (rows * columns) + index).flatten()
     right, down = fraction[:, :1].reshape(-1, 1), fraction[:, 1:].reshape(-1, 1)
     upper, lower = (
-        _lerp(table.index_select(0, left), table.index_select(0, left + 1), right) for left in (index, index + columns)
+        lerp(table.index_select(0, left), table.index_select(0, left + 1), right) for left in (index, index + columns)
     )
-    return _lerp(upper, lower, down).reshape(batch, *offsets.shape[-2:], channels).permute(0, 3, 1, 2)
+    return lerp(upper, lower, down).reshape(batch, *offsets.shape[-2:], channels).permute(0, 3, 1, 2)
 
 
-def _lerp(start: Tensor, end: Tensor, weight: Tensor) -> Tensor:
+def lerp(start: Tensor, end: Tensor, weight: Tensor) -> Tensor:
     """torch.lerp in three operators. Between equal values it is exact in every precision."""
     return start + weight * (end - start)
 
@@ -290,7 +290,7 @@ def _resized_rows(image: Tensor, new: int) -> Tensor:
     reach = 2 * torch.sym_max(old, new)
     taps = (reach + new - 1) // new
     centres = (2 * torch.arange(new, device=image.device)[:, None] + 1) * old
-    sources = _quotient(centres - reach + new, _vector([2 * new], centres)) + torch.arange(taps, device=image.device)
+    sources = quotient(centres - reach + new, vector([2 * new], centres)) + torch.arange(taps, device=image.device)
     inside = ((sources >= 0) & (sources < old)).long()
     distances = ((2 * sources + 1) * new - centres).to(image.dtype).abs()  # cv2.dnn has no Abs of integers
     shares = (1 - distances / reach).relu() * inside

@@ -8,7 +8,7 @@ from mdflow.ops import geometry
 
 def needs_channels_first(maps: Tensor) -> bool:
     """Whether they are on a device that fails on maps with their channels last."""
-    return maps.device.type in geometry._CHANNELS_FIRST
+    return maps.device.type in geometry.CHANNELS_FIRST
 
 
 def in_fast_layout(maps: Tensor) -> Tensor:

@@ -12,7 +12,7 @@ from mdflow.kernels import HAS_TRITON
 from mdflow.kernels.census import CensusDistance
 from mdflow.kernels.native import require_one_shape
 from mdflow.kernels.triton_check import triton_runs
-from mdflow.ops.geometry import _resized, resize_flow
+from mdflow.ops.geometry import interpolated, resize_flow
 from mdflow.system import ranks
 
 LUMA = (0.2989, 0.5870, 0.1140)
@@ -33,10 +33,10 @@ def masked_mean(values: Tensor, weight: Tensor | None = None) -> Tensor:
 def robust(values: Tensor, exponent: float = 0.4, epsilon: float = 0.01) -> Tensor:
     """(|x| + ε)^q, which forgives outliers (DDFlow, Liu et al., AAAI 2019)."""
     base = values.abs() + epsilon
-    return _power(base, exponent) if isinstance(epsilon, float) and epsilon > 0 else base**exponent
+    return power(base, exponent) if isinstance(epsilon, float) and epsilon > 0 else base**exponent
 
 
-def _power(values: Tensor, exponent: float) -> Tensor:
+def power(values: Tensor, exponent: float) -> Tensor:
     """A power of positive values. On a CPU, torch.pow and its gradient take several times as long as this."""
     return (exponent * values.log()).exp() if values.is_cpu and values.dtype == torch.float32 else values**exponent
 
@@ -84,10 +84,10 @@ def census(image1: Tensor, image2: Tensor, radius: int = 3) -> Tensor:
     the border the window is incomplete: mask it out with `inside_border`. InputError if the shapes differ.
     """
     require_one_shape(image1, image2)
-    return _census_of_grays(gray255(image1), gray255(image2), radius)
+    return census_of_grays(gray255(image1), gray255(image2), radius)
 
 
-def _census_of_grays(gray1: Tensor, gray2: Tensor, radius: int) -> Tensor:
+def census_of_grays(gray1: Tensor, gray2: Tensor, radius: int) -> Tensor:
     if gray1.is_cuda and HAS_TRITON and triton_runs(gray1.device):
         from mdflow.kernels.triton_census import census_distance  # not installed on every machine
 
@@ -194,5 +194,5 @@ def labels_at(size: tuple[int, int], target: Tensor, weight: Tensor) -> tuple[Te
     """
     if weight.shape[-2:] == size:
         return target, weight
-    share = _resized(weight, size)
+    share = interpolated(weight, size)
     return resize_flow(target * weight, size) / share.clamp_min(1e-6), share

@@ -7,7 +7,7 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.ops.geometry import _resized, resize_flow
+from mdflow.ops.geometry import interpolated, resize_flow
 from mdflow.ops.layout import in_safe_layout
 
 Size = tuple[int, int]
@@ -35,7 +35,7 @@ class Fit:
         image = in_safe_layout(image)
         if self.inner != self.original:
             shrinks = self.inner[0] < self.original[0] or self.inner[1] < self.original[1]
-            image = _resized(image, self.inner, antialias=shrinks)
+            image = interpolated(image, self.inner, antialias=shrinks)
         return self.pad(image)
 
     def pad(self, image: Tensor) -> Tensor:

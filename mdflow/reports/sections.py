@@ -74,15 +74,15 @@ def pictures(dataset: Dataset, before: FlowNetwork, after: FlowNetwork) -> list[
 
 def comparison(sample: Sample, before: FlowNetwork, after: FlowNetwork, fit: str = "pad") -> tuple[np.ndarray, str]:
     """A panel of one pair, two rows of three, and its caption: with truth the errors, else what stays unexplained."""
-    return _panel_of(sample, _flows_of(sample, before, after, fit))
+    return panel_of(sample, flows_of(sample, before, after, fit))
 
 
-def _flows_of(sample: Sample, before: FlowNetwork, after: FlowNetwork, fit: str = "pad") -> list[np.ndarray]:
+def flows_of(sample: Sample, before: FlowNetwork, after: FlowNetwork, fit: str = "pad") -> list[np.ndarray]:
     """Both networks' flow of a pair."""
     return [np.asarray(Predictor(network, fit)(sample.image1, sample.image2)) for network in (before, after)]
 
 
-def _panel_of(sample: Sample, flows: Sequence[np.ndarray]) -> tuple[np.ndarray, str]:
+def panel_of(sample: Sample, flows: Sequence[np.ndarray]) -> tuple[np.ndarray, str]:
     """The `comparison` of a pair's flow before and after."""
     truth = sample.flow12
     scale = typical_speed(flows[1] if truth is None else truth)

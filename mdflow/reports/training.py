@@ -81,7 +81,7 @@ def write_report(
     `lead` says what was trained. `examiner` has made the curves. The first set `shown` is the video.
     """
     (*others, last), first = networks.values(), next(iter(shown.values()))[0]
-    flows = sections._flows_of(first, last.resized, last.result)
+    flows = sections.flows_of(first, last.resized, last.result)
     body = [flow_picture(first, flows), *three_rows(figures), *completed_labels(folder)]
     body.append(folded("What the run did", *map(page.note, [lead, *remarks])))
     body.append(folded("All figures", *all_figures(figures)))
@@ -92,7 +92,7 @@ def write_report(
     body += [folded("The student, before and after", page.picture(*sections.comparison(first, *one))) for one in others]
     for name, dataset in shown.items():
         body.append(folded(f"Before and after: {name}", *sections.pictures(dataset, last.resized, last.result)))
-    write_image(folder / "before_after.png", sections._panel_of(first, flows)[0])
+    write_image(folder / "before_after.png", sections.panel_of(first, flows)[0])
     sentence = conclusion(figures, ending_of(folder, list(networks)[-1], last, remarks))
     page.write_page(folder / "report.html", page.page("Flow learned from unlabelled video", sentence, body))
 

@@ -93,11 +93,11 @@ def _joined(folder: Path, rank: int, count: int, threads: int) -> Iterator[None]
         os.environ.pop("GLOO_SOCKET_IFNAME", None)
     torch.set_num_threads(threads)
     cv2.setNumThreads(threads)
-    ranks._alike = True
+    ranks.alike = True
     try:
         yield
     finally:
-        ranks._alike = False
+        ranks.alike = False
         dist.destroy_process_group()
         torch.set_num_threads(before[0])
         cv2.setNumThreads(before[1])

@@ -53,7 +53,7 @@ def ask_for_huge_pages(library: ctypes.CDLL) -> None:
     library.free(ctypes.c_void_p(start))
 
 
-def _release_pages() -> None:
+def release_pages() -> None:
     """Give the system the pages of the heap's holes (glibc). The heap keeps its addresses, and so its huge pages."""
     if sys.platform == "linux" and hasattr(library := ctypes.CDLL(None), "malloc_trim"):
         library.malloc_trim(ctypes.c_size_t(sys.maxsize))
@@ -67,7 +67,7 @@ def keep_objects() -> None:
     gc.freeze()
 
 
-def _shareable_bytes() -> int:
+def shareable_bytes() -> int:
     """How much memory processes can share: half of the machine's or the container's, and what /dev/shm has free."""
     limits = [os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") // 2 if hasattr(os, "sysconf") else 1 << 32]
     with suppress(OSError):

@@ -24,7 +24,7 @@ Item = TypeVar("Item")
 Value = TypeVar("Value")
 
 groups_before = 0  # how many groups this launch had before the one that this process joined
-_alike = False  # whether all ranks are known to round alike, as those of mdflow.system.local_ranks do
+alike = False  # whether all ranks are known to round alike, as those of mdflow.system.local_ranks do
 
 
 def join() -> None:
@@ -127,9 +127,9 @@ def average_gradients(network: nn.Module) -> None:
 
 
 @torch.no_grad()
-def _take_first_weights(network: nn.Module) -> None:
+def take_first_weights(network: nn.Module) -> None:
     """Give every rank the weights of the first."""
-    if count() > 1 and not _alike:
+    if count() > 1 and not alike:
         weights = [weight for weight in network.parameters() if weight.requires_grad]
         flat = torch.cat([weight.flatten() for weight in weights])
         dist.broadcast(flat, 0)
@@ -149,7 +149,7 @@ def any_of(flag: bool) -> bool:
     return bool(mean(torch.tensor(float(flag))) > 0)
 
 
-def _divided(work: Callable[[Item], Value], items: Sequence[Item]) -> list[Value]:
+def divided_among(work: Callable[[Item], Value], items: Sequence[Item]) -> list[Value]:
     """`map` of items that all ranks have: each works on its share, and gets all results."""
     shares = [list(map(work, items[number() :: count()]))] * count()
     if count() > 1:

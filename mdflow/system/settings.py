@@ -67,17 +67,19 @@ def build(
     `base`: values in place of some of the defaults. A flag's double underscore is a dot. Raises InputError naming
     every wrong key (with the nearest right one) and every value out of range.
     """
-    return _validated(kind, overlay(overlay(kind().model_dump(), base or {}), _typed(file, overrides, flags)))
+    return validated(kind, overlay(overlay(kind().model_dump(), base or {}), typed_settings(file, overrides, flags)))
 
 
-def _validated(kind: type[Config], values: Any) -> Config:
+def validated(kind: type[Config], values: Any) -> Config:
     try:
         return kind.model_validate(values)
     except ValidationError as error:
         raise InputError("; ".join(explain(kind, problem) for problem in error.errors())) from error
 
 
-def _typed(file: Path | dict[str, Any] | None, overrides: list[str] | None, flags: Mapping[str, Any]) -> dict[str, Any]:
+def typed_settings(
+    file: Path | dict[str, Any] | None, overrides: list[str] | None, flags: Mapping[str, Any]
+) -> dict[str, Any]:
     """What was asked for, without any default."""
     values = with_plain_keys(file if isinstance(file, dict) else read_yaml(file)) if file else {}
     for key, value in flags.items():
@@ -86,7 +88,7 @@ def _typed(file: Path | dict[str, Any] | None, overrides: list[str] | None, flag
     for override in overrides or []:
         key, text = split_setting(override)
         if kept := _merge(values, key.split("."), parse_value(override, text)):
-            _warn_once(
+            warn_once(
                 f"'{override}' keeps the earlier {', '.join(kept)}; give --set '{key}={{}}' first to clear the group."
             )
     return values
@@ -105,7 +107,7 @@ def _merge(values: dict[str, Any], path: list[str], value: Any) -> list[str]:
 
 
 @cache
-def _warn_once(sentence: str) -> None:
+def warn_once(sentence: str) -> None:
     """Print a warning once, although a command reads its settings several times."""
     print(f"Warning: {sentence}", file=sys.stderr, flush=True)
 
@@ -120,10 +122,10 @@ def split_setting(override: str) -> tuple[str, str]:
 
 def dump(config: Settings) -> str:
     """The config as YAML that `build` reads back."""
-    return _as_yaml(config.model_dump(mode="json"))
+    return as_yaml(config.model_dump(mode="json"))
 
 
-def _as_yaml(values: Mapping[str, Any], flow_style: bool | None = False) -> str:
+def as_yaml(values: Mapping[str, Any], flow_style: bool | None = False) -> str:
     """Values as YAML in their order. `flow_style` is PyYAML's."""
     return yaml.dump(values, Dumper=_ShortRows, sort_keys=False, default_flow_style=flow_style)
 
@@ -166,7 +168,7 @@ def with_plain_keys(values: Any) -> Any:
         return values
     keys = [plain_key(key) if isinstance(key, str) else key for key in values]
     for twice in (key for key, count in Counter(keys).items() if count > 1):
-        _warn_once(f"the setting '{twice}' is given twice, in two spellings; the last value counts.")
+        warn_once(f"the setting '{twice}' is given twice, in two spellings; the last value counts.")
     return dict(zip(keys, map(with_plain_keys, values.values()), strict=True))
 
 
@@ -183,7 +185,7 @@ class _UniqueKeys(yaml.SafeLoader):
         for key, _ in node.value if isinstance(node, yaml.MappingNode) else ():
             if (name := str(key.value)) in seen:
                 line = key.start_mark.line + 1
-                _warn_once(f"the key '{name}' stands a second time in line {line}; the last value counts.")
+                warn_once(f"the key '{name}' stands a second time in line {line}; the last value counts.")
             seen.add(name)
         return super().construct_mapping(node, deep)
 
@@ -245,11 +247,11 @@ def overlay(defaults: dict[str, Any], values: dict[str, Any]) -> dict[str, Any]:
     return defaults | laid
 
 
-def _flat(values: dict[str, Any], above: str = "") -> dict[str, Any]:
+def flat(values: dict[str, Any], above: str = "") -> dict[str, Any]:
     """A nested mapping with keys such as "data.frame"."""
     found: dict[str, Any] = {}
     for key, value in values.items():
-        found |= _flat(value, f"{above}{key}.") if isinstance(value, dict) else {above + key: value}
+        found |= flat(value, f"{above}{key}.") if isinstance(value, dict) else {above + key: value}
     return found
 
 

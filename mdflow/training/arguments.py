@@ -8,7 +8,7 @@ from typing import Any
 from mdflow.data.datasets.labelled import labelled_places
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
-from mdflow.training.runs.folder import flat
+from mdflow.system.settings import flat
 
 AnyPath = str | os.PathLike[str]
 

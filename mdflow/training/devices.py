@@ -20,7 +20,7 @@ def pick_device(name: str) -> torch.device:
     """The device; "auto" is the GPU if there is one that this PyTorch can use."""
     if name.lower() == "auto":
         if problem := cuda_problem(torch.device("cuda")):
-            _warn_once(f"Warning: the CPU is used. {problem}")
+            warn_once(f"Warning: the CPU is used. {problem}")
         return torch.device("cuda" if torch.cuda.is_available() and not problem else "cpu")
     try:
         device = torch.device(name.lower().replace("gpu", "cuda"))
@@ -34,7 +34,7 @@ def pick_device(name: str) -> torch.device:
 
 
 @cache
-def _warn_once(sentence: str) -> None:
+def warn_once(sentence: str) -> None:
     logging.getLogger(__name__).warning(sentence)
 
 
@@ -68,7 +68,7 @@ def same_bits(wanted: bool) -> Iterator[None]:
 
 
 @contextmanager
-def _advice_on_memory(config: RunConfig) -> Iterator[None]:
+def advice_on_memory(config: RunConfig) -> Iterator[None]:
     """Within, PyTorch's OutOfMemoryError gets a note with the batch size and the crop to try."""
     try:
         yield
@@ -85,7 +85,7 @@ def _advice_on_memory(config: RunConfig) -> Iterator[None]:
 
 
 @contextmanager
-def _training_modes() -> Iterator[None]:
+def training_modes() -> Iterator[None]:
     """Within, PyTorch has gradients and its usual defaults, whatever the caller has switched.
 
     InputError for an operation that Apple's GPUs lack, and for a batch that is too small for BatchNorm.

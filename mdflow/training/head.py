@@ -15,14 +15,14 @@ from torch import Tensor
 from mdflow.data.augment.head_crops import Example
 from mdflow.data.augment.small_objects import with_small_objects
 from mdflow.data.batches import Batch, planes
-from mdflow.data.sample import Sample, _added_in
+from mdflow.data.sample import Sample, added_in
 from mdflow.inference.predictor import image_tensor
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import HEAD, Head, trend_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import size_of
 from mdflow.ops.geometry import enlarge
-from mdflow.ops.losses import _power
+from mdflow.ops.losses import power
 from mdflow.ops.motion_weights import motion_weights
 
 EXPONENT = 0.8  # of the end-point error
@@ -54,7 +54,7 @@ def camera_example(network: FlowNetwork, pair: Sample, fixed: bool, rng: np.rand
     """
     assert pair.flow12 is not None  # it is labelled
     flow = np.where(pair.known1[..., None], pair.flow12, np.float32(0))
-    added, labels = _added_in(pair), pair.flow12
+    added, labels = added_in(pair), pair.flow12
     pair = Sample(pair.name, pair.image1, pair.image2, flow, pair.known1)
     if fixed:
         pair, _ = with_small_objects(pair, pair.known1.size // PIXELS_PER_OBJECT, rng)
@@ -85,7 +85,7 @@ def head_loss(head: torch.nn.Module, batch: Batch) -> Tensor:
     def error(flow: Tensor) -> Tensor:
         times = width // flow.shape[-1]
         squares = (enlarge(times * flow, times) - batch["flow12"]).square().sum(1, keepdim=True)
-        return (_power(squares + 1e-3, EXPONENT / 2) * batch["weight"]).mean((1, 2, 3)) + FLOOR
+        return (power(squares + 1e-3, EXPONENT / 2) * batch["weight"]).mean((1, 2, 3)) + FLOOR
 
     return ((error(flows[-1]) + EARLIER * error(flows[-2])) / error(start)).mean()
 

@@ -2,7 +2,7 @@
 
 from mdflow.config import RunConfig
 from mdflow.data import open_dataset, split_options, split_weight
-from mdflow.data.batches import Cached, _Covering
+from mdflow.data.batches import Cached, Covering
 from mdflow.data.datasets.labelled import labelled_places
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
@@ -23,7 +23,7 @@ def open_held_out(config: RunConfig, _size: tuple[int, int] | None = None) -> Da
     sources = config.data.held_out or [without_seed(source) for source in config.data.sources]
     size = _size or max(validated_size(config), labelled_size(config.data.frame))
     try:
-        return Cached(_Covering(open_sources(config, sources, **unseen), size))
+        return Cached(Covering(open_sources(config, sources, **unseen), size))
     except InputError as error:
         if not config.data.held_out:
             raise

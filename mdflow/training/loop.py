@@ -23,7 +23,7 @@ from mdflow.system import ranks
 from mdflow.system.stopping import Stopped, stop_signal
 from mdflow.training.bar import progress_bar
 from mdflow.training.clock import UNKNOWN, Pace
-from mdflow.training.devices import _advice_on_memory, _training_modes, pick_device, precision, same_bits, to_device
+from mdflow.training.devices import advice_on_memory, pick_device, precision, same_bits, to_device, training_modes
 from mdflow.training.optimiser import (
     make_optimiser,
     put_back,
@@ -46,7 +46,7 @@ Step = Callable[[Batch, float], dict[str, Tensor]]
 Examine = Callable[[FlowNetwork], Examination]
 
 
-@_training_modes()
+@training_modes()
 def train(
     learner: FlowNetwork,
     step: Step,
@@ -82,7 +82,7 @@ def train(
     bar = progress_bar(stage, start, None if replan else steps, shown=folder.writes)
     with (
         stop_signal() as asked_to_stop,
-        _advice_on_memory(config),
+        advice_on_memory(config),
         same_bits(config.deterministic),
         bar,
         logging_redirect_tqdm(),

@@ -12,11 +12,11 @@ import numpy as np
 import torch
 from torch.utils.data import default_collate
 
-from mdflow.config import _ROADS, AugmentConfig
+from mdflow.config import ROADS, AugmentConfig
 from mdflow.data.augment.copy_paste import outlines_of
 from mdflow.data.augment.hard_views import HardViews
 from mdflow.data.augment.head_crops import Example, crop_of
-from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.sample import PairList, Sample
 from mdflow.distillation.labels.samples import shrunk_part
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import HEAD, Head
@@ -44,7 +44,7 @@ class _Views(HardViews):
 def add_road_head(network: FlowNetwork) -> None:
     """Give a FastFlowNet without a head that of the weights for roads, which keeps a road that the network sees."""
     with torch.random.fork_rng(devices=[]):
-        cast(FastFlowNet, network)._set_head(True, cast(Head, load("fastflownet", _ROADS).get_submodule(HEAD)))
+        cast(FastFlowNet, network)._set_head(True, cast(Head, load("fastflownet", ROADS).get_submodule(HEAD)))
     network.options["head"] = True
 
 
@@ -77,7 +77,7 @@ def normalise_inputs(head: Head, network: FlowNetwork, pairs: Sequence[Sample], 
 
 def views_of(network: FlowNetwork, pair: Sample, augment: AugmentConfig, rng: np.random.Generator) -> list[Example]:
     """What an untrained head learns beside a pair with masked pseudo-labels: augmented views of it."""
-    parts = _Pairs(shrunk_part(pair, VIEWED, 1, rng) for _ in range(VIEWS))
+    parts = PairList(shrunk_part(pair, VIEWED, 1, rng) for _ in range(VIEWS))
     flips = augment.flip_horizontal, augment.flip_vertical
     views = _Views(parts, VIEW, int(rng.integers(2**31)), colour=0, flips=flips)
     return [example_of(network, views.sample(number), np.ones(VIEW, np.float32)) for number in range(VIEWS)]

@@ -13,15 +13,15 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training.muon import Orthogonal
 
-_ENCODER, _HEAD = "encoder", "head"  # among the `parameter_groups` of networks
+ENCODER_GROUP, HEAD_GROUP = "encoder", "head"  # among the `parameter_groups` of networks
 
 
 def make_optimiser(learner: torch.nn.Module, config: OptimiserConfig) -> torch.optim.Optimizer:
     """AdamW, Adam, Muon or SOAP, as the config says, for what of the network learns."""
-    return _with_rates(learner, config, {})
+    return with_rates(learner, config, {})
 
 
-def _with_rates(
+def with_rates(
     learner: torch.nn.Module, config: OptimiserConfig, factors: Mapping[str, float]
 ) -> torch.optim.Optimizer:
     """As `make_optimiser`; each of the network's `parameter_groups` that `factors` names has that multiple of the rate.
@@ -33,7 +33,7 @@ def _with_rates(
     for part, factor in factors.items():
         prefixes = getattr(learner, "parameter_groups", {}).get(part, ())
         own = {name: rest.pop(name) for name in list(rest) if name.startswith(prefixes)}
-        if own and part == _HEAD:  # it has a loss of its own
+        if own and part == HEAD_GROUP:  # it has a loss of its own
             named.append({"params": list(own.values()), "share": factor, "clipped_apart": True})
         elif own:
             named += [group | {"share": factor} for group in _by_decay(own, config)]
@@ -93,7 +93,7 @@ def update(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer,
         return False
     optimiser.step()
     if type(optimiser) not in (torch.optim.Adam, torch.optim.AdamW):  # others amplify how each processor rounds
-        ranks._take_first_weights(learner)
+        ranks.take_first_weights(learner)
     return True
 
 

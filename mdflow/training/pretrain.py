@@ -21,7 +21,7 @@ from mdflow.ops.losses import endpoint_error, masked_mean
 from mdflow.ops.occlusion import visible_inside
 from mdflow.training.augment import Window, draw_window
 from mdflow.training.clock import UNKNOWN, Clock
-from mdflow.training.devices import _training_modes, pick_device
+from mdflow.training.devices import pick_device, training_modes
 from mdflow.training.loop import train
 from mdflow.training.pseudo_labels.imitation import Pair, imitation_loss, pseudo_labels
 from mdflow.training.runs.folder import RunFolder
@@ -114,7 +114,7 @@ def sees_itself_from(config: PretrainConfig) -> int:
     return math.floor(config.self_from * config.steps) if config.self_weight else config.steps
 
 
-@_training_modes()
+@training_modes()
 def run(
     config: PretrainConfig,
     network: torch.nn.Module,

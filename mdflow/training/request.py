@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from mdflow.config import _FROM_TEACHER, SHIPPED, UNTRAINED, DistillConfig, PretrainConfig, RunConfig
+from mdflow.config import FROM_TEACHER, SHIPPED, UNTRAINED, DistillConfig, PretrainConfig, RunConfig
 from mdflow.data.sample import Dataset
 from mdflow.distillation.labels.cache import MOST_BYTES, room_at
 from mdflow.errors import InputError
@@ -15,10 +15,10 @@ from mdflow.migrations.runs import CORRECTED, read_record
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import check_crop
 from mdflow.system import local_ranks, ranks
-from mdflow.system.memory import _shareable_bytes
-from mdflow.system.settings import _typed, _warn_once, nested, overlay
+from mdflow.system.memory import shareable_bytes
+from mdflow.system.settings import flat, nested, overlay, typed_settings, warn_once
 from mdflow.training.devices import pick_device
-from mdflow.training.runs.folder import Run, begun, flat, run_config
+from mdflow.training.runs.folder import Run, begun, run_config
 from mdflow.training.start import start_of, starting_network
 from teachers import known_name
 
@@ -48,14 +48,14 @@ class Request:
     values: dict[str, Any] | None = None  # of the file, once they are translated
 
     def __post_init__(self) -> None:
-        typed = _typed(None, self.overrides, self.flags)
+        typed = typed_settings(None, self.overrides, self.flags)
         if typed.get("minutes") is not None and "steps" in typed:
             raise InputError("Both minutes and steps were given for the length of the run; leave out one of them.")
 
     def file_values(self) -> dict[str, Any]:
         """The settings in the file; not its minutes, if steps are typed."""
-        values = _typed(self.file if self.values is None else self.values, None, {})
-        by_steps = values.get("minutes") and "steps" in _typed(None, self.overrides, self.flags)
+        values = typed_settings(self.file if self.values is None else self.values, None, {})
+        by_steps = values.get("minutes") and "steps" in typed_settings(None, self.overrides, self.flags)
         return values | {"minutes": None} if by_steps else values
 
     def config(self, kind: type[Run], base: dict[str, Any] | None = None) -> Run:
@@ -64,11 +64,11 @@ class Request:
 
     def typed(self) -> dict[str, Any]:
         """What was asked for, by keys such as "data.frame"."""
-        return flat(_typed(self.file_values(), self.overrides, self.flags))
+        return flat(typed_settings(self.file_values(), self.overrides, self.flags))
 
     def typed_flags(self) -> dict[str, Any]:
         """What was asked for beside the file, by keys such as "data.frame"."""
-        return flat(_typed(None, self.overrides, self.flags))
+        return flat(typed_settings(None, self.overrides, self.flags))
 
     def with_one_optimiser(self, kind: type[RunConfig]) -> "Request":
         """The request in which a setting that chooses an optimiser also switches off those that would go before it.
@@ -91,7 +91,7 @@ class Request:
         record = stored_settings(config)
         ignored = [key for key in own if record.get(key) != values[key]]
         if ignored and ranks.number() == 0:
-            _warn_once(f"--resume keeps the stored values, and ignores the file's {', '.join(ignored)}. {ANEW}")
+            warn_once(f"--resume keeps the stored values, and ignores the file's {', '.join(ignored)}. {ANEW}")
         return replace(self, values=nested({key: values[key] for key in values if key not in ignored}))
 
     def goes_on(self, config: RunConfig) -> bool:
@@ -101,7 +101,7 @@ class Request:
     def name_of(self, role: str, config: RunConfig) -> str:
         """The name of the network in a role, as mdflow writes it."""
         name = getattr(config, role).name
-        is_copy = str(getattr(config, role).init) == _FROM_TEACHER and "teacher" in self.modules
+        is_copy = str(getattr(config, role).init) == FROM_TEACHER and "teacher" in self.modules
         return name if role in self.modules or is_copy else known_name(name)
 
 
@@ -132,7 +132,7 @@ def for_device(config: PretrainConfig | DistillConfig, one_pair: bool, gpu_facto
             return {"batch_size": cores, "data": {"workers": 0}}
         return {"batch_size": math.lcm(usual.batch_size, ranks.count())}
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    memory = _shareable_bytes()
+    memory = shareable_bytes()
     workers = min(cores - 1, memory >> 30) // int(os.environ.get("LOCAL_WORLD_SIZE", 1))  # a gigabyte for each
     workers = min(max(workers, 1), MOST_WORKERS)
     derived = {"batch_size": usual.batch_size * min(gpu_factor, workers) * ranks.count(), "data": {"workers": workers}}
@@ -150,7 +150,7 @@ def described(recipe: str, request: Request, config: RunConfig, processes: int =
         recipe = f"{recipe + ', ' if isinstance(config, DistillConfig) else ''}as in {config.out / 'config.yaml'}"
     elif request.file:
         recipe += f" with {request.file}"
-    memory, advice = _shareable_bytes(), ""
+    memory, advice = shareable_bytes(), ""
     if pick_device(config.device).type == "cuda" and memory < 2 << 30:
         advice = f" {memory >> 20} MB of shared memory limit the loader; in Docker give --shm-size=16g."
     return (

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 import torch
 
-from mdflow.config import _FROM_TEACHER, _ROADS, AUTO, SHIPPED, UNTRAINED, NetworkConfig, RunConfig, SuperviseConfig
+from mdflow.config import AUTO, FROM_TEACHER, ROADS, SHIPPED, UNTRAINED, NetworkConfig, RunConfig, SuperviseConfig
 from mdflow.data import open_datasets
 from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset
@@ -20,7 +20,7 @@ from mdflow.networks.sizes import keep_size
 from mdflow.system import ranks
 from mdflow.training.devices import pick_device
 from mdflow.training.runs.resuming import DIVISION
-from teachers import _has_own_file, _is_near_shipped, _is_published, load, untrained
+from teachers import has_own_file, has_publisher, is_near_shipped, load, untrained
 
 GIVEN = "the given module"  # as `init`
 
@@ -51,23 +51,23 @@ def warn_of_slow_start(config: NetworkConfig, run: RunConfig) -> None:
 
 def is_trained(network: FlowNetwork, may_open_shipped: bool = True) -> bool:
     """Whether weights are only fine-tuned. Those whose file does not say how they were trained are tried."""
-    return network._fine_tuned or (may_open_shipped and _is_near_shipped(network)) or is_well_trained(network)
+    return network._fine_tuned or (may_open_shipped and is_near_shipped(network)) or is_well_trained(network)
 
 
 def start_of(config: NetworkConfig) -> str:
     """Where the network's weights come from: a file, SHIPPED or UNTRAINED."""
     start = str(config.init)
     if start == AUTO:
-        start = SHIPPED if _has_own_file(config.name) or _is_published(config.name) else UNTRAINED
+        start = SHIPPED if has_own_file(config.name) or has_publisher(config.name) else UNTRAINED
     return start
 
 
 def origin_of(config: NetworkConfig) -> str:
     """Where the network's weights come from, for people."""
     start = start_of(config)
-    words = {UNTRAINED: "scratch", SHIPPED: "the shipped weights", _FROM_TEACHER: "the teacher's weights"}
-    words |= {"published": "the published weights", _ROADS: "the shipped weights for roads"}
-    if _is_published(config.name):
+    words = {UNTRAINED: "scratch", SHIPPED: "the shipped weights", FROM_TEACHER: "the teacher's weights"}
+    words |= {"published": "the published weights", ROADS: "the shipped weights for roads"}
+    if has_publisher(config.name):
         words[SHIPPED] = "the published weights"
     elif is_code(config.name):
         words[UNTRAINED] = words[SHIPPED] = "the weights that its code gives it"

@@ -7,7 +7,7 @@ from torch import Tensor, nn
 
 from mdflow.config import AugmentConfig, SuperviseConfig, SupervisedConfig
 from mdflow.data.augment.copy_paste import collage_batches
-from mdflow.data.batches import Batch, _Covering, batches
+from mdflow.data.batches import Batch, Covering, batches
 from mdflow.data.sample import Dataset
 from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.validation import validated_size
@@ -61,7 +61,7 @@ def run(config: SuperviseConfig, network: nn.Module, dataset: Dataset, held_out:
         learner=learner,
         step=lambda batch, progress: supervised_step(learner, config, batch),
         stream=partial(collage_batches if config.collages else partial(batches, labels=True), dataset, config),
-        examine=Examiner(_Covering(held_out, validated_size(config, learner)), config.score_pairs, by_labels=True),
+        examine=Examiner(Covering(held_out, validated_size(config, learner)), config.score_pairs, by_labels=True),
         config=config,
         steps=config.steps,
         folder=folder,

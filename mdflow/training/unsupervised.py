@@ -11,7 +11,7 @@ from torch import Tensor
 
 from mdflow.config import UnsupervisedConfig
 from mdflow.ops import losses
-from mdflow.ops.geometry import _is_readable, inside_frame, resize_flow, warp
+from mdflow.ops.geometry import inside_frame, is_readable, resize_flow, warp
 from mdflow.ops.losses import masked_mean, sequence_weights
 from mdflow.ops.occlusion import forward_backward, range_map_visibility
 
@@ -62,7 +62,7 @@ def reduced(maps: Tensor, factor: int) -> Tensor:
     """The means of blocks of factor×factor pixels."""
     if factor == 1:
         return maps
-    is_plain = _is_readable(maps) and maps.is_cpu and maps.dtype == torch.float32 and not maps.requires_grad
+    is_plain = is_readable(maps) and maps.is_cpu and maps.dtype == torch.float32 and not maps.requires_grad
     if not is_plain or min(maps.shape[-2:]) < factor:
         return F.avg_pool2d(maps, factor)
     # Sums of whole rows and columns take a fifth of the time of pooling, which has no vector code for few channels.
@@ -93,7 +93,7 @@ def visibility(
 def census_distance(image1: Tensor, warped2: Tensor, radius: int) -> Tensor:
     """The census distance from a warped frame, which may be gray levels as `_looked_up` gives them."""
     if warped2.shape[1] == 1:
-        return losses._census_of_grays(losses.gray255(image1), warped2, radius)
+        return losses.census_of_grays(losses.gray255(image1), warped2, radius)
     return losses.census(image1, warped2, radius)
 
 
@@ -186,7 +186,7 @@ def _before_enlarging(flows: list[Tensor], size: Sequence[int], factor: int) -> 
     return flows[-2 if is_enlarged else -1].float()
 
 
-def _forward_terms(
+def forward_terms(
     image1: Tensor, image2: Tensor, flow12: Tensor, visible1: Tensor, config: UnsupervisedConfig
 ) -> dict[str, Tensor]:
     """The photometric and smoothness terms of one direction, where pseudo-labels have said what is visible."""

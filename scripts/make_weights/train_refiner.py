@@ -18,10 +18,10 @@ from safetensors.numpy import load_file, save
 from mdflow.inference.refiner.plans import PLANS, Step, weights_file
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
-from scripts.make_weights.refiner.files import _shared_steps, read_start, write_trained
+from scripts.make_weights.refiner.files import read_start, shared_steps, write_trained
 from scripts.make_weights.refiner.lessons import lessons_of
 from scripts.make_weights.refiner.pairs import pairs_of
-from scripts.make_weights.refiner.train import _with_weights, trained_steps
+from scripts.make_weights.refiner.train import trained_steps, with_weights
 
 
 def averaged(trained: Mapping[str, np.ndarray], start: Mapping[str, np.ndarray]) -> dict[str, np.ndarray]:
@@ -65,8 +65,8 @@ def main(words: Sequence[str] | None = None) -> None:
         kept = {place: values for place, values in start.items() if int(place) < arguments.keep}
         earlier = _earlier_presets(speed, arguments.folder)
         if speed == "best" and "balanced" in earlier:
-            kept = _shared_steps(plan, *earlier["balanced"])[1] | kept
-        learned = [step for other in earlier.values() for step in _with_weights(*other)]
+            kept = shared_steps(plan, *earlier["balanced"])[1] | kept
+        learned = [step for other in earlier.values() for step in with_weights(*other)]
         kept |= load_file(begun) if begun.exists() else {}
         lessons = list(lessons_of(pairs, speed, arguments.seed))
         for weights in trained_steps(plan, lessons, arguments.steps, arguments.seed, kept, start, learned):

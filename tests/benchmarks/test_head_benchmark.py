@@ -49,7 +49,7 @@ def test_finished_runs_of_any_name_are_recorded_by_their_cameras(tmp_path, monke
 @pytest.mark.parametrize("video", ["clips", "learn"])
 def test_a_cameras_video_is_found(tmp_path, monkeypatch, video):
     (tmp_path / video).mkdir()
-    monkeypatch.setattr(cameras, "_finish", lambda words, _: words)
+    monkeypatch.setattr(cameras, "finished_run", lambda words, _: words)
     assert tmp_path / video in cameras.trained("raft", tmp_path, 0, 5, tmp_path)
 
 

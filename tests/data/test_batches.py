@@ -293,7 +293,7 @@ def test_workers_share_the_decoding_and_give_the_same_batches(tmp_path, monkeypa
     with monkeypatch.context() as batch_by_batch:
         batch_by_batch.setattr("mdflow.data.batches.NEIGHBOURS", 0)
         expected, decoded, remember = stream(dataset=Videos(film), **asked), [], Video._remember
-    monkeypatch.setattr("mdflow.data.batches._loaded", in_turns)
+    monkeypatch.setattr("mdflow.data.batches.loaded", in_turns)
     monkeypatch.setattr(Video, "_remember", lambda *given: decoded.append(remember(*given)))
     video = Videos(film)
     video.clips[0].video.remembered = 97 * 48 * 64 * 3 // 2  # as many frames as of 720p

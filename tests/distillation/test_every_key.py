@@ -13,7 +13,7 @@ import yaml
 
 from mdflow.commands import main
 from mdflow.config import DistillConfig
-from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.sample import PairList, Sample
 from mdflow.data.split import AS_IT_IS, Division
 from mdflow.distillation import pretraining, session
 from mdflow.distillation.recipe import recipe_of
@@ -23,10 +23,10 @@ from mdflow.errors import InputError
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.one_decoder import start_with_one_decoder
-from mdflow.system.settings import _warn_once, dump, put
+from mdflow.system.settings import dump, flat, put, warn_once
 from mdflow.training.optimiser import make_optimiser
 from mdflow.training.request import Request
-from mdflow.training.runs.folder import flat, open_run
+from mdflow.training.runs.folder import open_run
 from teachers import load
 
 USUAL = "device=cpu steps=20 student.name=raft_small"
@@ -63,7 +63,7 @@ OTHERS = {
 @pytest.fixture(autouse=True)
 def quickly(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    _warn_once.cache_clear()
+    warn_once.cache_clear()
     monkeypatch.setattr("mdflow.training.start.load", cache(load))
     monkeypatch.setattr("mdflow.distillation.distill.print_plan", lambda *_: None)  # which would validate
 
@@ -341,7 +341,7 @@ def test_a_short_run_validates_on_fewer_pairs_unless_their_number_is_typed(setti
     )
     monkeypatch.setattr("mdflow.distillation.training_data.ForTraining", lambda *_: None)
     request, frame = Request({"minutes": 1, "device": "cpu"}, overrides=settings), np.zeros((480, 640, 3), np.uint8)
-    video = _Pairs([Sample("pair", frame, frame)])
+    video = PairList([Sample("pair", frame, frame)])
     assert session.material_of(request.config(DistillConfig), video, request, AS_IT_IS).division.count == count
 
 

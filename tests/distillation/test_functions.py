@@ -12,7 +12,7 @@ from safetensors.torch import load_file
 import mdflow
 from mdflow.commands import main
 from mdflow.config import SuperviseConfig
-from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.sample import PairList, Sample
 from mdflow.evaluation.validation import examiner_of
 from mdflow.training.runs.history import read_metrics
 
@@ -73,4 +73,4 @@ def test_both_show_their_arguments_and_can_be_sent_to_a_pool():
 @pytest.mark.parametrize(("size", "validated"), [((2160, 3840), (544, 967)), ((436, 1024), (436, 1024))])
 def test_large_frames_are_validated_smaller(size, validated):
     image = np.zeros((*size, 3), np.uint8)
-    assert examiner_of(_Pairs([Sample("", image, image)]), SuperviseConfig()).dataset[0].image1.shape[:2] == validated
+    assert examiner_of(PairList([Sample("", image, image)]), SuperviseConfig()).dataset[0].image1.shape[:2] == validated

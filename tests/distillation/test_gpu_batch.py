@@ -14,7 +14,7 @@ from mdflow.training.request import Request
 @pytest.fixture(autouse=True)
 def machine(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     monkeypatch.setattr("os.sched_getaffinity", lambda _: range(8), raising=False)
-    monkeypatch.setattr("mdflow.training.request._shareable_bytes", lambda: 16 << 30)
+    monkeypatch.setattr("mdflow.training.request.shareable_bytes", lambda: 16 << 30)
     with pretended_gpus():
         yield
 
@@ -40,7 +40,7 @@ def test_pretraining_does_the_same(network: str, recipe: str | None, size: int) 
 
 def test_a_stored_run_keeps_the_batch_that_little_shared_memory_gave_it(tmp_path: Path) -> None:
     with pytest.MonkeyPatch.context() as docker:
-        docker.setattr("mdflow.training.request._shareable_bytes", lambda: 64 << 20)
+        docker.setattr("mdflow.training.request.shareable_bytes", lambda: 64 << 20)
         run = begin(Request({"out": tmp_path / "run", "device": "cuda"}))
     assert [batches(request) for request in requests(run).values()] == [[4, 4]] * 3
 
@@ -52,7 +52,7 @@ def test_the_plan_of_a_release_keeps_its_batch_on_a_gpu(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("memory", [16 << 30, 2 << 30, 64 << 20])
 def test_a_larger_batch_sees_new_pairs_as_often(memory: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("mdflow.training.request._shareable_bytes", lambda: memory)
+    monkeypatch.setattr("mdflow.training.request.shareable_bytes", lambda: memory)
     turns = [planned(Request({"device": device}))[1][1] for device in ("cpu", "cuda")]
     assert [turn.pair_every * turn.settings["batch_size"] for turn in turns] == [64, 64]
 

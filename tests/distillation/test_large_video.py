@@ -14,12 +14,12 @@ from mdflow.commands import main
 from mdflow.config import DistillConfig
 from mdflow.data.frame_sizes import FrameSizes
 from mdflow.data.large_frames import windowed
-from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.sample import PairList, Sample
 from mdflow.data.split import AS_IT_IS
 from mdflow.distillation.binning import Chooser
 from mdflow.distillation.training_data import set_up
 from mdflow.evaluation.binning import Judge, Scale, best_scale, reference_of, try_scales
-from mdflow.system.settings import _warn_once
+from mdflow.system.settings import warn_once
 from teachers import load
 
 pytestmark = pytest.mark.slow
@@ -55,7 +55,7 @@ def test_soft_video_is_binned_but_neither_small_things_nor_small_frames(classica
     if classical:
         monkeypatch.setattr("mdflow.evaluation.binning.load", None)
     pairs = Sample("", *soft(2)), small_things((720, 1280)), Sample("", *soft(2)[:, :640, :640])
-    assert [Chooser(classical, FrameSizes(_Pairs([pair])))([pair]) for pair in pairs] == [2, 1, 1]
+    assert [Chooser(classical, FrameSizes(PairList([pair])))([pair]) for pair in pairs] == [2, 1, 1]
 
 
 def test_a_sharp_pan_takes_a_fast_size_that_is_nearly_as_accurate():
@@ -85,7 +85,7 @@ def test_most_of_the_video_decides_the_binning_and_validates(large, small, binni
     for name in "ac":
         written(Path("clips", name), soft(large + 1))
     written(Path("clips", "b"), panning(small + 1, size=(96, 128)))
-    _warn_once.cache_clear()
+    warn_once.cache_clear()
     material = set_up(
         DistillConfig(score_pairs=3, reference_flow="classical"),
         mdflow.open_dataset("clips"),

@@ -98,7 +98,7 @@ def test_a_published_training_builds_on_the_plain_defaults(file):
 def test_a_gpu_gets_workers_by_the_cores_and_pairs_by_the_memory_and_the_disk(monkeypatch, room, pairs):
     monkeypatch.setattr("mdflow.training.request.room_at", lambda _: room)
     monkeypatch.setattr("os.sched_getaffinity", lambda _: range(8), raising=False)
-    monkeypatch.setattr("mdflow.training.request._shareable_bytes", lambda: 32 << 30)
+    monkeypatch.setattr("mdflow.training.request.shareable_bytes", lambda: 32 << 30)
     with pretended_gpus():
         _, config = config_of(Request({}))
     assert (config.offline, config.batch_size, config.data.workers) == (True, 16, 7) and config.pairs == pairs

@@ -13,7 +13,7 @@ from noisy import panning, written
 import mdflow
 from mdflow.commands import main
 from mdflow.config import DistillConfig
-from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.sample import PairList, Sample
 from mdflow.data.split import AS_IT_IS
 from mdflow.distillation import run as shared
 from mdflow.distillation.decide import NOISY, decide
@@ -54,7 +54,7 @@ def test_blank_frames_and_a_flow_that_leaves_the_frame_have_no_noise():
 
 
 def facts_of(*pairs):
-    material = set_up(DistillConfig(), _Pairs(pairs), None, None, AS_IT_IS)
+    material = set_up(DistillConfig(), PairList(pairs), None, None, AS_IT_IS)
     return measure(material, SimpleNamespace(references=pairs), {})
 
 
@@ -66,7 +66,7 @@ def test_most_pairs_decide():
 
 @pytest.mark.parametrize(("step", "camera"), [(0, "fixed"), (2, "turns")])
 def test_a_run_without_a_reference_flow_knows_its_camera(step, camera):
-    video = _Pairs([Sample("", *panning(2, step=step))])
+    video = PairList([Sample("", *panning(2, step=step))])
     facts = measure(set_up(DistillConfig(), video, video, None, AS_IT_IS), None, {})
     assert (facts.camera, facts.noise) == (camera, None)
 
@@ -107,7 +107,7 @@ def test_a_run_measures_the_noise_and_its_plan_repeats_it(noise, step, factor, t
     monkeypatch.chdir(tmp_path)
     written(tmp_path / "clip", panning(3, step=step, noise=noise, size=(100, 150)))
     with (
-        patch.object(shared, "_with_rates", wraps=shared._with_rates) as rates,
+        patch.object(shared, "with_rates", wraps=shared.with_rates) as rates,
         patch.object(shared, "camera_example", wraps=shared.camera_example) as examples,
     ):
         mdflow.distill("clip", "run", steps=2, student="ladderflow", settings=SMALL)

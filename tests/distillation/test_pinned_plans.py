@@ -6,8 +6,8 @@ import pytest
 import yaml
 from planning import planned
 
+from mdflow.system.settings import flat
 from mdflow.training.request import Request
-from mdflow.training.runs.folder import flat
 
 FILE = Path(__file__).with_name("pinned_plans.yaml")
 PINNED = yaml.safe_load(FILE.read_text(encoding="utf-8"))

@@ -95,7 +95,7 @@ def test_a_runs_config_gives_its_plan_again(settings, tmp_path):
 
 @pytest.mark.parametrize(("network", "share"), [(load, 0.1), (create, 1)])
 def test_weights_from_a_file_are_only_fine_tuned_if_they_are_well_ahead_of_dis(network, share, tmp_path, monkeypatch):
-    monkeypatch.setattr("mdflow.training.start._is_near_shipped", lambda _: False)
+    monkeypatch.setattr("mdflow.training.start.is_near_shipped", lambda _: False)
     (mine := network("ladderflow"))._fine_tuned = False
     save_network(file := tmp_path / "mine.safetensors", mine)
     assert planned(f"teacher.name=ladderflow teacher.init={file} never_worse=false")[1][1].rate_share == share

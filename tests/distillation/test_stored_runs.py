@@ -29,10 +29,10 @@ from mdflow.distillation.stored_plan import beside_turns, store_plan, stored_tur
 from mdflow.distillation.turn import PER_TURN, Turn
 from mdflow.errors import InputError
 from mdflow.migrations.configs import ENDED
-from mdflow.system.settings import build
+from mdflow.system.settings import build, flat
 from mdflow.training import start as _start
 from mdflow.training.request import Request
-from mdflow.training.runs.folder import flat, open_run
+from mdflow.training.runs.folder import open_run
 
 ROOT, ARCHIVE = Path(__file__).parents[2], Path(__file__).with_name("stored_runs.tar.xz")
 UNCOMPARED = "out", "student_turn", "teacher_turn", "format", "recipe", "recipe_values"  # they only lead to the rest

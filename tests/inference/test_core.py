@@ -18,16 +18,16 @@ from mdflow.inference.core.preset import SHRINK, given_plan, preset_plan
 from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.presets import PRESETS, shipped_network
 from mdflow.inference.refiner.plans import (
-    _PLANAR,
     EARLIER,
     NETWORK,
+    PLANAR,
     Meet,
+    PlanarSettle,
     Reverse,
     Search,
     Settle,
     Solve,
     Vote,
-    _PlanarSettle,
     own,
     sides,
 )
@@ -123,7 +123,7 @@ def test_a_plan_without_a_network_is_refused_where_none_is_given():
         (),
         (Search(32, 1, 2), Settle(16, 8, 0, 2), Solve(4, 3, 2), Vote(2, own(CAMERA) + sides(3, NETWORK), 40, calm=0.1)),
         (Search(4, 1, 1), Search(1, 1, 1), Settle(1, 8, 5, 1), Vote(8, own(EARLIER), 8), Solve(2, 2, 3, 0.1)),
-        (Search(8, 1, 1), _PlanarSettle(16), Vote(4, own(_PLANAR)), _PlanarSettle(2, 8, 1, 3)),
+        (Search(8, 1, 1), PlanarSettle(16), Vote(4, own(PLANAR)), PlanarSettle(2, 8, 1, 3)),
         (Reverse(8), Meet(4), Vote(4, own(NETWORK)), Meet(8, last=True), Vote(1, own(CAMERA))),
     ],
     ids=len,
@@ -140,7 +140,7 @@ def test_other_plans_need_no_other_code(plan, fit):
     [
         ((Vote(4, own(CAMERA)),), "before any search"),
         ((Search(1, 1, 1), Vote(4, own(CAMERA))), "before any search"),
-        ((_PlanarSettle(4),), "before any search"),
+        ((PlanarSettle(4),), "before any search"),
         ((Meet(4),), "no backward flow"),
         ((Search(12, 1, 1),), "power of two"),
         ((Settle(4, 24),), "not 8, 16 or 32"),

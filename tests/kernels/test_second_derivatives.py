@@ -12,7 +12,7 @@ from mdflow.kernels.census import CensusDistance
 from mdflow.kernels.cosines import cosines
 from mdflow.kernels.listed_correlation import listed_correlation
 from mdflow.kernels.native import panel, without_kernels
-from mdflow.kernels.normalization import _InstanceNorm
+from mdflow.kernels.normalization import InstanceNormFunction
 from mdflow.kernels.sweeps import swept
 from mdflow.kernels.tiled_correlation import tiled_correlation
 from mdflow.kernels.warp import Warp
@@ -28,7 +28,7 @@ KERNELS: dict[str, tuple[Callable[..., Tensor], list[tuple[int, ...]]]] = {
     "convolution": (lambda *all: WinogradConvolution.apply(*all, 1, 0.1, 2) / 9, [MAPS, (32, 32, 3, 3), (32,)]),
     "warp": (lambda maps, flow: Warp.apply(maps, (0.5 + flow / 16).mT), [MAPS, (2, 2, 7, 6)]),
     "warp by its own flow": (lambda maps: Warp.apply(maps, 0.5 + maps[:, :2] / 16), [MAPS]),
-    "norm": (lambda maps: _InstanceNorm.apply(maps, 1e-5, True), [MAPS]),
+    "norm": (lambda maps: InstanceNormFunction.apply(maps, 1e-5, True), [MAPS]),
     "census": (lambda *grays: CensusDistance.apply(*grays, 2) / 9, [(2, 1, 6, 7)] * 2),
     "cosines": (lambda *maps: torch.cat(cosines(*maps, 0.1)), [MAPS] * 2),
     "listed": (lambda *maps: listed_correlation(*maps, [(0, 1), (-2, 1)]), [MAPS] * 2),

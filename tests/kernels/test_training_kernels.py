@@ -6,7 +6,7 @@ import torch.nn.functional as F
 
 from mdflow.errors import InputError
 from mdflow.kernels.native import panel, without_kernels
-from mdflow.kernels.normalization import _InstanceNorm
+from mdflow.kernels.normalization import InstanceNormFunction
 from mdflow.kernels.sweeps import KernelSweeps
 from mdflow.kernels.warp import Warp, has_warp
 from mdflow.networks.solver import Sweeps
@@ -63,7 +63,7 @@ def test_instance_norm(channels, relu):
     def plain(x):
         return F.instance_norm(x).relu() if relu else F.instance_norm(x)
 
-    assert_alike(lambda x: _InstanceNorm.apply(x, 1e-5, relu), plain, 3 + 2 * torch.randn(2, channels, 23, 29))
+    assert_alike(lambda x: InstanceNormFunction.apply(x, 1e-5, relu), plain, 3 + 2 * torch.randn(2, channels, 23, 29))
 
 
 @pytest.mark.parametrize(
@@ -72,7 +72,7 @@ def test_instance_norm(channels, relu):
         (Warp, (torch.ones(1, 32, 4, 4), torch.ones(1, 2, 4, 3))),
         (Warp, (torch.ones(1, 30, 4, 4), torch.ones(1, 2, 4, 4))),
         (KernelSweeps, (torch.ones(2, 7, 9), torch.ones(2), 1)),
-        (_InstanceNorm, (torch.ones(1, 8, 4, 4).bfloat16(), 1e-5, True)),
+        (InstanceNormFunction, (torch.ones(1, 8, 4, 4).bfloat16(), 1e-5, True)),
     ],
 )
 def test_what_does_not_fit_is_refused(kernel, given):

@@ -38,7 +38,7 @@ class Layouts(TorchDispatchMode):
 
 @pytest.fixture
 def layouts(monkeypatch: pytest.MonkeyPatch) -> Iterator[Layouts]:
-    monkeypatch.setattr("mdflow.ops.geometry._CHANNELS_FIRST", ("cpu",))
+    monkeypatch.setattr("mdflow.ops.geometry.CHANNELS_FIRST", ("cpu",))
     with without_kernels(), backend("plain"), Layouts() as seen:
         yield seen
 

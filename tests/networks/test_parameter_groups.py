@@ -5,7 +5,7 @@ import torch
 
 from mdflow.config import OptimiserConfig
 from mdflow.networks import create
-from mdflow.training.optimiser import _with_rates, set_rate
+from mdflow.training.optimiser import set_rate, with_rates
 
 
 @pytest.mark.parametrize(("name", "options"), [("fastflownet", {"head": True}), ("ladderflow", {})])
@@ -21,7 +21,7 @@ def test_each_part_of_a_group_has_parameters(name, options):
 def test_the_encoder_takes_steps_of_its_own_rate(name):
     network, config = create(name), OptimiserConfig(learning_rate=1e-3, weight_decay=0, warm_up=0, decay_biases=False)
     before = {key: weight.detach().clone() for key, weight in network.named_parameters()}
-    optimiser = _with_rates(network, config, {"encoder": 7})
+    optimiser = with_rates(network, config, {"encoder": 7})
     set_rate(optimiser, config, 1 / 100)
     for weight in network.parameters():
         weight.grad = torch.ones_like(weight)

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from mdflow.data.io import write_image
-from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.sample import PairList, Sample
 from mdflow.distillation.session import NO_MOTION
 from mdflow.networks import create
 from mdflow.reports import sections, training
@@ -33,7 +33,7 @@ def start():
 def report(tmp_path, start):
     def written(remarks=(), trained=True):
         frame = np.random.default_rng(0).integers(0, 256, (64, 64, 3), np.uint8)
-        result, video = copy.deepcopy(start), {"your video": _Pairs([Sample("<pair>", frame, frame)])}
+        result, video = copy.deepcopy(start), {"your video": PairList([Sample("<pair>", frame, frame)])}
         next(result.parameters()).data += 0.01 * trained
         networks, examiner = {"teacher": Learned(start, result)}, lambda _: SimpleNamespace(score=9)
         training.write_report(tmp_path, "Training <it>.", remarks, networks, FIGURES, examiner, video, ())

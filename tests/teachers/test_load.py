@@ -209,11 +209,11 @@ def test_weights_of_another_network_are_refused_with_its_name(tmp_path):
 
 def test_shipped_weights_serve_unless_an_option_changes_the_tensors(tmp_path, monkeypatch):
     monkeypatch.setattr(teachers, "WEIGHTS", tmp_path)
-    assert not teachers._fits_shipped("raft", {})
+    assert not teachers.fits_shipped("raft", {})
     save_network(tmp_path / "raft.safetensors", network := create("raft"))
     assert same_weights(network, load("raft", "shipped"))
-    assert teachers._fits_shipped("raft", {"iterations": 3})
-    assert not teachers._fits_shipped("raft", {"context_norm": "instance"})
+    assert teachers.fits_shipped("raft", {"iterations": 3})
+    assert not teachers.fits_shipped("raft", {"context_norm": "instance"})
     with pytest.raises(InputError, match=r"and \d+ more\. They were trained with context_norm=batch"):
         load("raft", context_norm="instance")
 

@@ -19,7 +19,7 @@ from mdflow.distillation.loss import label_terms
 from mdflow.ops.geometry import enlarge, inside_frame, warp
 from mdflow.training.devices import to_device
 from mdflow.training.head import camera_example, head_loss, learning_head
-from mdflow.training.optimiser import _with_rates, update
+from mdflow.training.optimiser import update, with_rates
 from teachers import load
 
 
@@ -92,7 +92,7 @@ def test_a_spoiled_head_learns_and_is_frozen_afterwards(network):
     held_out = crops(example, 4, rng)
     before = head_loss(network.refinement, held_out).item()
     with learning_head(network):
-        optimiser = _with_rates(network, OptimiserConfig(learning_rate=1e-4, orthogonal=True), {"head": 100})
+        optimiser = with_rates(network, OptimiserConfig(learning_rate=1e-4, orthogonal=True), {"head": 100})
         for group in optimiser.param_groups:
             group["lr"] *= group.get("share", 1)
         for _ in range(15):

@@ -6,7 +6,7 @@ import torch
 from pictures import shifted_pair
 from toy import Pairs, Stopped, Translation, captured
 
-from mdflow.config import AugmentConfig, DistillConfig, PretrainConfig, _recipe
+from mdflow.config import AugmentConfig, DistillConfig, PretrainConfig, recipe_settings
 from mdflow.networks import create
 from mdflow.training import pretrain
 from mdflow.training.pretrain import (
@@ -211,6 +211,6 @@ def test_a_stopped_run_goes_on_to_the_very_same_weights(tmp_path):
 
 
 def test_trained_weights_start_with_the_occlusion_that_they_can_see():
-    found, taught = PretrainConfig(**_recipe("pretrain", "finetune")).loss, DistillConfig().loss
+    found, taught = PretrainConfig(**recipe_settings("pretrain", "finetune")).loss, DistillConfig().loss
     for name in ("reduced", "mask_from", "forward_backward_from"):
         assert getattr(found, name) == getattr(taught, name), name

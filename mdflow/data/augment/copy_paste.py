@@ -16,8 +16,8 @@ from mdflow.config import RunConfig
 from mdflow.data.augment.distractors import add_wall, shadowed, vignetted
 from mdflow.data.batches import Batch, either_way, planes
 from mdflow.data.sample import Dataset
-from mdflow.data.scenes.scenery import draw_outline, random_direction
 from mdflow.ops.arrays import pixel_grid
+from mdflow.synthetic.scenery import draw_outline, random_direction
 from mdflow.system import ranks
 
 OUTLINES, SIDE = 256, 96  # how many shapes things have, and their size in pixels
@@ -75,7 +75,7 @@ class Things:
             box, into = np.s_[low[1] : high[1], low[0] : high[0]], placed(pose, np.full(2, SIDE / 2), centre - low)
             thing, alpha = (cv2.warpAffine(part, into, (high - low).tolist()) for part in (colours, outline))
             share, lit = alpha * np.float32(1 / 255), cv2.convertScaleAbs(thing, alpha=1 + rng.normal(0, wobble))
-            image[box] = _pasted(image[box], lit, share)
+            image[box] = pasted_over(image[box], lit, share)
             if image is images[0]:
                 motion = cv2.transform(self.places[box], placed(change, middle, end)) - self.places[box]
                 cv2.copyTo(motion, (alpha > 127).view(np.uint8), flow[box])
@@ -135,7 +135,7 @@ class Collages(Things):
         return images, cv2.transform(ends, cv2.invertAffineTransform(second)) - self.places, known
 
 
-def _pasted(image: np.ndarray, colours: np.ndarray, alpha: np.ndarray) -> np.ndarray:
+def pasted_over(image: np.ndarray, colours: np.ndarray, alpha: np.ndarray) -> np.ndarray:
     """The image behind colours of its size and type, which cover the share `alpha` (H,W) of each pixel."""
     share = alpha.astype(np.float32, copy=False).clip(0, 1)
     return cv2.blendLinear(colours, image, share, 1 - share)

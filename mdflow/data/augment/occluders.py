@@ -9,10 +9,10 @@ from collections.abc import Sequence
 import cv2
 import numpy as np
 
-from mdflow.data.augment.copy_paste import _pasted
+from mdflow.data.augment.copy_paste import pasted_over
 from mdflow.data.augment.distractors import add_wall, banded, shadowed, vignetted, waves
-from mdflow.data.h264 import after_h264
-from mdflow.data.scenes.scenery import random_direction
+from mdflow.synthetic.h264 import after_h264
+from mdflow.synthetic.scenery import random_direction
 
 Labelled = tuple[np.ndarray, ...]  # two images (H,W,3) uint8, their flow (2,H,W), and where that is known (H,W)
 Size = tuple[int, ...]
@@ -97,7 +97,7 @@ def with_fence(pair: Labelled, rng: np.random.Generator) -> Labelled:
 def _behind(pair: Labelled, layers: Sequence[np.ndarray], motion: np.ndarray) -> Labelled:
     """A pair behind a layer (H,W,4) in each frame, which has that motion (2,H,W); images and layers in float32."""
     frames = zip(pair[:2], layers, strict=True)
-    images = [_pasted(image.astype(np.float32), layer[..., :3], layer[..., 3]) for image, layer in frames]
+    images = [pasted_over(image.astype(np.float32), layer[..., :3], layer[..., 3]) for image, layer in frames]
     covered = layers[0][..., 3] > 0.5
     return *images, np.where(covered, motion, pair[2]), pair[3] | covered
 

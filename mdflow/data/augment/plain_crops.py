@@ -3,7 +3,7 @@
 import numpy as np
 
 from mdflow.data.batches import Batch, cut, either_way, planes
-from mdflow.data.sample import Sample, _added_in
+from mdflow.data.sample import Sample, added_in
 from mdflow.ops.geometry import enlarge
 from mdflow.ops.losses import labels_at
 
@@ -31,7 +31,7 @@ def plain_crop(
     flow = (part(pair.flow12, first) + (first - second)[::-1]) * (across, down)
     parts = {"image1": part(pair.image1, first), "image2": part(pair.image2, second)}
     parts |= {"flow12": flow.astype(np.float32), "valid1": part(pair.known1, first)[..., None]}
-    parts["own1"] = parts["valid1"] & ~part(_added_in(pair), first)[..., None]
+    parts["own1"] = parts["valid1"] & ~part(added_in(pair), first)[..., None]
     return {name: planes(array) for name, array in parts.items()}
 
 

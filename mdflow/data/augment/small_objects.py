@@ -3,9 +3,9 @@
 import cv2
 import numpy as np
 
-from mdflow.data.augment.copy_paste import _pasted, placed, turned
+from mdflow.data.augment.copy_paste import pasted_over, placed, turned
 from mdflow.data.sample import Sample
-from mdflow.data.scenes.scenery import draw_outline, random_direction
+from mdflow.synthetic.scenery import draw_outline, random_direction
 
 SIDES = 8, 64  # pixels: the smallest and the largest object
 SPEEDS = 0.5, 8  # pixels a frame against the background: the slowest and the fastest
@@ -55,5 +55,5 @@ def paste(
     colours = cv2.warpAffine(thing[..., :3], place, size, flags=cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)
     alpha = cv2.GaussianBlur(cv2.warpAffine(thing[..., 3], place, size), (3, 3), 0.5)
     noisy = (colours + rng.normal(0, noise, colours.shape)).clip(0, 255).round().astype(np.uint8)
-    image[part] = _pasted(image[part], noisy, alpha)
+    image[part] = pasted_over(image[part], noisy, alpha)
     return part, alpha

@@ -192,10 +192,10 @@ def successive(images: list[Path]) -> list[tuple[Path, Path]]:
 
 def list_folders(folder: Path) -> list[Path]:
     """The folders in a folder, in natural order, but for mdflow's results; none if it cannot be looked into."""
-    return [path for path in _all_folders(folder) if not is_written_folder(path)]
+    return [path for path in all_folders(folder) if not is_written_folder(path)]
 
 
-def _all_folders(folder: Path) -> list[Path]:
+def all_folders(folder: Path) -> list[Path]:
     """As `list_folders`, with mdflow's results."""
     try:
         folders = [folder / entry.name for entry in folder_entries(folder) if entry.is_dir()]

@@ -79,7 +79,7 @@ def _pairs_of(root: Path, films: list[Film], step: int) -> list[Pair]:
     return pairs + following
 
 
-def _say_if_paired(root: Path, folders: list[Path]) -> None:
+def say_if_paired(root: Path, folders: list[Path]) -> None:
     """Warn where folders that are about to be read as videos hold first and second frames."""
     if two := next(paired([film for folder in folders for film in arrange(list_images(folder)).films]), None):
         say_once(

@@ -43,19 +43,19 @@ def in_sintel(split: Path, inner: str) -> Options | None:
 def in_kitti(cameras: tuple[str, ...], split: Path, inner: str) -> Options | None:
     """Below a split lie cameras and labels."""
     if inner in cameras:
-        has_frames = kitti.split_has_frames(split, (inner,), kitti._ANY_FRAME)
+        has_frames = kitti.split_has_frames(split, (inner,), kitti.ANY_FRAME)
         return split_options(split, camera=inner) if has_frames else None
     is_known = not inner or re.match(r"(flow|disp|viz|obj)_", inner)
-    return split_options(split) if is_known and kitti.split_has_frames(split, cameras, kitti._ANY_FRAME) else None
+    return split_options(split) if is_known and kitti.split_has_frames(split, cameras, kitti.ANY_FRAME) else None
 
 
 def in_raw(folder: Path, inner: str) -> Options | None:
     """A date holds drives, and a drive cameras; people keep both outside of their root too."""
     if inner:
-        is_camera = re.fullmatch(r"image_0[0-3]", inner) and kitti._is_drive(folder)
+        is_camera = re.fullmatch(r"image_0[0-3]", inner) and kitti.is_drive(folder)
         return {"root": folder, "cameras": (inner[-2:],)} if is_camera else None
     folders = list_folders(folder)
-    drives = [one for one in (folder, *folders) if kitti._is_drive(one)]
+    drives = [one for one in (folder, *folders) if kitti.is_drive(one)]
     if not drives or not (drives[0].name.startswith(folder.name) or drives == folders):
         return None
     has_colour = any(any(drive.glob("image_0[23]")) for drive in drives)

@@ -23,8 +23,8 @@ from mdflow.system.paths import at_home
 SPLITS = ("training", "testing")
 LABELLED_FRAMES = range(9, 13)
 """Frames of a multi-view scene around its labelled pair (10, 11): unsupervised training leaves them out."""
-_RIGHT = ("image_3", "colored_1", "image_1")  # the cameras that the ground truth is not of
-_ANY_FRAME = "000*_[0-2][0-9].*"
+RIGHT = ("image_3", "colored_1", "image_1")  # the cameras that the ground truth is not of
+ANY_FRAME = "000*_[0-2][0-9].*"
 
 
 class Kitti2015(FileDataset):
@@ -62,7 +62,7 @@ class Kitti2012(Kitti2015):
 
     name = "kitti2012"
     images = ("colored_0", "image_0")
-    _cameras = ("colored_0", "image_2", "image_0", *_RIGHT)  # the multi-view extension has its colour in image_2
+    _cameras = ("colored_0", "image_2", "image_0", *RIGHT)  # the multi-view extension has its colour in image_2
     expected = "ROOT/training/colored_0/000000_10.png and 000000_11.png (or testing/...) with training/flow_occ beside"
 
 
@@ -84,7 +84,7 @@ class Kitti2015Multiview(FileDataset):
         require_cameras([camera] if camera else [], self._cameras, self.name)
         folder = image_folder(at_home(root), split, (camera,) if camera else (*self.images, "image_2"), self.expected)
         if not camera:  # unpacked over the set, the extension may lie in other folders than the labelled pairs
-            folder = _extended(folder.parent, (folder.name, *self._cameras)) or folder
+            folder = extended(folder.parent, (folder.name, *self._cameras)) or folder
         images = (image for image in list_images(folder) if re.fullmatch(r"\d+_\d+", image.stem))
         frames = {image.stem: image for image in images}
         pairs = [
@@ -128,7 +128,7 @@ class KittiRaw(FileDataset):
         require_cameras(cameras, ("00", "01", "02", "03"), self.name)
         pairs = []
         folder = require_folder(at_home(root), self.expected)
-        for drive in raw_drives(folder) or filter(_is_drive, (folder, *list_folders(folder))):
+        for drive in raw_drives(folder) or filter(is_drive, (folder, *list_folders(folder))):
             for camera in cameras:
                 images = list_images(drive / f"image_{camera}" / "data")
                 name = f"{drive.name}/{camera}"
@@ -151,18 +151,18 @@ def raw_drives(root: Path) -> list[Path]:
     ]
 
 
-def _is_drive(folder: Path) -> bool:
+def is_drive(folder: Path) -> bool:
     """Whether a folder is a raw drive, wherever it lies."""
     return bool(re.match(r"\d+_\d+_\d+_drive_", folder.name)) and any(folder.glob("image_0?"))
 
 
-def _extended(split: Path, cameras: tuple[str, ...]) -> Path | None:
+def extended(split: Path, cameras: tuple[str, ...]) -> Path | None:
     """The folder of the first of these cameras that has frames of the multi-view extension."""
     frames = "000*_0[0-7].*", "000*_1[4-9].*"
     return next((split / one for one in cameras if any(split_has_frames(split, (one,), name) for name in frames)), None)
 
 
-def _name_of(options: dict[str, Any], labelled: bool = True) -> str:
+def name_of(options: dict[str, Any], labelled: bool = True) -> str:
     """Which of the four sets lies where the options say.
 
     `labelled`: the benchmark's pairs are meant, unless the multi-view extension was unpacked without the benchmark.
@@ -171,11 +171,11 @@ def _name_of(options: dict[str, Any], labelled: bool = True) -> str:
     camera = options.get("camera")
     cameras = (str(camera),) if camera else Kitti2012._cameras
     is_2012 = any((split / name).is_dir() for name in Kitti2012._cameras if name not in Kitti2015._cameras)
-    if "image_2" in cameras and (split / "image_2").is_dir() and not _extended(split, ("image_2",)):
+    if "image_2" in cameras and (split / "image_2").is_dir() and not extended(split, ("image_2",)):
         is_2012 = False  # both years in one folder
     training, scored = options["root"] / SPLITS[0], split_has_frames(split, cameras, "000*_10.*")
     has_benchmark = scored and (not training.is_dir() or any((one / "flow_occ").is_dir() for one in (split, training)))
-    is_benchmark = (labelled and has_benchmark and "leave_out" not in options) or not _extended(split, cameras)
+    is_benchmark = (labelled and has_benchmark and "leave_out" not in options) or not extended(split, cameras)
     return f"kitti{2012 if is_2012 else 2015}{'' if is_benchmark else '_multiview'}"
 
 
@@ -202,7 +202,7 @@ def kitti_pair(image1: Path) -> PairFiles:
     image2 = image_at(image1.parent, image1.stem.removesuffix("_10") + "_11")
     if not image2.exists():
         raise InputError(f"{image2} is missing: {image1} has no second frame; complete the data set.")
-    if image1.parent.name in _RIGHT:
+    if image1.parent.name in RIGHT:
         return PairFiles(image1.stem, image1, image2)
     split = image1.parent.parent
     return PairFiles(

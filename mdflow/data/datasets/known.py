@@ -9,7 +9,7 @@ from mdflow.data.datasets.files import entries, list_folders
 from mdflow.data.datasets.frames import Frames
 from mdflow.data.datasets.hd1k import Hd1k
 from mdflow.data.datasets.inner_folders import part_at
-from mdflow.data.datasets.kitti import Kitti2012, Kitti2012Multiview, Kitti2015, Kitti2015Multiview, KittiRaw, _name_of
+from mdflow.data.datasets.kitti import Kitti2012, Kitti2012Multiview, Kitti2015, Kitti2015Multiview, KittiRaw, name_of
 from mdflow.data.datasets.left_out import say_written
 from mdflow.data.datasets.middlebury import Middlebury
 from mdflow.data.datasets.own_pairs import OwnPairs
@@ -62,15 +62,15 @@ def found_at(path: Path) -> tuple[str, dict[str, object]]:
     A folder inside a dataset gives its split, pass and camera; the folder around one dataset is that dataset.
     Raises InputError where nothing is known, with the path to give instead if there is one.
     """
-    return _found_with(path, {})
+    return found_with(path, {})
 
 
-def _found_with(path: Path, given: dict[str, object]) -> tuple[str, dict[str, object]]:
+def found_with(path: Path, given: dict[str, object]) -> tuple[str, dict[str, object]]:
     """As `found_at`, for a source with options, which may tell what is meant."""
     name, found = _layout_at(path)
-    if name in PUBLISHED and "step" in given and _inner_folder(name, path):  # only plain frames have a step
+    if name in PUBLISHED and "step" in given and inner_folder(name, path):  # only plain frames have a step
         return "frames", {"root": path}
-    return _name_of(found | given) if name.startswith("kitti20") else name, found
+    return name_of(found | given) if name.startswith("kitti20") else name, found
 
 
 def _layout_at(path: Path) -> tuple[str, dict[str, object]]:
@@ -118,13 +118,13 @@ def place_of(name: str, path: Path) -> dict[str, object]:
     return place_of(name, inside[0]) if len(inside) == 1 else {"root": path}
 
 
-def _inner_folder(name: str, path: Path) -> Path | None:
+def inner_folder(name: str, path: Path) -> Path | None:
     """The path as the dataset of that name spells it, if it is a folder inside that dataset."""
     part = None if name not in PUBLISHED or known_layout(path, [name]) else part_at(path, name)
     return part.folder if part else None
 
 
-def _was_read_as_frames(path: Path) -> bool:
+def was_read_as_frames(path: Path) -> bool:
     """Whether a path lies so deep inside a published set that earlier releases did not know it as a part of that."""
     if not path.is_dir():
         return False

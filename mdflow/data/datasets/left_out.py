@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
-from mdflow.data.datasets.files import _all_folders, entries, folders_below, is_film, list_folders, list_images
+from mdflow.data.datasets.files import all_folders, entries, folders_below, is_film, list_folders, list_images
 from mdflow.data.datasets.written import PREDICTED, has_flow_pictures, is_written_folder
 from mdflow.data.decoding.levels import say_once
 from mdflow.data.decoding.stacks import is_stack
@@ -54,6 +54,6 @@ def say_left_out(root: Path, taken: Iterable[Path]) -> None:
 
 def say_written(root: Path) -> None:
     """Name the folders in and below a folder that are skipped because mdflow wrote them."""
-    inner = (path for folder in (root, *folders_below(root, DEEPEST)) for path in _all_folders(folder))
+    inner = (path for folder in (root, *folders_below(root, DEEPEST)) for path in all_folders(folder))
     if names := [path.relative_to(root).as_posix() for path in inner if is_written_folder(path)]:
         say_once(f"{root}: left out {listed(names)}, which mdflow wrote; to read such a folder, give it by itself.")

@@ -7,16 +7,16 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.sample import Sample
-from mdflow.data.scenes.drives.dashcam import Drive
-from mdflow.data.scenes.featureless import featureless
-from mdflow.data.scenes.hardness import hard_textures, with_shadows
-from mdflow.data.scenes.recording import compress, expose, open_shutter
-from mdflow.data.scenes.regular import regular_surfaces
-from mdflow.data.scenes.scene import Layer, View, flow_to, view, visible_in
-from mdflow.data.scenes.scenery import camera_scene, layered_scene
-from mdflow.data.scenes.stillness import BLANK, blank_ground, stands_still
-from mdflow.data.scenes.textures import make_textures, to_uint8
 from mdflow.errors import InputError
+from mdflow.synthetic.drives.dashcam import Drive
+from mdflow.synthetic.featureless import featureless
+from mdflow.synthetic.hardness import hard_textures, with_shadows
+from mdflow.synthetic.recording import compress, expose, open_shutter
+from mdflow.synthetic.regular import regular_surfaces
+from mdflow.synthetic.scene import Layer, View, flow_to, view, visible_in
+from mdflow.synthetic.scenery import camera_scene, layered_scene
+from mdflow.synthetic.stillness import BLANK, blank_ground, stands_still
+from mdflow.synthetic.textures import make_textures, to_uint8
 
 
 @dataclass

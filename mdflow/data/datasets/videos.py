@@ -9,7 +9,7 @@ import numpy as np
 
 from mdflow.data.curation.curate import curate as curate_clip
 from mdflow.data.datasets.files import entries, folders_below, is_film, list_folders, list_images, natural
-from mdflow.data.datasets.frames import FrameFolder, _say_if_paired
+from mdflow.data.datasets.frames import FrameFolder, say_if_paired
 from mdflow.data.datasets.left_out import frames_beside_videos, say_left_out
 from mdflow.data.decoding.levels import say_once
 from mdflow.data.decoding.stacks import Stack, open_film, stacks_among
@@ -67,7 +67,7 @@ class Videos:
         folders = frames_beside_videos(self.root) if frames else []
         if frames:
             say_left_out(self.root, [self.root, *videos, *folders])
-            _say_if_paired(self.root, folders)
+            say_if_paired(self.root, folders)
         for path in videos + folders:
             try:
                 self.clips.append(curated_clip(path) if curate else whole_clip(path, step))

@@ -18,28 +18,28 @@ def upright(frame: av.VideoFrame, levels: Levels | None = None) -> np.ndarray:
     """
     if levels:
         image = np.repeat(to_8_bits(deep_gray(frame), levels)[..., None], 3, axis=2)
-    elif _has_alpha(frame):
+    elif has_alpha(frame):
         image = without_alpha(frame.to_ndarray(format="rgba", threads=1))
     else:
         image = frame.to_ndarray(format="rgb24", threads=1)
     if frame.interlaced_frame:
         image = first_field(image)
-    return _as_flagged(image, frame)
+    return as_flagged(image, frame)
 
 
-def _has_alpha(frame: av.VideoFrame) -> bool:
+def has_alpha(frame: av.VideoFrame) -> bool:
     return frame.format.has_palette or any(component.is_alpha for component in frame.format.components)
 
 
-def _is_sideways(frame: av.VideoFrame) -> bool:
+def is_sideways(frame: av.VideoFrame) -> bool:
     (a, b), (c, d) = np.abs(orientation(frame))
     return bool(a + d < b + c)
 
 
-def _as_flagged(image: np.ndarray, frame: av.VideoFrame) -> np.ndarray:
+def as_flagged(image: np.ndarray, frame: av.VideoFrame) -> np.ndarray:
     """A frame's pixels (H,W,C), turned and mirrored."""
     (a, b), (c, d) = orientation(frame)
-    if _is_sideways(frame):
+    if is_sideways(frame):
         image, a, d = image.transpose(1, 0, 2), c, b
     return np.ascontiguousarray(image[:: -1 if d < 0 else 1, :: -1 if a < 0 else 1])
 

@@ -6,7 +6,7 @@ from os.path import commonpath
 from pathlib import Path
 
 from mdflow.data.datasets.files import is_image, list_images
-from mdflow.data.datasets.frames import _say_if_paired, clip_folders, folders_of_frames, frames_below
+from mdflow.data.datasets.frames import clip_folders, folders_of_frames, frames_below, say_if_paired
 from mdflow.data.datasets.known import LABELLED, known_layout
 from mdflow.data.datasets.left_out import frames_beside_videos, say_left_out, say_written
 from mdflow.data.datasets.videos import list_videos, videos_below
@@ -37,7 +37,7 @@ def clips_of(source: Path) -> list[Path]:
         raise InputError(f"{source} holds no video and no image; expected videos or frames.")
     if source.is_dir():
         say_left_out(source, folders + videos)
-        _say_if_paired(source, folders)
+        say_if_paired(source, folders)
     return folders + videos
 
 

@@ -9,10 +9,10 @@ from functools import lru_cache
 import cv2
 import numpy as np
 
-from mdflow.data.scenes.drives.rendering import Part
 from mdflow.distillation.drives.fitting import robust_solution
 from mdflow.distillation.drives.road_network import View
 from mdflow.ops.arrays import length, pixel_grid
+from mdflow.synthetic.drives.rendering import Part
 
 Point = tuple[float, float]
 

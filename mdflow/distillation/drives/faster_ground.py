@@ -5,7 +5,7 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
-from mdflow.data.sample import Sample, _added_in, _Completed
+from mdflow.data.sample import CompletedSample, Sample, added_in
 from mdflow.ops.arrays import length, pixel_grid
 
 FASTEST = 0.25  # the most that is added, as a share of the distance to the ground at the frame's lower edge
@@ -18,7 +18,7 @@ def with_faster_ground(pair: Sample, rng: np.random.Generator) -> Sample:
     The warp is that of a plane below the point that the added labels come from. The labels follow it exactly, and
     those that were added as standing stay in place. A pair without moving added labels is given as it is.
     """
-    flow, added = np.asarray(pair.flow12), _added_in(pair)
+    flow, added = np.asarray(pair.flow12), added_in(pair)
     is_moving, grid = length(flow) > 0, pixel_grid(added.shape)
     points, flows = (one[::8, ::8][(added & is_moving)[::8, ::8]] for one in (grid, flow))
     normals = flows[:, ::-1] * (1, -1)
@@ -40,4 +40,4 @@ def with_faster_ground(pair: Sample, rng: np.random.Generator) -> Sample:
         return replace(pair, image2=nearer(pair.image2, cv2.INTER_LINEAR), flow12=flow)
     valid, added = (nearer(mask.view(np.uint8)) > 0 for mask in (pair.known1, added))
     flow = sources + nearer(flow) - (rays - rays[0, 0])
-    return _Completed(pair.name, nearer(pair.image1, cv2.INTER_LINEAR), pair.image2, flow, valid, added1=added)
+    return CompletedSample(pair.name, nearer(pair.image1, cv2.INTER_LINEAR), pair.image2, flow, valid, added1=added)

@@ -8,13 +8,13 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
-from mdflow.data.scenes.drives.rendering import Part
 from mdflow.distillation.drives.ego_motion import APART, LIKELY, Motion
 from mdflow.distillation.drives.fitting import corrected
 from mdflow.distillation.drives.road_network import View, gray_cells, on_cells
 from mdflow.distillation.drives.speed import detail_of
 from mdflow.distillation.labels.labels import LabelledPair, Labels, Origin
 from mdflow.ops.arrays import length, sampled
+from mdflow.synthetic.drives.rendering import Part
 
 POSSIBLE = 0.25  # the probability from which a pixel may show a part
 STANDING = 0.2  # share of the expected flow below which a label is wrong even if it matches, as a lane's line does

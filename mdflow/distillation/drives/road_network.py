@@ -9,7 +9,7 @@ import numpy as np
 import torch
 from safetensors.torch import load_file
 
-from mdflow.config import _ROADS
+from mdflow.config import ROADS
 from mdflow.inference.predictor import image_tensor
 from mdflow.networks.parts import PartsHead
 from mdflow.networks.raft import FACTOR, RAFT
@@ -57,7 +57,7 @@ class RoadNetwork:
     def modules(self) -> tuple[RAFT, PartsHead]:
         """Opened when the first pair comes, without drawing a random number."""
         with torch.random.fork_rng(devices=[]):
-            raft, parts = self.student or load("raft", _ROADS), PartsHead()
+            raft, parts = self.student or load("raft", ROADS), PartsHead()
         assert isinstance(raft, RAFT)
         parts.load_state_dict(load_file(WEIGHTS / "raft_roads_parts.safetensors"))
         raft.seen_side = 0

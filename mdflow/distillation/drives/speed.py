@@ -13,9 +13,9 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from mdflow.data.scenes.drives.rendering import Part
 from mdflow.distillation.drives.ego_motion import Motion, Point, agreement, coordinates_of
 from mdflow.distillation.drives.road_network import View
+from mdflow.synthetic.drives.rendering import Part
 
 POINTS = 1000  # cells of the ground with the largest change, which are compared
 LANES = 2.5  # camera heights to each side. Verges and barriers lie farther out, and would draw the speed up.

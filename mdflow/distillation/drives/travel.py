@@ -12,8 +12,7 @@ import numpy as np
 
 from mdflow.data.for_threads import for_thread
 from mdflow.data.frame_sizes import clips_by_name
-from mdflow.data.sample import Dataset, _spread_order
-from mdflow.data.scenes.drives.rendering import Part
+from mdflow.data.sample import Dataset, spread_order
 from mdflow.data.split import ForTraining
 from mdflow.distillation.drives.ego_motion import (
     Motion,
@@ -27,6 +26,7 @@ from mdflow.distillation.drives.ego_motion import (
 from mdflow.distillation.drives.road_network import RoadNetwork, View, gray_cells, is_large_enough
 from mdflow.distillation.drives.speed import Match, common_focus, matched
 from mdflow.distillation.labels.labels import BACKWARD, LabelledPair
+from mdflow.synthetic.drives.rendering import Part
 
 FIRST, MOST = 6, 16  # pairs that are looked at: the others only if one of the first has a road
 ENOUGH = 8  # travelling pairs, from which the focus of expansion is found; half of them for each of several clips
@@ -144,7 +144,7 @@ class Survey:
 
     def spread(self, indices: Sequence[int]) -> Iterator[Seen]:
         """Pairs from all over a part of the video, without repeated frames, cuts and frames that are too small."""
-        for index in (indices[one] for one in _spread_order(len(indices), 2 * MOST)):
+        for index in (indices[one] for one in spread_order(len(indices), 2 * MOST)):
             if index not in self.seen:
                 self.seen[index] = self.at(index)
             if seen := self.seen[index]:

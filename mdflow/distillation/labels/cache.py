@@ -10,7 +10,7 @@ from typing import Any
 
 import numpy as np
 
-from mdflow.data.sample import Sample, _Completed
+from mdflow.data.sample import CompletedSample, Sample
 from mdflow.errors import InputError
 from mdflow.system.storage import write_whole, writing
 
@@ -43,7 +43,7 @@ class LabelCache:
         parts = self.read(f"{index}.pair")
         for frame in "12" if "visible1" in parts else "":  # release 0.5.0 marked the pair's own labels instead
             parts[f"added{frame}"] = parts[f"valid{frame}"] & ~parts.pop(f"visible{frame}")
-        return (_Completed if "added1" in parts else Sample)(str(index), **parts)
+        return (CompletedSample if "added1" in parts else Sample)(str(index), **parts)
 
     def write(self, name: str, parts: Mapping[str, np.ndarray]) -> None:
         """Store arrays in one file, whose name is an index with a suffix."""

@@ -5,7 +5,7 @@ import torch
 from torch import Tensor
 
 from mdflow.config import ConfidenceConfig
-from mdflow.ops.geometry import _is_readable
+from mdflow.ops.geometry import is_readable
 from mdflow.ops.losses import inside_border
 from mdflow.ops.occlusion import visible_inside
 from mdflow.ops.unexplained import CENSUS_RADIUS, unexplained
@@ -37,7 +37,7 @@ def reliable_mask(image1: Tensor, image2: Tensor, flow12: Tensor, flow21: Tensor
 
 def image_quantile(values: Tensor, weight: Tensor, quantile: float) -> Tensor:
     """The quantile of each image's values where weight is set, (B,1,1,1); of an empty mask the maximum of all."""
-    is_plain = _is_readable(values) and values.is_cpu and values.dtype == torch.float32 and not values.requires_grad
+    is_plain = is_readable(values) and values.is_cpu and values.dtype == torch.float32 and not values.requires_grad
     if is_plain and isinstance(quantile, float) and values.sum().isfinite():
         # NumPy selects where PyTorch sorts.
         both = zip(values.numpy(), (weight != 0).expand_as(values).numpy(), strict=True)

@@ -7,7 +7,7 @@ from typing import NamedTuple, Self
 
 import numpy as np
 
-from mdflow.data.sample import Sample, _Completed
+from mdflow.data.sample import CompletedSample, Sample
 from mdflow.distillation.drives.ego_motion import Motion
 from mdflow.distillation.drives.road_network import View
 
@@ -98,7 +98,7 @@ class LabelledPair:
         pair = replace(pair, flow21=backward.flow, valid2=backward.valid()) if backward else pair
         if not any(labels.added().any() for labels in self.labels.values()):
             return pair
-        return _Completed(**vars(pair), added1=forward.added(), added2=backward.added() if backward else None)
+        return CompletedSample(**vars(pair), added1=forward.added(), added2=backward.added() if backward else None)
 
 
 Stage = Callable[[LabelledPair], LabelledPair]

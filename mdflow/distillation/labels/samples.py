@@ -13,7 +13,7 @@ from mdflow.data.augment.head_crops import Example, crop_of
 from mdflow.data.augment.plain_crops import SHIFT, enlarged_crop, plain_crop
 from mdflow.data.batches import Batch, cut, scaled
 from mdflow.data.large_frames import part_of
-from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.sample import PairList, Sample
 from mdflow.distillation.drives.faster_ground import with_faster_ground
 from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.labels.scale import labelling_shrink
@@ -50,7 +50,7 @@ class LabelSamples:
     def views(self) -> HardViews:
         """Made in the worker that needs them."""
         return HardViews(
-            _Pairs(), self.augment.crop, self.seed, self.augment.colour, self.augment.asymmetric, self.flips
+            PairList(), self.augment.crop, self.seed, self.augment.colour, self.augment.asymmetric, self.flips
         )
 
     def __getitem__(self, key: tuple[int, int, bool]) -> Batch:
@@ -72,7 +72,7 @@ class LabelSamples:
         shrink, (height, width) = self.shrink or labelling_shrink(pair.image1), self.augment.crop
         if not is_plain:
             largest = max(2 * height, VIEWED[0]), max(2 * width, VIEWED[1])
-            self.views.dataset = _Pairs([shrunk_part(pair, largest, max(shrink // 2, 1), rng)])
+            self.views.dataset = PairList([shrunk_part(pair, largest, max(shrink // 2, 1), rng)])
             view = self.views[number]
             return view | {"own1": view["valid1"], "plain": torch.tensor(False)}
         crop = plain_crop

@@ -7,10 +7,10 @@ from functools import partial
 
 import numpy as np
 
-from mdflow.data.batches import _covering
+from mdflow.data.batches import covering
 from mdflow.data.flow_files import FlowFiles
 from mdflow.data.large_frames import WIDE_WINDOW, WINDOW, binned, windowed
-from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.sample import PairList, Sample
 from mdflow.data.split import AS_IT_IS, ForTraining, bounded
 from mdflow.distillation.labels.labels import BothWays, LabelledPair
 from mdflow.distillation.labels.scale import FITS, labelling_shrink
@@ -95,7 +95,7 @@ class FromNetwork:
     def __call__(self, video: ForTraining, index: int) -> LabelledPair:
         pair = self.cropped(video[index]) if self.size == AS_IT_IS else with_flow(video[index], self.flow_of, self.size)
         around = video.around(index) if self.context else (None, None)
-        image0, image3 = (one if one is None else _covering(Sample("", one, one), self.size).image1 for one in around)
+        image0, image3 = (one if one is None else covering(Sample("", one, one), self.size).image1 for one in around)
         return LabelledPair.of(replace(pair, image0=image0), image3, self.to_neighbours)
 
     def cropped(self, pair: Sample) -> Sample:
@@ -110,5 +110,5 @@ class FromNetwork:
 
 def from_files(files: FlowFiles, size: tuple[int, int], video: ForTraining, index: int) -> LabelledPair:
     """The pair at an index with the flow of its files, shrunk to cover `size`."""
-    pair = next(files.labelled(_Pairs([video.unbinned(index)]), [0], size))
+    pair = next(files.labelled(PairList([video.unbinned(index)]), [0], size))
     return LabelledPair.of(bounded(binned(pair, video.binning), size))

@@ -12,18 +12,18 @@ from torch import Tensor
 from mdflow.inference.core.fastflownet import weights_of
 from mdflow.inference.core.plan import CAMERA_STEP, WITH_CAMERA_STEP, PackedStep, Plan, in_a_row, wholes
 from mdflow.inference.refiner.plans import (
-    _PLANAR,
+    PLANAR,
+    CameraStep,
     LastStep,
     Meet,
+    PlanarSettle,
+    Pyramid,
     Reverse,
     Search,
     Settle,
     Solve,
     Step,
     Vote,
-    _CameraStep,
-    _PlanarSettle,
-    _Pyramid,
 )
 from mdflow.inference.refiner.stored import RELEASED
 from mdflow.kernels.ladder import LAYERS
@@ -80,8 +80,8 @@ def refiner_plan(
     def steps(version: int) -> Iterator[PackedStep]:
         yield first()
         for place, step in enumerate(refiner):
-            if isinstance(step, _CameraStep | _Pyramid):
-                yield PackedStep(PYRAMID if isinstance(step, _Pyramid) else CAMERA_STEP, step.cell, None)
+            if isinstance(step, CameraStep | Pyramid):
+                yield PackedStep(PYRAMID if isinstance(step, Pyramid) else CAMERA_STEP, step.cell, None)
             elif isinstance(step, LastStep):
                 yield PackedStep(LAST_STEP, step.cell, weights[str(place)])
             elif isinstance(step, Reverse):
@@ -110,12 +110,12 @@ def version_of(step: Step) -> int:
     """The first version of the format that has the step: 2 added local planes."""
     if isinstance(step, LastStep):
         return WITH_LAST_STEP
-    if isinstance(step, _Pyramid):
+    if isinstance(step, Pyramid):
         return WITH_PYRAMID
-    if isinstance(step, _CameraStep):
+    if isinstance(step, CameraStep):
         return WITH_CAMERA_STEP
-    votes_on_planes = isinstance(step, Vote) and any(one.field == _PLANAR for one in step.candidates)
-    return 2 if votes_on_planes or isinstance(step, _PlanarSettle) else 1
+    votes_on_planes = isinstance(step, Vote) and any(one.field == PLANAR for one in step.candidates)
+    return 2 if votes_on_planes or isinstance(step, PlanarSettle) else 1
 
 
 def settings_of(step: Search | Vote | Settle | Solve | Meet, version: int) -> bytes:
@@ -126,5 +126,5 @@ def settings_of(step: Search | Vote | Settle | Solve | Meet, version: int) -> by
     if isinstance(step, Solve):
         return struct.pack("<iif", step.points, step.sweeps, step.softness)
     if isinstance(step, Settle) and version > 1:
-        return wholes(*step[1:], isinstance(step, _PlanarSettle))
+        return wholes(*step[1:], isinstance(step, PlanarSettle))
     return wholes(*step[1:])

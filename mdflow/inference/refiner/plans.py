@@ -14,7 +14,7 @@ from mdflow.kernels.refinement import SOFTNESS
 from mdflow.kernels.review import CAMERA, FLOW, MATCHES, Candidate
 
 EARLIER, NETWORK = CAMERA + 1, CAMERA + 2  # more fields: the flow before the last step, and as the network gave it
-_PLANAR = CAMERA + 3  # and the motion of the local plane
+PLANAR = CAMERA + 3  # and the motion of the local plane
 WEIGHTS = Path(__file__).parents[1] / "weights"
 
 
@@ -56,7 +56,7 @@ class Settle(NamedTuple):
     sweeps: int = 8
 
 
-class _PlanarSettle(Settle):
+class PlanarSettle(Settle):
     """One that smooths towards the motion of the local plane, not towards a constant flow and the camera's."""
 
 
@@ -73,13 +73,13 @@ class Meet(NamedTuple):
     last: bool = False
 
 
-class _CameraStep(NamedTuple):
+class CameraStep(NamedTuple):
     """The flow takes the camera's motion where the frames, compared on such cells, show a copy or a repetition."""
 
     cell: int = 4
 
 
-class _Pyramid(NamedTuple):
+class Pyramid(NamedTuple):
     """From 1080p on, LadderFlow runs on smaller frames, and the plan's first steps refine its flow there.
 
     These are the steps before the first one on finer cells than these, and before any Meet. The whole plan then starts
@@ -95,7 +95,7 @@ class LastStep(NamedTuple):
     cell: int = 8
 
 
-Step = Search | Vote | Solve | Settle | Reverse | Meet | _CameraStep | _Pyramid | LastStep
+Step = Search | Vote | Solve | Settle | Reverse | Meet | CameraStep | Pyramid | LastStep
 
 
 def own(last: int, *more: int) -> tuple[Candidate, ...]:
@@ -119,12 +119,12 @@ COARSE: tuple[Step, ...] = (
     Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES), 24),
     Settle(8, 32, 4, 14),
     # With the network's flow, a vote can undo what the steps before it did to a good one.
-    Vote(8, own(CAMERA, _PLANAR, NETWORK) + corners(1) + sides(3) + corners(8), 24),
-    _PlanarSettle(8, 32, 4, 14),
-    _PlanarSettle(4, 16, 4, 16),
+    Vote(8, own(CAMERA, PLANAR, NETWORK) + corners(1) + sides(3) + corners(8), 24),
+    PlanarSettle(8, 32, 4, 14),
+    PlanarSettle(4, 16, 4, 16),
     Search(4, 2, 3),
     Vote(4, own(NETWORK) + sides(1) + corners(3) + sides(8), calm=0.65),
-    _PlanarSettle(4, 16, 4, 16),
+    PlanarSettle(4, 16, 4, 16),
     Vote(4, own(MATCHES) + corners(1) + sides(3) + corners(12), calm=1.25),
     Settle(4, 16, 4, 16),
 )
@@ -133,31 +133,31 @@ PLANS: dict[str, tuple[Step, ...]] = {
         Search(16, 3, 8),
         Search(8, 1, 4),
         Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES), 24),
-        _PlanarSettle(8, 32, 4, 14),
-        Vote(8, own(CAMERA, _PLANAR) + corners(1) + sides(3) + corners(8), 24, calm=1),
-        _PlanarSettle(4, 16, 4, 16),
+        PlanarSettle(8, 32, 4, 14),
+        Vote(8, own(CAMERA, PLANAR) + corners(1) + sides(3) + corners(8), 24, calm=1),
+        PlanarSettle(4, 16, 4, 16),
         Settle(2, 8, 1, 12),
-        _Pyramid(),
-        _CameraStep(),
+        Pyramid(),
+        CameraStep(),
         Solve(1, 1, 6, softness=0.04),
     ),
-    "balanced": (*COARSE, Settle(2, 16, 1, 16), _Pyramid(), _CameraStep(), Solve(1, 1)),
+    "balanced": (*COARSE, Settle(2, 16, 1, 16), Pyramid(), CameraStep(), Solve(1, 1)),
     "best": (
         Reverse(4),
         *COARSE,
         Meet(4),
-        Vote(4, own(CAMERA, _PLANAR, NETWORK) + corners(1) + sides(3) + corners(8) + sides(24), 24),
-        _PlanarSettle(4, 32, 4, 14),
+        Vote(4, own(CAMERA, PLANAR, NETWORK) + corners(1) + sides(3) + corners(8) + sides(24), 24),
+        PlanarSettle(4, 32, 4, 14),
         Meet(4, last=True),
-        Vote(4, own(CAMERA, _PLANAR) + sides(1) + corners(2) + sides(6) + corners(16), 24),
-        _PlanarSettle(4, 32, 4, 14),
+        Vote(4, own(CAMERA, PLANAR) + sides(1) + corners(2) + sides(6) + corners(16), 24),
+        PlanarSettle(4, 32, 4, 14),
         Settle(2, 16, 1, 16),
         Vote(2, own(MATCHES) + sides(1) + corners(2) + sides(5), calm=0.65),
-        _PlanarSettle(2, 16, 4, 16),
+        PlanarSettle(2, 16, 4, 16),
         Vote(2, own(FLOW) + sides(1) + corners(2) + sides(5), calm=1.25),
         Settle(1, 8, 1, 12),
-        _Pyramid(),
-        _CameraStep(),
+        Pyramid(),
+        CameraStep(),
         Solve(1, 1),
     ),
 }

@@ -10,19 +10,19 @@ from safetensors.numpy import load_file
 
 from mdflow.errors import InputError
 from mdflow.inference.refiner.plans import (
-    _PLANAR,
+    PLANAR,
     PLANS,
     WEIGHTS,
+    CameraStep,
     LastStep,
     Meet,
+    PlanarSettle,
+    Pyramid,
     Reverse,
     Search,
     Settle,
     Step,
     Vote,
-    _CameraStep,
-    _PlanarSettle,
-    _Pyramid,
     weights_file,
     weights_of,
 )
@@ -33,7 +33,7 @@ Weights = Mapping[str, np.ndarray]
 
 PLAN = "plan"  # its key among the places
 RELEASED = WEIGHTS / "0.1"  # what files without a plan were trained from; these never change
-KINDS = {kind.__name__.lstrip("_"): kind for kind in (*get_args(Step), _PlanarSettle) if kind is not LastStep}
+KINDS = {kind.__name__.lstrip("_"): kind for kind in (*get_args(Step), PlanarSettle) if kind is not LastStep}
 MOST_STEPS, MOST_BYTES = 127, 2**18
 # Within those of core/src/model.cpp.
 CHOICES: dict[str, Sequence[int]] = {
@@ -44,7 +44,7 @@ CHOICES: dict[str, Sequence[int]] = {
     "depth": range(17),
     "points": range(1, 17),
     "last": (False, True),
-    "field": range(_PLANAR + 1),
+    "field": range(PLANAR + 1),
     "right": range(-4096, 4097),
     "down": range(-4096, 4097),
 }
@@ -62,8 +62,8 @@ def on_larger_cells(plan: Sequence[Step]) -> tuple[Step, ...]:
 
     Its network sees small frames anyway, so it has no pyramid.
     """
-    kept = (step for step in plan if not isinstance(step, _Pyramid))
-    return tuple(step if isinstance(step, _CameraStep) else step._replace(cell=2 * step.cell) for step in kept)
+    kept = (step for step in plan if not isinstance(step, Pyramid))
+    return tuple(step if isinstance(step, CameraStep) else step._replace(cell=2 * step.cell) for step in kept)
 
 
 @cache
@@ -101,7 +101,7 @@ def plan_of(
     """
     if not camera_step:
         plan, weights = plan_of(speed, network)  # no step behind it has weights, so theirs keep their places
-        return tuple(step for step in plan if not isinstance(step, _CameraStep)), weights
+        return tuple(step for step in plan if not isinstance(step, CameraStep)), weights
     if (own := getattr(network, "_refiners", {}).get(speed)) is not None:
         return plan_in(own, speed), own
     if speed == "fastest":
@@ -166,7 +166,7 @@ def check_order(plan: Sequence[Step]) -> None:
     """ValueError unless each step finds what it needs."""
     has_matches = has_backward = False
     for step in plan:
-        if isinstance(step, Vote | _PlanarSettle) and not has_matches:
+        if isinstance(step, Vote | PlanarSettle) and not has_matches:
             raise ValueError("a step that needs matches comes before any Search")
         if isinstance(step, Meet) and not has_backward:
             raise ValueError("a Meet has no backward flow")

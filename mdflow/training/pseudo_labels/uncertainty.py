@@ -19,10 +19,10 @@ def judged_loss(
 
     images (B,3,H,W), target (B,2,H,W), weight (B,1,H,W). InputError if the network has nothing to foretell with.
     """
-    return _judged(network, image1, image2, target, weight, config)[0]
+    return judged_flow(network, image1, image2, target, weight, config)[0]
 
 
-def _judged(
+def judged_flow(
     network: FlowNetwork,
     image1: Tensor,
     image2: Tensor,

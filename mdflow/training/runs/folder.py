@@ -26,7 +26,7 @@ from mdflow.system import ranks
 from mdflow.system.ownership import OutputFolder
 from mdflow.system.paths import utf8_name
 from mdflow.system.pickled import read_pickled
-from mdflow.system.settings import _as_yaml, _flat, _typed, build
+from mdflow.system.settings import as_yaml, build, flat, typed_settings
 from mdflow.system.storage import write_whole, writing
 from mdflow.training.runs.events import forget_events
 from mdflow.training.runs.layout import EVENTS_SUFFIX, LOGS, REPORT, RESULTS, RUN
@@ -236,7 +236,7 @@ def run_config(
         config = build(kind, file, overrides, own | {"out": config.out}, **typed)
     for _, group in config:
         if isinstance(group, NetworkConfig):
-            require_named(group.name, list(flat(_typed(None, overrides, typed)).values()))
+            require_named(group.name, list(flat(typed_settings(None, overrides, typed)).values()))
     return config
 
 
@@ -273,7 +273,7 @@ def _write_config(config: RunConfig) -> None:
     note_changes(before, flat(values), path)
     if RECIPES in before and RECIPES in values:  # a run keeps the recipes that it began with
         values[RECIPES] = before[RECIPES]
-    write_whole(record, _as_yaml(values).encode())
+    write_whole(record, as_yaml(values).encode())
 
 
 def check_run(config: RunConfig, resume: bool = False, overwrite: bool = False) -> None:
@@ -311,8 +311,3 @@ def differences(record: Path, config: RunConfig) -> str:
     changed = [key for key in changed if not may_change(key, before, now, record.parent)]
     shown = [f"{key} {before.get(key)} -> {now.get(key)}" for key in changed[:3]]
     return ", ".join(shown + ([f"and {len(changed) - 3} more"] if len(changed) > 3 else []))
-
-
-def flat(values: dict[str, Any], above: str = "") -> dict[str, Any]:
-    """A nested mapping with keys such as "data.frame"."""
-    return _flat(values, above)

@@ -4,7 +4,7 @@ import copy
 from pathlib import Path
 
 from mdflow.errors import InputError
-from mdflow.networks.checkpoint import _tensors_of, digest, load_weights, read_network
+from mdflow.networks.checkpoint import digest, load_weights, read_network, tensors_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.system.storage import write_whole
@@ -42,6 +42,6 @@ def set_aside(folder: RunFolder, result: Path, network: FlowNetwork) -> None:
 def holds(file: Path, network: FlowNetwork) -> bool:
     """Whether a file is whole, and has the network's weights."""
     try:
-        return file.exists() and digest(read_network(file)[2]) == digest(_tensors_of(network))
+        return file.exists() and digest(read_network(file)[2]) == digest(tensors_of(network))
     except InputError:
         return False

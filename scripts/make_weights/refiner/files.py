@@ -26,7 +26,7 @@ def write_trained(speed: str, folder: Path, plan: Sequence[Step], weights: Weigh
     write_whole(weights_file(speed, folder), save(dict(weights) if plan is PLANS[speed] else with_plan(plan, weights)))
 
 
-def _shared_steps(
+def shared_steps(
     plan: Sequence[Step], other: Sequence[Step], weights: Mapping[str, np.ndarray]
 ) -> tuple[int, dict[str, np.ndarray]]:
     """Up to which place a plan, behind its Reverse, goes as another does; and the other's weights for those places."""

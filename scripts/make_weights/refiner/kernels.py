@@ -77,7 +77,7 @@ class Pair:
         return [*self.looks, flows, checked("matches", back, (2, *self.cells)), table]
 
 
-def _planar_flow(flow: np.ndarray, back: np.ndarray) -> np.ndarray:
+def planar_flow(flow: np.ndarray, back: np.ndarray) -> np.ndarray:
     """Around each cell, the motion of the plane that a flow follows where the matches of image 2 confirm it."""
     cells = flow.shape[-2:]
     given = checked("a flow", flow, (2, *cells)), checked("matches", back, (2, *cells))

@@ -7,9 +7,9 @@ unevenly, as cars are. Some are put into the network's flow too: what fits badly
 import cv2
 import numpy as np
 
-from mdflow.data.augment.copy_paste import _pasted
-from mdflow.data.scenes.scenery import random_direction, shape
+from mdflow.data.augment.copy_paste import pasted_over
 from mdflow.inference.refiner.cells import Grid
+from mdflow.synthetic.scenery import random_direction, shape
 from scripts.make_weights.refiner.pipeline import Review, shrunk
 from scripts.make_weights.refiner.train import Lesson
 
@@ -56,4 +56,4 @@ def pasted(
     colour = colour * np.exp(0.4 * shine * light) + rng.normal(0, 1.5, colour.shape)
     colours = np.zeros_like(image)
     colours[there] = colour.clip(0, 255).round()
-    return _pasted(image, colours, thing[..., 3] / 255), thing[..., 3] > 127
+    return pasted_over(image, colours, thing[..., 3] / 255), thing[..., 3] > 127

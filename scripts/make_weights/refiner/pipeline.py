@@ -22,18 +22,18 @@ from mdflow.inference.predictor import Predictor
 from mdflow.inference.refiner.carrying import better_of, carried
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import (
-    _PLANAR,
+    PLANAR,
+    CameraStep,
     LastStep,
     Meet,
+    PlanarSettle,
+    Pyramid,
     Reverse,
     Search,
     Settle,
     Solve,
     Step,
     Vote,
-    _CameraStep,
-    _PlanarSettle,
-    _Pyramid,
     weights_of,
 )
 from mdflow.inference.refiner.refinement import SMALLEST, gray_levels
@@ -46,12 +46,12 @@ from mdflow.ops import camera_step as _camera_step
 from scripts.make_weights.refiner.ambiguities import follow_outlines, hold_overlays
 from scripts.make_weights.refiner.backward import inverse, sketch_back
 from scripts.make_weights.refiner.grids import SAMPLES, affine_flow, camera_model, halved, shrunk  # noqa: F401
-from scripts.make_weights.refiner.kernels import Pair, _planar_flow
+from scripts.make_weights.refiner.kernels import Pair, planar_flow
 from scripts.make_weights.refiner.lighting import evenly_lit
 from scripts.make_weights.refiner.special_cases import (
-    _unless_worse,
-    _with_moving_ground,
     kept_where_exact,
+    unless_worse,
+    with_moving_ground,
     with_still_ground,
 )
 
@@ -84,9 +84,9 @@ class Review:
     def follow(self, plan: Sequence[Step], weights: Mapping[str, np.ndarray], first: int = 0) -> None:
         """Take the steps of a plan from the place `first` on; `weights` are those of its steps, by their places."""
         for place, step in list(enumerate(plan))[first:]:
-            if isinstance(step, Reverse) and _halvings(plan, self.size):
+            if isinstance(step, Reverse) and count_halvings(plan, self.size):
                 images = self.images[::-1]
-                self.back = Review(*images, _pyramid_flow(images, partial(_by_adviser, step.cell), plan, weights))
+                self.back = Review(*images, pyramid_flow(images, partial(_by_adviser, step.cell), plan, weights))
             else:
                 self.take(step, weights.get(str(place)))
 
@@ -100,7 +100,7 @@ class Review:
     def take(self, step: Step, weights: np.ndarray | None = None) -> None:
         """One step; those that were learned need their weights."""
         assert not isinstance(step, LastStep)  # it needs the whole preset: see preset.py
-        if isinstance(step, _Pyramid):  # it has acted on the first flow
+        if isinstance(step, Pyramid):  # it has acted on the first flow
             return
         if step.cell == 1 and not isinstance(step, Solve) and self.size[0] * self.size[1] > MOST_VOTERS:
             return
@@ -119,9 +119,9 @@ class Review:
             if self.back is not None:
                 self.back.advance(step, weights)
 
-    def advance(self, step: Search | Vote | Settle | Solve | _CameraStep, weights: np.ndarray | None) -> None:
+    def advance(self, step: Search | Vote | Settle | Solve | CameraStep, weights: np.ndarray | None) -> None:
         """A step of this way alone."""
-        if isinstance(step, _CameraStep):
+        if isinstance(step, CameraStep):
             self.earlier, self.flow = self.flow, self._with_camera_motion(step.cell)
             return
         if isinstance(step, Search):
@@ -134,12 +134,12 @@ class Review:
             found = self.pair(step.cell).vote(*self.fields(step), step.candidates, step.calm / step.cell, weights)
             if step.cell == 1:
                 before, (gray1, gray2) = self.on(1, self.flow), self.grays(1)
-                found = _unless_worse(gray1, gray2, before, kept_where_exact(self.images, before, found))
+                found = unless_worse(gray1, gray2, before, kept_where_exact(self.images, before, found))
         elif isinstance(step, Settle):
             assert weights is not None
             found = self.on(step.cell, self.flow)
             if min(found.shape[1:]) > 1:
-                planar = self._planar(step.cell) if isinstance(step, _PlanarSettle) else None
+                planar = self._planar(step.cell) if isinstance(step, PlanarSettle) else None
                 found = self.overlay(step.cell, found, planar).settled(step.hidden, step.depth, step.sweeps, weights)
         else:
             found = self.solved(step)
@@ -153,7 +153,7 @@ class Review:
         flow, given = self.on(1, self.flow), given or self.images
         follow_outlines(self.images, self.pixels(8)[0], flow)
         hold_overlays(given, flow)
-        return (with_still_ground if background == "still" else _with_moving_ground)(given, flow)
+        return (with_still_ground if background == "still" else with_moving_ground)(given, flow)
 
     def meet(self, other: "Review", cell: int) -> None:
         """Take the flow of the other way as the matches of image 2, and its inverse as those of image 1."""
@@ -197,7 +197,7 @@ class Review:
         """On such cells, the motion of the local planes in the flow so far."""
         assert self.matches is not None  # a plan begins with a search
         coarse = max(cell, _PLANAR_CELL)
-        planar = _planar_flow(self.on(coarse, self.flow), self.on(coarse, self.matches, sharp=True)[1])
+        planar = planar_flow(self.on(coarse, self.flow), self.on(coarse, self.matches, sharp=True)[1])
         return self.on(cell, Grid(planar, coarse))
 
     def fields(self, vote: Vote) -> tuple[np.ndarray, np.ndarray]:
@@ -206,7 +206,7 @@ class Review:
         flow, (forth, back) = self.on(vote.cell, self.flow), self.on(vote.cell, self.matches, sharp=True)
         camera = affine_flow(self.camera(vote.cell, flow), flow.shape[1:])
         more = [self.earlier, self.network][: max(0, *(one.field - CAMERA for one in vote.candidates))]
-        if any(one.field == _PLANAR for one in vote.candidates):
+        if any(one.field == PLANAR for one in vote.candidates):
             more.append(Grid(self._planar(vote.cell), vote.cell))
         return np.stack([flow, forth, camera, *(self.on(vote.cell, grid) for grid in more)]), back
 
@@ -250,24 +250,24 @@ class Review:
         return [gray_levels(image) for image in self.pixels(2 * cell)]
 
 
-def _halvings(plan: Sequence[Step], size: Sequence[int]) -> int:
+def count_halvings(plan: Sequence[Step], size: Sequence[int]) -> int:
     """How often a plan's pyramid halves frames of a size (height, width); 0 if it has none."""
-    if size[0] * size[1] < _LARGE or not any(isinstance(step, _Pyramid) for step in plan):
+    if size[0] * size[1] < _LARGE or not any(isinstance(step, Pyramid) for step in plan):
         return 0
-    return 1 + _halvings(plan, [-(-side // 2) for side in size])
+    return 1 + count_halvings(plan, [-(-side // 2) for side in size])
 
 
-def _pyramid_flow(
+def pyramid_flow(
     images: Sequence[np.ndarray],
     sketch_of: Callable[[np.ndarray, np.ndarray], Grid],
     plan: Sequence[Step],
     weights: Mapping[str, np.ndarray],
 ) -> Grid:
-    """The first flow of two large images (H,W,3): a sketch of smaller ones, after the steps of a `_Pyramid`."""
-    (one, two), halvings = images, _halvings(plan, images[0].shape[:2])
+    """The first flow of two large images (H,W,3): a sketch of smaller ones, after the steps of a `Pyramid`."""
+    (one, two), halvings = images, count_halvings(plan, images[0].shape[:2])
     for _ in range(halvings):
         one, two = halved(one), halved(two)
-    review, finest = Review(one, two, sketch_of(one, two)), next(s.cell for s in plan if isinstance(s, _Pyramid))
+    review, finest = Review(one, two, sketch_of(one, two)), next(s.cell for s in plan if isinstance(s, Pyramid))
     for place, step in enumerate(plan):
         if isinstance(step, Reverse):
             continue
@@ -278,12 +278,12 @@ def _pyramid_flow(
 
 
 def sketch(predictor: Predictor, image1: np.ndarray, image2: np.ndarray) -> Grid:
-    """What a predictor's refiner starts from: its network's flow of the evenly lit frames, or that of a `_Pyramid`."""
+    """What a predictor's refiner starts from: its network's flow of the evenly lit frames, or that of a `Pyramid`."""
     lit = evenly_lit(image1, image2)
     if predictor.review and name_of(predictor.network) == "ladderflow" and predictor._fit_for((1, 1)).by_area:
         plan, weights = plan_of(predictor.review, predictor.network)
-        if _halvings(plan, image1.shape[:2]):
-            return _pyramid_flow(lit, predictor.first_flow, plan, weights)
+        if count_halvings(plan, image1.shape[:2]):
+            return pyramid_flow(lit, predictor.first_flow, plan, weights)
     return predictor.first_flow(*lit)
 
 

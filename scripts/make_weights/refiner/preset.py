@@ -9,11 +9,11 @@ import torch
 from mdflow.inference.core.built_in import SCALES, refiner_of, shipped_weights
 from mdflow.inference.images import image_tensor
 from mdflow.inference.refiner.cells import Grid
-from mdflow.inference.refiner.plans import _Pyramid
+from mdflow.inference.refiner.plans import Pyramid
 from mdflow.networks.network import FlowNetwork
 from scripts.make_weights.refiner.last_step import after_last_step
 from scripts.make_weights.refiner.lighting import evenly_lit
-from scripts.make_weights.refiner.pipeline import Review, _halvings, _pyramid_flow, halved
+from scripts.make_weights.refiner.pipeline import Review, count_halvings, halved, pyramid_flow
 
 CELL, STRIDE = 8, 32  # pixels of the images that a FastFlowNet with shrink=2 is given
 
@@ -43,10 +43,10 @@ def before_last_step(network: FlowNetwork, speed: str, images: Sequence[np.ndarr
         return seen[0]
 
     size = lit[0].shape[:2]
-    halvings = _halvings(plan, size)
-    review = Review(*lit, _pyramid_flow(lit, first_flow, plan, weights) if halvings else first_flow(*lit))
+    halvings = count_halvings(plan, size)
+    review = Review(*lit, pyramid_flow(lit, first_flow, plan, weights) if halvings else first_flow(*lit))
     review.follow(plan[:-1], weights)
-    cell = max(SCALES[speed].cell, CELL << _halvings([_Pyramid()], size))
+    cell = max(SCALES[speed].cell, CELL << count_halvings([Pyramid()], size))
     return review, Grid(review.on(cell, Grid(seen[0].flows, seen[0].cell << halvings)), cell)
 
 

@@ -43,7 +43,7 @@ def kept_where_exact(images: Sequence[np.ndarray], before: np.ndarray, voted: np
     return voted
 
 
-def _unless_worse(gray1: np.ndarray, gray2: np.ndarray, before: np.ndarray, voted: np.ndarray) -> np.ndarray:
+def unless_worse(gray1: np.ndarray, gray2: np.ndarray, before: np.ndarray, voted: np.ndarray) -> np.ndarray:
     """A vote's flow (2,H,W), but the one before it where that fits better all around: votes smooth eddies away."""
     rows, columns = np.indices(gray2.shape, np.float32)
     old, new = (
@@ -82,7 +82,7 @@ def with_still_ground(images: Sequence[np.ndarray], flow: np.ndarray) -> np.ndar
     return flow
 
 
-def _with_moving_ground(images: Sequence[np.ndarray], flow: np.ndarray) -> np.ndarray:
+def with_moving_ground(images: Sequence[np.ndarray], flow: np.ndarray) -> np.ndarray:
     """The flow, in place, with the motion of the nearest things on one even colour that lies around all of them."""
     colours = None if min(flow.shape[1:]) < WIDE else ground_colours(images[0])
     if colours is None or ground_colours(images[1]) is None:

@@ -9,7 +9,7 @@ from torch import Tensor, nn
 from tqdm import tqdm
 
 from mdflow.inference.refiner.cells import Grid
-from mdflow.inference.refiner.plans import Settle, Step, Vote, _PlanarSettle
+from mdflow.inference.refiner.plans import PlanarSettle, Settle, Step, Vote
 from mdflow.kernels.review import FEATURES, SECOND
 from mdflow.kernels.settling import EVIDENCE
 from mdflow.training.muon import Orthogonal
@@ -114,20 +114,20 @@ def fit(parts: Sequence[Examples], hidden: int, steps: int, start: np.ndarray | 
 
     def loss() -> Tensor:
         batch = torch.randint(len(evidence), (BATCH,))
-        return _fusion_loss(scorer, *(column.index_select(0, batch) for column in (evidence, errors, weights)))
+        return fusion_loss(scorer, *(column.index_select(0, batch) for column in (evidence, errors, weights)))
 
     descend(scorer, loss, steps, RATE if start is None else AGAIN * RATE)
     return scorer
 
 
-def _fusion_loss(scorer: Scorer, evidence: Tensor, errors: Tensor, weights: Tensor) -> Tensor:
+def fusion_loss(scorer: Scorer, evidence: Tensor, errors: Tensor, weights: Tensor) -> Tensor:
     """The weighted error of each cell of some `Examples`."""
     shares = scorer(evidence.float())
     voted = (shares[:, None] * errors.transpose(1, 2).contiguous()).sum(2).norm(dim=1)
     return weights * (voted + DECIDED * (shares * errors.norm(dim=2)).sum(1))
 
 
-def _settling_loss(settler: Settler, patches: Tensor) -> Tensor:
+def settling_loss(settler: Settler, patches: Tensor) -> Tensor:
     """The weighted error of each cell of patches (C,B,H,W)."""
     evidence, flow, truth, weights = patches.split([sum(EVIDENCE), 2, 2, 1])
     return weights * ((settler(evidence, flow) - truth).square().sum(0) + 1e-6).sqrt()
@@ -149,16 +149,16 @@ def patches_of(lesson: Lesson, step: Settle, rng: np.random.Generator) -> list[T
 
     Fine cells are for the last part of a pixel, so there a pair with large errors counts still less.
     """
-    return _patches(lesson, step, PATCH, PATCHES, rng)
+    return settling_patches(lesson, step, PATCH, PATCHES, rng)
 
 
-def _patches(lesson: Lesson, step: Settle, side: int, count: int, rng: np.random.Generator) -> list[Tensor]:
+def settling_patches(lesson: Lesson, step: Settle, side: int, count: int, rng: np.random.Generator) -> list[Tensor]:
     review = lesson.review
     flow = review.on(step.cell, review.flow)
     truth, known = lesson.on(step.cell)
     error = step.cell * np.linalg.norm(flow - truth, axis=0) * known
     weights = step.cell * known[None] / np.float32(error.mean() + SMALL) ** (0.75 if step.cell > 4 else 1)
-    planar = review._planar(step.cell) if isinstance(step, _PlanarSettle) else None
+    planar = review._planar(step.cell) if isinstance(step, PlanarSettle) else None
     evidence = review.overlay(step.cell, flow, planar).evidence()
     if planar is not None:  # the solver smooths what is left
         flow, truth = flow - planar, truth - planar
@@ -176,13 +176,13 @@ def fit_settler(patches: Sequence[Tensor], step: Settle, steps: int, start: np.n
 
     def loss() -> Tensor:
         batch = torch.stack([patches[index] for index in torch.randint(len(patches), (AT_ONCE,))], 1)
-        return _settling_loss(settler, batch)
+        return settling_loss(settler, batch)
 
     descend(settler, loss, steps, 2 * (RATE if start is None else AGAIN * RATE))
     return settler
 
 
-def _with_weights(plan: Sequence[Step], weights: Mapping[str, np.ndarray]) -> list[tuple[Step, np.ndarray]]:
+def with_weights(plan: Sequence[Step], weights: Mapping[str, np.ndarray]) -> list[tuple[Step, np.ndarray]]:
     """The learned steps of a plan."""
     return [(step, weights[str(place)]) for place, step in enumerate(plan) if str(place) in weights]
 
@@ -224,7 +224,7 @@ def trained_steps(
     for place, step in enumerate(plan):
         if str(place) in kept or not isinstance(step, Vote | Settle):
             continue
-        before = [*learned, *_with_weights(plan[:place], weights)]
+        before = [*learned, *with_weights(plan[:place], weights)]
         rng, begun = np.random.default_rng([seed, place]), start.get(str(place), _most_similar(step, before))
         torch.manual_seed(int(rng.integers(2**31)))
         if isinstance(step, Vote):

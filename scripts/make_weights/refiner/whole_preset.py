@@ -28,10 +28,10 @@ from scripts.make_weights.refiner.train import (
     CELLS,
     Lesson,
     Scorer,
-    _fusion_loss,
-    _patches,
-    _settling_loss,
     examples_of,
+    fusion_loss,
+    settling_loss,
+    settling_patches,
 )
 from scripts.make_weights.refiner.variational import Settler
 
@@ -101,7 +101,7 @@ class Learner(AtSpeed):
             if place >= self.first_place and isinstance(step, Vote):
                 found[str(place)] = examples_of(lesson, step, CELLS, rng)
             elif place >= self.first_place and isinstance(step, Settle):
-                found[str(place)] = [torch.stack(_patches(lesson, step, PATCH, PATCHES, rng))]
+                found[str(place)] = [torch.stack(settling_patches(lesson, step, PATCH, PATCHES, rng))]
             review.take(step, weights.get(str(place)))
         return found
 
@@ -136,9 +136,9 @@ def losses(learner: FlowNetwork, batch: Batch) -> dict[str, Tensor]:
         )
     for place, step in learner.steps.items():
         if isinstance(step, Settler):
-            terms[f"step {place}"] = _settling_loss(step, of(place)[0].transpose(0, 1).contiguous()).mean()
+            terms[f"step {place}"] = settling_loss(step, of(place)[0].transpose(0, 1).contiguous()).mean()
         elif isinstance(step, Scorer) and len(of(place)[0]):
-            terms[f"step {place}"] = _fusion_loss(step, *of(place)).mean()
+            terms[f"step {place}"] = fusion_loss(step, *of(place)).mean()
     return terms
 
 

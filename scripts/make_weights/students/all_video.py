@@ -10,7 +10,7 @@ import cv2
 import numpy as np
 
 from mdflow.data.batches import Batch
-from mdflow.data.scenes.drives.chance import Chance
+from mdflow.synthetic.drives.chance import Chance
 from scripts.make_weights.refiner.pairs import Pairs
 from scripts.make_weights.students import Stage, blank_scenes
 from scripts.make_weights.students.drives import Drives, Pair

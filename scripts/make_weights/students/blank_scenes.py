@@ -9,10 +9,10 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from mdflow.data.h264 import after_h264
-from mdflow.data.scenes.drives.chance import Chance
-from mdflow.data.scenes.scenery import random_direction
 from mdflow.ops.arrays import pixel_grid, sampled
+from mdflow.synthetic.drives.chance import Chance
+from mdflow.synthetic.h264 import after_h264
+from mdflow.synthetic.scenery import random_direction
 from scripts.make_weights.students import surfaces
 from scripts.make_weights.students.drives import Pair, with_copied_blocks
 from scripts.make_weights.students.surfaces import Size

@@ -10,10 +10,10 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.data.batches import Batch
-from mdflow.data.scenes.drives.chance import Chance
-from mdflow.data.scenes.drives.dashcam import Drive
-from mdflow.data.scenes.drives.rendering import Part
-from mdflow.data.scenes.textures import make_textures
+from mdflow.synthetic.drives.chance import Chance
+from mdflow.synthetic.drives.dashcam import Drive
+from mdflow.synthetic.drives.rendering import Part
+from mdflow.synthetic.textures import make_textures
 from mdflow.training.devices import to_device
 from scripts.make_weights.students import Stage
 

@@ -13,7 +13,7 @@ from mdflow.data.augment.camera_motion import at_rest, filmed
 from mdflow.data.augment.head_crops import Example, crop_of
 from mdflow.data.augment.occluders import encoded
 from mdflow.data.augment.small_objects import with_small_objects
-from mdflow.data.batches import Batch, _covering, cut
+from mdflow.data.batches import Batch, covering, cut
 from mdflow.data.decoding.video import Video
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError
@@ -66,7 +66,7 @@ class Sources:
         video, gap = Video(self.videos[self.rng.integers(len(self.videos))]), int(self.rng.choice([1, 1, 2]))
         first = int(self.rng.integers(len(video) - gap))
         pair, scale = Sample("", video[first], video[first + gap]), self.rng.uniform(1, 1.7)
-        pair = _covering(pair, (int(scale * SIZE[0]), int(scale * SIZE[1])))
+        pair = covering(pair, (int(scale * SIZE[0]), int(scale * SIZE[1])))
         return cut(pair, (min(pair.image1.shape[0], 384), min(pair.image1.shape[1], 576)), False, self.rng)
 
     def video(self) -> Sample:

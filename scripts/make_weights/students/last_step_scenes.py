@@ -6,7 +6,7 @@ from pathlib import Path
 
 import numpy as np
 
-from mdflow.data.scenes.drives.chance import Chance
+from mdflow.synthetic.drives.chance import Chance
 from scripts.make_weights.students import Stage, cutouts, head
 from scripts.make_weights.students.all_video import upright
 from scripts.make_weights.students.blank_scenes import (

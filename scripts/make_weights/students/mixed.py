@@ -11,9 +11,9 @@ from torch.utils.data import default_collate
 from mdflow.config import ConfidenceConfig
 from mdflow.data.augment.hard_views import HardViews
 from mdflow.data.augment.plain_crops import plain_crop
-from mdflow.data.batches import Batch, _covering
+from mdflow.data.batches import Batch, covering
 from mdflow.data.decoding.video import Video
-from mdflow.data.sample import Sample, _Pairs
+from mdflow.data.sample import PairList, Sample
 from mdflow.distillation.labels.labels import LabelledPair
 from mdflow.distillation.labels.mask import masked
 from mdflow.errors import InputError
@@ -37,7 +37,7 @@ def labelled_pairs(stage: Stage, rng: np.random.Generator) -> Iterator[Sample]:
         video, scale = Video(stage.videos[place]), rng.uniform(1.1, 2)
         gap = min(int(rng.choice(GAPS)), len(video) - 1)
         first, size = int(rng.integers(len(video) - gap)), (int(scale * stage.size[0]), int(scale * stage.size[1]))
-        pair = _covering(Sample("", video[first], video[first + gap]), size)
+        pair = covering(Sample("", video[first], video[first + gap]), size)
         both = preset.both(pair.image1, pair.image2)
         pair = Sample("", pair.image1, pair.image2, np.asarray(both.flow12), flow21=np.asarray(both.flow21))
         yield masked(ConfidenceConfig(), CPU, LabelledPair.of(pair)).sample()
@@ -45,12 +45,12 @@ def labelled_pairs(stage: Stage, rng: np.random.Generator) -> Iterator[Sample]:
 
 def video_samples(stage: Stage) -> Iterator[Batch]:
     """Plain and augmented crops of the latest pairs."""
-    rng, views = np.random.default_rng([stage.seed, 1]), HardViews(_Pairs(), stage.size, stage.seed, asymmetric=0.1)
+    rng, views = np.random.default_rng([stage.seed, 1]), HardViews(PairList(), stage.size, stage.seed, asymmetric=0.1)
     source, kept = labelled_pairs(stage, rng), deque[Sample](maxlen=stage.pairs)
     for number in itertools.count():
         if number < len(stage.videos) or number % REUSE == 0:
             kept.append(next(source))
-            views.dataset = _Pairs(kept)
+            views.dataset = PairList(kept)
         pair = kept[int(rng.integers(len(kept)))]
         yield plain_crop(pair, stage.size, rng) if rng.random() < PLAIN else views[number]
 

@@ -14,8 +14,8 @@ from mdflow.data.augment.hard_views import HardViews
 from mdflow.data.batches import Batch, either_way
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import read_image
-from mdflow.data.sample import Sample, _Pairs
-from mdflow.data.scenes.textures import image_files
+from mdflow.data.sample import PairList, Sample
+from mdflow.synthetic.textures import image_files
 from mdflow.training.devices import to_device
 from scripts.make_weights.students import Stage
 
@@ -29,7 +29,7 @@ def samples(stage: Stage, synthetic: float) -> Iterator[Sample]:
     for image in map(read_image, image_files(stage.textures)):
         scale = min(1, rng.uniform(1.2, 2.2) * stage.size[0] / len(image))
         frames.append(cv2.resize(image, None, fx=scale, fy=scale, interpolation=cv2.INTER_AREA))
-    views = HardViews(_Pairs([at_rest(Sample("", one, one)) for one in frames]), stage.size, stage.seed)
+    views = HardViews(PairList([at_rest(Sample("", one, one)) for one in frames]), stage.size, stage.seed)
     looks = stage.model_dump(include={"textures", "texture_count", "hard", "regular", "filmed", "featureless"})
     scenes = Synthetic(10**6, stage.size, stage.motion, stage.seed, camera=0.6, **looks)
     made: list[Sample] = []

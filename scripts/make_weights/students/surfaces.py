@@ -5,9 +5,9 @@ import string
 import cv2
 import numpy as np
 
-from mdflow.data.scenes.drives.chance import Chance, shaded
-from mdflow.data.scenes.regular import regular_texture
 from mdflow.ops.arrays import pixel_grid
+from mdflow.synthetic.drives.chance import Chance, shaded
+from mdflow.synthetic.regular import regular_texture
 
 Size = tuple[int, int]  # (height, width)
 LUMA = np.array([0.299, 0.587, 0.114], np.float32)  # of ITU-R BT.601

@@ -10,7 +10,7 @@ import torch
 
 import mdflow
 from mdflow.config import DistillConfig
-from mdflow.data.sample import Sample, _Completed, spread
+from mdflow.data.sample import CompletedSample, Sample, spread
 from mdflow.distillation.drives.faster_ground import with_faster_ground
 from mdflow.distillation.drives.frame_before import hidden_flow
 from mdflow.distillation.drives.road_network import RoadNetwork
@@ -135,7 +135,7 @@ def test_faster_ground_warps_back_and_spares_sky_and_bonnet(sign):
     rows = pixel_grid((120, 200))[..., 1]
     bonnet = rows >= 108
     flow = sign * rigid(0.1) * ~bonnet[..., None]
-    pair = _Completed("", sampled(texture, flow), texture, flow, flow21=-flow, added1=rows > 60)
+    pair = CompletedSample("", sampled(texture, flow), texture, flow, flow21=-flow, added1=rows > 60)
     faster = with_faster_ground(pair, np.random.default_rng(0))
     road = stays_inside(faster.flow12) & (pixel_grid((120, 200))[..., 1] + faster.flow12[..., 1].clip(0) < 104)
     road[:60] = False
@@ -151,7 +151,7 @@ def test_faster_ground_warps_back_and_spares_sky_and_bonnet(sign):
 def test_faster_ground_moves_the_masks_with_the_frame():
     image, known = np.zeros((120, 200, 3), np.uint8), np.ones((120, 200), bool)
     image[80:90], known[80:90] = 255, False
-    pair = _Completed("", image, image, rigid(-0.1), known, added1=known)
+    pair = CompletedSample("", image, image, rigid(-0.1), known, added1=known)
     faster = with_faster_ground(pair, np.random.default_rng(0))
     assert faster.image1[~faster.valid1].min() > 100 and not np.array_equal(faster.valid1, known)
     assert np.array_equal(faster.added1, faster.valid1)

@@ -9,14 +9,14 @@ from noisy import written
 
 import mdflow
 from mdflow.data.decoding.video import Video
-from mdflow.data.scenes.drives import dashcam
-from mdflow.data.scenes.drives.rendering import Part
 from mdflow.distillation.drives.ego_motion import Motion, fitted_motion
 from mdflow.distillation.drives.road_network import RoadNetwork, View
 from mdflow.distillation.drives.speed import matched
 from mdflow.distillation.drives.travel import Survey
 from mdflow.distillation.labels.labels import LabelledPair
 from mdflow.ops.arrays import sampled
+from mdflow.synthetic.drives import dashcam
+from mdflow.synthetic.drives.rendering import Part
 
 DATA = Path(__file__).parents[3] / "data"
 FOCUS = -500 * np.tan(np.radians(1.2)) / 640, 500 * np.tan(np.radians(1)) / 640  # by the pose in drive.py

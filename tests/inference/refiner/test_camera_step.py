@@ -16,7 +16,7 @@ from mdflow.commands import main
 from mdflow.inference.core.choice import exported_plan
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.refiner.cells import Grid
-from mdflow.inference.refiner.plans import PLANS, _CameraStep
+from mdflow.inference.refiner.plans import PLANS, CameraStep
 from mdflow.inference.refiner.stored import plan_in, released
 from mdflow.kernels.core_library import library
 from mdflow.kernels.native import without_kernels
@@ -58,7 +58,7 @@ def constant(dx, dy=0):
 
 def after_step(one, two, flow):
     review = Review(one, two, Grid(np.ascontiguousarray(flow.transpose(2, 0, 1)), 1))
-    review.take(_CameraStep())
+    review.take(CameraStep())
     return review.flow.flows.transpose(1, 2, 0)
 
 
@@ -356,4 +356,4 @@ def test_track_and_interpolate_have_the_switch(compressed, tmp_path, monkeypatch
 
 
 def test_the_refiners_of_the_first_release_go_without_it():
-    assert not any(isinstance(step, _CameraStep) for speed in PLANS for step in plan_in(released(speed), speed))
+    assert not any(isinstance(step, CameraStep) for speed in PLANS for step in plan_in(released(speed), speed))

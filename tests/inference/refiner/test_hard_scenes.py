@@ -12,7 +12,7 @@ from scripts.make_weights.refiner.ambiguities import follow_outlines, hold_overl
 from scripts.make_weights.refiner.grids import halved
 from scripts.make_weights.refiner.lighting import evenly_lit
 from scripts.make_weights.refiner.preset import preset_flow
-from scripts.make_weights.refiner.special_cases import _unless_worse
+from scripts.make_weights.refiner.special_cases import unless_worse
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
 SIZE, INNER = (160, 224), np.s_[16:-16, 16:-16]
@@ -164,6 +164,6 @@ def test_a_vote_may_move_an_edge_but_not_smooth_eddies_away():
     gray = texture(contrast=30)[..., 0].astype(np.float32)
     eddies = np.stack([np.sin(ROWS / 4), np.sin(COLUMNS / 4)]).astype(np.float32)
     seen = cv2.remap(gray, *(np.float32([COLUMNS, ROWS]) + eddies), cv2.INTER_LINEAR)
-    assert np.array_equal(_unless_worse(seen, gray, eddies, 0.5 * eddies), eddies)
+    assert np.array_equal(unless_worse(seen, gray, eddies, 0.5 * eddies), eddies)
     edged = eddies * (COLUMNS != 100)
-    assert np.array_equal(_unless_worse(seen, gray, eddies, edged), edged)
+    assert np.array_equal(unless_worse(seen, gray, eddies, edged), edged)

@@ -6,12 +6,12 @@ import torch
 
 from mdflow.errors import InputError
 from mdflow.inference.refiner.cells import Grid
-from mdflow.inference.refiner.plans import Search, _PlanarSettle
+from mdflow.inference.refiner.plans import PlanarSettle, Search
 from mdflow.kernels.review import has_review
 from mdflow.kernels.settling import EVIDENCE
-from scripts.make_weights.refiner.kernels import _planar_flow
+from scripts.make_weights.refiner.kernels import planar_flow
 from scripts.make_weights.refiner.pipeline import Review
-from scripts.make_weights.refiner.train import Lesson, _patches, _settling_loss
+from scripts.make_weights.refiner.train import Lesson, settling_loss, settling_patches
 from scripts.make_weights.refiner.variational import Settler
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
@@ -25,34 +25,34 @@ def floor(step):
 def test_a_floor_goes_on_where_it_leaves_the_frame_or_is_matched_wrongly():
     truth, flow = floor(0.004), floor(0.004)
     flow[:, 35:], flow[:, 10:16, 20:30] = truth[:, 35:36], 5
-    before, after = (np.hypot(*(one - truth)) for one in (flow, _planar_flow(flow, floor(-0.004))))
+    before, after = (np.hypot(*(one - truth)) for one in (flow, planar_flow(flow, floor(-0.004))))
     assert after[36:].mean() < 0.25 * before[36:].mean() and after[10:16, 20:30].mean() < 0.05
 
 
 def test_two_planes_keep_their_own_motions():
     flow = np.stack([0 * ROWS, np.sign(COLUMNS - 30.5)])
-    assert np.abs(_planar_flow(flow, -flow) - flow)[:, abs(COLUMNS - 30) > 14].max() < 0.1
+    assert np.abs(planar_flow(flow, -flow) - flow)[:, abs(COLUMNS - 30) > 14].max() < 0.1
 
 
 @pytest.mark.parametrize("size", [(1, 1), (1, 9), (7, 2), (270, 480)])
 def test_a_shift_stays_one_though_no_cell_is_reliable(size):
     flow = np.full((2, *size), 500, np.float32)
-    assert np.abs(_planar_flow(flow, flow) - flow).max() < 0.01
+    assert np.abs(planar_flow(flow, flow) - flow).max() < 0.01
 
 
 def test_matches_of_another_size_are_refused():
     with pytest.raises(InputError, match="matches"):
-        _planar_flow(floor(0), floor(0)[:, 1:])
+        planar_flow(floor(0), floor(0)[:, 1:])
 
 
 def test_a_planar_step_is_trained_on_the_error_that_its_kernel_leaves():
-    rng, step = np.random.default_rng(0), _PlanarSettle(8)
+    rng, step = np.random.default_rng(0), PlanarSettle(8)
     image = rng.integers(0, 256, (328, 496, 3), np.uint8)
     review = Review(image, image, Grid(floor(0.004) + 0.1 * rng.standard_normal((2, 41, 62), np.float32), 8))
     review.take(Search(8, 1, 1))
-    (patch,) = _patches(Lesson(review, np.zeros((2, 328, 496)), np.ones((328, 496), bool)), step, 64, 1, rng)
+    (patch,) = settling_patches(Lesson(review, np.zeros((2, 328, 496)), np.ones((328, 496), bool)), step, 64, 1, rng)
     torch.manual_seed(0)
     twin = Settler(step, patch[: sum(EVIDENCE)]).requires_grad_(False)
     review.take(step, twin.packed())
-    errors = _settling_loss(twin, patch[:, None])[0, 0] / patch[-1]
+    errors = settling_loss(twin, patch[:, None])[0, 0] / patch[-1]
     assert np.abs(errors.numpy() - np.hypot(*review.flow.flows)).max() < 0.01

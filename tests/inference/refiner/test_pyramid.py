@@ -7,10 +7,10 @@ import pytest
 from mdflow import Predictor
 from mdflow.inference.core.choice import exported_plan
 from mdflow.inference.matching import behind_ladderflow
-from mdflow.inference.refiner.plans import PLANS, _Pyramid
+from mdflow.inference.refiner.plans import PLANS, Pyramid
 from mdflow.inference.refiner.stored import plan_of, with_plan
 from mdflow.kernels.review import has_review
-from scripts.make_weights.refiner.pipeline import _halvings, sketch
+from scripts.make_weights.refiner.pipeline import count_halvings, sketch
 from scripts.make_weights.refiner.preset import preset_flow
 from teachers import load
 
@@ -39,7 +39,7 @@ def error(flow, truth):
     ("size", "halvings"), [((720, 1280), 0), ((1080, 1920), 1), ((1920, 1080), 1), ((2160, 3840), 2), ((4320, 7680), 3)]
 )
 def test_frames_are_halved_until_they_are_below_1080p(size, halvings):
-    assert [_halvings(plan_of(speed)[0], size) for speed in ("fastest", *PLANS)] == [0, *[halvings] * 3]
+    assert [count_halvings(plan_of(speed)[0], size) for speed in ("fastest", *PLANS)] == [0, *[halvings] * 3]
 
 
 @pytest.mark.parametrize("speed", ["fast", "balanced"])
@@ -47,7 +47,7 @@ def test_a_fast_thing_is_kept_at_4k_and_a_stored_plan_goes_without_the_pyramid(s
     pair, inside = flight(2160, 3840, 240, way := (-190, 60))
     predictor, (plan, weights) = behind_ladderflow(speed), plan_of(speed)
     assert all(error(one(*pair)[inside], way) < 1 for one in (predictor, Predictor(speed=speed)))
-    predictor.network._refiners = {speed: with_plan([one for one in plan if not isinstance(one, _Pyramid)], weights)}
+    predictor.network._refiners = {speed: with_plan([one for one in plan if not isinstance(one, Pyramid)], weights)}
     assert exported_plan(predictor.network, speed, "half").version == 5
     assert error(predictor(*pair)[inside], way) > 5
 

@@ -10,7 +10,7 @@ from mdflow import Predictor
 from mdflow.errors import InputError
 from mdflow.inference.core.plan import packed
 from mdflow.inference.core.preset import preset_plan
-from mdflow.inference.refiner.plans import _PLANAR, PLANS, Search, Settle, Solve, Vote, _PlanarSettle, weights_of
+from mdflow.inference.refiner.plans import PLANAR, PLANS, PlanarSettle, Search, Settle, Solve, Vote, weights_of
 from mdflow.inference.refiner.stored import PLAN, RELEASED, count_of_weights, plan_in, released, with_plan
 from mdflow.kernels.core_library import open_context
 from mdflow.kernels.review import Candidate, has_review
@@ -83,8 +83,8 @@ def test_a_stored_plan_that_cannot_be_followed_is_refused(rows, said):
     ("plan", "version"),
     [
         *[(plan_in(released(speed), speed), 1) for speed in PLANS],
-        ((Search(4, 1, 1), _PlanarSettle(4)), 2),
-        ((Search(4, 1, 1), Vote(4, (Candidate(_PLANAR),)), Settle(4)), 2),
+        ((Search(4, 1, 1), PlanarSettle(4)), 2),
+        ((Search(4, 1, 1), Vote(4, (Candidate(PLANAR),)), Settle(4)), 2),
     ],
 )
 def test_an_export_has_the_oldest_version_that_holds_its_plan(plan, version):

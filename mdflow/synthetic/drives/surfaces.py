@@ -7,7 +7,7 @@ top of a wall to its foot.
 import cv2
 import numpy as np
 
-from mdflow.data.scenes.drives.chance import Chance, shaded, with_alpha
+from mdflow.synthetic.drives.chance import Chance, shaded, with_alpha
 
 LONG = 640  # columns of a texture that runs along the road
 ACROSS = 0.035  # metres a row of the road's texture

@@ -3,7 +3,7 @@
 import cv2
 import numpy as np
 
-from mdflow.data.scenes.drives.chance import Chance, shaded
+from mdflow.synthetic.drives.chance import Chance, shaded
 
 LETTERS = list("0123456789012345 :/.-kmhNEWGPSCAM")
 

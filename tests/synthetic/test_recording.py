@@ -4,10 +4,10 @@ import cv2
 import numpy as np
 import pytest
 
-from mdflow.data.scenes.motion import PlaneMotion
-from mdflow.data.scenes.recording import compress, open_shutter
-from mdflow.data.scenes.scene import Layer, View, view
-from mdflow.data.scenes.textures import to_uint8
+from mdflow.synthetic.motion import PlaneMotion
+from mdflow.synthetic.recording import compress, open_shutter
+from mdflow.synthetic.scene import Layer, View, view
+from mdflow.synthetic.textures import to_uint8
 
 SIZE = (48, 96)
 

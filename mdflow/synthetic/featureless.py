@@ -5,12 +5,12 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
-from mdflow.data.scenes.hardness import plain_texture
-from mdflow.data.scenes.motion import PlaneMotion
-from mdflow.data.scenes.scene import Layer
-from mdflow.data.scenes.scenery import Textures, choose, draw_outline, random_bend, random_direction, sway
-from mdflow.data.scenes.stillness import stands_still
-from mdflow.data.scenes.textures import SIZE, random_colors, star_polygon, to_uint8
+from mdflow.synthetic.hardness import plain_texture
+from mdflow.synthetic.motion import PlaneMotion
+from mdflow.synthetic.scene import Layer
+from mdflow.synthetic.scenery import Textures, choose, draw_outline, random_bend, random_direction, sway
+from mdflow.synthetic.stillness import stands_still
+from mdflow.synthetic.textures import SIZE, random_colors, star_polygon, to_uint8
 
 
 def featureless(

@@ -5,8 +5,8 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
-from mdflow.data.scenes.drives.chance import Chance, shaded, with_alpha
-from mdflow.data.scenes.drives.rendering import Card, Part, Vector
+from mdflow.synthetic.drives.chance import Chance, shaded, with_alpha
+from mdflow.synthetic.drives.rendering import Card, Part, Vector
 
 END, SIDE = (72, 80), (72, 176)  # the sizes of the textures
 RED, HEADLAMP = (220.0, 30.0, 25.0), (255.0, 250.0, 225.0)

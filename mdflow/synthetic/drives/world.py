@@ -2,10 +2,10 @@
 
 import numpy as np
 
-from mdflow.data.scenes.drives import surfaces
-from mdflow.data.scenes.drives.chance import Chance, with_alpha
-from mdflow.data.scenes.drives.rendering import Card, Part, Strip, World
-from mdflow.data.scenes.drives.vehicles import glow, vehicle
+from mdflow.synthetic.drives import surfaces
+from mdflow.synthetic.drives.chance import Chance, with_alpha
+from mdflow.synthetic.drives.rendering import Card, Part, Strip, World
+from mdflow.synthetic.drives.vehicles import glow, vehicle
 
 # With their shares. Beside an open motorway nothing is near, so its dashes alone show the speed.
 KINDS = {"motorway": 0.24, "open motorway": 0.24, "country": 0.28, "town": 0.19, "tunnel": 0.05}

@@ -3,8 +3,8 @@
 import numpy as np
 import pytest
 
-from mdflow.data.scenes.motion import Camera, PlaneMotion, SurfaceMotion
-from mdflow.data.scenes.scene import (
+from mdflow.synthetic.motion import Camera, PlaneMotion, SurfaceMotion
+from mdflow.synthetic.scene import (
     Layer,
     View,
     flow_to,
@@ -14,7 +14,7 @@ from mdflow.data.scenes.scene import (
     view,
     visible_in,
 )
-from mdflow.data.scenes.scenery import random_bend
+from mdflow.synthetic.scenery import random_bend
 
 HEIGHT, WIDTH = 24, 32
 

@@ -5,9 +5,9 @@ from dataclasses import replace
 
 import numpy as np
 
-from mdflow.data.scenes.motion import PlaneMotion
-from mdflow.data.scenes.scene import Layer
-from mdflow.data.scenes.textures import SIZE
+from mdflow.synthetic.motion import PlaneMotion
+from mdflow.synthetic.scene import Layer
+from mdflow.synthetic.textures import SIZE
 
 BLANK = 0.4  # the share of these scenes whose ground is blank; in the others nothing moves
 

@@ -3,7 +3,7 @@
 import cv2
 import numpy as np
 
-from mdflow.data.scenes.scene import Layer, View, flow_to, view
+from mdflow.synthetic.scene import Layer, View, flow_to, view
 
 BLUR_STEP = 2.0  # pixels between the moments that make up an open shutter, at most for nearly all of the frame
 MOST_MOMENTS = 16  # so that what is blurred farther than 32 px shows steps
