@@ -33,6 +33,7 @@ from mdflow.ops.correlation import backend, local_correlation, plain_correlation
 from mdflow.ops.losses import census
 from mdflow.system.settings import build
 from mdflow.training.loop import make_optimiser, precision, update
+from mdflow.training.optimiser import total
 from mdflow.training.pretrain import pretrain_step
 from teachers import load
 
@@ -227,7 +228,7 @@ def distillation_steps(batch: Batch, device: torch.device) -> Ways:
     raft = create("raft").to(device)
 
     def loss(network: FlowNetwork) -> Tensor:
-        return sum(teach_teacher(raft, network, config, batch, progress=0.5).values())
+        return total(teach_teacher(raft, network, config, batch, progress=0.5))
 
     def plain_loss(network: FlowNetwork) -> Tensor:
         with backend("plain"):

@@ -423,7 +423,7 @@ class DistillConfig(RunConfig):
     refiner: bool = False
     """Whether pseudo-labels may go through the refiner, which learned from synthetic truth; false: a plain step."""
     complete_labels: OnlyOffline[bool] = False
-    """Whether the ground plane and the frame before complete the pseudo-labels of a camera that travels."""
+    """Whether a drive's pseudo-labels are completed by its ground plane, and other video's by the default preset."""
     road_weights: OnlyOffline[bool] = False
     """Whether FastFlowNet and RAFT start from the weights `roads` if the camera travels, unless `init` is given."""
     label_folder: Path | None = None

@@ -21,12 +21,12 @@ from mdflow.demo_page.desk import Desk, Networks, numbered
 from mdflow.demo_page.upload import Limits
 from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError, missing
-from mdflow.inference.adapted import is_run
 from mdflow.inference.core.choice import exported_plan, exported_preset
 from mdflow.inference.core.plan import Plan
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.resolve import has_core, resolve
 from mdflow.kernels.core_library import open_context
+from mdflow.migrations.adapted import is_run
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.ownership import own_folder
 from mdflow.system.text import quoted

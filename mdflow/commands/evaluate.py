@@ -7,7 +7,7 @@ import sys
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -16,7 +16,6 @@ from mdflow.commands.predictor import (
     STAGES,
     add_predictor_arguments,
     open_setup,
-    parse_option,
     predictor_of,
     require_empty_folder,
 )
@@ -37,7 +36,6 @@ from mdflow.evaluation.error_maps import Method, error_maps, stacked
 from mdflow.evaluation.evaluate import PairResult, evaluate_pairs, figures_of
 from mdflow.evaluation.metrics import HOW_AVERAGED
 from mdflow.evaluation.submission import SUBMISSIONS, SUBMITTED, write_submission
-from mdflow.inference.resolve import resolve
 from mdflow.reports.tables import ERRORS, LABEL_FREE, REGIONS, figure_table
 from mdflow.system.ownership import own_file, own_folder
 from mdflow.system.storage import write_whole
@@ -45,7 +43,6 @@ from mdflow.training.held_out import HELD_OUT_SEED
 
 if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor
-    from mdflow.networks.network import FlowNetwork
 
 ROOTS = ("sintel", "kitti2015", "kitti2012", "chairs", "middlebury", "hd1k", "spring")
 FITS_OF_SETS = {"kitti2015": "pad-bottom", "kitti2012": "pad-bottom"}
@@ -69,15 +66,6 @@ class Measured:
     def labels(self) -> tuple[str, str, str]:
         """What names it in a table."""
         return self.set_name, self.data_name or Path(self.source).name, self.name or self.network
-
-
-class Chosen(NamedTuple):
-    """A network to measure: what it is called in the table, its name, its checkpoint, and the speed that it runs at."""
-
-    label: str
-    name: str
-    checkpoint: str | None
-    speed: str | None = None
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -215,11 +203,6 @@ def passes_at(path: Path) -> list[str]:
     place = {"split": "training"} | place_of("sintel", path)
     passes = [str(place["render"])] if "render" in place else ["clean", "final"]
     return [render for render in passes if (place["root"] / place["split"] / render).is_dir()]
-
-
-def opened(chosen: Chosen, options: list[str]) -> "FlowNetwork | ExportedNetwork":
-    """The network with its weights."""
-    return open_setup(resolve(chosen.speed, chosen.name, chosen.checkpoint, dict(map(parse_option, options))))
 
 
 def measure(

@@ -41,21 +41,19 @@ from mdflow.data.reading.piped import PIPE, PipedFootage
 from mdflow.deployment.core_file import ShippedPreset
 from mdflow.deployment.runtime import ExportedNetwork, OnnxPredictor
 from mdflow.errors import InputError
-from mdflow.inference.adapted import is_run
 from mdflow.inference.outputs.disk import DiskUse
 from mdflow.inference.outputs.gray_flow import GrayFlow
 from mdflow.inference.outputs.layout import PREDICTIONS
 from mdflow.inference.outputs.results import Results
 from mdflow.inference.presets import DEFAULT
 from mdflow.inference.refiner.carrying import Following
-from mdflow.inference.resolve import PLAIN_NETWORK
 from mdflow.kernels.building import PRESETS
+from mdflow.migrations.adapted import is_run
 from mdflow.system.ownership import OutputFolder, own_folder
 
 if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor
 
-NETWORK = PLAIN_NETWORK
 RESULTS = {"flow", "colour", "occlusion1", "occlusion2", "confidence", "figure", "flow_backward", "colour_backward"}
 
 

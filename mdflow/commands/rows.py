@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from mdflow.commands.predictor import is_exported, name_and_checkpoint, parse_option, setup_of, stage_file
 from mdflow.errors import InputError
-from mdflow.inference.adapted import is_run
 from mdflow.inference.setup import Setup
+from mdflow.migrations.adapted import is_run
 from teachers import option_names
 
 BASELINES = ("zero", "dis")
@@ -87,7 +87,7 @@ def stage_rows(
     for stage in arguments.stage or [None]:
         label = f"{text} {stage}" if stage else text
         setup = setup_of(arguments, speed, network, stage_file(checkpoint, stage))
-        other = [f"({setup.network})"] if speed and not setup.built_in else []
+        other = [f"({setup.network})"] if speed and not setup.own_network else []
         yield Row(label, " ".join([label, *other, *flags_of(arguments)]), setup)
 
 

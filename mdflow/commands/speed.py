@@ -3,9 +3,9 @@
 import argparse
 from typing import Any
 
-from mdflow.inference.adapted import is_run
 from mdflow.inference.presets import DEFAULT, PRESETS
 from mdflow.inference.setup import Setup
+from mdflow.migrations.adapted import is_run
 
 
 def add_speed_argument(parser: argparse.ArgumentParser, does: str, **settings: Any) -> None:

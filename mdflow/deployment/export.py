@@ -92,7 +92,7 @@ def to_onnx(network: FlowNetwork, size: Size, dynamic: bool = False, kind: str =
         node.ClearField("metadata_props")
         node.ClearField("doc_string")
     onnx.helper.set_model_props(model, network.description() | ({LONGEST_SIDE: str(longest)} if longest else {}))
-    return put_in_frame(model, network.stride, None if dynamic else size, kind)
+    return put_in_frame(model, network.stride_for(size), None if dynamic else size, kind)
 
 
 def longest_side_of(network: FlowNetwork) -> int | None:
@@ -102,18 +102,19 @@ def longest_side_of(network: FlowNetwork) -> int | None:
 
 def traced(network: FlowNetwork, size: Size, dynamic: bool):  # onnx is optional: no type
     """The network alone as an onnx.ModelProto, from CORE_INPUTS, padded to its stride, to CORE_OUTPUT."""
-    rows, columns = (-(-length // network.stride) for length in size)
+    stride = network.stride_for(size)
+    rows, columns = (-(-length // stride) for length in size)
     rows, columns = (max(rows, 2), max(columns, 2)) if dynamic else (rows, columns)
     if dynamic and size_of(network).get("shrink", 1) > 1:
         rows, columns = 11, 19  # no odd level then has a side of 1, which the exporter would take for a rule
     # Multiples of the stride by declaration: the sizes of all levels then follow without a case.
-    free = {2: network.stride * Dim("rows", min=2), 3: network.stride * Dim("columns", min=2)}
+    free = {2: stride * Dim("rows", min=2), 3: stride * Dim("columns", min=2)}
     whole = LastFlow(network.cpu()).eval()
     try:
         with torch.no_grad(), without_asides(), _lean_tracing(dynamic):
             if dynamic and longest_side_of(network):
                 return _by_steps(cast(LadderFlow, network))
-            images = _blank(rows * network.stride, columns * network.stride)
+            images = _blank(rows * stride, columns * stride)
             shapes = (free, free) if dynamic else None
             if dynamic and size_of(network).get("head"):
                 return _with_traced_head(network, args=images, dynamic_shapes=shapes)

@@ -147,9 +147,10 @@ def report(run: Run, learned: dict[str, Learned], lead: str, request: Request) -
     folder, validation, division = run.folder, run.validation, run.material.division
     run.remarks += [line for role in learned for line in lost_head(role, learned[role], validation)]
     run.remarks += missed_road(validation, list(learned.values())[-1])
+    is_completed = (run.facts and run.facts.travel) or (validation and validation.completed)
     if folder.writes and run.completed:
         write_image(folder.path / "completed.png", completed_picture(run.completed))
-    elif folder.writes and not (run.facts and run.facts.travel):  # an overwritten run's
+    elif folder.writes and not is_completed:  # an overwritten run's
         (folder.path / "completed.png").unlink(missing_ok=True)
     remarks, held_out, examples = [*run.lines, *run.remarks], validation or division.pairs, list(run.examples.items())
     session.conclude(folder, run.config, lead, remarks, learned, held_out, request.judges, examples, division.binning)

@@ -12,6 +12,7 @@ from mdflow.networks.modes import fewer_iterations
 from mdflow.networks.network import FlowNetwork
 from mdflow.training.head import head_loss
 from mdflow.training.pseudo_labels.uncertainty import judged_flow
+from mdflow.training.runs.history import KEPT_SHARE
 from mdflow.training.supervise import freeze_batch_norm
 from mdflow.training.unsupervised import add_terms, forward_terms
 
@@ -36,4 +37,4 @@ def label_terms(
         add_terms(terms, own, config.unsupervised * float(plain.float().mean()))
     if crops := {key.removeprefix(FOR_HEAD): one for key, one in batch.items() if key.startswith(FOR_HEAD)}:
         terms["head"] = head_loss(network.get_submodule(HEAD), crops)
-    return terms
+    return terms | {KEPT_SHARE: valid.mean()}

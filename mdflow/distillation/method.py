@@ -55,7 +55,8 @@ def learn_offline(run: Run, turn: Turn, by: str, before: FlowNetwork) -> None:
     """Label and mask pairs as the turn goes on, make augmented samples of them, and train on those."""
     config, learner = turn.config(run.config), run.networks[turn.role]
     flow_of = RefinedFlow(run.networks[by], config.refiner, own_size=run.is_classical)
-    *completion, mask = stages_of(config, turn.camera, run.survey, run.device, run.road_student)
+    misleads = bool(run.validation and run.validation.completed)  # on the held-out pairs
+    *completion, mask = stages_of(config, turn.camera, run.survey, run.device, run.road_student, misleads)
     source = run.source(turn, flow_of, before, context=bool(completion))
 
     def label(index: int) -> Sample:

@@ -18,6 +18,7 @@ from mdflow.system.settings import flat
 from mdflow.training.pretrain import cut_coloured, cut_crops
 from mdflow.training.pseudo_labels.imitation import imitation_loss, pseudo_labels
 from mdflow.training.pseudo_labels.uncertainty import sureness
+from mdflow.training.runs.history import KEPT_SHARE
 from mdflow.training.supervise import freeze_batch_norm
 from mdflow.training.unsupervised import unsupervised_loss
 
@@ -51,7 +52,7 @@ def teach_student(
         weight1 = torch.maximum(weight1, config.multi_frame * seen_before[1])
     coloured = (batch["coloured1"], batch["coloured2"])
     loss = imitation_loss(student, coloured, (flow12, flow21), (weight1, weight2), config.augment, config.supervised)
-    return {"supervised": loss}
+    return {"supervised": loss, KEPT_SHARE: weight1.mean()}
 
 
 def teach_teacher(
@@ -74,7 +75,7 @@ def teach_teacher(
     judged = config.supervised.model_copy(update={"uncertainty": 0.0})  # the student alone foretells its error
     coloured = cut_coloured(batch, window)
     supervised = imitation_loss(teacher, coloured, labels, weights, config.augment, judged)
-    return terms | {"supervised": config.labels * supervised}
+    return terms | {"supervised": config.labels * supervised, KEPT_SHARE: weights[0].mean()}
 
 
 def without_effect(config: DistillConfig) -> dict[str, Any]:

@@ -144,9 +144,23 @@ class Run:
         pairs = len(by.pairs if (fit := by.fit(turn.halved)) == "pad" else by.pairs[by.few])
         return by.seconds(network, fit) * ((1 + self.decides) * math.ceil(pairs / ranks.count()) + 2)
 
+    def is_like_zero_flow(self, role: str, learner: str) -> bool:
+        """Whether a role finds no motion where the learner does. Its refined labels would hide that."""
+        by, network = self.validation, self.networks[role]
+        if not by or network._fine_tuned:
+            return False
+        fit = "pad" if by.knows(network) else by.fit(halved=True)
+        return not by.finds_motion(network, fit) and by.finds_motion(self.networks[learner])
+
     def labelling(self, turn: Turn) -> str | None:
         """The role whose flow is learned. The paper has no refiner, so without a better network it has no turn."""
         if turn.labels != (other := OTHER[turn.role]) or other not in self.networks:
+            return turn.role
+        if self.config.offline and other == "student" and self.is_like_zero_flow(other, turn.role):
+            self.remarks.append(
+                f"{turn.stage}: the student's own flow is hardly better than zero flow, so the teacher "
+                "made its own pseudo-labels. Train the student for longer, or give it trained weights."
+            )
             return turn.role
         if not (self.validation and self.decides) or (self.shares_weights and other == "teacher"):
             return other

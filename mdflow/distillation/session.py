@@ -20,6 +20,7 @@ from mdflow.evaluation.classical import ByClassicalReference
 from mdflow.evaluation.validation import examiner_of, is_well_trained
 from mdflow.networks.fastflownet import LARGE
 from mdflow.networks.network import FlowNetwork
+from mdflow.reports.gains import Supervision
 from mdflow.reports.last_table import Learned, figures_of, legend_of, outcome_of, seconds_to_conclude, table_of
 from mdflow.reports.sections import SHOWN_PAIRS
 from mdflow.reports.training import label_free_figures, write_report
@@ -138,6 +139,13 @@ def clock_of(
     return Clock(config.minutes, folder, began, reserve)
 
 
+def supervision_of(config: RunConfig, networks: Mapping[str, Learned]) -> Supervision:
+    """What of a run has learned from ground truth. A file says so only if it comes from shipped or published ones."""
+    known = {role: one.start._fine_tuned for role, one in networks.items()}
+    starts = {role: known[role] if known[role] or is_new(config, role) else None for role in known}
+    return Supervision(starts, isinstance(config, DistillConfig) and config.refiner and not config.label_folder)
+
+
 def conclude(
     folder: RunFolder,
     config: RunConfig,
@@ -166,8 +174,9 @@ def conclude(
         examiner = examiner_of(pairs, config)
         figures = figures or label_free_figures(networks, examiner, judges, binning)
         video = PairList(validation.by_motion()[:SHOWN_PAIRS]) if isinstance(validation, ByReference) else pairs
-        shown = {name: Binned(one, binning) for name, one in judges.items()}
-        write_report(folder.path, lead, remarks, networks, figures, examiner, {"your video": video, **shown}, examples)
+        shown = {"your video": video, **{name: Binned(one, binning) for name, one in judges.items()}}
+        supervision = supervision_of(config, networks)
+        write_report(folder.path, lead, remarks, networks, figures, examiner, shown, examples, supervision)
         print("", table_of(figures), "", *legend_of(figures), "", sep="\n")
         if isinstance(validation, ByReference) and pick_device(config.device).type != "cpu":
             print(GPU_TIMES)

@@ -29,6 +29,7 @@ from mdflow.evaluation.validation import digest_of, predictor_of
 from mdflow.inference.at_speed import AtSpeed
 from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.predictor import Predictor
+from mdflow.networks import create
 from mdflow.networks.dis import DISFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import Size, at_size, size_of, sizes_for
@@ -43,6 +44,7 @@ FEW = 4  # of more pairs than these, every second one judges pseudo-labels and a
 SHARPER = 1.25  # times the least photometric error on small moving things, from which a size is taken to lose them
 THINNED = np.s_[2::4, 2::4]  # the pixels of a flow that are kept in memory
 BESIDE_ROAD = 1.0  # pixels added to both errors of a completed pair, or a tenth beside the road would outweigh it
+USEFUL = 0.8  # times the error of zero flow, below which a network has begun to find motion
 REMEMBERED = 32  # sets of weights
 
 
@@ -62,7 +64,7 @@ class ByReference:
 
     `labeller` is the first of `labellers` whose pseudo-labels are not clearly worse than the others' or the flow of
     `balanced`. If there is none, the reference has the shipped FastFlowNet's pseudo-labels.
-    `stages` complete the reference as they complete pseudo-labels.
+    `stages` complete the reference as they complete pseudo-labels; `completed` is empty if they changed no pair.
     """
 
     def __init__(
@@ -80,16 +82,17 @@ class ByReference:
         self.times: dict[tuple[str, str], float] = {}
 
         balanced, visible = zip(*ranks.divided_among(partial(with_visible, self.preset), pairs), strict=True)
-        self.completed = ranks.divided_among(partial(completed, self.preset, stages), pairs) if stages else []
+        whole = ranks.divided_among(partial(completed, self.preset, stages), pairs) if stages else []
+        self.completed = [] if all(one.own().all() for one in whole) else whole
         labels = {one: self.flows(RefinedFlow(one, refiner)) for one in labellers}
         self.label_errors = {digest_of(one): mean_distance(labels[one][self.few], self.views) for one in labels}
         least = min(*self.label_errors.values(), mean_distance(balanced[self.few], self.views)) if labels else 0
         self.labeller = next((one for one in labels if not is_clearly_worse(self.label_error(one), least)), None)
         good = labels[self.labeller] if self.labeller is not None else None
         self.references, self.reliable = self.vote(balanced, visible, good)
-        for place, whole in enumerate(self.completed):
-            self.references[place] = reference.with_added(self.references[place], whole)
-            self.reliable[place] = self.reliable[place] & whole.own()
+        for place, one in enumerate(self.completed):
+            self.references[place] = reference.with_added(self.references[place], one)
+            self.reliable[place] = self.reliable[place] & one.own()
         self.weights = [motion_weights(np.asarray(one.flow12)) for one in self.references]
 
     def estimator(self) -> Predictor:
@@ -155,6 +158,10 @@ class ByReference:
     def ratio(self, network: FlowNetwork, other: FlowNetwork, fit: str = "pad") -> float:
         """The first network's deciding figure as a share of the other's."""
         return ratio_of(*self.compared(network, other, fit))
+
+    def finds_motion(self, network: FlowNetwork, fit: str = "pad") -> bool:
+        """Whether a network is clearly ahead of zero flow. To be ahead of its own random start says little."""
+        return self.ratio(network, create("zero"), fit) < USEFUL
 
     def from_mirrored(self, network: FlowNetwork) -> list[float]:
         """For each pair the distance of the network's flow from its flow on frames that are mirrored both ways."""

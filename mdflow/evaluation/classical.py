@@ -9,10 +9,7 @@ from mdflow.evaluation.by_reference import ByReference
 from mdflow.evaluation.reference import VIEWS, flow_in_view
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
-from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
-
-USEFUL = 0.8  # times the error of zero flow, below which a network has begun to find motion
 
 
 class ByClassicalReference(ByReference):
@@ -28,7 +25,3 @@ class ByClassicalReference(ByReference):
             own,
             *(ranks.divided_among(partial(flow_in_view, self.preset, view=one), self.pairs) for one in VIEWS[:2]),
         ]
-
-    def finds_motion(self, network: FlowNetwork) -> bool:
-        """Whether a network is clearly ahead of zero flow. To be ahead of its own random start says little."""
-        return self.ratio(network, create("zero")) < USEFUL

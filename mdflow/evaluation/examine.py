@@ -1,6 +1,5 @@
 """Judging a network while it trains, on a few fixed pairs: with labels where there are any, and without."""
 
-from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 import cv2
@@ -61,17 +60,6 @@ class Examiner:
         pieces = [[picture for _, picture in row] for row in rows]
         labels = [[label for label, _ in row] for row in rows]
         return Examination(figures, figures["epe" if self.by_labels else "score"], panel(pieces, labels))
-
-
-def errors_of(network: FlowNetwork, pairs: Iterable[Sample]) -> Iterator[tuple[Sample, np.ndarray]]:
-    """Each labelled pair, and how far (H,W) the network's flow is from its label."""
-    predictor = Predictor(network)
-
-    def measure(pair: Sample) -> tuple[Sample, np.ndarray]:
-        assert pair.flow12 is not None  # it is labelled
-        return pair, endpoint_error(np.asarray(predictor(pair.image1, pair.image2)), pair.flow12)
-
-    return map(measure, pairs)
 
 
 def figures_of(sample: Sample, both: BothDirections) -> dict[str, float]:

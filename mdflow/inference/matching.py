@@ -1,14 +1,25 @@
-"""The refiner behind LadderFlow: a preset's flow from matching alone, without what the presets have learned of scenes.
+"""The refiner without the last step: flow from matching alone, without what the presets have learned of scenes.
 
-Training measures against it. On a drive its road stands still, which shows where the ground plane must give the flow,
-and it shares no weights with the network that is trained.
+Training makes its pseudo-labels and its reference so. On a drive that road stands still, which shows where the ground
+plane must give the flow.
 """
+
+from dataclasses import replace
 
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import shipped_network
-from mdflow.inference.resolve import has_core
+from mdflow.inference.resolve import has_core, resolve
+from mdflow.networks.network import FlowNetwork
+
+
+def by_matching(network: FlowNetwork, fit: str) -> Predictor:
+    """The refiner of `balanced` behind a network."""
+    return Predictor._of(replace(resolve("balanced", network, fit=fit, review=True), last_step=False), network)
 
 
 def behind_ladderflow(speed: str) -> Predictor:
-    """A preset's refiner behind the LadderFlow behind which it was trained; without the core, the preset's fallback."""
+    """A preset's refiner behind LadderFlow, which shares no weights with a FastFlowNet in training.
+
+    Without the core it is the preset's own network with the plain variational step.
+    """
     return Predictor(shipped_network(speed, "ladderflow") if has_core() else None, speed=speed)

@@ -16,6 +16,7 @@ from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.errors import InputError
 from mdflow.inference.binned import Watch
 from mdflow.inference.compiled import compiled
+from mdflow.inference.core.built_in import shipped_steps
 from mdflow.inference.core.choice import core_plan
 from mdflow.inference.core.contexts import Contexts
 from mdflow.inference.core.given import FirstFlow
@@ -78,9 +79,9 @@ class Predictor:
         camera_step: False leaves out the camera step of presets and heads (docs/presets.md); so does `self.network`.
 
     A preset has its own FastFlowNet, and runs in the C library. With `fit`, `size` or `compile`, or without the
-    refiner, it takes the general FastFlowNet in PyTorch and has no last step. Weights of the checkpoint that go unused
-    are a warning, and so are frames too small for the network's binning. A network that was cast, as by .half(), runs
-    as a copy in float32. Flows have no gradient: for that call the network itself.
+    refiner, that network runs in PyTorch. Weights of the checkpoint that go unused are a warning, and so are frames too
+    small for the network's binning. A network that was cast, as by .half(), runs as a copy in float32. Flows have no
+    gradient: for that call the network itself.
 
     Raises InputError for an unknown `speed`, `fit`, `precision` or `background`, for bfloat16 where the device has
     none, a `size` with another fit than "resize", or a `checkpoint` beside a network.
@@ -284,8 +285,11 @@ class Predictor:
         if isinstance(plan := self._plan(fit), Plan):
             return self._core(plan, images, wanted, before)
         # Another network, or one that sees whole frames, keeps the scale that was chosen for it.
-        takes_pyramid = name_of(self._running) == "ladderflow" and fit.by_area
-        plan = given_plan(takes_pyramid, *plan_of(self.review, self.network, self._setup.camera_step))
+        takes_pyramid = (self._setup.own_network or name_of(self._running) == "ladderflow") and fit.by_area
+        if self._setup.last_step:
+            plan = given_plan(takes_pyramid, *shipped_steps(self.review, self._setup.camera_step))
+        else:
+            plan = given_plan(takes_pyramid, *plan_of(self.review, self.network, self._setup.camera_step))
         return self._core(plan, images, wanted, before, self._first_flows() if len(wanted) > 1 else self.first_flow)
 
     def _batch_by_refiner(
@@ -321,8 +325,9 @@ class Predictor:
         return pair, fit
 
     def _fit_for(self, size: Size) -> Fit:
-        is_given = self._setup.size and isinstance(self.network, FlowNetwork)
-        return self._fit(size, self.network._least_stride() if is_given else self.network.stride)
+        if not isinstance(self.network, FlowNetwork):
+            return self._fit(size, self.network.stride)
+        return self._fit(size, self.network._least_stride() if self._setup.size else self.network.stride_for(size))
 
     def _fitted(self, image: Image, fit: Fit) -> Tensor:
         """An image of `_prepare` as the network wants it."""

@@ -1,8 +1,8 @@
-"""The presets' names, and the networks with which they run where they do not take their own."""
+"""The presets' names, and the light networks as a preset runs them when they are given."""
 
 from typing import TYPE_CHECKING
 
-from mdflow.inference.resolve import DEFAULT, PRESETS, preset, resolve
+from mdflow.inference.resolve import DEFAULT, PRESETS, resolve
 
 if TYPE_CHECKING:
     from mdflow.networks.network import FlowNetwork
@@ -10,6 +10,6 @@ if TYPE_CHECKING:
 __all__ = ["DEFAULT", "PRESETS", "shipped_network"]
 
 
-def shipped_network(speed: str, network: str | None = None, **options: object) -> "FlowNetwork":
-    """The general FastFlowNet, or the LadderFlow behind which the refiner was trained, with a preset's options."""
-    return resolve(speed, preset(speed, network).network, None, options, review=False).load()
+def shipped_network(speed: str, network: str = "fastflownet", **options: object) -> "FlowNetwork":
+    """A light network with its shipped weights, and the options with which a preset runs it."""
+    return resolve(speed, network, None, options, review=False).load()

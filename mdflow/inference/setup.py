@@ -33,15 +33,17 @@ class Setup:
     warnings: tuple[str, ...] = ()  # what was asked for and does not run
     binning: int = 1  # of the network; only a predictor's setup has it, since the weights must be open
     camera_step: bool = True  # whether a refiner or a head that has the step takes it
-    built_in: bool = False  # a preset as the core has it: its own FastFlowNet, the refiner and the last step
+    last_step: bool = False  # whether the presets' last step follows the refiner
+    own_network: bool = False  # whether the weights are those of the presets' FastFlowNet
+    built_in: bool = False  # a preset just as the core has it
 
     def load(self) -> "FlowNetwork":
         """The network with its weights."""
         # The one import of `teachers` from a room below it: a preset must be able to open its weights.
         from teachers import load
 
-        if self.built_in:
-            return load(self.network, PRESET_NETWORK)
+        if self.own_network:
+            return load(self.network, PRESET_NETWORK, **dict(self.options))
         is_presets = self.speed and self.network == "ladderflow" and self.weights is None
         return load(self.network, PRESET_LADDERFLOW if is_presets else self.weights, **dict(self.options))
 
@@ -63,7 +65,7 @@ class Setup:
         if self.refiner:
             plan = "" if self.refiner == self.speed else f" of {self.refiner}"
             parts.append(f"then the refiner{plan}{' as adapted' if self.own_refiner else ''}")
-            parts += ["then the last step"] if self.built_in else []
+            parts += ["then the last step"] if self.last_step else []
             parts += ["with a moving background"] if self.background == "moving" else []
         elif self.refine:
             parts.append("then a variational refinement")

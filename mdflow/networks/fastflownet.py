@@ -3,7 +3,7 @@
 import copy
 import math
 import warnings
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Any, ClassVar, cast
 
@@ -197,6 +197,12 @@ class FastFlowNet(FlowNetwork):
     def _follows_frames(self) -> bool:
         """Whether `seen_side` sets its shrink and its binning."""
         return self.seen_side > 0 and self.shrink == self.binning == 1
+
+    def stride_for(self, size: Sequence[int]) -> int:
+        """With a `seen_side`, large frames are binned, and so have a larger stride."""
+        if not self._follows_frames():
+            return self.stride
+        return max(self.stride, self._strides[2] * _size_for(min(size), self.seen_side)["binning"])
 
     def _for_frames(self, image: Tensor) -> "FastFlowNet":
         """The network at the size that `seen_side` gives such frames; both share their weights.

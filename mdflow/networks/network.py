@@ -2,7 +2,7 @@
 
 import json
 from abc import ABC, abstractmethod
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar, Self
 
 import numpy as np
@@ -92,6 +92,10 @@ class FlowNetwork(nn.Module, ABC):
     def _skips_fine_iterations(self) -> bool:
         """Whether it needs enlarged crops, because it ends on enlarged frames in use but never in training."""
         return False
+
+    def stride_for(self, size: Sequence[int]) -> int:
+        """The stride to which frames of this size (height, width) are padded."""
+        return self.stride
 
     def _least_stride(self) -> int:
         """What the sides of images must be multiples of. Only multiples of `stride` are never stretched."""

@@ -20,11 +20,6 @@ def sampled(image: np.ndarray, flow: np.ndarray, interpolation: int = cv2.INTER_
     return cv2.remap(image, places[..., 0], places[..., 1], interpolation, borderMode=cv2.BORDER_REFLECT_101)
 
 
-def chained(flow12: np.ndarray, flow23: np.ndarray) -> np.ndarray:
-    """The flow from frame 1 to frame 3."""
-    return flow12 + sampled(flow23, flow12)
-
-
 def length(flow: np.ndarray) -> np.ndarray:
     """The length of each vector."""
     return np.sqrt(flow[..., 0] ** 2 + flow[..., 1] ** 2)
@@ -34,19 +29,3 @@ def stays_inside(flow: np.ndarray) -> np.ndarray:
     """The pixels that a flow does not lead out of the frame."""
     height, width = flow.shape[:2]
     return cv2.inRange(pixel_grid((height, width)) + flow, np.zeros(2), np.array([width - 1.0, height - 1.0])) > 0
-
-
-def inverted(flow: np.ndarray) -> np.ndarray:
-    """The backward flow. Where two pixels arrive at one, that which moves less like the rest is in front."""
-    height, width = flow.shape[:2]
-    unusual = length(flow - np.median(flow[::8, ::8], (0, 1)))
-    order = np.argsort(cv2.convertScaleAbs(unusual, alpha=4), axis=None, kind="stable")
-    ends = np.rint(pixel_grid((height, width)) + flow).astype(np.int32)
-    # A further row and column take all that leaves the frame, on either side.
-    origins = np.full((height + 1, width + 1), -1)
-    origins[ends[..., 1].clip(-1, height).take(order), ends[..., 0].clip(-1, width).take(order)] = order
-    origins = origins[:-1, :-1]
-    back = -np.where(origins[..., None] >= 0, flow.reshape(-1, 2).take(origins, 0), sampled(flow, -flow))
-    for _ in range(2):  # fixed-point iterations, from whole pixels to their fractions
-        back = -sampled(flow, back)
-    return back

@@ -16,7 +16,12 @@ from mdflow.reports.last_table import Learned
 MISSED = 0.5  # share of the ground's flow from which the road counts as not learned
 LABELLED = 0.08  # share of a frame with the plane's flow; less is the odd pixels of a road that the frames show well
 TITLES = ["frame", "from the pair alone", "added by the video", "completed"]
-TINTS = {Origin.GROUND: (255, 140, 0), Origin.FRAME_BEFORE: (0, 110, 255), Origin.CAMERA: (0, 200, 80)}
+TINTS = {
+    Origin.GROUND: (255, 140, 0),
+    Origin.FRAME_BEFORE: (0, 110, 255),
+    Origin.CAMERA: (0, 200, 80),
+    Origin.PRESET: (200, 0, 200),
+}
 
 
 def completed_picture(examples: Iterable[LabelledPair]) -> np.ndarray:

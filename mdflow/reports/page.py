@@ -64,11 +64,6 @@ def note(text: str) -> str:
     return f'<p class="note">{escape(text)}</p>'
 
 
-def command_line(text: str) -> str:
-    """A command, as one types it."""
-    return f"<pre>{escape(text)}</pre>"
-
-
 def table(heading: Sequence[str], lines: Sequence[Sequence[str]], marked: int | None = None) -> str:
     """Plain texts as a table; the line of number `marked` stands out."""
     head = "".join(f"<th>{escape(text)}</th>" for text in heading)

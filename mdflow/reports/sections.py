@@ -16,7 +16,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.reports import page
 from mdflow.reports.chart import Line, line_chart
 from mdflow.reports.tables import Column
-from mdflow.training.runs.history import Curve, read_metrics
+from mdflow.training.runs.history import Curve, loss_in, read_metrics
 
 SHOWN_PAIRS = 3
 LARGEST_ERROR = 5.0
@@ -27,14 +27,19 @@ UNEXPLAINED = (
 Figures = Mapping[str, float]
 
 
-def figure_table(figures: Mapping[str, Figures], columns: Sequence[Column], marked: int) -> str:
-    """One row a network, without the columns that none of them has."""
-    columns = [column for column in columns if any(column.key in found for found in figures.values())]
+def figure_table(
+    figures: Mapping[str, Figures],
+    columns: Sequence[Column],
+    marked: int,
+    texts: Mapping[str, Sequence[str]] | None = None,
+) -> str:
+    """One row a network, without the columns that none of them has. Columns of `texts` come last, by their headings."""
+    columns, texts = [column for column in columns if any(column.key in one for one in figures.values())], texts or {}
     lines = [
-        [name, *(format(found[c.key], c.form) if c.key in found else "" for c in columns)]
-        for name, found in figures.items()
+        [name, *(format(found[c.key], c.form) if c.key in found else "" for c in columns), *more]
+        for (name, found), *more in zip(figures.items(), *texts.values(), strict=True)
     ]
-    return page.table(["network", *(column.heading for column in columns)], lines, marked)
+    return page.table(["network", *(column.heading for column in columns), *texts], lines, marked)
 
 
 def charts(folders: Sequence[Path], start: float, _fewest: int = 0) -> list[str]:
@@ -62,7 +67,7 @@ def line_of(turn: str, curve: Curve, begin: int, key: str) -> Line:
 
 def totals(curve: Curve) -> Curve:
     """The sum of the loss terms of each step."""
-    return {step: {"loss": sum(terms.values()) - terms.get("learning_rate", 0)} for step, terms in curve.items()}
+    return {step: {"loss": loss_in(terms)} for step, terms in curve.items()}
 
 
 def pictures(dataset: Dataset, before: FlowNetwork, after: FlowNetwork) -> list[str]:

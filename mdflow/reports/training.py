@@ -1,4 +1,4 @@
-"""What a training without labels gave: a page with a conclusion, a picture and three rows, and the rest folded away."""
+"""What a training without labels gave: a conclusion, a picture and a small table, and the rest folded away."""
 
 from collections.abc import Mapping, Sequence
 from html import escape
@@ -10,18 +10,13 @@ from mdflow.data.io import read_image, write_image
 from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
 from mdflow.evaluation.examine import Examiner, shrunk
-from mdflow.evaluation.reference import REFERENCE
 from mdflow.evaluation.validation import Figures
 from mdflow.inference.outputs.visualize import SMALLEST_CAPTION, flow_to_colour, panel, typical_speed
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports import page, sections
-from mdflow.reports.conclusion import ROAD_MISSED, TRUE_ERROR, Ending, conclusion, start_and_result
+from mdflow.reports.conclusion import ROAD_MISSED, Ending, conclusion, start_and_result
+from mdflow.reports.gains import Supervision, gain_table
 from mdflow.reports.last_table import (
-    CLASSICAL,
-    DECIDING,
-    DIS,
-    FAST,
-    MEANINGS,
     ON_MOVING,
     Learned,
     columns_of,
@@ -32,14 +27,10 @@ from mdflow.training.runs.history import read_metrics
 
 MOVING_MEANING = "The reference blurs small moving things, so only large differences on them count."
 TRUTH_MEANING = "Ground truth, where there is a column for it, was used neither for training nor for any choice."
-BRIEFLY = {
-    DECIDING: "Validation is the label-free score by which the run compares the start and the result.",
-    REFERENCE: MEANINGS[REFERENCE][0],
-    "score": MEANINGS["score"][0],
-}
 COMPLETED = (
     "Left to right: a frame, its pseudo-labels from the pair alone, what the whole video added, and the completed "
-    "pseudo-labels. Orange comes from the ground plane, blue from the frame before, and green is fixed to the camera."
+    "pseudo-labels. Orange comes from the ground plane, blue from the frame before and purple from the default "
+    "preset; green is fixed to the camera."
 )
 LIKE_ZERO_FLOW = "not clearly better than zero flow"  # in the remark on a result that finds no motion
 FEWEST_POINTS = 3  # of a curve
@@ -75,6 +66,7 @@ def write_report(
     examiner: Examiner,
     shown: Mapping[str, Dataset],
     examples: Sequence[tuple[str, Sample]],
+    supervision: Supervision,
 ) -> None:
     """Write report.html and before_after.png.
 
@@ -82,7 +74,7 @@ def write_report(
     """
     (*others, last), first = networks.values(), next(iter(shown.values()))[0]
     flows = sections.flows_of(first, last.resized, last.result)
-    body = [flow_picture(first, flows), *three_rows(figures), *completed_labels(folder)]
+    body = [flow_picture(first, flows), *gain_table(figures, supervision), *completed_labels(folder)]
     body.append(folded("What the run did", *map(page.note, [lead, *remarks])))
     body.append(folded("All figures", *all_figures(figures)))
     stages = read_metrics(folder) if (folder / "metrics.jsonl").exists() else {}
@@ -116,22 +108,6 @@ def flow_picture(pair: Sample, flows: Sequence[np.ndarray]) -> str:
     caption = f"{pair.name}. The hue is the direction of motion; white is none, and full colour is {scale:.1f} px."
     titles = ["frame", "flow before training", "flow after training"]
     return page.picture(panel([row], [titles], _caption=max(SMALLEST_CAPTION, row[0].shape[1] // 14)), caption)
-
-
-def three_rows(figures: Mapping[str, Figures]) -> list[str]:
-    """The table of the start and the result, below DIS if the run has measured it, and what its columns mean."""
-    start, result = start_and_result(figures)
-    rows = {DIS: figures[DIS]} if DIS in figures else {}
-    rows |= {"the start": figures[start], "the result": figures[result]}
-    meanings = [meaning for key, meaning in BRIEFLY.items() if key in figures[result]]
-    if REFERENCE in figures[result] and FAST not in figures:
-        meanings.append(CLASSICAL)
-    if any(key.startswith(TRUE_ERROR) for key in figures[result]):
-        meanings.append("The EPE on a named set is the true error in pixels.")
-    if start.endswith(("size", "head")):
-        meanings.append("The start already has the result's input scale and head, so the difference is the training's.")
-    table = sections.figure_table(rows, columns_of(figures), len(rows) - 1)
-    return [table, page.note(" ".join(["Lower is better.", *meanings]))]
 
 
 def completed_labels(folder: Path) -> list[str]:

@@ -33,6 +33,7 @@ from mdflow.training.optimiser import (
     update,
 )
 from mdflow.training.runs.folder import RunFolder
+from mdflow.training.runs.history import loss_in
 from mdflow.training.runs.watch import Watch
 from mdflow.training.unsupervised import PHOTOMETRIC
 
@@ -41,7 +42,8 @@ _FIRST_RATE = 0.1  # the share of the rate at which a warm-up by the clock begin
 _SAVE_EVERY = 30.0  # seconds, unless saving would then take more than ...
 _SAVING = 0.05  # ... this share of the time
 
-# One training step: the batch (images float32 in [0,1]) and the share of the steps done -> the loss terms by name.
+# One training step: the batch (images float32 in [0,1]) and the share of the steps done -> the loss terms by name,
+# and perhaps figures of NO_LOSS.
 Step = Callable[[Batch, float], dict[str, Tensor]]
 Examine = Callable[[FlowNetwork], Examination]
 
@@ -152,7 +154,7 @@ def learn(
 def report(bar: tqdm, folder: RunFolder, stage: str, number: int, terms: dict[str, Tensor]) -> None:
     """The terms of a step and its rate to the log, the terms' sum to the progress bar."""
     figures = {name: float(ranks.mean(value.detach())) for name, value in terms.items()}
-    bar.set_postfix(loss=f"{sum(figures.values()) - figures.get('learning_rate', 0):.3f}", refresh=False)
+    bar.set_postfix(loss=f"{loss_in(figures):.3f}", refresh=False)
     folder.log(stage, number, figures)
 
 

@@ -12,6 +12,7 @@ from mdflow.errors import InputError
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training.muon import Orthogonal
+from mdflow.training.runs.history import NO_LOSS
 
 ENCODER_GROUP, HEAD_GROUP = "encoder", "head"  # among the `parameter_groups` of networks
 
@@ -71,9 +72,9 @@ def set_rate(optimiser: torch.optim.Optimizer, config: OptimiserConfig, done: fl
 
 def total(terms: dict[str, Tensor]) -> Tensor:
     """The sum of the terms; InputError if there are none."""
-    if not terms:
+    if not (summed := [value for name, value in terms.items() if name not in NO_LOSS]):
         raise InputError("All loss weights are 0; set at least one above 0.")
-    return reduce(torch.add, terms.values())
+    return reduce(torch.add, summed)
 
 
 def update(learner: FlowNetwork, loss: Tensor, optimiser: torch.optim.Optimizer, clip: float) -> bool:

@@ -14,7 +14,6 @@ import numpy as np
 
 from mdflow.config import OptimiserConfig, RunConfig
 from mdflow.data import open_dataset
-from mdflow.data.augment.occluders import Labelled
 from mdflow.data.sample import Sample
 from mdflow.evaluation.examine import Examination, Examiner
 from mdflow.inference.at_speed import AtSpeed
@@ -29,6 +28,7 @@ from mdflow.training.runs.folder import open_run
 from scripts.make_weights.refiner.files import read_start, write_trained
 from scripts.make_weights.refiner.lessons import ADDED
 from scripts.make_weights.refiner.noisy_pairs import dots_in_eddies, with_grain
+from scripts.make_weights.refiner.occluders import Labelled
 from scripts.make_weights.refiner.pairs import pairs_of
 from scripts.make_weights.refiner.plain_scenes import drifting_spots
 from scripts.make_weights.refiner.whole_preset import Learner, losses, network_of

@@ -2,25 +2,16 @@
 
 import numpy as np
 import pytest
+import torch
 
 from mdflow.commands import main
 from mdflow.commands.speed import how_long
 from mdflow.data.io import read_flow, read_image, write_image
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.resolve import FALLBACKS, PRESETS, Preset
+from mdflow.inference.resolve import PRESETS
+from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.kernels.review import has_review
 from teachers import WEIGHTS, load
-
-
-@pytest.fixture
-def presets(monkeypatch):
-    """Two speeds that cost nothing."""
-    made = {
-        "fast": Preset("fastflownet", {"fine_iterations": 0, "coarse_passes": 1}, "half", 0),
-        "best": Preset("zero", {}, None, 1),
-    }
-    for table in ("inference.resolve.FALLBACKS", "commands.speed.PRESETS"):
-        monkeypatch.setattr(f"mdflow.{table}", made)
 
 
 @pytest.fixture
@@ -32,19 +23,20 @@ def frames(tmp_path):
     return str(tmp_path / "frames")
 
 
-def test_every_speed_is_a_network_that_comes_with_mdflow():
-    for speed, preset in (PRESETS if has_review() else FALLBACKS).items():
-        predictor = Predictor(speed=speed)
-        assert predictor.network.name == preset.network
-        assert predictor.network.options.items() >= preset.options.items()
+@pytest.mark.parametrize("speed", PRESETS)
+@pytest.mark.parametrize("given", [{}, {"review": False}, {"fit": "pad"}, {"size": (64, 128)}], ids=str)
+def test_every_speed_has_the_presets_one_network_whatever_else_is_given(speed, given):
+    own = load("fastflownet", PRESET_NETWORK).decoder3.conv7.weight
+    assert torch.equal(Predictor(speed=speed, **given).network.decoder3.conv7.weight, own)
 
 
-def test_predict_says_its_speed_and_how_long_it_takes(presets, frames, tmp_path, capsys):
-    assert main(["predict", frames, "--speed", "best", "-o", str(tmp_path / "refined")]) == 0
+def test_predict_says_its_speed_and_how_long_it_takes(frames, tmp_path, capsys):
+    best = ["predict", frames, "--speed", "best", "--network", "zero"]
+    assert main([*best, "-o", str(tmp_path / "refined")]) == 0
     said = capsys.readouterr().out
-    assert said.startswith("Preset best: zero, then a variational refinement; --speed fast for another.")
+    assert said.startswith("Preset best: zero, then a variational refinement; --speed fastest, fast or balanced for")
     assert "s a pair" not in said  # two pairs are done before it could be said
-    assert main(["predict", frames, "--speed", "best", "--no-refine", "-o", str(tmp_path / "plain")]) == 0
+    assert main([*best, "--no-refine", "-o", str(tmp_path / "plain")]) == 0
     flows = [read_flow(tmp_path / folder / "flow" / "0.flo")[0] for folder in ("refined", "plain")]
     assert flows[0].any() and not flows[1].any()
 
@@ -55,7 +47,7 @@ def test_a_network_that_is_given_is_taken_as_it_is(frames, tmp_path, capsys):
     assert not read_flow(tmp_path / "out" / "flow" / "0.flo")[0].any()
 
 
-def test_evaluate_compares_speeds(presets, frames, capsys):
+def test_evaluate_compares_speeds(frames, capsys):
     assert main(["evaluate", "--speed", "best", "--speed", "best", "--data", frames]) == 0
     assert capsys.readouterr().out.count(" best ") == 2
     assert main(["evaluate", "--data", frames]) == 2
@@ -84,10 +76,8 @@ def test_the_review_can_be_left_out(frames, tmp_path, capsys, flags, review):
     assert np.array_equal(read_flow(tmp_path / "out" / "flow" / "0.flo")[0], expected)
 
 
-@pytest.mark.parametrize(
-    "flags", [["--checkpoint", str(WEIGHTS / "fastflownet.safetensors")], ["--option", "fine_iterations=0"]]
-)
-def test_weights_and_options_that_are_given_at_fast_are_fastflownets(frames, tmp_path, flags):
+def test_weights_that_are_given_at_fast_are_fastflownets(frames, tmp_path):
+    flags = ["--checkpoint", str(WEIGHTS / "fastflownet.safetensors")]
     assert main(["predict", frames, "--speed", "fast", *flags, "-o", str(tmp_path / "out")]) == 0
     predict = Predictor(load("fastflownet", fine_iterations=0), "small", speed="fast", review=has_review())
     expected = predict(*(read_image(f"{frames}/{number}.png") for number in (0, 1)))

@@ -16,12 +16,12 @@ from mdflow.commands import main
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import read_flow, write_image
 from mdflow.demo_page.static_page import write_page
-from mdflow.inference.adapted import RESULT, speed_file
 from mdflow.inference.core.choice import exported_plan
 from mdflow.inference.core.plan import packed
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import PRESETS, shipped_network
 from mdflow.inference.setup import PRESET_NETWORK
+from mdflow.migrations.adapted import RESULT, speed_file
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 from teachers import load

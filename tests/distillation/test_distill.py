@@ -97,7 +97,7 @@ def test_the_learner_is_drawn_to_the_labels(step):
     learner = Translation(2, -1)
     config = still(unsupervised=0)
     terms = step(Translation(3, -1), learner, config, batch(), 0.5)
-    assert set(terms) == {"supervised"}
+    assert set(terms) == {"supervised", "kept_share"}
     assert float(terms["supervised"].detach()) == pytest.approx(1, rel=1e-3)
     terms["supervised"].backward()
     assert learner.motion.grad[0] < -0.5

@@ -10,6 +10,7 @@ import torch
 import yaml
 from noisy import written
 
+from mdflow import open_dataset
 from mdflow.commands import main
 from mdflow.data.decoding.video import Video
 from mdflow.distillation import method
@@ -20,6 +21,7 @@ from mdflow.distillation.run import Run
 from teachers import load
 
 DRIVE = Path(__file__).parents[2] / "data" / "drive.mp4"
+LANE = np.s_[250:310, 240:400, 1]  # its downward motion
 BRIEF = "--set student_steps=0 --set score_pairs=1 --set data.workers=0 --size 64x64 -o run"
 STUDENT_ALONE = "--teacher ladderflow --student fastflownet --set student_steps=1 --set teacher_steps=0"
 
@@ -59,6 +61,33 @@ def test_a_drive_is_completed_from_the_frame_before_and_the_ground_also_when_res
     monkeypatch.setattr("mdflow.distillation.drives.travel.Survey.travel", lambda _: None)
     assert run("--teacher ladderflow --steps 4 --resume")["facts"]["travel"] == travel
     assert learned >= added and Origin.GROUND in validated
+
+
+@pytest.mark.parametrize("is_recognised", [True, False])
+def test_labels_and_validation_keep_the_road_of_a_drive_that_is_not_taken_for_one(is_recognised, monkeypatch):
+    clip()
+    mask, learned, validated = stages.masked, [], []
+
+    def masked(confidence, device, pair):
+        learned.append((pair.flows[FORWARD], pair.labels[FORWARD].flow))
+        return mask(confidence, device, pair)
+
+    monkeypatch.setattr(stages, "masked", masked)
+    monkeypatch.setattr(method, "validate", lambda run, *_: validated.extend(run.validation.references))
+    if not is_recognised:
+        monkeypatch.setattr("mdflow.distillation.drives.travel.Survey.travel", lambda _: None)
+    run("--teacher ladderflow --steps 2 --set teacher_turn.camera=turns")
+    truth = open_dataset(DRIVE.with_name("drive_test"))[0].flow12[LANE].mean()
+    matched, completed = np.mean(learned, 0)[(slice(None), *LANE)].mean((1, 2))
+    assert matched < 0.5 * truth and min(completed, validated[0].flow12[LANE].mean()) > 0.7 * truth
+
+
+def test_a_clip_whose_frames_do_not_mislead_keeps_its_own_labels(monkeypatch):
+    video, validations = Video(DRIVE.with_name("room.mp4")), []
+    written(Path("clip"), np.array([video[number] for number in range(5)]))
+    monkeypatch.setattr(method, "take", lambda run, _: validations.append(run.validation))
+    run("--teacher ladderflow --steps 1")
+    assert validations[0].completed == []
 
 
 def test_a_large_drive_is_binned_until_its_frames_are_labelled_whole(monkeypatch):

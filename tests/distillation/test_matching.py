@@ -49,6 +49,6 @@ def test_a_turn_adds_it_for_the_feature_encoder_and_keeps_its_other_loss(options
     terms, plain = (
         label_terms(one, one.config(config), network, batch) for one in (turn, turn.changed({"matching": 0}))
     )
-    assert plain == {"supervised": terms["supervised"]}
+    assert plain == {"supervised": terms["supervised"], "kept_share": 1}
     terms["matching"].backward()
     assert {name.partition(".")[0] for name, one in network.named_parameters() if one.grad is not None} == {"features"}

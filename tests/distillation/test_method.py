@@ -28,6 +28,7 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
     def step(turn, config, network, batch, progress):
         with network.register_forward_hook(lambda _, __, flows: outputs.update({network.name: len(flows)})):
             terms, first = terms_of(turn, config, network, batch, progress), next(network.parameters())
+        assert terms.pop("kept_share") == batch["valid1"].float().mean()
         acting = {name for name, one in terms.items() if torch.autograd.grad(one, first, retain_graph=True)[0].any()}
         steps.append((network.name, acting, copy.deepcopy(network.state_dict())))
         spoilt = batch | {"flow12": batch["flow12"] + 50 * ~batch["valid1"]}

@@ -22,7 +22,13 @@ def error(network):
 
 
 validation = SimpleNamespace(
-    error=error, compared=lambda one, other, _: (finite(error(one)), error(other)), label_error=error, fit=str
+    error=error,
+    compared=lambda one, other, _: (finite(error(one)), error(other)),
+    label_error=error,
+    fit=lambda halved: "pad",
+    completed=[],
+    knows=bool,
+    finds_motion=lambda *_: True,
 )
 
 
@@ -50,6 +56,15 @@ def run(teacher, student, ends, /, judge=validation, on_roads=(), **settings):
     )
     follow(done, plan_of(config, []))
     return [error(network) for network in networks.values()], turns, " ".join(done.remarks)
+
+
+@pytest.mark.parametrize("never_worse", [True, False])
+@pytest.mark.parametrize(("teacher", "student", "by"), [(4, 9, TEACHER), (4, 7, STUDENT), (9, 9, STUDENT)])
+def test_a_student_like_zero_flow_does_not_teach_however_good_its_refined_labels(teacher, student, by, never_worse):
+    hidden = {"label_error": lambda _: 1, "finds_motion": lambda network, *_: error(network) < 8}
+    judge = SimpleNamespace(**vars(validation) | hidden)
+    _, turns, remarks = run(teacher, 20, [student, 2], judge=judge, never_worse=never_worse)
+    assert turns[-1][0].labelled_by == by and ("hardly better than zero flow" in remarks) == (by == TEACHER)
 
 
 def test_a_student_that_gets_ahead_teaches_the_teacher():
@@ -102,14 +117,14 @@ def test_a_student_with_clearly_better_labels_learns_its_own_and_teaches():
 
 
 def test_the_labels_decide_who_teaches_and_not_the_bare_networks():
-    judge = SimpleNamespace(compared=validation.compared, fit=str, label_error=lambda *_: 1)
+    judge = SimpleNamespace(**vars(validation) | {"label_error": lambda *_: 1})
     assert [turn.labelled_by for turn, _ in run(4, 9, [8, 3], judge)[1]] == [TEACHER, STUDENT]
 
 
 @pytest.mark.parametrize(("end", "last"), [(4.875, 5), (3, 3)])
 def test_the_students_labels_are_measured_again_only_if_it_has_clearly_gained(end, last):
     seen = []
-    judge = SimpleNamespace(compared=validation.compared, fit=str, label_error=lambda one: seen.append(error(one)) or 1)
+    judge = SimpleNamespace(**vars(validation) | {"label_error": lambda one: seen.append(error(one)) or 1})
     run(4, 5, [end, 2], judge)
     assert seen == [5, 4, 4, last]
 

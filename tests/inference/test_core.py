@@ -12,7 +12,6 @@ import torch
 from mdflow import Predictor
 from mdflow.commands import main
 from mdflow.errors import InputError
-from mdflow.inference.adapted import RESULT, speed_file
 from mdflow.inference.core.plan import packed
 from mdflow.inference.core.preset import SHRINK, given_plan, preset_plan
 from mdflow.inference.matching import behind_ladderflow
@@ -35,6 +34,7 @@ from mdflow.kernels import core_library
 from mdflow.kernels.core_library import open_context
 from mdflow.kernels.review import CAMERA, FEATURES, SECOND, has_review
 from mdflow.kernels.settling import CLUES, VERDICTS
+from mdflow.migrations.adapted import RESULT, speed_file
 from mdflow.networks.checkpoint import save_network
 from mdflow.opencv import DenseFlow
 from mdflow.ops.confidence import confidence_of

@@ -31,9 +31,19 @@ def length(flow):
     return np.linalg.norm(flow, axis=-1).mean()
 
 
-@pytest.mark.parametrize(("speed", "share"), [(None, 0.3), ("best", 0.3), ("fast", 0.5)])
-def test_the_road_of_the_sample_dashcam_moves(drive, speed, share):
-    predict = Predictor(speed=speed)
+@pytest.mark.parametrize(
+    ("given", "share"),
+    [
+        ({}, 0.3),
+        ({"speed": "best"}, 0.3),
+        ({"speed": "fast"}, 0.5),
+        ({"fit": "half"}, 0.4),
+        ({"speed": "balanced", "checkpoint": ROADS}, 0.3),
+    ],
+    ids=["default", "best", "fast", "with a fit", "with a checkpoint"],
+)
+def test_the_road_of_the_sample_dashcam_moves(drive, given, share):
+    predict = Predictor(**given)
     missed = sum(length((predict(pair.image1, pair.image2) - pair.flow12)[LANE]) for pair in drive)
     assert missed < share * sum(length(pair.flow12[LANE]) for pair in drive)
 

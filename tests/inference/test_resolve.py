@@ -31,14 +31,16 @@ TABLE = [
     ("fast", {}, ("fastflownet", None, "quarter", "fast")),
     ("balanced", {}, ("fastflownet", None, "half", "balanced")),
     ("best", {"refine": True}, ("fastflownet", None, "half", "best")),
-    ("fast", {"review": False}, ("fastflownet", None, "small", 1)),
-    ("best", {"review": False, "refine": True}, ("fastflownet", None, "pad", 2)),
-    ("fastest", {"refine": False}, ("fastflownet", None, "quarter", 0)),
-    ("fast", {"refine": False, "review": True}, ("fastflownet", None, "small", "fast")),
+    ("fast", {"review": False}, ("fastflownet", None, "quarter", 1)),
+    ("best", {"review": False, "refine": True}, ("fastflownet", None, "half", 2)),
+    ("fastest", {"refine": False}, ("fastflownet", None, "eighth", 0)),
+    ("fast", {"refine": False, "review": True}, ("fastflownet", None, "quarter", "fast")),
     ("balanced", {"fit": "half"}, ("fastflownet", None, "half", "balanced")),
     ("fast", {"size": (64, 128)}, ("fastflownet", None, "resize", "fast")),
     ("fastest", {"checkpoint": "run"}, ("ladderflow", FAST, "eighth", "fastest")),
     ("balanced", {"checkpoint": "run"}, ("ladderflow", BALANCED, "half", "balanced")),
+    ("fast", {"checkpoint": "run", "fit": "pad"}, ("ladderflow", FAST, "pad", "fast")),
+    ("fast", {"checkpoint": "run", "compile": True}, ("ladderflow", FAST, "quarter", "fast")),
     ("fast", {"checkpoint": "old"}, ("fastflownet", OLD, "small", "fast")),
     ("best", {"checkpoint": PLAIN}, ("fastflownet", PLAIN, "pad", "best")),
     ("fast", {"checkpoint": FAST, "fit": "pad"}, ("ladderflow", FAST, "pad", "fast")),
@@ -52,10 +54,8 @@ TABLE = [
 ]
 # Likewise, where some of the weights in FAST are not used.
 UNUSED = [
-    ("fast", {"checkpoint": "run", "fit": "pad"}, ("fastflownet", PLAIN, "pad", "fast")),
-    ("fast", {"checkpoint": "run", "compile": True}, ("fastflownet", PLAIN, "small", "fast")),
-    ("fast", {"checkpoint": "run", "review": False}, ("fastflownet", PLAIN, "small", 1)),
-    ("fast", {"checkpoint": "run", "refine": False}, ("fastflownet", PLAIN, "small", 0)),
+    ("fast", {"checkpoint": "run", "review": False}, ("ladderflow", FAST, "quarter", 1)),
+    ("fast", {"checkpoint": "run", "refine": False}, ("ladderflow", FAST, "quarter", 0)),
     ("fast", {"checkpoint": FAST, "review": False}, ("ladderflow", FAST, "quarter", 1)),
     ("best", {"checkpoint": FAST}, ("ladderflow", FAST, "half", "best")),
 ]
@@ -140,7 +140,7 @@ def test_a_predictor_says_what_it_runs():
         (None, {"checkpoint": "run"}, ("ladderflow", BALANCED, "half", "balanced"), {"coarse_steps": 3}),
         (None, {"checkpoint": BALANCED}, ("ladderflow", BALANCED, "pad", 0), {}),
         (None, {"option": "fine_iterations=2"}, ("fastflownet", None, "pad", 0), {"fine_iterations": 2}),
-        ("best", {"option": "fine_iterations=2"}, ("fastflownet", None, "pad", "best"), {"fine_iterations": 2}),
+        ("best", {"option": "fine_iterations=2"}, ("fastflownet", None, "half", "best"), {"fine_iterations": 2}),
         ("fast", {"network": f"fastflownet={OLD}"}, ("fastflownet", OLD, "small", "fast"), {"fine_iterations": 0}),
         ("fast", {"network": "LadderFlow"}, ("ladderflow", None, "quarter", "fast"), {}),
     ],
@@ -150,9 +150,11 @@ def test_what_only_flags_can_ask_for(speed, given, expected, options):
     assert what_runs(predictor) == expected and predictor.network.options.items() >= options.items()
 
 
-def test_without_the_core_a_preset_is_fastflownet_with_the_plain_refinement():
-    with without_kernels(), pytest.warns(UserWarning, match="Without the core.* is not used"):
-        assert what_runs(in_python("fast", checkpoint="run")) == ("fastflownet", PLAIN, "small", 1)
+def test_without_the_core_a_preset_keeps_its_network_and_takes_the_plain_refinement():
+    with without_kernels():
+        assert what_runs(in_python("fast")) == ("fastflownet", None, "quarter", 1)
+        with pytest.warns(UserWarning, match="The adapted refiner.* is not used"):
+            assert what_runs(in_python("fast", checkpoint="run")) == ("ladderflow", FAST, "quarter", 1)
 
 
 @pytest.mark.parametrize("speed", list(PLANS))

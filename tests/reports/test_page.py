@@ -10,9 +10,9 @@ from mdflow.reports import page
 
 
 def test_texts_are_escaped():
-    made = page.page("a & b", "<lead>", [page.section("<s>", page.note("<n>"), page.command_line("x < y"))])
+    made = page.page("a & b", "<lead>", [page.section("<s>", page.note("<n>"))])
     assert not set(re.findall(r"<(lead|s|n)>", made))
-    assert "a &amp; b" in made and "x &lt; y" in made
+    assert "a &amp; b" in made and "&lt;n&gt;" in made
 
 
 def test_a_picture_travels_inside_the_page():

@@ -12,8 +12,10 @@ from mdflow.data.sample import PairList, Sample
 from mdflow.distillation.session import NO_MOTION
 from mdflow.networks import create
 from mdflow.reports import sections, training
+from mdflow.reports.gains import Supervision, gain_rows
 from mdflow.reports.last_table import DIS, FAST, Learned
 
+SHIPPED = Supervision({"teacher": True})
 FIGURES = {
     DIS: {"reference": 7.0},
     FAST: {"reference": 6.0},
@@ -36,19 +38,52 @@ def report(tmp_path, start):
         result, video = copy.deepcopy(start), {"your video": PairList([Sample("<pair>", frame, frame)])}
         next(result.parameters()).data += 0.01 * trained
         networks, examiner = {"teacher": Learned(start, result)}, lambda _: SimpleNamespace(score=9)
-        training.write_report(tmp_path, "Training <it>.", remarks, networks, FIGURES, examiner, video, ())
+        training.write_report(tmp_path, "Training <it>.", remarks, networks, FIGURES, examiner, video, (), SHIPPED)
         return (tmp_path / "report.html").read_text(encoding="utf-8").partition("<body>")[2]
 
     return written
 
 
-def test_a_sentence_a_picture_and_three_rows_come_before_all_that_is_folded(report):
+def test_a_sentence_a_picture_and_a_small_table_come_before_all_that_is_folded(report):
     shown, _, folded = report(["a <remark>"]).partition("<details>")
     assert shown.index("Training gained:") < shown.index("<img") < shown.index("<table") and shown.count("<img") == 1
     rows = re.findall(r"<td>([^<]*)</td><td>[^<]*</td><td>([^<]*)</td>", shown)
-    assert rows == [("OpenCV&#x27;s DIS", "7.000"), ("the start", "4.000"), ("the result", "2.000")]
+    assert rows == [
+        ("OpenCV&#x27;s DIS", "7.000"),
+        ("the start", "5.000"),
+        ("the start at the chosen input scale, with the shipped head", "4.000"),
+        ("the result", "2.000"),
+    ]
+    assert "<td>the starting weights, the head</td>" in shown
     assert all(words in folded for words in ("Training &lt;it&gt;.", "a &lt;remark&gt;", "--option shrink=2"))
     assert "<pair>" not in shown + folded and "Completed" not in shown + folded
+
+
+def test_the_table_has_each_turn_and_names_what_was_supervised():
+    figures = {"student at the start, --fit half": {}, "student, --fit half": {}} | FIGURES
+    rows = gain_rows(figures, Supervision({"student": True, "teacher": False}, refiner=True))
+    assert list(rows.items())[1:] == [
+        ("the start", ("teacher at the start", "none")),
+        (
+            "the start at the chosen input scale, with the shipped head",
+            ("teacher at the start, with the shipped head", "the head"),
+        ),
+        ("the student before its turn", ("student at the start, --fit half", "the starting weights")),
+        (
+            "the student after its turn",
+            ("student, --fit half", "the starting weights, the refiner of the pseudo-labels"),
+        ),
+        (
+            "the result, after the teacher's turn",
+            ("teacher", "the head, the other network's start, the refiner of the pseudo-labels"),
+        ),
+    ]
+
+
+@pytest.mark.parametrize(("start", "said"), [(False, "none"), (None, "perhaps the starting weights")])
+def test_a_run_without_shipped_parts_claims_none_unless_it_began_with_an_unknown_file(start, said):
+    figures = {"start": {}, "start, with the untrained head": {}, "trained": {}}
+    assert {parts for _, parts in gain_rows(figures, Supervision({"network": start})).values()} == {said}
 
 
 def test_the_sentence_knows_how_the_run_has_ended(report, tmp_path):

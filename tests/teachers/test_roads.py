@@ -51,7 +51,7 @@ def test_a_given_size_holds_for_all_frames_and_a_given_fit_shrinks_them_once(pai
 
 
 @pytest.mark.skipif(not has_review(), reason="needs the C library")
-@pytest.mark.parametrize("size", [(176, 300), (360, 640), (375, 1242), (720, 1280), (1080, 1920)])
+@pytest.mark.parametrize("size", [(176, 300), (360, 640), (375, 1242), (720, 1280), (1080, 1920), (1600, 1700)])
 def test_one_exported_file_gives_pytorchs_flow_at_every_size(size, pair, exported):
     images = [cv2.resize(image, size[::-1]) for image in (pair.image1, pair.image2)]
     tensors = (torch.from_numpy(image).permute(2, 0, 1)[None] for image in images)

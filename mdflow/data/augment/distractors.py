@@ -49,27 +49,6 @@ def shadowed(images: list[np.ndarray], way: np.ndarray, rng: np.random.Generator
     return [dimmed(images[0], light), dimmed(images[1], later)]
 
 
-def banded(images: list[np.ndarray], rng: np.random.Generator) -> list[np.ndarray]:
-    """Images under a lamp that flickers: a rolling shutter makes bands of it, at other rows in each."""
-    height, width = images[0].shape[:2]
-    rows = np.arange(height, dtype=np.float32)[:, None].repeat(width, 1) * (2 * np.pi / rng.uniform(30, 250))
-    depth = rng.uniform(0.02, 0.12)
-    return [dimmed(image, 1 - depth + depth * np.sin(rows + rng.uniform(0, 2 * np.pi))) for image in images]
-
-
-def smeared(image: np.ndarray, flow: np.ndarray, shutter: float) -> np.ndarray:
-    """An image (H,W,3) uint8 blurred along a share of its flow (H,W,2): much quicker than rendering an open shutter."""
-    places = pixel_grid(flow.shape[:2])
-    path = shutter * flow
-    length = float(np.percentile(np.linalg.norm(path[::4, ::4], axis=-1), 95))
-    path = cv2.blur(path, (int(min(length, 40)) // 4 * 2 + 1,) * 2)  # a thing is smeared beyond its outline
-    moments, total = int(np.clip(length / 1.5, 2, 24)), np.zeros(image.shape, np.float32)
-    for moment in range(moments):
-        columns, rows = cv2.split(places + ((moment + 0.5) / moments - 0.5) * path)
-        total += cv2.remap(image, columns, rows, cv2.INTER_LINEAR, borderMode=cv2.BORDER_REFLECT)
-    return cv2.convertScaleAbs(total, alpha=1 / moments)
-
-
 def vignetted(images: list[np.ndarray], rng: np.random.Generator) -> list[np.ndarray]:
     """Images that grow darker towards their corners, however the scene moves."""
     down, right = (np.linspace(-1, 1, side, dtype=np.float32) + rng.normal(0, 0.15) for side in images[0].shape[:2])

@@ -7,7 +7,6 @@ import numpy as np
 import torch
 
 from mdflow.data.augment.affine import source_matrix
-from mdflow.data.augment.camera_motion import at_rest
 from mdflow.data.augment.copy_paste import Collages, halved
 from mdflow.data.augment.distractors import waves
 from mdflow.data.augment.plain_crops import FLIPS
@@ -19,6 +18,11 @@ EXACT = 0.3  # share of the samples that show one frame twice: their flow is exa
 ZOOM = 0.65  # the smallest view, as a share of the largest that fits into a frame
 PACES = 0.003, 0.1  # the slowest and the fastest added motion, as shares of the view's width
 TURN, BEND = 0.8, 0.35  # turns and zooms, and bending, for each share of the pace
+
+
+def at_rest(pair: Sample) -> Sample:
+    """Frame 1 twice, labelled."""
+    return Sample(pair.name, pair.image1, pair.image1, flow12=np.zeros((*pair.image1.shape[:2], 2), np.float32))
 
 
 class HardViews(Collages):

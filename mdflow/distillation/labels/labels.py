@@ -17,9 +17,12 @@ FORWARD, BACKWARD = (1, 2), (2, 1)
 
 
 class Origin(IntEnum):
-    """Where a pixel's label comes from. CAMERA: it is fixed to the camera, as a bonnet is. NONE: it has no label."""
+    """Where a pixel's label comes from.
 
-    PAIR, FRAME_BEFORE, GROUND, CAMERA, NONE = range(5)
+    CAMERA: it is fixed to the camera, as a bonnet is. PRESET: the default preset's last step. NONE: it has no label.
+    """
+
+    PAIR, FRAME_BEFORE, GROUND, CAMERA, PRESET, NONE = range(6)
 
 
 class Labels(NamedTuple):

@@ -15,7 +15,7 @@ from mdflow.data.split import AS_IT_IS, ForTraining, bounded
 from mdflow.distillation.labels.labels import BothWays, LabelledPair
 from mdflow.distillation.labels.scale import FITS, labelling_shrink
 from mdflow.inference.at_speed import AtSpeed
-from mdflow.inference.matching import behind_ladderflow
+from mdflow.inference.matching import behind_ladderflow, by_matching
 from mdflow.inference.predictor import Predictor
 from mdflow.kernels.review import has_review
 from mdflow.networks.network import FlowNetwork
@@ -42,7 +42,7 @@ class RefinedFlow:
             self.predictors = dict.fromkeys(FITS, Predictor(network.network, speed=network.speed))
         elif self.refiner:
             network.coarsen()
-            self.predictors = {by: Predictor(network, fit, speed="balanced", review=True) for by, fit in FITS.items()}
+            self.predictors = {by: by_matching(network, fit) for by, fit in FITS.items()}
         elif self.own_size:
             self.predictors = dict.fromkeys(FITS, Predictor(network, refine=2))
         else:

@@ -18,6 +18,8 @@ from mdflow.networks.fastflownet import FastFlowNet
 
 LAST_STEP = WEIGHTS / "last_step.safetensors"
 
+Steps = tuple[tuple[Step, ...], dict[str, np.ndarray]]  # with their weights by place
+
 
 class Scale(NamedTuple):
     """A preset's network sees frames at 1/shrink of their size, but keeps a shorter side of `least_side` pixels.
@@ -41,7 +43,7 @@ SCALES = {
 PLACES = {"fast": (0, 1, 2, 3, *range(5, 10)), "best": (*range(21), 22, 21, *range(23, 27))}
 
 
-def refiner_of(speed: str, camera_step: bool = True) -> tuple[tuple[Step, ...], dict[str, np.ndarray]]:
+def refiner_of(speed: str, camera_step: bool = True) -> Steps:
     """The refiner's steps behind the presets' network, and their weights by place."""
     plan, weights = plan_of(speed, camera_step=camera_step)
     places = [place for place in PLACES.get(speed, range(len(plan))) if place < len(plan)]
@@ -49,11 +51,16 @@ def refiner_of(speed: str, camera_step: bool = True) -> tuple[tuple[Step, ...], 
     return tuple(plan[place] for place in places), kept
 
 
+def with_last_step(speed: str, last_step: np.ndarray, camera_step: bool = True) -> Steps:
+    """The refiner with a last step of these weights. It comes before the solve on single pixels, which has none."""
+    (*steps, solve), weights = refiner_of(speed, camera_step)
+    return (*steps, LastStep(SCALES[speed].cell), solve), {**weights, str(len(steps)): last_step}
+
+
 def plan_with(network: FastFlowNet, last_steps: Mapping[str, np.ndarray], speed: str, camera_step: bool = True) -> Plan:
-    """A preset's plan with these weights. The last step comes before the solve on single pixels, which has none."""
-    ((*steps, solve), weights), scale = refiner_of(speed, camera_step), SCALES[speed]
-    weights = {**weights, str(len(steps)): last_steps[speed]}
-    return shrunk_plan(network, scale.shrink, scale.least_side, (*steps, LastStep(scale.cell), solve), weights)
+    """A preset's plan with these weights."""
+    shrink, least_side, _ = SCALES[speed]
+    return shrunk_plan(network, shrink, least_side, *with_last_step(speed, last_steps[speed], camera_step))
 
 
 @cache
@@ -69,3 +76,16 @@ def shipped_weights() -> tuple[FastFlowNet, Mapping[str, np.ndarray]]:
 def built_in_plan(speed: str, camera_step: bool = True) -> Plan:
     """A preset's plan with the shipped weights. No program can change them, so a predictor need not watch them."""
     return plan_with(*shipped_weights(), speed, camera_step)._replace(tensors=())
+
+
+@cache
+def shipped_steps(speed: str, camera_step: bool = True) -> Steps:
+    """A preset's refiner and last step, for a FastFlowNet that runs in PyTorch."""
+    return with_last_step(speed, shipped_weights()[1][speed], camera_step)
+
+
+@cache
+def matching_plan(speed: str) -> Plan:
+    """The `built_in_plan` without its last step."""
+    shrink, least_side, _ = SCALES[speed]
+    return shrunk_plan(shipped_weights()[0], shrink, least_side, *refiner_of(speed))._replace(tensors=())

@@ -38,6 +38,7 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
     }
     if not setup.refiner:
         stride = network._strides.get(network.shrink, 1) * network.binning
+        stride = network.stride_for(fit.original) if fit and network.seen_side else stride
         is_padded = fit == pad(fit.original, stride) if fit else setup.fit in (None, "pad")
         reasons |= {
             "the network has no head": not network.head,  # and so needs no compiled core

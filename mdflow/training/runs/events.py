@@ -8,6 +8,7 @@ from tensorboard.summary.writer.record_writer import RecordWriter
 
 from mdflow.system.paths import utf8_name
 from mdflow.system.storage import write_whole
+from mdflow.training.runs.roles import VALIDATION
 
 
 def forget_events(run: Path, stage: str, step: int) -> None:
@@ -17,7 +18,7 @@ def forget_events(run: Path, stage: str, step: int) -> None:
     def is_later(record: bytes) -> bool:
         event = Event.FromString(record)
         tags = [one.tag.removeprefix(f"{stage}/") for one in event.summary.value if one.tag.startswith(f"{stage}/")]
-        return any(event.step >= step + tag.startswith(("held-out/", "panel")) for tag in tags)
+        return any(event.step >= step + tag.startswith(("held-out/", "panel", VALIDATION)) for tag in tags)
 
     for file in run.glob("events.out.tfevents.*"):
         with utf8_name(file) as name:

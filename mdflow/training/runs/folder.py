@@ -31,6 +31,7 @@ from mdflow.system.storage import write_whole, writing
 from mdflow.training.runs.events import forget_events
 from mdflow.training.runs.layout import EVENTS_SUFFIX, LOGS, REPORT, RESULTS, RUN
 from mdflow.training.runs.resuming import may_change, note_changes
+from mdflow.training.runs.roles import role_and_offset, role_figures
 
 Run = TypeVar("Run", bound=RunConfig)
 
@@ -73,6 +74,9 @@ class RunFolder:
                 file.write(json.dumps({"stage": stage, "step": step, **figures}) + "\n")
             for name, value in figures.items():
                 self.events.add_scalar(f"{stage}/{name}", value, step)
+            if found := role_and_offset(self.path, stage):
+                for name, value in role_figures(figures).items():
+                    self.events.add_scalar(f"{found[0]}/{name}", value, found[1] + step)
 
     def forget(self, stage: str, step: int) -> None:
         """Cut from both logs what a stage logged after `step` steps were done, and a half line at the end.
@@ -88,6 +92,8 @@ class RunFolder:
             self.events.close()  # it opens a new file when it is next written to
             forget_events(self.path, stage, step)
             write_whole(metrics, b"".join(kept))
+            if found := role_and_offset(self.path, stage):
+                forget_events(self.path, found[0], found[1] + step)
 
     def picture(self, stage: str, step: int, panel: np.ndarray) -> None:
         """Keep a panel (H,W,3) uint8 as PNG and in TensorBoard."""

@@ -8,6 +8,14 @@ from mdflow.errors import InputError
 Curve = dict[int, dict[str, float]]
 """Named figures by step."""
 
+KEPT_SHARE = "kept_share"  # of a batch's pixels, which have a pseudo-label that the mask has kept
+NO_LOSS = "learning_rate", KEPT_SHARE  # the figures of a step that are no terms of its loss
+
+
+def loss_in(figures: dict[str, float]) -> float:
+    """The sum of the loss terms among a step's figures."""
+    return sum(value for name, value in figures.items() if name not in NO_LOSS)
+
 
 def read_metrics(path: Path) -> dict[str, Curve]:
     """What a run folder's metrics.jsonl holds, by stage, in order; of steps done twice (after a stop) the last.

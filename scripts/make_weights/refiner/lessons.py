@@ -7,7 +7,6 @@ import cv2
 import numpy as np
 
 from mdflow.data.augment.distractors import waves
-from mdflow.data.augment.occluders import Labelled, with_bands, with_fence, with_subtitles
 from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import shipped_network
@@ -15,6 +14,7 @@ from mdflow.inference.refiner.cells import Grid
 from scripts.make_weights.refiner.lighting import evenly_lit
 from scripts.make_weights.refiner.missed_objects import with_intruder
 from scripts.make_weights.refiner.noisy_pairs import dots_in_eddies, with_grain
+from scripts.make_weights.refiner.occluders import Labelled, with_bands, with_fence, with_subtitles
 from scripts.make_weights.refiner.pipeline import Review, shrunk, sketch
 from scripts.make_weights.refiner.plain_scenes import cells_in_noise, panelled_wall
 from scripts.make_weights.refiner.train import Lesson

@@ -4,8 +4,8 @@ import cv2
 import numpy as np
 
 from mdflow.data.augment.distractors import waves
-from mdflow.data.augment.occluders import Labelled
 from mdflow.ops.arrays import sampled, stays_inside
+from scripts.make_weights.refiner.occluders import Labelled
 from scripts.make_weights.refiner.pairs import SIZE
 
 

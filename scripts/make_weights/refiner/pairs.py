@@ -9,10 +9,9 @@ import cv2
 import numpy as np
 from tqdm import trange
 
-from mdflow.data.augment.distractors import smeared
-from mdflow.data.augment.occluders import Labelled, cluttered, encoded, with_decoys
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.system.storage import write_whole
+from scripts.make_weights.refiner.occluders import Labelled, cluttered, encoded, smeared, with_decoys
 
 SIZE = (320, 448)
 GRAY = 0.1  # the share of pairs without colour

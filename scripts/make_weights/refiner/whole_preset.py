@@ -18,7 +18,7 @@ from mdflow.inference.core.preset import SHRINK
 from mdflow.inference.predictor import Predictor, image_tensor, shrunk_to
 from mdflow.inference.refiner.plans import Settle, Vote
 from mdflow.inference.refiner.stored import plan_of, with_plan
-from mdflow.inference.resolve import WITH_LADDERFLOW
+from mdflow.inference.resolve import PRESETS
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.losses import supervised_loss
@@ -144,7 +144,7 @@ def losses(learner: FlowNetwork, batch: Batch) -> dict[str, Tensor]:
 
 def for_network(lesson: Lesson, speed: str) -> list[Tensor]:
     """Both images, their flow and where it is known, at the size that the preset's network sees."""
-    truth, known = lesson.on(SHRINK[str(WITH_LADDERFLOW[speed].fit)])
+    truth, known = lesson.on(SHRINK[PRESETS[speed].fit])
     images = [image_tensor(shrunk_to(image, known.shape)) for image in lesson.review.images]
     return [*images, torch.from_numpy(truth)[None], torch.from_numpy(known)[None, None].float()]
 

@@ -9,9 +9,8 @@ import numpy as np
 import torch
 from torch.utils.data import default_collate
 
-from mdflow.data.augment.camera_motion import at_rest, filmed
+from mdflow.data.augment.hard_views import at_rest
 from mdflow.data.augment.head_crops import Example, crop_of
-from mdflow.data.augment.occluders import encoded
 from mdflow.data.augment.small_objects import with_small_objects
 from mdflow.data.batches import Batch, covering, cut
 from mdflow.data.decoding.video import Video
@@ -24,9 +23,11 @@ from mdflow.training.devices import to_device
 from mdflow.training.head import example_of, head_loss
 from scripts.make_weights.refiner.lessons import DRAWN, with_bends
 from scripts.make_weights.refiner.noisy_pairs import with_grain
+from scripts.make_weights.refiner.occluders import encoded
 from scripts.make_weights.refiner.pairs import SIZE, Pairs
 from scripts.make_weights.refiner.plain_scenes import with_noise
 from scripts.make_weights.students import Stage
+from scripts.make_weights.students.camera_motion import filmed
 from scripts.make_weights.students.descent import descend, soap
 from teachers import load
 

@@ -8,9 +8,8 @@ import cv2
 import numpy as np
 import torch
 
-from mdflow.data.augment.camera_motion import at_rest
 from mdflow.data.augment.distractors import vignetted
-from mdflow.data.augment.hard_views import HardViews
+from mdflow.data.augment.hard_views import HardViews, at_rest
 from mdflow.data.batches import Batch, either_way
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import read_image

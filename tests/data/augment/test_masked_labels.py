@@ -12,7 +12,6 @@ import torch
 
 from mdflow.config import AugmentConfig
 from mdflow.data.augment import copy_paste, hard_views
-from mdflow.data.augment.camera_motion import filmed
 from mdflow.data.augment.hard_views import HardViews
 from mdflow.data.augment.plain_crops import enlarged_crop, plain_crop
 from mdflow.data.batches import cut, label_planes, planes
@@ -21,6 +20,7 @@ from mdflow.distillation.labels.samples import LabelSamples
 from mdflow.ops.arrays import pixel_grid
 from mdflow.training.augment import draw_geometry
 from scripts.make_weights.refiner.lessons import with_bends
+from scripts.make_weights.students.camera_motion import filmed
 
 FRAME, SIZE = (96, 120), (64, 80)
 LEVELS = 2  # of red and green for each pixel

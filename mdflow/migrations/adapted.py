@@ -13,19 +13,9 @@ def is_run(checkpoint: Path | str | None) -> bool:
     return checkpoint is not None and (Path(checkpoint) / RESULT).is_file()
 
 
-def speed_file(run: Path, speed: str) -> Path:
-    """Where LadderFlow's weights for a speed are, if the run has made such."""
-    own = _own_file(run, speed)
-    return own if own.is_file() else _own_file(run, LEARNED_AT.get(speed, speed))
-
-
-def _own_file(run: Path, speed: str) -> Path:
-    return run / SPEEDS / f"{speed}.safetensors"
-
-
-def file_at(checkpoint: Path, speed: str, usual: str) -> Path:
-    """A file itself; of a run the one for a speed whose network would be `usual` without a checkpoint."""
+def file_at(checkpoint: Path, speed: str) -> Path:
+    """A file itself; of a run's folder the LadderFlow that it has adapted for a speed, or else its plain network."""
     if not is_run(checkpoint):
         return checkpoint
-    own = speed_file(checkpoint, speed)
-    return own if usual == "ladderflow" and own.is_file() else checkpoint / RESULT
+    files = (checkpoint / SPEEDS / f"{name}.safetensors" for name in (speed, LEARNED_AT[speed]))
+    return next((file for file in files if file.is_file()), checkpoint / RESULT)

@@ -4,9 +4,8 @@ import cv2
 import numpy as np
 import pytest
 
-from mdflow.data.augment.distractors import smeared
-from mdflow.data.augment.occluders import with_bands, with_fence, with_subtitles
 from mdflow.ops.directions import warp
+from scripts.make_weights.refiner.occluders import smeared, with_bands, with_fence, with_subtitles
 
 
 def pan():

@@ -25,11 +25,6 @@ def followed(flow: np.ndarray, onwards: np.ndarray) -> np.ndarray:
     return cv2.transform(places + flow, onwards) - places
 
 
-def at_rest(pair: Sample) -> Sample:
-    """Frame 1 twice, labelled."""
-    return Sample(pair.name, pair.image1, pair.image1, flow12=np.zeros((*pair.image1.shape[:2], 2), np.float32))
-
-
 def filmed(pair: Sample, rng: np.random.Generator) -> Sample:
     """A labelled pair whose camera has moved on before frame 2; beyond its border that is mirrored."""
     assert pair.flow12 is not None  # it is labelled

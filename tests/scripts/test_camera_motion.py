@@ -4,9 +4,10 @@ import cv2
 import numpy as np
 import pytest
 
-from mdflow.data.augment.camera_motion import at_rest, filmed, followed
+from mdflow.data.augment.hard_views import at_rest
 from mdflow.data.sample import Sample
 from mdflow.ops.directions import warp
+from scripts.make_weights.students.camera_motion import filmed, followed
 
 NOISE = np.random.default_rng(0).normal(size=(160, 224, 3)).astype(np.float32)
 IMAGE = np.clip(128 + 400 * cv2.GaussianBlur(NOISE, (0, 0), 3), 0, 255).astype(np.uint8)

@@ -1,0 +1,26 @@
+"""TensorBoard's curves under the names teacher and student, which go on through all of a role's turns."""
+
+import re
+from collections.abc import Mapping
+from pathlib import Path
+
+from mdflow.evaluation.reference import REFERENCE
+from mdflow.training.runs.history import KEPT_SHARE, read_metrics
+
+VALIDATION = "validation"
+TURN = re.compile(r"round(\d+)_(teacher|student)(/held-out)?")
+
+
+def role_and_offset(run: Path, stage: str) -> tuple[str, int] | None:
+    """The role that learns in a stage, and its steps in the rounds before; None if the stage is no turn."""
+    if not (own := TURN.fullmatch(stage)):
+        return None
+    number, role = int(own[1]), own[2]
+    stages = read_metrics(run) if number > 1 else {}
+    return role, sum(max(stages.get(f"round{earlier}_{role}/held-out", [0])) for earlier in range(1, number))
+
+
+def role_figures(figures: Mapping[str, float]) -> dict[str, float]:
+    """Of a step's figures the mask's share, and of an examination's the distance from the reference, or its score."""
+    found = {KEPT_SHARE: figures.get(KEPT_SHARE), VALIDATION: figures.get(REFERENCE, figures.get("score"))}
+    return {name: value for name, value in found.items() if value is not None}
