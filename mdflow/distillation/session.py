@@ -174,7 +174,8 @@ def conclude(
         examiner = examiner_of(pairs, config)
         figures = figures or label_free_figures(networks, examiner, judges, binning)
         video = PairList(validation.by_motion()[:SHOWN_PAIRS]) if isinstance(validation, ByReference) else pairs
-        shown = {"your video": video, **{name: Binned(one, binning) for name, one in judges.items()}}
+        shown: dict[str, Dataset] = {"your video": video}
+        shown |= {name: Binned(one, binning) for name, one in judges.items()}
         supervision = supervision_of(config, networks)
         write_report(folder.path, lead, remarks, networks, figures, examiner, shown, examples, supervision)
         print("", table_of(figures), "", *legend_of(figures), "", sep="\n")
