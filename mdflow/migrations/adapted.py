@@ -13,9 +13,14 @@ def is_run(checkpoint: Path | str | None) -> bool:
     return checkpoint is not None and (Path(checkpoint) / RESULT).is_file()
 
 
+def speed_file(run: Path, speed: str) -> Path:
+    """Where a run has the LadderFlow that it has adapted at a speed."""
+    return run / SPEEDS / f"{speed}.safetensors"
+
+
 def file_at(checkpoint: Path, speed: str) -> Path:
     """A file itself; of a run's folder the LadderFlow that it has adapted for a speed, or else its plain network."""
     if not is_run(checkpoint):
         return checkpoint
-    files = (checkpoint / SPEEDS / f"{name}.safetensors" for name in (speed, LEARNED_AT[speed]))
+    files = (speed_file(checkpoint, name) for name in (speed, LEARNED_AT[speed]))
     return next((file for file in files if file.is_file()), checkpoint / RESULT)
