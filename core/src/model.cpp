@@ -194,11 +194,11 @@ void check_fastflownet(const std::vector<Step> &steps)
                 (steps[0].cell == 1 && steps[0].options.binning == 1 && steps[0].options.finest_decoder),
             "FastFlowNet has both a seen_side and a size of its own");
     require(steps[0].options.finest_decoder || !steps[0].options.fine_iterations, "fine iterations lack their decoder");
-    for (size_t i = 1; i < steps.size(); i++) {
+    const size_t end = steps.size() - (steps.back().kind == LAST_STEP && steps.back().cell == 8);
+    for (size_t i = 1; i < end; i++) {
         const Step &step = steps[i];
         const int cell_before = i == 1 ? 8 : steps[i - 1].cell;
-        if (step.kind == CAMERA_STEP && i + 1 == steps.size() && cell_before == 2 && (step.cell == 2 || step.cell == 4))
-            break;
+        if (step.kind == CAMERA_STEP && i + 1 == end && cell_before == 2 && (step.cell == 2 || step.cell == 4)) break;
         require(step.planar || (step.kind == STILL && cell_before == 2), "a head has a step that it cannot take");
         require(step.cell >= 2 && step.cell <= cell_before, "a head's cells do not go from 8 pixels down to 2");
     }
@@ -207,11 +207,12 @@ void check_fastflownet(const std::vector<Step> &steps)
 // A head's camera step stands for both steps. The limits are STILL_LIMITS of mdflow/networks/head.py.
 void hold_still_before_camera(std::vector<Step> &steps)
 {
-    if (steps.back().kind != CAMERA_STEP) return;
-    if (steps[0].options.binning > 1) steps.back().cell = 2;  // BINNED_CELL of mdflow/ops/camera_step.py
+    const auto camera = steps.end() - 1 - (steps.back().kind == LAST_STEP);
+    if (camera->kind != CAMERA_STEP) return;
+    if (steps[0].options.binning > 1) camera->cell = 2;  // BINNED_CELL of mdflow/ops/camera_step.py
     Step still{};
     still.kind = STILL, still.cell = 2, still.weights = {0.3f, 0.8f, 0.05f, 0.25f, 0.06f, 0.12f, 0.125f, 0.375f};
-    steps.insert(steps.end() - 1, still);
+    steps.insert(camera, still);
 }
 
 // Its weights are read only if it is `wanted`.

@@ -19,6 +19,7 @@
 // From version 7 on, a preset may begin with one of these, and may have a LAST_STEP on cells of 8 or more:
 //     GIVEN: the mark of a network that gets a PYRAMID's smaller frames
 //     SHRUNK, whose cell is its shrink: the mark of the finest decoder, and the shorter side below which it shrinks less
+// A head may then end with a LAST_STEP on cells of 8, behind all its other steps.
 
 #pragma once
 

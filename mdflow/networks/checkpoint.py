@@ -196,6 +196,7 @@ def load_weights(network: FlowNetwork, state: dict[str, Tensor], path: Path) -> 
     quantized_like(cast(FlowNetwork, holder), state)
     if isinstance(getattr(holder, HEAD, None), Head) and has_head(state):
         state = with_limits(state, f"{HEAD}.")
+        getattr(holder, HEAD).fit_to(state, f"{HEAD}.")
     expected = holder.state_dict(keep_vars=True)
     given, own = _head_keys(network, state), _head_keys(network, expected)
     if not (given and own):  # the option `head` was changed: an added head keeps the shipped weights

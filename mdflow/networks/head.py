@@ -1,8 +1,8 @@
 """FastFlowNet's refinement head: learned variational steps that take its coarse flow to cells of 2 pixels.
 
 These are the refiner's steps, without its search, candidate fusion and camera model. So they are local, and learn on
-crops. Whole frames then take the camera step. All runs wherever tensor operations do; on a CPU the core's kernel
-computes the same in a fraction of the time.
+crops. Whole frames then take the camera step and the presets' last step. All runs wherever tensor operations do; on a
+CPU the core's kernel computes the same in a fraction of the time.
 """
 
 import copy
@@ -17,7 +17,9 @@ from safetensors.numpy import load_file
 from torch import Tensor, nn
 
 from mdflow.kernels.settling import CLUES
+from mdflow.networks import last_step
 from mdflow.networks.head_frames import KernelFrames, TensorFrames, frames_for
+from mdflow.networks.last_step import LastStep
 from mdflow.networks.variational import VariationalStep
 from mdflow.ops.camera_step import CELL, corrected
 from mdflow.ops.fixed import Fixed
@@ -25,6 +27,7 @@ from mdflow.ops.geometry import enlarge, is_readable, resize_flow
 from mdflow.ops.tracing import without_autocast
 
 HEAD = "refinement"  # the name of a FastFlowNet's submodule, with which the keys of the head's weights begin
+LAST = "last_step"  # the name of a head's submodule, which not every head has
 SHIPPED = Path(__file__).with_name("weights") / "head.safetensors"
 TREND_CELL, TREND_CELLS = 32, 5  # the trend of a flow is its mean over 5×5 cells of 32 pixels
 LEAST_DEVIATION = 0.1  # by which an input of a step is divided
@@ -71,11 +74,11 @@ class HeadStep(VariationalStep):
 
 
 class Head(nn.Module):
-    """The steps, from coarse cells to fine ones, with 22,736 weights in all.
+    """The steps, from coarse cells to fine ones, with 22,736 weights that learn.
 
-    Stored heads keep their flow. Those of release 0.3.0 and of drives end with `held_still` alone. Those of
-    release 0.2.0 get `still_limits` of zero: they have neither, and at full scale they follow the finest decoder, where
-    later heads replace it.
+    A head has what its weights have. The shipped one ends with `held_still`, the camera step and the last step. Its
+    `still_limits` are below zero, which marks the first two; with limits above zero it has `held_still` alone. With
+    limits of zero it has neither, and at full scale it follows the finest decoder, which other heads replace.
     """
 
     _seen_limits: tuple[object, int] = -1, -1  # which state of the limits was last read, and their sign
@@ -87,7 +90,7 @@ class Head(nn.Module):
         self.register_buffer("still_limits", torch.tensor(NO_LIMITS))
 
     def limits(self) -> Tensor | None:
-        """The limits of `held_still`; None in a head of release 0.2.0."""
+        """The limits of `held_still`; None in a head without that step."""
         limits = self._buffers.get("still_limits")
         if limits is not None and is_readable(limits):
             state = None if limits.is_inference() else limits._version
@@ -98,6 +101,20 @@ class Head(nn.Module):
     def follows_camera(self) -> bool:
         """Whether it is a head with the camera step, be that turned on or off."""
         return self.limits() is not None and self._seen_limits[1] < 0
+
+    def last(self) -> LastStep | None:
+        """The last step, if the head has one."""
+        return cast(LastStep | None, self._modules.get(LAST))
+
+    def fit_to(self, state: Mapping[str, Tensor], prefix: str = "") -> None:
+        """Have a last step just if a state dict has one. Its weights are frozen, and are yet to be loaded."""
+        if not any(key.startswith(f"{prefix}{LAST}.") for key in state):
+            self._modules.pop(LAST, None)
+        elif self.last() is None:
+            with torch.random.fork_rng(devices=[]), torch.device("cpu"):
+                step = LastStep().requires_grad_(False).train(self.training)
+            like = next(self.parameters())
+            self.add_module(LAST, step if like.is_cpu and like.dtype == torch.float32 else step.to(like))
 
     def hold_less(self, factor: float) -> None:
         """Leave out the camera step for good, and hold blank areas still only amid this `factor` of the usual motion.
@@ -123,6 +140,7 @@ class Head(nn.Module):
             step.mean, step.deviation = clues.mean(1), clues.std(1) + LEAST_DEVIATION
 
     def _load_from_state_dict(self, state_dict: dict[str, Tensor], prefix: str, *more: Any, **named: Any) -> None:
+        self.fit_to(state_dict, prefix)
         super()._load_from_state_dict(with_limits(state_dict, prefix), prefix, *more, **named)
         self._seen_limits = -1, -1
         self.limits()  # a tracer could not read them
@@ -141,10 +159,10 @@ class Head(nn.Module):
 
         The images are (B,3,H,W) in [0,1]. The given flow and its `trend_of` lie on cells of `cell` pixels a side; steps
         on coarser cells than these are left out. A gradient reaches the flow, but not the images. If the images are
-        `whole` frames and no crops, the last flow is `held_still` and takes the camera step, which compares the
-        frames on cells of `compared` pixels.
+        `whole` frames and no crops, the last flow takes the steps with which the head ends. The camera step
+        compares the frames on cells of `compared` pixels.
         """
-        flows = []
+        flows, first, first_cell = [], flow, cell
         with without_autocast(flow.device.type):
             frames = frames_for(image1.to(flow.dtype), image2.to(flow.dtype))
             for step in cast(Iterable[HeadStep], self.steps):
@@ -158,7 +176,17 @@ class Head(nn.Module):
                 flows[-1] = frames.with_camera_motion(flow, cell, compared) if self._camera_step else flow
             elif whole and flows and (limits := self.limits()) is not None:
                 flows[-1] = held_still(flow, grays_of(frames), limits)
+            if whole and flows and (last := self.last()) is not None:
+                first = on_cells(first, first_cell, last_step.CELL)
+                flows[-1] = last.take(frames, flows[-1], first, self.follows_camera() and self._camera_step)
         return flows
+
+
+def on_cells(flow: Tensor, cell: int, wanted: int) -> Tensor:
+    """A flow (B,2,h,w) on cells of so many pixels a side, brought to those of the `wanted` size."""
+    if cell > wanted:
+        return enlarge(cell // wanted * flow, cell // wanted)
+    return F.avg_pool2d(flow, wanted // cell) / (wanted // cell) if cell < wanted else flow
 
 
 def without_camera_step(network: Module) -> Module:
@@ -176,7 +204,7 @@ def without_camera_step(network: Module) -> Module:
 
 
 def with_limits(state: Mapping[str, Tensor], prefix: str) -> dict[str, Tensor]:
-    """A state dict that has a head's keys under a prefix, with limits of zero if release 0.2.0 has stored it."""
+    """A state dict that has a head's keys under a prefix, with limits of zero if it has none."""
     return {f"{prefix}still_limits": torch.zeros(len(NO_LIMITS), 2), **state}
 
 
@@ -187,11 +215,12 @@ def empty_head() -> Head:
 
 
 def shipped_head() -> Head:
-    """A head with the shipped weights, on the CPU."""
+    """A head with the shipped weights, on the CPU. It ends with the last step of the preset `balanced`."""
     head = empty_head()
-    with torch.device("cpu"):
+    with torch.random.fork_rng(devices=[]), torch.device("cpu"):
         # Through NumPy, since `mdflow profile` builds networks of tensors that have no values.
         head.load_state_dict({key: torch.tensor(one) for key, one in load_file(SHIPPED).items()})
+        head.add_module(LAST, LastStep().unpack(load_file(last_step.SHIPPED)["balanced"]).requires_grad_(False))
     return head
 
 

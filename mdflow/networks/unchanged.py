@@ -11,7 +11,8 @@ import torch
 from torch import nn
 from torch.nn.modules import module
 
-from mdflow.networks.head import HEAD, Head
+from mdflow.networks.head import HEAD, LAST, Head
+from mdflow.networks.last_step import LastStep
 from mdflow.networks.modes import MEANT
 
 # Attributes that no layer computes with.
@@ -46,7 +47,8 @@ def changed_part(network: Any) -> str | None:
     """The first part that differs from a new network's, in words; None if only weights and options do."""
     if type(network) not in CLASSES or module._global_forward_hooks or module._global_forward_pre_hooks:
         return "the network itself"
-    blueprint, classes = as_new(network.__class__, HEAD in network._modules)
+    head = network._modules.get(HEAD)
+    blueprint, classes = as_new(network.__class__, head is not None, LAST in getattr(head, "_modules", ()))
     if patched := next((one for one in classes if members_of(one) != CLASSES[one]), None):
         return f"the class {patched.__name__}"
     if (path := path_to_change(network, blueprint)) is None:
@@ -55,12 +57,14 @@ def changed_part(network: Any) -> str | None:
 
 
 @cache
-def as_new(kind: type[nn.Module], has_head: bool) -> tuple[Blueprint, set[type]]:
+def as_new(kind: type[nn.Module], has_head: bool, has_last_step: bool) -> tuple[Blueprint, set[type]]:
     """The blueprint of a new network, and those of our classes that it is made of."""
     with torch.random.fork_rng(devices=[]), torch.device("cpu"):
         network = kind()
         if has_head:
             network.add_module(HEAD, Head())
+        if has_last_step:
+            network.get_submodule(HEAD).add_module(LAST, LastStep())
     classes = {base for part in network.modules() for base in type(part).__mro__} & CLASSES.keys()
     return blueprint_of(network, NOTES | inspect.signature(kind).parameters.keys()), classes
 

@@ -70,9 +70,7 @@ def with_camera_motion(flow: Tensor, finer: int, gray1: Tensor, gray2: Tensor, u
     fine = cell * given
     for _ in range(finer.bit_length() - 1):
         fine = halved(fine)
-    padded = with_margin(gray1, 1)
-    slopes = halved((shifted(padded, 1, 0) - gray1).abs() + (shifted(padded, 0, 1) - gray1).abs())
-    own, texture = halved(fine), ramp(slopes, *TEXTURE).square()
+    own, (slopes, texture) = halved(fine), slopes_and_texture(gray1)
     camera, trust = fitted_camera(own, texture)
     way, its = own - camera, like(enlarge(camera, 2), fine)
     apart, costs = length(way), mismatches(gray1, gray2, its, its + BETWEEN * (fine - its))
@@ -84,6 +82,13 @@ def with_camera_motion(flow: Tensor, finer: int, gray1: Tensor, gray2: Tensor, u
     share = share * differs * (1 - dilated(differs * ramp(against, *CLEAR)))
     taken = like(enlarge(torch.cat([share * camera / cell, share], 1), 2 * finer), flow)
     return corrected(flow, taken[:, :2] - given * taken[:, 2:])
+
+
+def slopes_and_texture(gray: Tensor) -> tuple[Tensor, Tensor]:
+    """In each 2×2 cells of gray levels (B,1,h,w), their mean slope, and from 0 to 1 how far that counts as texture."""
+    padded = with_margin(gray, 1)
+    slopes = halved((shifted(padded, 1, 0) - gray).abs() + (shifted(padded, 0, 1) - gray).abs())
+    return slopes, ramp(slopes, *TEXTURE).square()
 
 
 def corrected(flow: Tensor, change: Tensor) -> Tensor:

@@ -98,8 +98,8 @@ def set_holding(network: FlowNetwork, factor: float) -> None:
 
 @contextmanager
 def learning_head(network: FlowNetwork) -> Iterator[None]:
-    """Within, the network's head is not frozen."""
-    head = network.get_submodule(HEAD).requires_grad_()
+    """Within, the variational steps of the network's head are not frozen."""
+    head = network.get_submodule(f"{HEAD}.steps").requires_grad_()
     try:
         yield
     finally:

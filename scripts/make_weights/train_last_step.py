@@ -15,10 +15,11 @@ import torch
 from safetensors.numpy import load_file, save
 from tqdm import tqdm
 
+from mdflow.networks.last_step import LastStep
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
 from scripts.make_weights import video_textures
-from scripts.make_weights.refiner.last_step import Example, Weigher, example_of, last_step_loss
+from scripts.make_weights.refiner.last_step import Example, example_of, last_step_loss
 from scripts.make_weights.refiner.preset import before_last_step
 from scripts.make_weights.students import Stage
 from scripts.make_weights.students.descent import Losses, descend, soap
@@ -32,17 +33,23 @@ BATCH = 4  # pairs
 def trained(examples: Sequence[Example], start: np.ndarray | None, stage: Stage) -> np.ndarray:
     """The step's weights, in half precision."""
     torch.manual_seed(stage.seed)
-    weigher, rng = Weigher(), np.random.default_rng(stage.seed)
+    step, rng = LastStep(), np.random.default_rng(stage.seed)
     if start is not None:
-        weigher.unpack(start)
+        step.unpack(start)
 
     def losses() -> Losses:
         batch = (examples[index] for index in rng.integers(len(examples), size=BATCH))
-        each = [last_step_loss(weigher, one.mirrored() if rng.random() < 0.5 else one) for one in batch]
+        each = [last_step_loss(step, one.mirrored() if rng.random() < 0.5 else one) for one in batch]
         return {"loss": torch.stack(each).mean()}
 
-    descend(losses, [soap(weigher)], stage)
-    return weigher.packed().astype(np.float16)
+    descend(losses, [soap(step)], stage)
+    return rounded(step.packed())
+
+
+def rounded(weights: np.ndarray) -> np.ndarray:
+    """In half precision with a mantissa of 7 bits, which compresses better: the core's wheel stays below 5 MB."""
+    bits = weights.astype(np.float16).view(np.uint16)
+    return ((bits + 4) & 0xFFF8).view(np.float16)
 
 
 def main(words: Sequence[str] | None = None) -> None:

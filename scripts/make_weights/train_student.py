@@ -17,7 +17,8 @@ from safetensors.torch import load_file, save_file
 from mdflow.config import SHIPPED, UNTRAINED
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
-from mdflow.networks.head import Head, shipped_head
+from mdflow.networks.head import SHIPPED as SHIPPED_HEAD
+from mdflow.networks.head import Head
 from mdflow.system.memory import keep_pages
 from mdflow.system.settings import build
 from scripts.make_weights.students import METHODS, Stage, check_method
@@ -26,9 +27,9 @@ from teachers import load
 
 def _head_from(init: str) -> Head:
     """The head with which a stage begins."""
-    head = shipped_head() if init == SHIPPED else Head()
-    if init not in (SHIPPED, UNTRAINED):
-        head.load_state_dict(load_file(init))
+    head = Head()
+    if init != UNTRAINED:
+        head.load_state_dict(load_file(SHIPPED_HEAD if init == SHIPPED else init))
     return head
 
 

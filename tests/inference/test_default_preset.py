@@ -11,7 +11,8 @@ import mdflow
 from mdflow import DenseFlow, Predictor, open_dataset
 from mdflow.inference.core.built_in import shipped_weights
 from mdflow.kernels.review import has_review
-from scripts.make_weights.refiner.last_step import FINER, Weigher, after_last_step, enlarged, evidence_of
+from mdflow.networks.last_step import FINER, LastStep
+from scripts.make_weights.refiner.last_step import after_last_step, enlarged, evidence_of
 from scripts.make_weights.refiner.preset import before_last_step
 from teachers import WEIGHTS
 
@@ -78,7 +79,7 @@ def test_a_checkpoint_runs_as_it_was_trained_in_dense_flow_track_and_interpolate
 
 
 def test_the_core_weighs_the_candidates_as_the_training_does(drive):
-    (network, last_steps), weigher = shipped_weights(), Weigher()
+    (network, last_steps), weigher = shipped_weights(), LastStep()
     weigher.unpack(last_steps["balanced"])
     review, first = before_last_step(
         network, "balanced", [one[:-5, :-19] for one in (drive[0].image1, drive[0].image2)]

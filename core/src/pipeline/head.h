@@ -6,6 +6,7 @@
 #include "camera_step.h"
 #include "frame.h"
 #include "grid.h"
+#include "last_step.h"
 
 namespace mdflow {
 namespace {
@@ -101,10 +102,14 @@ inline Grid held_still(const Grid &flow, Frame &one, Frame &two, const float *li
 inline Grid through_head(const std::vector<Step> &plan, Frame &one, Frame &two, Grid flow)
 {
     if (plan.size() == 1) return flow;
-    Grid trend = trend_of(flow);
+    Grid trend = trend_of(flow), first = flow;
     for (auto step = plan.begin() + 1; step != plan.end(); step++) {
-        if (step->kind == CAMERA_STEP) return flow.cell < 2 ? flow : CameraStep::of(flow, one, two, step->cell);
-        if (step->cell > flow.cell) continue;
+        if (step->kind == LAST_STEP && flow.cell == 2) {
+            while (first.cell < step->cell) first = coarser(first);
+            return last_step(*step->last_step, one, two, flow, on_finer(first, step->cell), step[-1].kind == CAMERA_STEP);
+        }
+        if (step->kind == CAMERA_STEP && flow.cell >= 2) flow = CameraStep::of(flow, one, two, step->cell);
+        if (step->kind >= CAMERA_STEP || step->cell > flow.cell) continue;
         flow = on_finer(flow, step->cell), trend = on_finer(trend, step->cell);
         flow = step->kind == STILL ? held_still(flow, one, two, step->weights.data())
                                    : variational_step(*step, one, two, flow, nullptr, trend);

@@ -1,6 +1,6 @@
 // The last learned step: a small U-Net weighs the refined flow, the network's, the camera's and zero in each cell.
 // Compressed asphalt matches best where it stands, and noise matches anywhere, so the pixels alone cannot decide.
-// scripts/make_weights/refiner/last_step.py trains it.
+// Its reference is mdflow/networks/last_step.py.
 
 #pragma once
 

@@ -12,11 +12,10 @@ from mdflow.inference.core.plan import Plan
 from mdflow.inference.core.preset import shrunk_plan
 from mdflow.inference.refiner.plans import LastStep, Step
 from mdflow.inference.refiner.stored import plan_of
-from mdflow.inference.setup import PRESET_NETWORK, WEIGHTS
+from mdflow.inference.setup import PRESET_NETWORK
+from mdflow.networks import last_step
 from mdflow.networks.checkpoint import load_network
 from mdflow.networks.fastflownet import FastFlowNet
-
-LAST_STEP = WEIGHTS / "last_step.safetensors"
 
 Steps = tuple[tuple[Step, ...], dict[str, np.ndarray]]  # with their weights by place
 
@@ -51,10 +50,10 @@ def refiner_of(speed: str, camera_step: bool = True) -> Steps:
     return tuple(plan[place] for place in places), kept
 
 
-def with_last_step(speed: str, last_step: np.ndarray, camera_step: bool = True) -> Steps:
+def with_last_step(speed: str, last: np.ndarray, camera_step: bool = True) -> Steps:
     """The refiner with a last step of these weights. It comes before the solve on single pixels, which has none."""
     (*steps, solve), weights = refiner_of(speed, camera_step)
-    return (*steps, LastStep(SCALES[speed].cell), solve), {**weights, str(len(steps)): last_step}
+    return (*steps, LastStep(SCALES[speed].cell), solve), {**weights, str(len(steps)): last}
 
 
 def plan_with(network: FastFlowNet, last_steps: Mapping[str, np.ndarray], speed: str, camera_step: bool = True) -> Plan:
@@ -66,7 +65,7 @@ def plan_with(network: FastFlowNet, last_steps: Mapping[str, np.ndarray], speed:
 @cache
 def shipped_weights() -> tuple[FastFlowNet, Mapping[str, np.ndarray]]:
     """The presets' network and their last steps, on the CPU, whatever modes the first caller is in."""
-    steps = load_file(LAST_STEP)
+    steps = load_file(last_step.SHIPPED)
     steps["best"] = steps["balanced"]  # weights of its own gain nothing
     with torch.random.fork_rng([]), torch.inference_mode(False), torch.device("cpu"):
         return cast(FastFlowNet, load_network(PRESET_NETWORK).float().eval()), steps

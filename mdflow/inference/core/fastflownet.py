@@ -6,7 +6,17 @@ from typing import Any
 import numpy as np
 from torch import Tensor, nn
 
-from mdflow.inference.core.plan import CAMERA_STEP, WITH_CAMERA_STEP, PackedStep, Plan, in_a_row, wholes
+from mdflow.inference.core.plan import (
+    CAMERA_STEP,
+    LAST_STEP,
+    WITH_CAMERA_STEP,
+    WITH_LAST_STEP,
+    PackedStep,
+    Plan,
+    in_a_row,
+    wholes,
+)
+from mdflow.networks import last_step
 from mdflow.networks.fastflownet import COARSEST, FINEST, FastFlowNet
 from mdflow.networks.head import HEAD, STILL_LIMITS
 from mdflow.ops.camera_step import CELL
@@ -19,6 +29,7 @@ def fastflownet_plan(network: FastFlowNet) -> Plan:
     """The network, then the steps of its head."""
     options = options_of(network)
     head: Any = network.get_submodule(HEAD) if network.head else None
+    last = head.last() if network.head else None
     follows_camera = network.head and head.follows_camera() and head._camera_step
     # The core takes the finer cells by itself behind a binning, and earlier libraries read only those of 4.
     compared = CELL if network.binning > 1 else network._camera_cell()
@@ -35,13 +46,16 @@ def fastflownet_plan(network: FastFlowNet) -> Plan:
                 yield PackedStep(STILL, 2, np.array(STILL_LIMITS.values, np.float32).ravel())
             elif head.limits() is not None:
                 yield PackedStep(STILL, 2, in_a_row([head.limits()]))
+        if last is not None:
+            yield PackedStep(LAST_STEP, last_step.CELL, last.packed())
 
     tensors, settings = (
         [*network.parameters(), *network.buffers()],
         (network.shrink, network.head, options, follows_camera, compared),
     )
     version = WITH_CAMERA_STEP if follows_camera else WITH_BINNING if network.binning > 1 else FIRST
-    return Plan(WITH_SEEN_SIDE if options[-1] else version, steps, tensors, settings)
+    version = WITH_LAST_STEP if last is not None else WITH_SEEN_SIDE if options[-1] else version
+    return Plan(version, steps, tensors, settings)
 
 
 def options_of(network: FastFlowNet) -> tuple[int, ...]:

@@ -10,6 +10,7 @@ from torch import Tensor
 
 MAGIC = b"MDFLOW\r\n"
 CAMERA_STEP, WITH_CAMERA_STEP = 9, 5  # a kind of step in presets and heads, and the first version that has it
+LAST_STEP, WITH_LAST_STEP = 13, 7  # likewise
 
 
 class PackedStep(NamedTuple):

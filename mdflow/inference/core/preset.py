@@ -10,7 +10,16 @@ import torch
 from torch import Tensor
 
 from mdflow.inference.core.fastflownet import weights_of
-from mdflow.inference.core.plan import CAMERA_STEP, WITH_CAMERA_STEP, PackedStep, Plan, in_a_row, wholes
+from mdflow.inference.core.plan import (
+    CAMERA_STEP,
+    LAST_STEP,
+    WITH_CAMERA_STEP,
+    WITH_LAST_STEP,
+    PackedStep,
+    Plan,
+    in_a_row,
+    wholes,
+)
 from mdflow.inference.refiner.plans import (
     PLANAR,
     CameraStep,
@@ -35,7 +44,7 @@ from mdflow.networks.network import FlowNetwork
 
 KINDS = (LadderFlow, Search, Vote, Settle, Solve, Reverse, Meet)
 PYRAMID, WITH_PYRAMID = 10, 6  # a kind of step, and the first version that has it
-GIVEN, SHRUNK, LAST_STEP, WITH_LAST_STEP = 11, 12, 13, 7  # three kinds, and the first version that has them
+GIVEN, SHRUNK = 11, 12  # two kinds that came with the last step
 SHRINK = {"half": 2, "quarter": 4, "eighth": 8}  # the fits that the core has
 COARSE_STEPS = 3  # of the adviser
 

@@ -1,59 +1,23 @@
-"""The last step's U-Net in PyTorch, and its loss. core/src/pipeline/last_step.h runs it, and gives its evidence."""
+"""What the last step learns from, and its loss. The core gives its evidence."""
 
-from itertools import pairwise
 from typing import NamedTuple
 
 import cv2
 import numpy as np
 import torch
 import torch.nn.functional as F
-from torch import Tensor, nn
+from torch import Tensor
 
-from mdflow.inference.core.plan import in_a_row
 from mdflow.inference.refiner.cells import Grid
 from mdflow.kernels.core_library import call
-from mdflow.networks.convolution import Convolution
-from mdflow.networks.layers import chained, convolution
+from mdflow.networks.last_step import CANDIDATES, FINER, INPUTS, LastStep
 from scripts.make_weights.refiner.pipeline import Review, shrunk
 
-INPUTS, CANDIDATES, WIDTHS = 32, 4, (16, 32, 32, 32)  # as in core/src/network.cpp
-FINER = 4  # the refined flow's cells a side in one of the step
 POWER = 0.7  # of an error, so that small ones count too
 # The other candidates' errors count by this share more, and by this amount. So the refined flow wins a tie, since real
 # video has details that the synthetic scenes lack; and it keeps a faint motion, where zero would gain little.
 HANDICAP, LEAST_GAIN = 0.2, 0.15
 AGAINST_SURROUNDINGS = 6  # more weight of a pixel that moves otherwise than those around it
-
-
-class Weigher(nn.Module):
-    """From the evidence (B,INPUTS,h,w) to the logits of the refined flow, the network's, the camera's and zero."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.down = nn.ModuleList(map(convolution, (INPUTS, *WIDTHS), WIDTHS))
-        self.whole = nn.ModuleList([convolution(2 * WIDTHS[-1], WIDTHS[-1]), convolution(WIDTHS[-1], WIDTHS[-1])])
-        self.up = nn.ModuleList(convolution(own + coarser, own) for own, coarser in pairwise(WIDTHS))
-        self.last = Convolution(WIDTHS[0], CANDIDATES, 3, padding=1)
-        self.last.load_state_dict({"weight": 0.1 * self.last.weight, "bias": 3 * torch.eye(CANDIDATES)[0]})
-
-    def forward(self, evidence: Tensor) -> Tensor:
-        """(B,CANDIDATES,h,w)."""
-        levels = [chained(evidence, self.down[0])]
-        for layer in self.down[1:]:
-            levels.append(chained(F.avg_pool2d(levels[-1], 2, ceil_mode=True), layer))
-        maps = levels.pop()
-        maps = chained(torch.cat([maps, maps.mean((2, 3), keepdim=True).expand_as(maps)], 1), *self.whole)
-        for layer, finer in zip(self.up[::-1], levels[::-1], strict=True):
-            maps = chained(torch.cat([finer, enlarged(maps, 2)[..., : finer.shape[2], : finer.shape[3]]], 1), layer)
-        return self.last(maps)
-
-    def packed(self) -> np.ndarray:
-        """The weights as the core reads them."""
-        return in_a_row(self.parameters())
-
-    def unpack(self, packed: np.ndarray) -> None:
-        """Take on the weights that `packed` gave."""
-        nn.utils.vector_to_parameters(torch.tensor(packed, dtype=torch.float32), self.parameters())
 
 
 def enlarged(maps: Tensor, times: int) -> Tensor:
@@ -116,7 +80,7 @@ def example_of(review: Review, first: Grid, truth: np.ndarray, weight: np.ndarra
     return Example(evidence.half(), others, *fine.half().split([2, 2, 1]))
 
 
-def last_step_loss(weigher: Weigher, example: Example) -> Tensor:
+def last_step_loss(step: LastStep, example: Example) -> Tensor:
     """The logarithm of the blended flow's error, and a cross-entropy towards each cell's best candidates.
 
     By the logarithm a tenth of the error counts alike in slow and in fast video. Without the cross-entropy, a candidate
@@ -132,7 +96,7 @@ def last_step_loss(weigher: Weigher, example: Example) -> Tensor:
         )
         least = (errors + handicaps).amin(1, keepdim=True)
         regret = errors + handicaps - least
-    logs = weigher(evidence).log_softmax(1).clamp(min=-30)
+    logs = step(evidence).log_softmax(1).clamp(min=-30)
     shares = logs.exp()
     taken = torch.cat([shares[:, :1], shares[:, 1:2] * others[:, :2] + shares[:, 2:3] * others[:, 2:]], 1)
     kept, added = enlarged(taken, FINER).split([1, 2], 1)

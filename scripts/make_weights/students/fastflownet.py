@@ -86,10 +86,10 @@ def examples(network: Any, stage: Stage) -> Iterator[Example]:
 
 
 def train_road_head(network: Any, stage: Stage) -> None:
-    """Add the shipped head without `held_still` and the camera step, and train it to keep a road by itself."""
+    """Add the shipped head without the steps with which it ends, and train it to keep a road by itself."""
     set_size(network, {"head": True})
     steps = network.get_submodule(HEAD)
-    steps.load_state_dict(steps.state_dict() | {"still_limits": torch.zeros_like(steps.still_limits)})
+    steps.load_state_dict(steps.steps.state_dict(prefix="steps."))
     source, rng = examples(network, stage), np.random.default_rng([stage.seed, 1])
     stream = head.batches(source, deque(islice(source, head.FIRST), stage.pairs), stage.batch_size, rng)
     descend(lambda: {"share of the network's loss": head_loss(steps, next(stream))}, [soap(steps)], stage)
