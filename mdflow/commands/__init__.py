@@ -30,24 +30,35 @@ NO_MEMORY = (
 )
 """What the errors of PyTorch, C++, OpenCV, ONNX Runtime, the system and its loader say when memory runs out."""
 
-VERBS = {
-    "quickstart": "train and evaluate on small synthetic scenes in minutes",
-    "curate": "select the parts of videos that are useful for training",
-    "pretrain": "train a network on unlabelled video",
-    "distill": "train two networks on each other's flow, on unlabelled video",
-    "supervise": "train a network with ground truth",
-    "evaluate": "evaluate networks on Sintel, KITTI and other datasets",
-    "predict": "compute the flow of an image pair, a folder of frames or a video",
-    "track": "follow points through a video",
-    "interpolate": "raise the frame rate of a video",
-    "demo": "show flow, occlusion and confidence of your own video in the browser",
-    "export": "export a network to ONNX or for the C library, and compare it with PyTorch",
-    "quantize": "quantise a network to 8-bit integers for ONNX Runtime",
-    "shard": "write frame pairs to tar shards, for collections larger than a disk",
-    "pack": "write a dataset or videos to one memory-mapped file",
-    "profile": "measure a network's operations, memory and run time",
-    "networks": "list networks, their cost and available checkpoints",
+GROUPS = {
+    "to begin with": {
+        "predict": "compute the flow of an image pair, a folder of frames or a video",
+        "distill": "train a small network on your own video, without labels",
+        "evaluate": "measure the error on Sintel, KITTI and other datasets",
+    },
+    "to use flow": {
+        "track": "follow points through a video",
+        "interpolate": "raise the frame rate of a video",
+        "demo": "show flow, occlusion and confidence of your own video in the browser",
+    },
+    "to deploy a network": {
+        "export": "export a network to ONNX or for the C library, and compare it with PyTorch",
+        "quantize": "quantise a network to 8-bit integers for ONNX Runtime",
+        "profile": "measure a network's operations, memory and run time",
+        "networks": "list networks, their cost and available checkpoints",
+    },
+    "to train in other ways": {
+        "pretrain": "train a network from random weights on unlabelled video",
+        "supervise": "train a network with ground truth",
+        "quickstart": "train and evaluate on small synthetic scenes in minutes",
+    },
+    "to prepare much video": {
+        "curate": "select the parts of videos that are useful for training",
+        "pack": "write a dataset or videos to one memory-mapped file",
+        "shard": "write frame pairs to tar shards, for collections larger than a disk",
+    },
 }
+VERBS = {verb: what for group in GROUPS.values() for verb, what in group.items()}
 
 
 class Parser(argparse.ArgumentParser):
@@ -157,7 +168,10 @@ def choose_verb(arguments: list[str]) -> str:
         prog="mdflow",
         usage="mdflow VERB ...",
         description="Optical flow learned from unlabelled video.",
-        epilog="\n".join(["commands:", *(f"  {verb:{width}}  {what}" for verb, what in VERBS.items())]),
+        epilog="\n\n".join(
+            "\n".join([f"commands {title}:", *(f"  {verb:{width}}  {what}" for verb, what in group.items())])
+            for title, group in GROUPS.items()
+        ),
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("verb", nargs="?", metavar="VERB", help="a command; see mdflow VERB --help")

@@ -252,7 +252,11 @@ class Predictor:
         with self._predicting():
             fit = self._fit_for(size_of(image1))
             with self._mixed(self._device().type):
-                flow = (self._sketch or self._running.sketch)(self._fitted(image1, fit), self._fitted(image2, fit))
+                images = self._fitted(image1, fit), self._fitted(image2, fit)
+                if self._setup.own_network:  # with its finest decoder, as in the core
+                    flow = self._forward(*images, last_only=True)[-1]
+                else:
+                    flow = (self._sketch or self._running.sketch)(*images)
             return grid_of(flow[0].float().cpu().numpy(), fit)
 
     def _first_flows(self) -> FirstFlow:

@@ -23,6 +23,7 @@ from mdflow.ops.last_step_evidence import CELL, LARGEST, evidence_of
 SHIPPED = Path(__file__).with_name("weights") / "last_step.safetensors"  # a row of weights for each preset
 INPUTS, CANDIDATES, WIDTHS = 32, 4, (16, 32, 32, 32)  # as in core/src/network.cpp
 FINER = 4  # the refined flow's cells a side in one of the step
+LEAST_SHARE = 0.001  # a candidate with less has none, so an exact refined flow stays exact
 NO_CAMERA = Fixed(np.reshape([0, 0, -1e4, 0], (1, CANDIDATES, 1, 1)))  # added to the logits
 
 
@@ -75,8 +76,9 @@ class LastStep(nn.Module):
             return corrected(refined, result - given)
         evidence, camera = evidence_of(frames.at(1), (frames.grays(2), frames.grays(4)), given, first)
         logits = self(evidence)
-        kept, network, its, _ = (logits if takes_camera else logits + NO_CAMERA.like(logits)).softmax(1).chunk(4, 1)
-        taken = enlarge(torch.cat([FINER * (network * first + its * camera), 1 - kept], 1), FINER)
+        shares = (logits if takes_camera else logits + NO_CAMERA.like(logits)).softmax(1)[:, 1:]
+        network, its, zero = ((shares - LEAST_SHARE).relu() / (1 - LEAST_SHARE)).chunk(3, 1)
+        taken = enlarge(torch.cat([FINER * (network * first + its * camera), network + its + zero], 1), FINER)
         return corrected(refined, taken[:, :2] - given * taken[:, 2:])
 
     def packed(self) -> np.ndarray:

@@ -18,6 +18,7 @@ def test_help_has_a_line_for_each_verb(capsys):
     lines = [line.split(maxsplit=1) for line in out.splitlines()]
     assert status == 0
     assert all([verb, what] in lines for verb, what in VERBS.items())
+    assert [line[0] for line in lines if line and line[0] in VERBS][:3] == ["predict", "distill", "evaluate"]
 
 
 def test_the_version_is_told(capsys):

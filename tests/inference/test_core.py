@@ -226,9 +226,9 @@ def test_a_predictor_follows_its_network_and_can_be_copied_and_shared():
     assert not np.array_equal(predict(*PAIR), flow)
 
 
-def test_without_a_core_a_speed_says_that_it_takes_another_method(monkeypatch):
+def test_without_a_core_a_speed_says_that_it_lacks_its_refiner(monkeypatch):
     monkeypatch.setattr(core_library, "library", lambda: None)
-    with pytest.warns(UserWarning, match="takes another method"):
+    with pytest.warns(UserWarning, match="runs without its refiner"):
         assert Predictor(speed="fast").network.name == "fastflownet"
 
 

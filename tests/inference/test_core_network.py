@@ -23,7 +23,6 @@ from mdflow.inference.predictor import image_tensor
 from mdflow.kernels.core_library import library, open_context
 from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import save_network
-from scripts.make_weights import pack_presets
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
@@ -85,8 +84,11 @@ def test_binning_has_the_flow_of_pytorch_and_of_a_small_video(binning):
     small = [one[:96, :128] for one in PAIR]
     flow = Predictor(network)(*(one.repeat(binning, 0).repeat(binning, 1) for one in small))
     assert np.abs(cv2.resize(flow, (128, 96)) / binning - Predictor(result())(*small)).mean() < 1e-3
-    assert [packed({"own": exported_plan(one)})[8] for one in (result(), network)] == [5, 5]
+    assert [packed({"own": exported_plan(one)})[8] for one in (result(), network)] == [7, 7]
     stored = [result(), network]
+    for one in stored:
+        del one.refinement.last_step
+    assert [packed({"own": exported_plan(one)})[8] for one in stored] == [5, 5]
     for one in stored:  # a head of release 0.3.0 needs no later library
         one.refinement.still_limits[:] = torch.tensor([0.125, 0.375])
     assert [packed({"own": exported_plan(one)})[8] for one in stored] == [3, 4]
@@ -107,7 +109,15 @@ def test_a_pan_by_200_pixels_is_found_at_1080p(options):
 
 
 def test_the_recorded_file_is_written_byte_for_byte():
-    networks = pack_presets._fastflownets()
+    """The file stands for those that users have stored, so its bytes stay. core/tests/testing.h has its names."""
+    networks = {
+        "half": load("fastflownet", shrink=2, fine_iterations=0, head=True),
+        "full": load("fastflownet", shrink=1, fine_iterations=0, head=True, border="replicate"),
+        "headless": load("fastflownet", shrink=2, fine_iterations=1, coarse_passes=1),
+    }
+    for head in networks["half"].refinement, networks["full"].refinement:
+        head.still_limits[:] = torch.tensor([(1.0, 3.0), (0.0, 0.25), (0.125, 0.375), (0.125, 0.375)])
+        del head.last_step
     recorded = (RECORDED / "fastflownet.mdflow").read_bytes()
     written = packed({name: exported_plan(network) for name, network in networks.items()})
     assert zlib.crc32(recorded) == 0x66CC4037

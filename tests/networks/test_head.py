@@ -2,6 +2,7 @@
 
 import copy
 import json
+import re
 
 import cv2
 import numpy as np
@@ -207,12 +208,14 @@ def test_its_cost_is_counted_and_grows_as_the_pixels_do():
         return whole.parameters - alone.parameters, whole.multiply_adds - alone.multiply_adds
 
     (weights, small), (_, large) = added((128, 256)), added((256, 512))
-    assert weights == 22_736 and large == pytest.approx(4 * small, rel=0.01) and small > 0
+    assert weights == 22_736 + 99_908 and large == pytest.approx(4 * small, rel=0.01) and small > 0
 
 
 def as_released(network):
     """The network with its head as release 0.2.0 stored one."""
-    network.load_state_dict({key: one for key, one in network.state_dict().items() if "still_limits" not in key})
+    network.load_state_dict(
+        {key: one for key, one in network.state_dict().items() if not re.search("still_limits|last_step", key)}
+    )
     return network
 
 

@@ -76,6 +76,7 @@ inline Map candidate_logits(const LastStepNetwork &network, const Grid &evidence
 inline Grid last_step(const LastStepNetwork &network, Frame &one, Frame &two, const Grid &refined, const Grid &first,
                       bool takes_camera)
 {
+    constexpr float LEAST_SHARE = 0.001f;  // a candidate with less has none, so an exact refined flow stays exact
     Grid half = refined;
     while (4 * half.cell < first.cell) half = coarser(half);
     if (std::min(half.rows, half.columns) < LastStepEvidence::FEWEST) return refined;
@@ -89,12 +90,12 @@ inline Grid last_step(const LastStepNetwork &network, Frame &one, Frame &two, co
             for (int k = 0; k < CANDIDATES; k++) shares[k][i] = k == 2 && !takes_camera ? -1e9f : logits[start + i][k];
         const Lanes most = larger(larger(shares[0], shares[1]), larger(shares[2], shares[3]));
         for (Lanes &share : shares) sum += share = falling(most - share);
-        for (Lanes &share : shares) share /= sum;
+        for (Lanes &share : shares) share = larger(share / sum - LEAST_SHARE, Lanes{}) / (1 - LEAST_SHARE);
         for (int i = 0; i < lanes; i++) {
             for (int part = 0; part < 2; part++)
                 taken[part][start + i] =
                     shares[1][i] * evidence.network[part][start + i] + shares[2][i] * evidence.camera[part][start + i];
-            taken[2][start + i] = 1 - shares[0][i];
+            taken[2][start + i] = shares[1][i] + shares[2][i] + shares[3][i];
         }
     }
     return blended(refined, taken);

@@ -277,8 +277,9 @@ def test_no_preset_has_a_hole_in_a_compressed_sky(speed, compressed):
 def test_a_new_head_has_no_hole_and_a_stored_one_keeps_its_flow(compressed, tmp_path):
     new, stored = (load("fastflownet", shrink=2, fine_iterations=0, head=True) for _ in range(2))
     stored.load_state_dict(stored.state_dict() | {"refinement.still_limits": torch.tensor(LIMITS_OF_RELEASE)})
+    del stored.refinement.last_step
     errors = []
-    for network, version in ((new, 5), (stored, 3)):
+    for network, version in ((new, 7), (stored, 3)):
         save_network(tmp_path / "own.safetensors", network)
         predictor = Predictor(opened := load_network(tmp_path / "own.safetensors"))
         flow = predictor(*compressed)
