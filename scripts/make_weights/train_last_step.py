@@ -1,32 +1,40 @@
-"""Train the presets' last step behind their FastFlowNet and their refiner.
+"""Train the last step behind the presets' FastFlowNet and their refiner, and behind FastFlowNet's head.
 
 python -m scripts.make_weights.train_last_step FOLDER --network FILE --videos CLIP... [--start FILE] [--speed SPEED ...]
 
-Writes FOLDER/last_step.safetensors, with the weights of each preset but `best`. The folder keeps the scenes, so after
-a stop name only the presets that are left.
+Writes FOLDER/last_step.safetensors, with the weights of the `head` and of each preset but `best`. The folder keeps the
+scenes, so after a stop name only those that are left.
 """
 
 import argparse
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
+from typing import cast
 
 import numpy as np
 import torch
 from safetensors.numpy import load_file, save
 from tqdm import tqdm
 
+from mdflow.inference.refiner.cells import Grid
+from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.head import HEAD, Head
 from mdflow.networks.last_step import LastStep
+from mdflow.networks.sizes import at_size
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
 from scripts.make_weights import video_textures
 from scripts.make_weights.refiner.last_step import Example, example_of, last_step_loss
-from scripts.make_weights.refiner.preset import before_last_step
+from scripts.make_weights.refiner.pipeline import Review
+from scripts.make_weights.refiner.preset import before_last_step, behind_head
 from scripts.make_weights.students import Stage
 from scripts.make_weights.students.descent import Losses, descend, soap
 from scripts.make_weights.students.last_step_scenes import scenes
 from teachers import load
 
-SPEEDS = "balanced", "fast", "fastest"  # each starts from the one before, unless --start has its weights
+# Each starts from the one that it names, unless --start has its weights.
+SPEEDS = {"balanced": "", "fast": "balanced", "fastest": "fast", "head": "balanced"}
 BATCH = 4  # pairs
 
 
@@ -52,6 +60,24 @@ def rounded(weights: np.ndarray) -> np.ndarray:
     return ((bits + 4) & 0xFFF8).view(np.float16)
 
 
+def behind_heads(presets_network: Path) -> Callable[[Sequence[np.ndarray]], tuple[Review, Grid]]:
+    """`behind_head` of the presets' and the general FastFlowNet by turns, at the scales that trainings choose.
+
+    The head follows any weights that a user has trained. So the step may not count on one network's guesses.
+    """
+    files, rng = (presets_network, None), np.random.default_rng(0)
+    networks = [load("fastflownet", file, head=True, fine_iterations=0, coarse_passes=None) for file in files]
+    for network in networks:
+        cast(Head, network.get_submodule(HEAD)).fit_to({})
+
+    def start(images: Sequence[np.ndarray]) -> tuple[Review, Grid]:
+        pixels = images[0][..., 0].size
+        shrink = 4 if pixels > 1e6 else 1 if pixels < 7e4 or (pixels < 3e5 and rng.random() < 0.2) else 2
+        return behind_head(cast(FastFlowNet, at_size(networks[rng.integers(2)], {"shrink": shrink})), images)
+
+    return start
+
+
 def main(words: Sequence[str] | None = None) -> None:
     """Write the weights."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -74,12 +100,10 @@ def main(words: Sequence[str] | None = None) -> None:
     starts, weights = load_file(arguments.start) if arguments.start else {}, load_file(file) if file.exists() else {}
     for speed in arguments.speed or SPEEDS:
         pairs = tqdm(scenes(stage, folder / "scenes", arguments.pairs), speed, arguments.pairs, disable=None)
-        examples = [
-            example_of(*before_last_step(network, speed, (pair.image1, pair.image2)), pair.flow12, pair.valid1)
-            for pair in pairs
-        ]
-        before = [weights[other] for other in SPEEDS[: SPEEDS.index(speed)] if other in weights]
-        weights[speed] = trained(examples, starts.get(speed, [None, *before][-1]), stage)
+        start = behind_heads(arguments.network) if speed == "head" else partial(before_last_step, network, speed)
+        examples = [example_of(*start((pair.image1, pair.image2)), pair.flow12, pair.valid1) for pair in pairs]
+        weights[speed] = trained(examples, starts.get(speed, weights.get(SPEEDS[speed])), stage)
+        del examples
         write_whole(file, save(weights))
         print(f"Wrote the weights of {speed} to {file}.", flush=True)
 

@@ -3,6 +3,7 @@
 import copy
 import pickle
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 
 import cv2
 import numpy as np
@@ -30,6 +31,7 @@ from mdflow.inference.refiner.plans import (
     own,
     sides,
 )
+from mdflow.inference.resolve import resolve
 from mdflow.kernels import core_library
 from mdflow.kernels.core_library import open_context
 from mdflow.kernels.review import CAMERA, FEATURES, SECOND, has_review
@@ -92,7 +94,8 @@ def test_a_predictor_computes_by_the_core_what_the_reference_does(speed, size, m
 @pytest.mark.parametrize(("name", "fit"), [("raft_small", "half"), ("fastflownet", "pad"), ("dis", "quarter")])
 def test_the_core_refines_the_flow_of_any_network_as_the_reference_does(name, fit):
     one, two = PAIR[0], PAIR[1] // 2  # the network must see the frames after their light was evened
-    predict = Predictor(load(name), fit, speed="fast", review=True)
+    network = load(name)
+    predict = Predictor._of(replace(resolve("fast", network, fit=fit, review=True), last_step=False), network)
     both = predict.both(one, two)
     for found, pair in ((both.flow12, (one, two)), (both.flow21, (two, one)), (predict(one, two), (one, two))):
         assert apart(found, reviewed("fast", *pair, sketch(predict, *pair)).transpose(1, 2, 0)) < 0.01

@@ -11,7 +11,7 @@ import mdflow
 from mdflow import DenseFlow, Predictor, open_dataset
 from mdflow.inference.core.built_in import shipped_weights
 from mdflow.kernels.review import has_review
-from mdflow.networks.last_step import FINER, LastStep
+from mdflow.networks.last_step import FINER, LEAST_SHARE, LastStep
 from scripts.make_weights.refiner.last_step import after_last_step, enlarged, evidence_of
 from scripts.make_weights.refiner.preset import before_last_step
 from teachers import WEIGHTS
@@ -86,7 +86,8 @@ def test_the_core_weighs_the_candidates_as_the_training_does(drive):
     )
     evidence, camera = evidence_of(review, first)
     with torch.no_grad():
-        kept, own, its, _ = weigher(evidence[None]).softmax(1)[0]
+        own, its, zero = (weigher(evidence[None]).softmax(1)[0, 1:] - LEAST_SHARE).relu() / (1 - LEAST_SHARE)
+    kept = 1 - own - its - zero
     taken = torch.cat([kept[None], FINER * (own * torch.from_numpy(first.flows) + its * camera)])
     refined = review.on(2, review.flow)
     taken = enlarged(taken[None], FINER)[0, :, : refined.shape[1], : refined.shape[2]].numpy()

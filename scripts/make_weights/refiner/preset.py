@@ -10,6 +10,8 @@ from mdflow.inference.core.built_in import SCALES, refiner_of, shipped_weights
 from mdflow.inference.images import image_tensor
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import Pyramid
+from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.head import HEAD, on_cells, trend_of
 from mdflow.networks.network import FlowNetwork
 from scripts.make_weights.refiner.last_step import after_last_step
 from scripts.make_weights.refiner.lighting import evenly_lit
@@ -48,6 +50,21 @@ def before_last_step(network: FlowNetwork, speed: str, images: Sequence[np.ndarr
     review.follow(plan[:-1], weights)
     cell = max(SCALES[speed].cell, CELL << count_halvings([Pyramid()], size))
     return review, Grid(review.on(cell, Grid(seen[0].flows, seen[0].cell << halvings)), cell)
+
+
+def behind_head(network: FastFlowNet, images: Sequence[np.ndarray]) -> tuple[Review, Grid]:
+    """As `before_last_step`, of a FastFlowNet whose head has no last step."""
+    margins = *((0, -side % network.stride) for side in images[0].shape[:2]), (0, 0)
+    padded = [image_tensor(np.pad(image, margins, "edge")) for image in images]
+    with torch.no_grad():
+        (*_, first), cell = network._decoded(*network.encode_pair(*padded))
+        refined = network.get_submodule(HEAD)(*padded, first, trend_of(first, cell), cell, whole=True)[-1]
+
+    def grid(flow: torch.Tensor, cell: int) -> Grid:
+        rows, columns = (-(-side // cell) for side in images[0].shape[:2])
+        return Grid(np.ascontiguousarray(flow[0, :, :rows, :columns].numpy()), cell)
+
+    return Review(images[0], images[1], grid(refined, 2)), grid(on_cells(first, cell, CELL), CELL)
 
 
 def preset_flow(speed: str, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:

@@ -14,6 +14,7 @@ from scripts.make_weights.students.blank_scenes import (
     blank_scene,
     convoy,
     far_clouds,
+    fast_camera,
     fast_things,
     speaker,
     sprites,
@@ -24,7 +25,7 @@ from scripts.make_weights.students.drives import Drives, Pair
 
 # The kinds of pairs, and how many of each come in turn. A "general" one is a synthetic scene or real video.
 KINDS = {"general": 20, "blank": 20, "drive": 14, "waiting": 7, "clouds": 7, "speaker": 5, "birds": 4}
-KINDS |= {"fast": 7, "convoy": 4, "swaying": 5, "upright": 2, "sprites": 2, "flat": 12, "flying": 6}
+KINDS |= {"fast": 7, "convoy": 4, "swaying": 5, "upright": 2, "sprites": 2, "flat": 12, "flying": 6, "swing": 3}
 LARGE = 0.2  # share of the drives that are enlarged, to 720p at most
 
 
@@ -69,6 +70,10 @@ class Makers:
     def fast(self) -> Pair:
         """Things that the network misses."""
         return fast_things(self.chance)
+
+    def swing(self) -> Pair:
+        """A camera that the network may lose."""
+        return fast_camera(self.chance)
 
     def convoy(self) -> Pair:
         """Many things that move alike, and are no pan."""
