@@ -215,12 +215,12 @@ def empty_head() -> Head:
 
 
 def shipped_head() -> Head:
-    """A head with the shipped weights, on the CPU. It ends with the last step of the preset `balanced`."""
+    """A head with the shipped weights, on the CPU."""
     head = empty_head()
     with torch.random.fork_rng(devices=[]), torch.device("cpu"):
         # Through NumPy, since `mdflow profile` builds networks of tensors that have no values.
         head.load_state_dict({key: torch.tensor(one) for key, one in load_file(SHIPPED).items()})
-        head.add_module(LAST, LastStep().unpack(load_file(last_step.SHIPPED)["balanced"]).requires_grad_(False))
+        head.add_module(LAST, LastStep().unpack(load_file(last_step.SHIPPED)["head"]).requires_grad_(False))
     return head
 
 

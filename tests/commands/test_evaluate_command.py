@@ -76,7 +76,7 @@ def test_a_baseline_and_a_preset_side_by_side_have_the_figures_that_each_has_alo
             "--network raft --speed fast --speed best",
             {"raft": (None, None), "fast": (None, "fast"), "best": (None, "best")},
         ),
-        ("--speed fast --no-review", {"fast (fastflownet) --no-review": (None, None)}),
+        ("--speed fast --no-review", {"fast --no-review": (None, None)}),
         (
             "--network ladderflow=a.pth --speed fast",
             {

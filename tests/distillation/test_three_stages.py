@@ -95,7 +95,11 @@ def three_stages(name, device, capsys):
     one, two = Path(f"runs/{name}_stage1"), Path(f"runs/{name}_stages2_3")
     stages, smooth = read_metrics(one) | read_metrics(two), "smooth1" if name == "sintel" else "smooth2"
     terms = [stages[stage][1].keys() - {"learning_rate"} for stage in ("pretrain", "round1_student", "round1_teacher")]
-    assert terms == [{"census", smooth, "self"}, {"supervised"}, {"census", smooth, "supervised"}]
+    assert terms == [
+        {"census", smooth, "self"},
+        {"supervised", "kept_share"},
+        {"census", smooth, "supervised", "kept_share"},
+    ]
     starts = [turn["start"] for turn in yaml.safe_load((two / "plan.yaml").read_text())["turns"]]
     assert starts == ["untrained", str(one / "network.safetensors")]
     assert not list(two.glob("checkpoints/refused_*")) and (two / "report.html").exists()
