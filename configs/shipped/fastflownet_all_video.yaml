@@ -14,4 +14,6 @@ stages:
   video3: {method: train_all_video, seed: 23, minutes: 6.5, learning_rate: 1.5e-4, decay: 0.85, known: 1150}
   video4: {method: train_all_video, seed: 24, minutes: 25, learning_rate: 5.0e-4, decay: 0.02, known: 1250}
   video5: {method: train_all_video, seed: 25, minutes: 32, learning_rate: 5.0e-4, decay: 0.95, known: 1600}
-  fastflownet: {mean: [video5], options: {coarse_passes: 0}}
+  mean5: {mean: [video3, video4, video5]}
+  video6: {method: train_all_video, seed: 26, minutes: 7, learning_rate: 1.5e-4, decay: 0.85, known: 2000}
+  fastflownet: {mean: [video6], options: {coarse_passes: 0}}

@@ -22,7 +22,6 @@ LARGE_DRIVE, SMALL_DRIVE, SCENE = (45_000, 260_000), (9_000, 70_000), (20_000, 1
 HALVED = 45_000, 90_000  # a scene as `balanced` shows it
 CROP = 130_000  # pixels of a sample at most
 UPRIGHT, WAITING, SPRITES = 0.25, 0.06, 0.15  # shares of the drives, of the small drives, and of the blank scenes
-FAST_CAMERA = 0.65  # share of the fast scenes
 REUSE = 10  # samples of each scene that is made
 
 
@@ -77,6 +76,7 @@ def all_video(stage: Stage) -> Iterator[dict[str, Batch]]:
             "general": general,
             "hard": sample(next(hard), SCENE),
             "faint": sample(next(faint), HALVED),
-            "fast": sample(next(camera if rng.random() < FAST_CAMERA else things), HALVED),
+            "fast things": sample(next(things), HALVED),
+            "fast camera": sample(next(camera), HALVED),
             "blank": game or sample(next(blank), SCENE),
         }
