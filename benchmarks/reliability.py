@@ -30,7 +30,7 @@ from teachers import load
 BINS = (0, 0.2, 0.4, 0.6, 0.8, 0.88, 0.92, 1)
 PIXELS = 4000  # drawn of each pair, so that all pairs count alike
 SCENES = Synthetic(
-    48, (320, 448), (0.5, 64), seed=777, hard=0.4, regular=0.05, filmed=0.5, still=0.05, texture_count=64
+    96, (320, 448), (0.5, 64), seed=777, hard=0.4, regular=0.05, filmed=0.5, still=0.05, drives=0.2, texture_count=64
 )
 
 

@@ -1,9 +1,9 @@
 """How likely a flow is right: calibrated, so that of the pixels with 0.9 nine in ten are right within a pixel.
 
 A logistic regression on what tells a wrong vector without labels: how far the backward flow misses the start, and how
-unlike the pixels are that the flow joins. It was fitted on synthetic scenes alone, to the default preset with the
-refiner in inference/weights/0.1 (`python -m benchmarks.reliability --fit`); docs/predict.md says how well it holds
-for the shipped one. core/src/pipeline/reliability.h has the same coefficients. What gives the same flow whatever the
+unlike the pixels are that the flow joins. It was fitted on synthetic scenes without drives, to the refiner in
+inference/weights/0.1 (`python -m benchmarks.reliability --fit`); benchmarks/README.md says how well it holds for the
+default preset. core/src/pipeline/reliability.h has the same coefficients. What gives the same flow whatever the
 frames show agrees with itself, and is trusted too much.
 """
 
