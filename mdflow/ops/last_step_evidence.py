@@ -6,6 +6,7 @@ learned from exactly these planes. No branch depends on a size or a value, so th
 
 import math
 
+import numpy as np
 import torch
 import torch.nn.functional as F
 from torch import Tensor
@@ -19,7 +20,7 @@ from mdflow.ops.geometry import enlarge, warp
 CELL = 8  # pixels a side of the cells on which the step decides
 LARGEST = 256  # cells: longer flows are cut to this
 LN2 = math.log(2)
-gray_and_tints = Mix([[0.25, 0.5, 0.25], [1, -1, 0], [0, -1, 1]])  # the gray level, red less green, blue less green
+gray_and_tints = Mix(np.array([[1, 2, 1], [4, -4, 0], [0, -4, 4]]) / 4)  # gray, red less green, blue less green
 
 
 def evidence_of(images: Tensor, grays: tuple[Tensor, Tensor], refined: Tensor, first: Tensor) -> tuple[Tensor, Tensor]:
@@ -34,7 +35,8 @@ def evidence_of(images: Tensor, grays: tuple[Tensor, Tensor], refined: Tensor, f
     slopes, texture = camera_step.slopes_and_texture(gray)
     camera, trust = camera_step.fitted_camera(CELL * coarse, texture)
     camera = (camera / CELL).clamp(-LARGEST, LARGEST)
-    copied = ramp(camera_step.unchanged_share(*images.chunk(2)), *camera_step.COPIED)
+    image1, image2 = images.chunk(2)
+    copied = ramp(camera_step.unchanged_share(image1, image2), *camera_step.COPIED)
     trust = trust * ramp(camera_step.least_in_a_line(copied), *camera_step.GAPS)
     planes = mismatch_planes(images, grays[0], refined, quarter, first, camera)
     planes += distance_planes([coarse, first, camera, 0 * camera], texture)
@@ -49,7 +51,7 @@ def mismatch_planes(
     small = F.avg_pool2d(images, 4)
     one, two = gray_and_tints(small.flatten(2)).view_as(small).chunk(2)
     own_gray, own_tints = mismatch(one - warp(two, quarter, "border"))
-    along, still, detail = fine_mismatches(*grays.chunk(2), refined)
+    along, still, detail = fine_mismatches(grays, refined)
     planes = [own_gray, along, detail, *compared(still, along)]
     for seen in (*(warp(two, enlarge(2 * flow, 2), "border") for flow in (first, camera)), two):
         gray, tints = mismatch(one - seen)
@@ -67,8 +69,9 @@ def mismatch(change: Tensor) -> tuple[Tensor, ...]:
     return logarithm(halved(torch.cat([(gray - light).abs(), length(tints)], 1)) + 0.03).chunk(2, 1)
 
 
-def fine_mismatches(gray1: Tensor, gray2: Tensor, flow: Tensor) -> tuple[Tensor, ...]:
+def fine_mismatches(grays: Tensor, flow: Tensor) -> tuple[Tensor, ...]:
     """From cells of 2 pixels, the logarithms of the mismatch along a flow, of that along zero, and of its detail."""
+    gray1, gray2 = grays.chunk(2)
     steps = length(shifted(with_margin(flow, 1), 1, 1) - flow)
     detail = F.pad(steps[..., :-1], (0, 1, 0, 0), mode="replicate")
     costs = torch.cat([(gray1 - warp(gray2, flow, "border")).abs(), (gray1 - gray2).abs(), detail], 1)

@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 18d722c253be1010c279bd5d6e7633fa191750c9192884943f8244227f97abf6
+// Sources: 600afc458aa5d6df6a21107a51eeae25c193e7432964036f034d57cbc22b2d8f
