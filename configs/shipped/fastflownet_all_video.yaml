@@ -12,8 +12,4 @@ stages:
   video1: {method: train_all_video, network.init: roads, seed: 21, minutes: 30, learning_rate: 7.0e-4, decay: 0.05}
   video2: {method: train_all_video, seed: 22, minutes: 40, learning_rate: 6.0e-4, decay: 0.85, known: 527}
   video3: {method: train_all_video, seed: 23, minutes: 6.5, learning_rate: 1.5e-4, decay: 0.85, known: 1150}
-  video4: {method: train_all_video, seed: 24, minutes: 25, learning_rate: 5.0e-4, decay: 0.02, known: 1250}
-  video5: {method: train_all_video, seed: 25, minutes: 32, learning_rate: 5.0e-4, decay: 0.95, known: 1600}
-  mean5: {mean: [video3, video4, video5]}
-  video6: {method: train_all_video, seed: 26, minutes: 7, learning_rate: 1.5e-4, decay: 0.85, known: 2000}
-  fastflownet: {mean: [video6], options: {coarse_passes: 0}}
+  fastflownet: {mean: [video3], options: {coarse_passes: 0}}

@@ -12,7 +12,8 @@ import numpy as np
 from mdflow.data.batches import Batch
 from mdflow.synthetic.drives.chance import Chance
 from scripts.make_weights.refiner.pairs import Pairs
-from scripts.make_weights.students import Stage, blank_scenes
+from scripts.make_weights.students import Stage
+from scripts.make_weights.students.blank_scenes import blank_scene, faint_scene, fast_things, sprites, waiting_car
 from scripts.make_weights.students.drives import Drives, Pair
 from scripts.make_weights.students.mixed import mixed_batches
 
@@ -21,7 +22,7 @@ STRIDE = 16  # of frames that were shrunk to half; their coarse levels may be od
 LARGE_DRIVE, SMALL_DRIVE, SCENE = (45_000, 260_000), (9_000, 70_000), (20_000, 150_000)
 HALVED = 45_000, 90_000  # a scene as `balanced` shows it
 CROP = 130_000  # pixels of a sample at most
-UPRIGHT, WAITING, SPRITES = 0.25, 0.06, 0.15  # shares of the drives, of the small drives, and of the blank scenes
+UPRIGHT, WAITING, SPRITES = 0.12, 0.06, 0.12  # shares of the drives, of the small drives, and of the blank scenes
 REUSE = 10  # samples of each scene that is made
 
 
@@ -42,7 +43,7 @@ def reused(make: Callable[[], Pair], kept: int, rng: np.random.Generator) -> Ite
 def upright(pair: Pair, rng: np.random.Generator) -> Pair:
     """A strip from near a drive's middle, as an upright phone records it."""
     height, width = pair.parts.shape
-    kept = min(int(height * rng.uniform(0.45, 0.85)), width)
+    kept = min(int(height * rng.uniform(0.5, 1)), width)
     left = int((width - kept) * rng.uniform(0.3, 0.7))
     return Pair(*(one[:, left : left + kept] for one in vars(pair).values()))
 
@@ -64,19 +65,16 @@ def all_video(stage: Stage) -> Iterator[dict[str, Batch]]:
     def sample(pair: Pair, pixels: tuple[int, int]) -> Batch:
         return pair.scaled(pixels, rng).batch(CROP, STRIDE, rng)
 
-    kinds = blank_scenes.blank_scene, blank_scenes.faint_scene, blank_scenes.fast_things, blank_scenes.fast_camera
-    blank, faint, things, camera = (reused(partial(make, chance), stage.pairs, rng) for make in kinds)
-    hard = reused(scene, stage.pairs, rng)
+    hard, blank = reused(scene, stage.pairs, rng), reused(lambda: blank_scene(chance), stage.pairs, rng)
+    faint, fast = (reused(partial(make, chance), stage.pairs, rng) for make in (faint_scene, fast_things))
     for general in mixed_batches(stage):
-        small = blank_scenes.waiting_car(chance, drives.pair().image1) if rng.random() < WAITING else drive()
-        game = blank_scenes.sprites(chance).batch(CROP, STRIDE, rng) if rng.random() < SPRITES else None
+        small = waiting_car(chance, drives.pair().image1) if rng.random() < WAITING else drive()
         yield {
             "large drive": sample(drive(), LARGE_DRIVE),
             "small drive": sample(small, SMALL_DRIVE),
             "general": general,
             "hard": sample(next(hard), SCENE),
             "faint": sample(next(faint), HALVED),
-            "fast things": sample(next(things), HALVED),
-            "fast camera": sample(next(camera), HALVED),
-            "blank": game or sample(next(blank), SCENE),
+            "fast": sample(next(fast), HALVED),
+            "blank": sprites(chance).batch(CROP, STRIDE, rng) if rng.random() < SPRITES else sample(next(blank), SCENE),
         }
