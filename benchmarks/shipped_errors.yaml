@@ -1,40 +1,40 @@
 # Written by benchmarks/shipped_errors.py.
 balanced:
   epe:
-    chairs: 1.4341
-    eth3d: 0.8167
-    kitti2015: 2.7688
-    kitti_stereo: 1.3288
-    middlebury: 0.1298
-    middlebury2014: 6.3821
-    oxford: 2.3176
+    chairs: 1.4337
+    eth3d: 0.8164
+    kitti2015: 2.768
+    kitti_stereo: 1.3269
+    middlebury: 0.1297
+    middlebury2014: 6.3878
+    oxford: 2.3274
     piv: 0.1308
-    room_test: 0.3649
+    room_test: 0.3639
     sintel_alley_1: 0.1322
-    sintel_clean: 2.838
-    sintel_final: 17.6645
+    sintel_clean: 2.8392
+    sintel_final: 17.6692
   sha256:
     mdflow/inference/weights/balanced.safetensors: d153a6bb00903d26dd070f4d4803652bcc2f0a857102d8f08e077dda9296d8bc
     mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
-    mdflow/inference/weights/last_step.safetensors: 72f18d8c76c7b746269bb36d84b53d9d12ed04d3d07eb29e4e0acc7f0e0977b9
+    mdflow/networks/weights/last_step.safetensors: ac5aabc3baad3612c67cd519d6ba91d4ce20d5a48a2d16b1d32c9ebbb8a3b8ca
 best:
   epe:
-    chairs: 1.3317
-    eth3d: 0.7316
-    kitti2015: 2.8786
-    kitti_stereo: 1.3067
-    middlebury: 0.1166
-    middlebury2014: 6.4021
-    oxford: 2.2929
+    chairs: 1.3314
+    eth3d: 0.7304
+    kitti2015: 2.8818
+    kitti_stereo: 1.3048
+    middlebury: 0.1165
+    middlebury2014: 6.4107
+    oxford: 2.3026
     piv: 0.1188
-    room_test: 0.3543
-    sintel_alley_1: 0.1168
-    sintel_clean: 2.6972
-    sintel_final: 17.5934
+    room_test: 0.3534
+    sintel_alley_1: 0.1167
+    sintel_clean: 2.6984
+    sintel_final: 17.6031
   sha256:
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
     mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
-    mdflow/inference/weights/last_step.safetensors: 72f18d8c76c7b746269bb36d84b53d9d12ed04d3d07eb29e4e0acc7f0e0977b9
+    mdflow/networks/weights/last_step.safetensors: ac5aabc3baad3612c67cd519d6ba91d4ce20d5a48a2d16b1d32c9ebbb8a3b8ca
 dis:
   epe:
     chairs: 3.1112
@@ -52,40 +52,40 @@ dis:
   sha256: {}
 fast:
   epe:
-    chairs: 2.2577
-    eth3d: 0.8696
-    kitti2015: 3.2743
-    kitti_stereo: 1.4298
-    middlebury: 0.1793
-    middlebury2014: 7.0334
-    oxford: 1.2326
-    piv: 0.1337
-    room_test: 0.4645
+    chairs: 2.2623
+    eth3d: 0.8685
+    kitti2015: 3.2734
+    kitti_stereo: 1.4281
+    middlebury: 0.1794
+    middlebury2014: 7.0431
+    oxford: 1.2369
+    piv: 0.1336
+    room_test: 0.4641
     sintel_alley_1: 0.1584
-    sintel_clean: 3.3607
-    sintel_final: 17.1642
+    sintel_clean: 3.3702
+    sintel_final: 17.1602
   sha256:
     mdflow/inference/weights/fast.safetensors: e6636eb005d639291d4cc5d64c8977fc99a7ba0d3a061ee27957f37fa1c05acd
     mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
-    mdflow/inference/weights/last_step.safetensors: 72f18d8c76c7b746269bb36d84b53d9d12ed04d3d07eb29e4e0acc7f0e0977b9
+    mdflow/networks/weights/last_step.safetensors: ac5aabc3baad3612c67cd519d6ba91d4ce20d5a48a2d16b1d32c9ebbb8a3b8ca
 fastest:
   epe:
-    chairs: 2.1866
-    eth3d: 0.9103
-    kitti2015: 5.0849
-    kitti_stereo: 1.5265
+    chairs: 2.1875
+    eth3d: 0.9097
+    kitti2015: 5.0829
+    kitti_stereo: 1.5255
     middlebury: 0.272
-    middlebury2014: 8.3333
-    oxford: 1.4352
-    piv: 0.3395
-    room_test: 0.4816
+    middlebury2014: 8.3445
+    oxford: 1.4393
+    piv: 0.339
+    room_test: 0.4812
     sintel_alley_1: 0.2622
-    sintel_clean: 4.2447
-    sintel_final: 16.4456
+    sintel_clean: 4.2406
+    sintel_final: 16.4372
   sha256:
     mdflow/inference/weights/fast.safetensors: e6636eb005d639291d4cc5d64c8977fc99a7ba0d3a061ee27957f37fa1c05acd
     mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
-    mdflow/inference/weights/last_step.safetensors: 72f18d8c76c7b746269bb36d84b53d9d12ed04d3d07eb29e4e0acc7f0e0977b9
+    mdflow/networks/weights/last_step.safetensors: ac5aabc3baad3612c67cd519d6ba91d4ce20d5a48a2d16b1d32c9ebbb8a3b8ca
 fastflownet:
   epe:
     chairs: 2.0731

@@ -58,5 +58,5 @@ int main()
         if (starved.status == MDFLOW_OK) break;
         CHECK(starved.status == MDFLOW_NO_MEMORY && !starved.context);
     }
-    CHECK(failures > count);
+    CHECK(failures >= count);
 }

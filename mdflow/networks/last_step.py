@@ -23,7 +23,7 @@ from mdflow.ops.last_step_evidence import CELL, LARGEST, evidence_of
 SHIPPED = Path(__file__).with_name("weights") / "last_step.safetensors"  # for the head and for each preset
 INPUTS, CANDIDATES, WIDTHS = 32, 4, (16, 32, 32, 32)  # as in core/src/network.cpp
 FINER = 4  # the refined flow's cells a side in one of the step
-LEAST_SHARE = 0.001  # a candidate with less has none, so an exact refined flow stays exact
+LEAST_SHARE = 0.005  # a candidate with less has none, so an exact refined flow stays exact
 NO_CAMERA = Fixed(np.reshape([0, 0, -1e4, 0], (1, CANDIDATES, 1, 1)))  # added to the logits
 
 

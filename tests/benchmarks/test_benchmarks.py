@@ -66,6 +66,10 @@ def test_the_steps_of_the_gpu_benchmark_run(monkeypatch):
 def test_the_gpu_benchmark_has_the_head_and_its_operations(monkeypatch):
     ways = gpu.head_ways(images := gpu.random_images(1, (128, 128), torch.device("cpu")))
     assert {tuple(way().shape) for way in ways.values()} == {(1, 2, 128, 128)}
+    whole = max(int(name.split()[-2]) for name in ways)
+    monkeypatch.setattr("mdflow.networks.last_step.LastStep.take", lambda _, frames, flow, *more: flow)
+    ways = gpu.head_ways(images)
+    assert 0 < whole - max(int(name.split()[-2]) for name in ways) < 800  # the last step
     monkeypatch.setattr("mdflow.networks.head_frames.with_camera_motion", lambda flow, *_: flow)
     shipped, *heads = (int(name.split()[-2]) for name in gpu.head_ways(images))
     assert 300 < shipped < 500 < min(heads) <= max(heads) < 1800

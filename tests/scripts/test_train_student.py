@@ -10,7 +10,7 @@ from safetensors.torch import load_file
 from torch import nn
 
 from mdflow.networks import create
-from mdflow.networks.head import shipped_head
+from mdflow.networks.head import SHIPPED
 from scripts.make_weights import recipes
 from teachers import load
 from teachers.from_raft import UPDATE
@@ -67,7 +67,7 @@ def test_the_heads_recipe_starts_from_steps_that_already_refine(make):
 @pytest.mark.slow
 def test_a_head_goes_on_from_the_weights_that_it_is_given(make):
     stage = {"method": "train", "network.init": "shipped", "pairs": 1}
-    trained, start = make("head", stages={"head": stage}), shipped_head().state_dict()
+    trained, start = make("head", stages={"head": stage}), load_file(SHIPPED)
     assert 0 < max((trained[key] - start[key]).abs().max() for key in start) < 1e-3
 
 

@@ -76,7 +76,7 @@ inline Map candidate_logits(const LastStepNetwork &network, const Grid &evidence
 inline Grid last_step(const LastStepNetwork &network, Frame &one, Frame &two, const Grid &refined, const Grid &first,
                       bool takes_camera)
 {
-    constexpr float LEAST_SHARE = 0.001f;  // a candidate with less has none, so an exact refined flow stays exact
+    constexpr float LEAST_SHARE = 0.005f;  // a candidate with less has none, so an exact refined flow stays exact
     Grid half = refined;
     while (4 * half.cell < first.cell) half = coarser(half);
     if (std::min(half.rows, half.columns) < LastStepEvidence::FEWEST) return refined;

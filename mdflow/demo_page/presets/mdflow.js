@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 600afc458aa5d6df6a21107a51eeae25c193e7432964036f034d57cbc22b2d8f
+// Sources: 5036b3f29c07dcb478e0a07df3735b5be5c984c6c964674b40838bd80cf81416
