@@ -34,7 +34,7 @@ def main() -> None:
         assert len([name for name in ZipFile(wheel).namelist() if "/prebuilt/" in name]) == 6, "libraries are missing"
         check(Path(folder) / "from_wheel", str(wheel), {"HOME": folder} | NO_COMPILER, "the last step")
         check(Path(folder) / "from_sdist", str(sdist), {}, "the last step")
-        check(Path(folder) / "from_git", f"git+file://{ROOT}", NO_COMPILER, "takes another method")
+        check(Path(folder) / "from_git", f"git+file://{ROOT}", NO_COMPILER, "runs without its refiner")
         check_newest(Path(folder) / "newest", wheel)
         check_core(Path(folder) / "core")
     print("5 passed, 0 failed")
