@@ -4,8 +4,6 @@ core/src/pipeline/last_step_evidence.h computes the same, and the two are tested
 learned from exactly these planes. No branch depends on a size or a value, so that the step can be exported.
 """
 
-import math
-
 import numpy as np
 import torch
 import torch.nn.functional as F
@@ -13,13 +11,12 @@ from torch import Tensor
 
 from mdflow.ops import camera_step
 from mdflow.ops.camera_step import halved, length, places_in, ramp
-from mdflow.ops.evidence import shifted, with_margin
+from mdflow.ops.evidence import LN2, shifted, with_margin
 from mdflow.ops.fixed import Mix
 from mdflow.ops.geometry import enlarge, warp
 
 CELL = 8  # pixels a side of the cells on which the step decides
 LARGEST = 256  # cells: longer flows are cut to this
-LN2 = math.log(2)
 gray_and_tints = Mix(np.array([[1, 2, 1], [4, -4, 0], [0, -4, 4]]) / 4)  # gray, red less green, blue less green
 
 

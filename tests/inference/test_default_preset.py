@@ -12,7 +12,8 @@ from mdflow import DenseFlow, Predictor, open_dataset
 from mdflow.inference.core.built_in import shipped_weights
 from mdflow.kernels.review import has_review
 from mdflow.networks.last_step import FINER, LEAST_SHARE, LastStep
-from scripts.make_weights.refiner.last_step import after_last_step, enlarged, evidence_of
+from mdflow.ops.geometry import enlarge
+from scripts.make_weights.refiner.last_step import after_last_step, evidence_of
 from scripts.make_weights.refiner.preset import before_last_step
 from teachers import WEIGHTS
 
@@ -90,6 +91,6 @@ def test_the_core_weighs_the_candidates_as_the_training_does(drive):
     kept = 1 - own - its - zero
     taken = torch.cat([kept[None], FINER * (own * torch.from_numpy(first.flows) + its * camera)])
     refined = review.on(2, review.flow)
-    taken = enlarged(taken[None], FINER)[0, :, : refined.shape[1], : refined.shape[2]].numpy()
+    taken = enlarge(taken[None], FINER)[0, :, : refined.shape[1], : refined.shape[2]].numpy()
     found = after_last_step(review, first, last_steps["balanced"]).flows
     assert np.abs(found - (taken[0] * refined + taken[1:])).max() < 0.02 < 0.5 < np.abs(found - refined).mean()

@@ -11,6 +11,7 @@ from torch import Tensor
 from mdflow.inference.refiner.cells import Grid
 from mdflow.kernels.core_library import call
 from mdflow.networks.last_step import CANDIDATES, FINER, INPUTS, LastStep
+from mdflow.ops.geometry import enlarge
 from scripts.make_weights.refiner.pipeline import Review, shrunk
 
 POWER = 0.7  # of an error, so that small ones count too
@@ -18,11 +19,6 @@ POWER = 0.7  # of an error, so that small ones count too
 # video has details that the synthetic scenes lack; and it keeps a faint motion, where zero would gain little.
 HANDICAP, LEAST_GAIN = 0.2, 0.15
 AGAINST_SURROUNDINGS = 6  # more weight of a pixel that moves otherwise than those around it
-
-
-def enlarged(maps: Tensor, times: int) -> Tensor:
-    """Maps (B,C,h,w) at so many times their size, bilinear."""
-    return F.interpolate(maps, scale_factor=times, mode="bilinear")
 
 
 def kernel_inputs(review: Review, refined: Grid, first: Grid) -> list[Tensor]:
@@ -89,7 +85,7 @@ def last_step_loss(step: LastStep, example: Example) -> Tensor:
     evidence, others, missed, truth, weight = (one.float()[None] for one in example)
     weight = weight / weight.mean().clamp(min=1e-3)
     with torch.no_grad():
-        misses = [missed, *(flow - truth for flow in enlarged(others, FINER).chunk(2, 1)), truth]
+        misses = [missed, *(flow - truth for flow in enlarge(others, FINER).chunk(2, 1)), truth]
         errors = F.avg_pool2d(weight * torch.cat([powered(miss) for miss in misses], 1), FINER)
         handicaps = (HANDICAP * errors + LEAST_GAIN * F.avg_pool2d(weight, FINER)) * (
             1 - torch.eye(CANDIDATES)[0].view(1, -1, 1, 1)
@@ -99,7 +95,7 @@ def last_step_loss(step: LastStep, example: Example) -> Tensor:
     logs = step(evidence).log_softmax(1).clamp(min=-30)
     shares = logs.exp()
     taken = torch.cat([shares[:, :1], shares[:, 1:2] * others[:, :2] + shares[:, 2:3] * others[:, 2:]], 1)
-    kept, added = enlarged(taken, FINER).split([1, 2], 1)
+    kept, added = enlarge(taken, FINER).split([1, 2], 1)
     error = (
         (weight * powered(kept * (missed + truth) + added - truth)).mean() + (shares * handicaps).sum(1).mean() + 0.2
     )
