@@ -16,7 +16,6 @@ from pathlib import Path
 from typing import IO, Any
 
 from mdflow.data.decoding.damage import DEFLATE_RATIO, Damage, check_claim
-from mdflow.data.decoding.netpbm import read_header
 from mdflow.data.decoding.strangers import name_of
 from mdflow.data.decoding.tiff import MAGICS, check_tiff
 
@@ -85,8 +84,10 @@ def check_jpeg(data: bytes | mmap) -> Size:
 
 def check_netpbm(data: bytes | mmap) -> Size:
     """The size of a PPM, PGM or PBM image whose pixels are all there."""
-    header = read_header(data[: 2**16])
-    return check_claim(header.width, header.height, header.bytes_needed, len(data) - header.offset)
+    with header_of("Ppm", data) as image:
+        bits = 1 if image.mode == "1" else 16 if image.mode == "I" else 8 * len(image.getbands())
+        needed = image.width * image.height * bits / 8 - 1  # in a text the last number needs no space behind it
+        return check_claim(image.width, image.height, needed, len(data) - image.tile[0][2])
 
 
 def check_bmp(data: bytes | mmap) -> Size:

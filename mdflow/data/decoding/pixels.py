@@ -14,7 +14,6 @@ from mdflow.data.decoding.containers import check_image_bytes
 from mdflow.data.decoding.damage import Damage
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES
 from mdflow.data.decoding.exr import MAGIC, decode_exr
-from mdflow.data.decoding.netpbm import decode_netpbm
 from mdflow.data.decoding.tiff import MAGICS, Directories, finished
 from mdflow.data.limits import check_memory
 from mdflow.errors import InputError
@@ -25,7 +24,9 @@ WRITTEN = tuple(ending for ending in IMAGE_SUFFIXES if ending != ".exr")
 ENCODED_AS = {".jfif": ".jpg", ".ppm": ".pnm", ".pgm": ".pnm"}
 """Endings that OpenCV does not write, or for colour or gray alone."""
 
-NETPBM = re.compile(rb"P[1-6]")
+NETPBM_TEXTS = b"P1", b"P2", b"P3"
+NUMBER = rb"(?:(?:\s|#[^\r\n]*[\r\n])++(\d+))"
+NETPBM = re.compile(rb"P[14]%b{2}|P[2356]%b{3}" % (NUMBER, NUMBER))  # a PBM's size; a PGM's or PPM's size and white
 LARGE_FILE = 2**27  # bytes from which an image is checked before it is read, since it may be far beyond the limit
 
 
@@ -68,9 +69,9 @@ def decode_pixels(data: bytes, path: Path | str) -> np.ndarray:
 def decode_picture(data: bytes, path: Path | str) -> np.ndarray:
     """The picture as viewers show it, turned as its EXIF data say: (H,W,3), channels reversed, in its own depth.
 
-    TIFF has its own, (H,W) for gray; OpenCV turns them in any case.
+    A gray TIFF or PGM is (H,W). OpenCV turns a TIFF in any case.
     """
-    return without_alpha(decode(data, path, cv2.IMREAD_UNCHANGED if data[:4] in MAGICS else AS_SHOWN))
+    return without_alpha(decode(data, path, cv2.IMREAD_UNCHANGED if data.startswith((b"P", *MAGICS)) else AS_SHOWN))
 
 
 @contextmanager
@@ -98,16 +99,27 @@ def decode(data: bytes, path: Path | str, flags: int) -> np.ndarray:
     with as_image(path):
         if data.startswith(MAGIC):
             return decode_exr(data)
+        if netpbm := NETPBM.match(data):  # OpenCV wants a space behind each number, and no comment
+            end = len(data) if data[:2] in NETPBM_TEXTS else netpbm.end()
+            data = b"".join([re.sub(rb"#[^\r\n]*", b" ", data[:end]), data[end:], b"\n" * (end == len(data))])
         size, pixels = check_image_bytes(data), None
-        if NETPBM.match(data):
-            return decode_netpbm(data)
         with silent(), suppress(cv2.error):
             pixels = with_alpha(data) if flags == AS_SHOWN and may_have_alpha(data) else None
             pixels = cv2.imdecode(np.frombuffer(data, np.uint8), flags) if pixels is None else pixels
         if pixels is None:
             check_memory(*size, path)
             raise Damage("its pixels do not decode")
+        if netpbm and netpbm[2]:
+            return with_white(pixels, int(netpbm[2]), is_text=data[:2] in NETPBM_TEXTS)
         return finished(pixels, next(iter(Directories(data)))) if data[:4] in MAGICS else pixels
+
+
+def with_white(pixels: np.ndarray, white: int, is_text: bool) -> np.ndarray:
+    """A PGM's or PPM's pixels with its white as their type's largest number. OpenCV scales only texts of 8 bits."""
+    largest = np.iinfo(pixels.dtype).max
+    if white == largest or (is_text and pixels.dtype == np.uint8):
+        return pixels
+    return ((np.minimum(pixels, white).astype(np.uint32) * largest + white // 2) // white).astype(pixels.dtype)
 
 
 def write_pixels(path: Path, pixels: np.ndarray) -> None:

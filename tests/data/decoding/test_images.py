@@ -98,11 +98,13 @@ def test_every_ending_is_written_and_read(tmp_path_factory, suffix, height, widt
 NETPBM = [
     (b"P3\n2 1\n255\n10 20 30 40 50 60", [[10, 20, 30], [40, 50, 60]]),
     (b"P3\n# by hand\n2 1 # two\n15\n0 5 15\n15 0 1\n", [[0, 85, 255], [255, 0, 17]]),
+    (b"P2 2 1 255#white\n7#left\n8", [[7] * 3, [8] * 3]),
     (b"P2 2 1 255 7 8", [[7] * 3, [8] * 3]),
     (b"P2 2 1 65535 257 65535", [[1] * 3, [255] * 3]),
     (b"P1\n3 1\n101", [[0] * 3, [255] * 3, [0] * 3]),
     (b"P4\n9 1\n" + bytes([0b10100000, 0]), [[0] * 3, [255] * 3, [0] * 3, *[[255] * 3] * 6]),
     (b"P5 2 1 15\n" + bytes([3, 15]), [[51] * 3, [255] * 3]),
+    (b"P5 2 1#size\n255\n#a", [[35] * 3, [97] * 3]),
     (b"P5 2 1 1023\n" + bytes([2, 0, 3, 255]), [[128] * 3, [255] * 3]),
 ]
 
@@ -112,7 +114,10 @@ def test_netpbm_as_text_and_with_any_white(content, pixels):
     assert decode_image(content, "a")[0].tolist() == pixels
 
 
-@pytest.mark.parametrize("content", [b"P3 9999 9999 255 1 2 3", b"P2 2 1 255 7", b"P2 2 1 255 7 x", b"P5 2 1 0 ab"])
+@pytest.mark.parametrize(
+    "content",
+    [b"P3 9999 9999 255 1 2 3", b"P2 2 1 255 7", b"P2 3 1 255 100 200", b"P2 2 1 255 7 x", b"P5 2 1 0 ab"],
+)
 def test_damaged_netpbm_is_said(content):
     with pytest.raises(InputError, match=r"a cannot be read as an image: its? "):
         decode_image(content, "a")
