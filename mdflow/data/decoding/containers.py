@@ -15,8 +15,7 @@ from mmap import mmap
 from pathlib import Path
 from typing import IO, Any
 
-from mdflow.data.decoding.damage import DEFLATE_RATIO, Damage, check_claim
-from mdflow.data.decoding.strangers import name_of
+from mdflow.data.decoding.damage import DEFLATE_RATIO, Damage, check_claim, name_of
 from mdflow.data.decoding.tiff import MAGICS, check_tiff
 
 Size = tuple[int, int]  # width and height

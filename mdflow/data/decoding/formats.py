@@ -6,11 +6,11 @@ A reader returns (flow, valid) or raises Damage; a writer gets a checked flow an
 import io
 from collections.abc import Callable
 from pathlib import Path
+from tokenize import TokenError
 
 import numpy as np
 
 from mdflow.data.decoding.damage import DEFLATE_RATIO, Damage
-from mdflow.data.decoding.npy import read_npy
 from mdflow.data.decoding.pixels import read_bytes, read_pixels, write_bytes, write_pixels
 from mdflow.data.sample import UNKNOWN_FLOW
 from mdflow.data.sample import known_pixels as known
@@ -18,6 +18,7 @@ from mdflow.errors import InputError
 
 FLO_MAGIC = b"PIEH"
 KITTI_STEPS, KITTI_ZERO = 64, 2**15
+NPY_HEADERS = {(1, 0): np.lib.format.read_array_header_1_0, (2, 0): np.lib.format.read_array_header_2_0}
 
 
 def _floats(data: bytes, offset: int, shape: tuple[int, ...], kind: str) -> np.ndarray:
@@ -100,6 +101,25 @@ def _write_flo5(path: Path, flow: np.ndarray, valid: np.ndarray) -> None:
     with h5py.File(content := io.BytesIO(), "w") as file:
         file.create_dataset("flow", data=_marked(flow, valid, np.nan), compression="gzip", compression_opts=5)
     write_bytes(path, content.getvalue())
+
+
+def read_npy(data: bytes) -> np.ndarray:
+    """The array of plain numbers that the bytes of an .npy file hold, read-only; Damage when they do not.
+
+    NumPy's own reader allocates what a header claims.
+    """
+    stream = io.BytesIO(data)
+    try:
+        shape, by_columns, kind = NPY_HEADERS[np.lib.format.read_magic(stream)](stream)
+        needed = kind.itemsize * int(np.prod(shape, dtype=object))
+    except (ValueError, TypeError, KeyError, SyntaxError, TokenError, MemoryError, RecursionError) as error:
+        # numpy evaluates the header as Python and lets that fail in its own ways.
+        raise Damage("it is damaged or not an .npy file of plain numbers") from error
+    if kind.kind not in "fiub" or not kind.itemsize or min(shape, default=1) < 0:
+        raise Damage(f"it holds {kind} of shape {shape}, expected plain numbers")
+    if needed != len(data) - stream.tell():
+        raise Damage(f"its header claims {needed} bytes, and {len(data) - stream.tell()} follow")
+    return np.frombuffer(data, kind, offset=stream.tell()).reshape(shape, order="F" if by_columns else "C")
 
 
 def _read_npy(path: Path) -> tuple[np.ndarray, np.ndarray]:

@@ -101,14 +101,15 @@ class Stack:
         self.path = at_home(path)
         self.data: np.ndarray | None = None
         try:
-            pages = pages_of(self.bytes)
+            if not (pages := pages_of(self.bytes)):
+                raise Damage("it holds no picture")
             self.in_a_row = _in_a_row(pages[0]) if len(pages) == 1 else 1
             if self.in_a_row > 1:
                 start, length = _extent(pages[0])
                 if start + self.in_a_row * length > len(self.bytes):
                     raise Damage("it is truncated")
                 pages *= self.in_a_row
-            self.order = order_of(pages[0].description if pages else "", len(pages), self.path.name)
+            self.order = order_of(pages[0].description, len(pages), self.path.name)
             self.offsets = [page.offset for page in pages]
         except Damage as damage:
             raise self.refused(damage) from damage
@@ -209,7 +210,7 @@ class Stack:
     @cached_property
     def seconds(self) -> np.ndarray:
         """The time of each frame; one second each where the file does not say."""
-        return np.array(self.order.times) if self.order.times else np.arange(len(self)) * self.order.interval
+        return np.array(self.order.times)
 
     def notes(self) -> list[str]:
         """What a person should know about the clip."""

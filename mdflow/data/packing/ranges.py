@@ -2,18 +2,16 @@
 
 import http.client
 import os
-import threading
 import time
 import urllib.request
-from collections import OrderedDict
 from collections.abc import Callable
 from pathlib import Path
 from urllib.parse import urlsplit, urlunsplit
 
+from mdflow.data.decoding.pixels import read_bytes
 from mdflow.errors import InputError
 
 TRIES, PAUSE, PATIENCE = 4, 0.5, 60.0  # of a server: seconds, the pause doubles each time
-OPEN_AT_ONCE = 64
 
 
 def is_url(source: str) -> bool:
@@ -34,48 +32,18 @@ def without_query(source: str) -> str:
     return urlunsplit(urlsplit(source)._replace(query="", fragment="")) if is_url(source) else source
 
 
-class Ranges:
-    """Reads pieces of files by source, a path or an http(s) URL; keeps the last OPEN_AT_ONCE files open."""
-
-    def __init__(self) -> None:
-        self.opened: OrderedDict[str, int] = OrderedDict()
-        self.process = os.getpid()
-        self.lock = threading.Lock()
-
-    def __getstate__(self) -> dict:
-        return {}
-
-    def __setstate__(self, state: dict) -> None:
-        Ranges.__init__(self)
-
-    def read(self, source: str, start: int, size: int) -> bytes:
-        """`size` bytes from `start` on; InputError when they are not there."""
-        return fetch(source, start, size) if is_url(source) else self.read_file(source, start, size)
-
-    def read_file(self, source: str, start: int, size: int) -> bytes:
-        """A piece of a file on a disk."""
-        if self.process != os.getpid():  # a forked process shares the place in a file with its parent
-            for descriptor in self.opened.values():
-                os.close(descriptor)
-            Ranges.__init__(self)
-        try:
-            with self.lock:
-                descriptor = self.descriptor(source)
-                if start + size > os.fstat(descriptor).st_size:
-                    raise InputError(f"{source} is shorter than its index says; copy it again or delete its index.")
-                os.lseek(descriptor, start, os.SEEK_SET)  # Windows has no pread
-                return os.read(descriptor, size)
-        except OSError as error:
-            raise InputError(f"{source} cannot be read: {error.strerror or error}.") from error
-
-    def descriptor(self, source: str) -> int:
-        """The open file; the one used longest ago is closed when there are too many."""
-        if source not in self.opened:
-            self.opened[source] = os.open(source, os.O_RDONLY | getattr(os, "O_BINARY", 0))
-        self.opened.move_to_end(source)
-        if len(self.opened) > OPEN_AT_ONCE:
-            os.close(self.opened.popitem(last=False)[1])
-        return self.opened[source]
+def read_range(source: str, start: int, size: int) -> bytes:
+    """`size` bytes from `start` on of a path or an http(s) URL; InputError when they are not there."""
+    if is_url(source):
+        return fetch(source, start, size)
+    try:
+        with Path(source).open("rb") as file:
+            if start + size > file.seek(0, os.SEEK_END):
+                raise InputError(f"{source} is shorter than its index says; copy it again or delete its index.")
+            file.seek(start)
+            return file.read(size)
+    except OSError as error:
+        raise InputError(f"{source} cannot be read: {error.strerror or error}.") from error
 
 
 def fetch(url: str, start: int, size: int) -> bytes:
@@ -98,17 +66,12 @@ def fetch(url: str, start: int, size: int) -> bytes:
 
 def whole(source: str) -> bytes:
     """A small file or document at once."""
-    if is_url(source):
 
-        def read() -> bytes:
-            with urllib.request.urlopen(source, timeout=PATIENCE) as answer:
-                return answer.read()
+    def read() -> bytes:
+        with urllib.request.urlopen(source, timeout=PATIENCE) as answer:
+            return answer.read()
 
-        return patiently(read, source)
-    try:
-        return Path(source).read_bytes()
-    except OSError as error:
-        raise InputError(f"{source} cannot be read: {error}.") from error
+    return patiently(read, source) if is_url(source) else read_bytes(Path(source))
 
 
 def patiently(read: Callable[[], bytes], url: str) -> bytes:

@@ -17,11 +17,11 @@ import numpy as np
 
 from mdflow.data.datasets.files import entries, natural
 from mdflow.data.decoding.damage import Damage
-from mdflow.data.decoding.npy import read_npy
+from mdflow.data.decoding.formats import read_npy
 from mdflow.data.decoding.pixels import decode_picture
 from mdflow.data.io import alike
 from mdflow.data.order import runs_of
-from mdflow.data.packing.ranges import Ranges, beside, is_url, whole, without_query
+from mdflow.data.packing.ranges import beside, is_url, read_range, whole, without_query
 from mdflow.data.parts import locate, stretches
 from mdflow.data.sample import Dataset, Sample, spread
 from mdflow.errors import InputError
@@ -47,7 +47,6 @@ class Shards:
         self.sources = list_shards(self.root)
         self.ends = np.cumsum([count_pairs(source) for source in self.sources])
         self.indices: OrderedDict[int, np.ndarray] = OrderedDict()
-        self.ranges = Ranges()
 
     @staticmethod
     def recognises(root: Path) -> bool:
@@ -61,7 +60,7 @@ class Shards:
         shard, place = locate(self.ends, index)
         source, (start1, size1, start2, size2) = self.sources[shard], self.index(shard)[place].tolist()
         first, last = min(start1, start2), max(start1 + size1, start2 + size2)
-        content = self.ranges.read(source, first, last - first)  # the two are neighbours: one read
+        content = read_range(source, first, last - first)  # the two are neighbours: one read
         shown = without_query(source)
         pictures = [
             decode_picture(content[start - first : start - first + size], f"pair {place} of {shown}")
@@ -112,11 +111,9 @@ def index_of(source: str) -> str:
 
 def count_pairs(source: str) -> int:
     """How many pairs a shard has; a local one without an index gets one."""
-    if is_url(source):
-        return len(read_index(source))
-    path = Path(index_of(source))
-    if not path.exists():
-        save_index(source, make_index(source))
+    if not is_url(source) and not Path(index_of(source)).exists():
+        np.save(content := io.BytesIO(), make_index(source))
+        write_whole(Path(index_of(source)), content.getvalue())  # several processes may do so at once
     return len(read_index(source))
 
 
@@ -161,13 +158,6 @@ def split_name(name: str) -> tuple[str, str]:
     folder, slash, base = name.rpartition("/")
     key, _, rest = base.partition(".")
     return folder + slash + key, rest.partition(".")[0]
-
-
-def save_index(source: str, rows: np.ndarray) -> None:
-    """Write the index beside its shard; several processes may do so at once."""
-    buffer = io.BytesIO()
-    np.save(buffer, rows)
-    write_whole(Path(index_of(source)), buffer.getvalue())
 
 
 def write_shards(dataset: Dataset, folder: Path, pairs: int = 1000, suffix: str = ".jpg") -> list[Path]:

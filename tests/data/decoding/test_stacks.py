@@ -104,10 +104,10 @@ def test_frames_are_found_among_channels_and_depths(description, count, places, 
 
 
 def test_the_time_between_frames_is_imagej_s():
-    assert order_of("ImageJ=1\nframes=3\nfinterval=2.5E-1\n", 3).interval == 0.25
-    assert order_of("", 3).interval == 1
+    assert order_of("ImageJ=1\nframes=3\nfinterval=2.5E-1\n", 3).times == [0, 0.25, 0.5]
+    assert order_of("", 3).times == [0, 1, 2]
     for unit, seconds in (("min", 120), ("ms", 2e-3), ("\\u00B5s", 2e-6)):
-        assert order_of(f"ImageJ=1\nframes=3\nfinterval=2\ntunit={unit}\n", 3).interval == seconds
+        assert order_of(f"ImageJ=1\nframes=3\nfinterval=2\ntunit={unit}\n", 3).times == [0, seconds, 2 * seconds]
 
 
 NUMBERED = np.arange(2 * 3 * 2, dtype=np.uint8).reshape(2, 3, 2, 1, 1) * np.ones((6, 7), np.uint8)  # PTCYX
@@ -169,6 +169,7 @@ def planes(places, file="this", channels=(0, 1)):
         ("ImageJ=1\nchannels=2\nslices=2\norder=zct\n", 4, [0, 1], "2 channels"),
         ("ImageJ=1\nchannels=2\nframes=9\n", 4, [0, 1, 2, 3], "does not fit"),
         ('{"shape": [2, 64, 96], "axes": "CYX"}', 6, [0, 2, 4], "2 channels"),  # written time by time
+        ('{"shape": [2, 2, 2, 64, 96]}', 16, [0, 4], "has 2 positions and 2 pictures and 2 pictures"),
         ('{"shape": [64, 96, 3]}', 64, list(range(64)), ""),
     ],
 )

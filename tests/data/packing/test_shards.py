@@ -16,8 +16,8 @@ from mdflow.commands import main
 from mdflow.data import open_dataset
 from mdflow.data.batches import Positions
 from mdflow.data.io import write_image
-from mdflow.data.packing.ranges import Ranges, whole
-from mdflow.data.packing.shards import Shards, index_of, make_index, save_index, split_name, write_shards
+from mdflow.data.packing.ranges import read_range, whole
+from mdflow.data.packing.shards import Shards, index_of, make_index, split_name, write_shards
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError
 from mdflow.system import ranks
@@ -118,9 +118,9 @@ def test_shards_are_read_behind_urls(tmp_path, folder, server, monkeypatch):
     monkeypatch.setattr("mdflow.data.packing.ranges.PAUSE", 0)
     (folder / "whole.tar").write_bytes((folder / "000000.tar").read_bytes())
     with pytest.raises(InputError, match="the server must support range requests"):
-        Ranges().read(f"{server}/packed/whole.tar", 0, 10)
+        read_range(f"{server}/packed/whole.tar", 0, 10)
     with pytest.raises(InputError, match=r"gone\.tar cannot be read: .*404.*; tried 4 times"):
-        Ranges().read(f"{server}/packed/gone.tar", 0, 10)
+        read_range(f"{server}/packed/gone.tar", 0, 10)
 
 
 def test_a_signed_url_keeps_its_signature_and_shows_it_to_nobody(tmp_path, folder, server, monkeypatch):
@@ -132,7 +132,7 @@ def test_a_signed_url_keeps_its_signature_and_shows_it_to_nobody(tmp_path, folde
     assert set(asked) == {f"/packed/000002.tar{end}?sig=a.b%2Fc&se=2030" for end in ("", ".npy")}
     monkeypatch.setattr("mdflow.data.packing.ranges.PAUSE", 0)
     with pytest.raises(InputError, match=r"gone\.tar cannot be read"):
-        Ranges().read(f"{server}/gone.tar?sig=a.b", 0, 10)
+        read_range(f"{server}/gone.tar?sig=a.b", 0, 10)
 
 
 def test_a_broken_line_is_tried_again(monkeypatch):
@@ -191,7 +191,7 @@ def test_names_never_become_paths(tmp_path):
     ],
 )
 def test_an_index_that_lies_is_said(folder, rows, sentence):
-    save_index(str(folder / "000000.tar"), np.array(rows, np.int64))
+    np.save(index_of(str(folder / "000000.tar")), np.array(rows, np.int64))
     with pytest.raises(InputError, match=sentence):
         Shards(folder)[0]
 
