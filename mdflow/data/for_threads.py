@@ -8,7 +8,7 @@ from mdflow.data.batches import Cached, Covering
 from mdflow.data.datasets.files import FileDataset
 from mdflow.data.datasets.videos import Videos
 from mdflow.data.mixture import Mixture
-from mdflow.data.sample import Dataset, Sample
+from mdflow.data.sample import Dataset, Sample, inner_datasets
 from mdflow.data.tolerant import Tolerant
 
 
@@ -24,7 +24,7 @@ def for_thread(dataset: Dataset, lock: AbstractContextManager[object]) -> Datase
     own = copy(dataset)
     if isinstance(own, Videos):
         own.clips = [replace(clip, video=copy(clip.video)) for clip in own.clips]  # a copy is closed
-        own.opened, own._most_open = type(own.opened)(), 1  # each open file remembers many frames
+        own.opened, own.most_open = type(own.opened)(), 1  # each open file remembers many frames
     elif isinstance(own, Mixture):
         own.datasets = [for_thread(one, lock) for one in own.datasets]
     else:
@@ -35,8 +35,8 @@ def for_thread(dataset: Dataset, lock: AbstractContextManager[object]) -> Datase
 def keep_one_file_open(dataset: Dataset) -> None:
     """Let the videos of a dataset close a file when they open the next: a decoder of 4K keeps a third of a gigabyte."""
     if isinstance(dataset, Videos):
-        dataset._most_open = 1
-    for inner in getattr(dataset, "datasets", [dataset.dataset] if hasattr(dataset, "dataset") else []):
+        dataset.most_open = 1
+    for inner in inner_datasets(dataset):
         keep_one_file_open(inner)
 
 

@@ -3,7 +3,10 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
+import numpy as np
+
 from mdflow.data.order import runs_of
+from mdflow.data.parts import locate
 from mdflow.data.previous import before
 from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
@@ -49,13 +52,8 @@ class Mixture:
 
     def _locate(self, index: int) -> tuple[int, int]:
         """Which dataset, and which of its pairs."""
-        if not 0 <= index < len(self):
-            raise IndexError(index)
-        for place, (dataset, share) in enumerate(zip(self.datasets, self.shares, strict=True)):
-            if index < share:
-                return place, index % len(dataset)
-            index -= share
-        raise AssertionError("unreachable: the shares add up to the length")
+        place, own = locate(np.cumsum(self.shares), index)
+        return place, own % len(self.datasets[place])
 
     def runs(self) -> list[range]:
         """The stretches of indices that lie near one another in a file."""

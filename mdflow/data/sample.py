@@ -88,6 +88,11 @@ class Dataset(Protocol):
     def __getitem__(self, index: int) -> Sample: ...
 
 
+def inner_datasets(dataset: Dataset) -> list[Dataset]:
+    """The datasets of a mixture, or the one that a wrapper reads; none of a dataset that reads its own files."""
+    return getattr(dataset, "datasets", [dataset.dataset] if hasattr(dataset, "dataset") else [])
+
+
 class PairList(list[Sample]):
     """A dataset in memory."""
 

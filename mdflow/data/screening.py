@@ -5,7 +5,7 @@ import numpy as np
 
 from mdflow.data.curation.curate import Rules
 from mdflow.data.curation.small_things import contrast_of
-from mdflow.data.curation.survey import Survey, compare, shrink
+from mdflow.data.curation.survey import largest_change, residual_of, shrink
 from mdflow.data.sample import Dataset, Sample
 
 RULES = Rules()
@@ -17,22 +17,19 @@ def small_grays(pair: Sample) -> list[np.ndarray]:
     return [shrink(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY)) for image in (pair.image1, pair.image2)]
 
 
-def surveyed(pair: Sample) -> Survey:
-    """Curation's figures of a pair. The contrast is that of blurred frames, or a covered lens's noise would count."""
-    one, two = small_grays(pair)
-    survey = Survey(*np.zeros((5, 1)))
-    survey.spread[0] = min(contrast_of(cv2.blur(gray, (3, 3))) for gray in (one, two))
+def residual(one: np.ndarray, two: np.ndarray) -> float:
+    """What DIS cannot explain between two small frames, as curation measures it."""
     flow = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_FAST).calc(one, two, None)  # type: ignore[call-overload]
-    compare(survey, 0, one, two, flow)
-    return survey
+    return residual_of(one, two, flow)
 
 
 def has_flow(pair: Sample, video: Dataset, place: int, moving: bool = False) -> bool:
     """Whether the pair at a place of a video has no blank frame and no cut; `moving`: nor one frame twice."""
-    survey = surveyed(pair)
-    if survey.spread[0] < RULES.blank or (moving and survey.change[0] < RULES.same):
+    grays = small_grays(pair)
+    contrast = min(contrast_of(cv2.blur(gray, (3, 3))) for gray in grays)  # blurred, or a covered lens's noise counts
+    if contrast < RULES.blank or (moving and largest_change(*grays) < RULES.same):
         return False
-    if survey.residual[0] <= RULES.cut:
+    if (own := residual(*grays)) <= RULES.cut:
         return True
-    around = [surveyed(video[place + away]).residual[0] for away in AROUND if 0 <= place + away < len(video)]
-    return not around or bool(survey.residual[0] <= RULES.cut_ratio * np.median(around))
+    around = [residual(*small_grays(video[place + away])) for away in AROUND if 0 <= place + away < len(video)]
+    return not around or bool(own <= RULES.cut_ratio * np.median(around))

@@ -6,7 +6,7 @@ import torch
 
 from mdflow.data.order import runs_of
 from mdflow.data.previous import before
-from mdflow.data.sample import Dataset, Sample
+from mdflow.data.sample import Dataset, Sample, inner_datasets
 from mdflow.errors import InputError
 
 LISTED = 4
@@ -86,5 +86,4 @@ def left_out_of(dataset: Dataset) -> list[str]:
     found = [reason.rstrip(".") for reason in getattr(dataset, "left_out", {}).values()]
     if isinstance(dataset, Tolerant):
         found += [dataset.reason(index) for index in dataset.flags.nonzero().flatten().tolist()]
-    inner = getattr(dataset, "datasets", [dataset.dataset] if hasattr(dataset, "dataset") else [])
-    return found + [sentence for one in inner for sentence in left_out_of(one)]
+    return found + [sentence for one in inner_datasets(dataset) for sentence in left_out_of(one)]

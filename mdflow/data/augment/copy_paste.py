@@ -35,59 +35,13 @@ def outlines_of(seed: int) -> np.ndarray:
     return masks
 
 
-class Things:
-    """What is put in front of pairs of twice `size` (height, width)."""
-
-    def __init__(self, size: tuple[int, int], seed: int) -> None:
-        self.seed = seed
-        self.sides = np.array([2 * size[1], 2 * size[0]])
-        self.places = pixel_grid((2 * size[0], 2 * size[1]))
-
-    @property
-    def outlines(self) -> np.ndarray:
-        """The masks (OUTLINES,SIDE,SIDE) of things."""
-        return outlines_of(self.seed)
-
-    def paste(
-        self,
-        images: list[np.ndarray],
-        flow: np.ndarray,
-        known: np.ndarray,
-        texture: np.ndarray,
-        pace: float,
-        rng: np.random.Generator,
-    ) -> None:
-        """Put a thing in front, in place, that moves about `pace` pixels against its ground."""
-        middle, radius = rng.random(2) * self.sides, min(self.sides) * np.exp(rng.uniform(np.log(0.06), np.log(0.35)))
-        colours = cv2.getRectSubPix(texture, (SIDE, SIDE), (rng.uniform(0.2, 0.8, 2) * self.sides).tolist())
-        tint = np.column_stack([rng.permutation(np.eye(3)) * rng.uniform(0.2, 1.3), rng.normal(20, 35, 3)])
-        colours, outline = cv2.transform(colours, tint), self.outlines[rng.integers(OUTLINES)]
-        way = random_direction(rng) * pace * rng.gamma(2, 0.5)
-        wobble = min(0.25 * float(np.hypot(*way)) / radius, 0.14) * rng.random()
-        change = np.eye(2) * np.exp(rng.normal(0, wobble)) + rng.normal(0, wobble, (2, 2))
-        end = middle + way + rng.random() * flow[int(middle[1]), int(middle[0])]
-        linear = turned(rng.uniform(0, 2 * np.pi)) * 2 * radius / SIDE * [1, rng.uniform(0.5, 1)]
-        for image, pose, centre in zip(images, (linear, change @ linear), (middle, end), strict=True):
-            reach = np.abs(pose).sum(1) * SIDE / 2
-            low, high = np.clip([centre - reach, centre + reach + 1], 0, self.sides).astype(int)
-            if min(high - low) < 1:
-                continue
-            box, into = np.s_[low[1] : high[1], low[0] : high[0]], placed(pose, np.full(2, SIDE / 2), centre - low)
-            thing, alpha = (cv2.warpAffine(part, into, (high - low).tolist()) for part in (colours, outline))
-            share, lit = alpha * np.float32(1 / 255), cv2.convertScaleAbs(thing, alpha=1 + rng.normal(0, wobble))
-            image[box] = pasted_over(image[box], lit, share)
-            if image is images[0]:
-                motion = cv2.transform(self.places[box], placed(change, middle, end)) - self.places[box]
-                cv2.copyTo(motion, (alpha > 127).view(np.uint8), flow[box])
-                known[box][alpha > 127] = 255
-
-
-class Collages(Things):
+class Collages:
     """Pairs of `size` (height, width) from labelled ones of a little over twice that; one for each number."""
 
     def __init__(self, dataset: Dataset, size: tuple[int, int], seed: int) -> None:
-        super().__init__(size, seed)
-        self.dataset = dataset
+        self.dataset, self.seed = dataset, seed
+        self.sides = np.array([2 * size[1], 2 * size[0]])
+        self.places = pixel_grid((2 * size[0], 2 * size[1]))
 
     def __getitem__(self, number: int) -> Batch:
         rng = np.random.default_rng([self.seed, number, 13])
@@ -133,6 +87,39 @@ class Collages(Things):
         flow = cv2.warpAffine(cv2.copyTo(pair.flow12, valid), first, size, flags=BACKWARDS)
         ends = cv2.transform(self.places, first) + flow
         return images, cv2.transform(ends, cv2.invertAffineTransform(second)) - self.places, known
+
+    def paste(
+        self,
+        images: list[np.ndarray],
+        flow: np.ndarray,
+        known: np.ndarray,
+        texture: np.ndarray,
+        pace: float,
+        rng: np.random.Generator,
+    ) -> None:
+        """Put a thing in front, in place, that moves about `pace` pixels against its ground."""
+        middle, radius = rng.random(2) * self.sides, min(self.sides) * np.exp(rng.uniform(np.log(0.06), np.log(0.35)))
+        colours = cv2.getRectSubPix(texture, (SIDE, SIDE), (rng.uniform(0.2, 0.8, 2) * self.sides).tolist())
+        tint = np.column_stack([rng.permutation(np.eye(3)) * rng.uniform(0.2, 1.3), rng.normal(20, 35, 3)])
+        colours, outline = cv2.transform(colours, tint), outlines_of(self.seed)[rng.integers(OUTLINES)]
+        way = random_direction(rng) * pace * rng.gamma(2, 0.5)
+        wobble = min(0.25 * float(np.hypot(*way)) / radius, 0.14) * rng.random()
+        change = np.eye(2) * np.exp(rng.normal(0, wobble)) + rng.normal(0, wobble, (2, 2))
+        end = middle + way + rng.random() * flow[int(middle[1]), int(middle[0])]
+        linear = turned(rng.uniform(0, 2 * np.pi)) * 2 * radius / SIDE * [1, rng.uniform(0.5, 1)]
+        for image, pose, centre in zip(images, (linear, change @ linear), (middle, end), strict=True):
+            reach = np.abs(pose).sum(1) * SIDE / 2
+            low, high = np.clip([centre - reach, centre + reach + 1], 0, self.sides).astype(int)
+            if min(high - low) < 1:
+                continue
+            box, into = np.s_[low[1] : high[1], low[0] : high[0]], placed(pose, np.full(2, SIDE / 2), centre - low)
+            thing, alpha = (cv2.warpAffine(part, into, (high - low).tolist()) for part in (colours, outline))
+            share, lit = alpha * np.float32(1 / 255), cv2.convertScaleAbs(thing, alpha=1 + rng.normal(0, wobble))
+            image[box] = pasted_over(image[box], lit, share)
+            if image is images[0]:
+                motion = cv2.transform(self.places[box], placed(change, middle, end)) - self.places[box]
+                cv2.copyTo(motion, (alpha > 127).view(np.uint8), flow[box])
+                known[box][alpha > 127] = 255
 
 
 def pasted_over(image: np.ndarray, colours: np.ndarray, alpha: np.ndarray) -> np.ndarray:

@@ -9,9 +9,7 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.curation.survey import REACH, Survey, survey_clip
-from mdflow.data.datasets.frames import FrameFolder
-from mdflow.data.decoding.stacks import Stack, open_film
-from mdflow.data.decoding.video import Video
+from mdflow.data.datasets.frames import open_clip
 from mdflow.errors import InputError
 
 Crop = tuple[int, int, int, int]
@@ -119,7 +117,7 @@ class Curation:
         }
 
 
-def curate(source: Path | str | Video | FrameFolder, rules: Rules = Rules()) -> Curation:
+def curate(source: Path, rules: Rules = Rules()) -> Curation:
     """Survey a video file or a folder of frames once and choose its pairs.
 
     Raises InputError when the source cannot be opened, no frame can be read, or nothing is left.
@@ -129,7 +127,7 @@ def curate(source: Path | str | Video | FrameFolder, rules: Rules = Rules()) -> 
     if survey.brightest_row is None:
         raise InputError(f"No frame of {frames.path} can be read: {next(iter(survey.unreadable.values()))}")
     left_out = {number: f"unreadable: {why}" for number, why in survey.unreadable.items()}
-    left_out |= unfit(survey, rules, len(frames), set(left_out))
+    left_out |= unfit(survey, rules)
     shots = []
     for numbers in split_shots(survey, frames.seconds, rules, left_out):
         if len(numbers) < 2:
@@ -150,16 +148,9 @@ def curate(source: Path | str | Video | FrameFolder, rules: Rules = Rules()) -> 
     return curation
 
 
-def open_clip(source: Path | str | Video | Stack | FrameFolder) -> Video | Stack | FrameFolder:
-    """The frames of a video, a TIFF stack or a folder, by number."""
-    if isinstance(source, Video | Stack | FrameFolder):
-        return source
-    return FrameFolder(source) if Path(source).is_dir() else open_film(source)
-
-
-def unfit(survey: Survey, rules: Rules, count: int, unreadable: set[int]) -> dict[int, str]:
+def unfit(survey: Survey, rules: Rules) -> dict[int, str]:
     """Frames that are blank, repeat the last one, or where nothing moves, with the reason."""
-    readable = [number for number in range(count) if number not in unreadable]
+    readable = [number for number in range(len(survey.change)) if number not in survey.unreadable]
     reasons = dict.fromkeys((n for n in readable if survey.change[n] < rules.same), "duplicate")
     reasons |= dict.fromkeys((n for n in readable if survey.spread[n] < rules.blank), "blank")
     distinct = [number for number in readable if number not in reasons]

@@ -8,8 +8,9 @@ import cv2
 from tqdm import tqdm
 
 from mdflow.data.curation.contact import contact_sheet
-from mdflow.data.curation.curate import Curation, open_clip
+from mdflow.data.curation.curate import Curation
 from mdflow.data.datasets.files import FileDataset, PairFiles, require_folder
+from mdflow.data.datasets.frames import open_clip
 from mdflow.data.io import write_image
 from mdflow.errors import InputError
 from mdflow.system.ownership import Layout, own_folder
@@ -33,8 +34,8 @@ class Curated(FileDataset):
         pairs = [pair_files(root, pair) for pair in read_pairs(root / PAIRS_FILE)]
         super().__init__(root, pairs)
 
-    @staticmethod
-    def recognises(root: Path) -> bool:
+    @classmethod
+    def recognises(cls, root: Path) -> bool:
         """Whether the folder looks like this dataset."""
         return (root / PAIRS_FILE).is_file()
 
@@ -88,8 +89,6 @@ def extract(curations: list[Curation], folder: Path | str) -> None:
 
 def bytes_of(curation: Curation) -> int:
     """What the frames of a clip's pairs take as PNG, judged by the first."""
-    if not curation.pairs:
-        return 0
     top, bottom, left, right = curation.crop
     first = open_clip(curation.source)[curation.pairs[0][0]][top:bottom, left:right]
     return len(cv2.imencode(".png", first)[1]) * len({number for pair in curation.pairs for number in pair})
@@ -99,11 +98,6 @@ def require_new(folder: Path, sources: list[Path]) -> None:
     """Raise InputError when the folder already holds pairs, or a clip's frames would be written into a source."""
     if (folder / PAIRS_FILE).exists():
         raise InputError(f"{folder} already holds curated pairs; give another folder or remove it.")
-    require_apart(folder, sources)
-
-
-def require_apart(folder: Path, sources: list[Path]) -> None:
-    """Raise InputError when a clip's frames would be written into a source."""
     for clip in clip_names(sources):
         inside = [one for one in sources if (folder / clip).resolve().is_relative_to(one.resolve())]
         if inside:

@@ -67,7 +67,8 @@ def survey_clip(frames: Sequence[np.ndarray], same: float, blank: float) -> Surv
         if distinct:
             flow = flow_of.calc(distinct[-1], small, None)
             survey.motion[number] = _motion(flow, details[-1], detail, _CALM / REACH) * gray.shape[1]
-            compare(survey, number, distinct[-1], small, flow)
+            survey.change[number] = largest_change(distinct[-1], small)
+            survey.residual[number] = residual_of(distinct[-1], small, flow)
         if survey.change[number] >= same:
             if len(distinct) == REACH and seen % FAR_EVERY == 0:
                 far = _motion(flow_of.calc(distinct[0], small, None), details[0], detail, _CALM)
@@ -115,23 +116,22 @@ def fastest(flow: np.ndarray) -> float:
     return float(length[-max(length.size // 10, 1) :].mean())
 
 
-def _change(before: np.ndarray, small: np.ndarray) -> float:
+def largest_change(before: np.ndarray, small: np.ndarray) -> float:
     """The gray levels by which the most changed 5×5 pixels of two small frames differ."""
     return float(cv2.blur(cv2.absdiff(before, small).astype(np.float32), (5, 5)).max())
 
 
-def compare(survey: Survey, number: int, before: np.ndarray, small: np.ndarray, flow: np.ndarray) -> None:
-    """Note how a small frame differs from the last distinct one, from which flow leads to it."""
+def residual_of(before: np.ndarray, small: np.ndarray, flow: np.ndarray) -> float:
+    """What the flow leaves of the difference of two small frames, as a share of the lesser of their contrasts."""
     import torch  # here: footage is also read where there is no PyTorch (mdflow predict --onnx)
 
     from mdflow.ops.geometry import warp
 
-    survey.change[number] = _change(before, small)
     image, flow12 = torch.from_numpy(small).float()[None, None], torch.from_numpy(flow).permute(2, 0, 1)[None]
     change = warp(image, flow12, padding="border")[0, 0].numpy() - before
     # A flash or a change of exposure is no cut: it goes with the median.
     contrast = max(min(contrast_of(before), contrast_of(small)), 1)
-    survey.residual[number] = np.abs(change - np.median(change)).mean() / contrast
+    return float(np.abs(change - np.median(change)).mean() / contrast)
 
 
 def watch_borders(survey: Survey, gray: np.ndarray) -> None:

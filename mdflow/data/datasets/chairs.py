@@ -55,8 +55,8 @@ class FlyingChairs(FileDataset):
         super().__init__(root, pairs)
         self._split = split
 
-    @staticmethod
-    def recognises(root: Path) -> bool:
+    @classmethod
+    def recognises(cls, root: Path) -> bool:
         """Whether the folder looks like this dataset."""
         return any(has_chairs(folder) for folder in places_in(root))
 

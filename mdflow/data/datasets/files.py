@@ -55,6 +55,8 @@ class FileDataset:
     name: str
     expected: str
     """What the dataset's folders look like, for the error that says so."""
+    splits: tuple[str, ...] = ()
+    """The usual names of the folders of its splits, the default first."""
 
     def __init__(self, root: Path, pairs: list[PairFiles]):
         self.root = root
@@ -62,6 +64,16 @@ class FileDataset:
         self.sequences: dict[Path, ImageFiles] = {}  # by folder, where all frames of one are read alike
         if not pairs:
             raise InputError(f"{root} has no pair of frames; expected {self.expected}.")
+
+    @classmethod
+    def recognises(cls, root: Path) -> bool:
+        """Whether the folder looks like this dataset."""
+        return any(cls.has_split(root / split) for split in cls.splits)
+
+    @classmethod
+    def has_split(cls, folder: Path) -> bool:
+        """Whether a folder looks like one of the splits, whatever it is called."""
+        return False
 
     def __len__(self) -> int:
         return len(self.pairs)
@@ -86,8 +98,8 @@ def read_pair(files: PairFiles, sequence: ImageFiles | None = None) -> Sample:
             f"{files.image1} is {size(image1)} and {files.image2} is {size(image2)}: "
             "both frames of a pair must have the same size; keep frames of different sizes in different folders."
         )
-    flow12, valid1, fine12 = read_truth(files, image1)
-    flow21, valid2 = read_labels(files.flow21, files.invalid2, files, image1)
+    flow12, valid1, fine12 = read_labels(files.flow12, files.invalid1, files, image1)
+    flow21, valid2, _ = read_labels(files.flow21, files.invalid2, files, image1)
     visible1 = invert(mask_of(files.occluded1, image1))
     if files.matched12:
         visible1 = read_labels(files.matched12, None, files, image1)[1]
@@ -106,38 +118,26 @@ def read_pair(files: PairFiles, sequence: ImageFiles | None = None) -> Sample:
     )
 
 
-def read_truth(files: PairFiles, image: np.ndarray) -> tuple[np.ndarray | None, np.ndarray | None, np.ndarray | None]:
-    """flow12 and valid1 at the image's resolution, and the flow at its file's where that is finer."""
-    if files.flow12 is None or files.flow_step == 1:
-        return *read_labels(files.flow12, files.invalid1, files, image), None
-    fine, known = read_flow(files.flow12)
-    flow, valid = at_pixels(fine, known, files.flow12, files.invalid1, files, image)
-    flow = flow.copy()
-    fine[~known] = np.nan
-    return flow, valid, fine
-
-
 def read_labels(
     flow_file: Path | None, invalid_file: Path | None, files: PairFiles, image: np.ndarray
-) -> tuple[np.ndarray | None, np.ndarray | None]:
-    """Flow and validity at the image's resolution, or None and None."""
+) -> tuple[np.ndarray | None, np.ndarray | None, np.ndarray | None]:
+    """Flow and validity at the image's resolution, and the flow at its file's where that is finer."""
     if flow_file is None:
-        return None, None
-    return at_pixels(*read_flow(flow_file), flow_file, invalid_file, files, image)
-
-
-def at_pixels(
-    flow: np.ndarray, valid: np.ndarray, flow_file: Path, invalid_file: Path | None, files: PairFiles, image: np.ndarray
-) -> tuple[np.ndarray, np.ndarray]:
-    """What a flow file holds, one vector for each pixel of the image."""
-    flow, valid = flow[:: files.flow_step, :: files.flow_step], valid[:: files.flow_step, :: files.flow_step]
+        return None, None, None
+    fine, known = read_flow(flow_file)
+    flow, valid = fine[:: files.flow_step, :: files.flow_step], known[:: files.flow_step, :: files.flow_step]
     if flow.shape[:2] != image.shape[:2]:
         raise InputError(
             f"{flow_file} has a flow for {size(flow)} pixels and {files.image1} is {size(image)}: "
             "a flow must have the size of its image; check that they belong together."
         )
-    invalid = mask_of(invalid_file, image)
-    return flow, valid if invalid is None else valid & ~invalid
+    if (invalid := mask_of(invalid_file, image)) is not None:
+        valid = valid & ~invalid
+    if files.flow_step == 1:
+        return flow, valid, None
+    flow = flow.copy()
+    fine[~known] = np.nan
+    return flow, valid, fine
 
 
 def mask_of(path: Path | None, image: np.ndarray) -> np.ndarray | None:

@@ -9,6 +9,8 @@ import numpy as np
 
 from mdflow.data.datasets.files import FileDataset, PairFiles, folders_below, list_folders, list_images, require_folder
 from mdflow.data.decoding.levels import say_once
+from mdflow.data.decoding.stacks import STACK_SUFFIXES, Stack
+from mdflow.data.decoding.video import Video
 from mdflow.data.sequences.beside import is_beside
 from mdflow.data.sequences.films import Film, arrange, listed
 from mdflow.data.sequences.paired import Pair, counterparts, paired, unrelated_among
@@ -48,8 +50,8 @@ class Frames(FileDataset):
         for sequence in self.sequences.values():
             sequence.look_ahead()
 
-    @staticmethod
-    def recognises(root: Path) -> bool:
+    @classmethod
+    def recognises(cls, root: Path) -> bool:
         """Whether the folder looks like this dataset."""
         return bool(list_images(root)) or any(list_images(folder) for folder in list_folders(root))
 
@@ -124,22 +126,14 @@ def clip_name(root: Path, folder: Path) -> str:
     return folder.name if folder == root else folder.relative_to(root).as_posix()
 
 
-class FrameFolder:
+class FrameFolder(ImageFiles):
     """The images of one folder by number, as a Video gives its frames."""
 
-    def __init__(self, path: Path | str):
-        self.path = require_folder(at_home(path), "a folder of images")
-        self.films = arrange(list_images(self.path))
-        self.images = self.films.images
-        if not self.images:
+    def __init__(self, path: Path):
+        self.path, self.films = path, arrange(list_images(path))
+        super().__init__(self.films.images)
+        if not self.paths:
             raise InputError(f"{path} holds no image; expected a folder of frames.")
-        self.frames = ImageFiles(self.images)
-
-    def __len__(self) -> int:
-        return len(self.images)
-
-    def __getitem__(self, number: int) -> np.ndarray:
-        return self.frames[number]
 
     def close(self) -> None:
         """Nothing stays open."""
@@ -152,3 +146,8 @@ class FrameFolder:
     def notes(self) -> list[str]:
         """What a person should know about the clip."""
         return self.films.notes
+
+
+def open_clip(path: Path) -> Video | Stack | FrameFolder:
+    """The frames of a video, a TIFF stack or a folder, by number."""
+    return FrameFolder(path) if path.is_dir() else Stack(path) if path.suffix.lower() in STACK_SUFFIXES else Video(path)

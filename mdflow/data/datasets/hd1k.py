@@ -26,7 +26,7 @@ class Hd1k(FileDataset):
         ]
         super().__init__(root, pairs)
 
-    @staticmethod
-    def recognises(root: Path) -> bool:
+    @classmethod
+    def recognises(cls, root: Path) -> bool:
         """Whether the folder looks like this dataset."""
         return (root / "hd1k_input" / "image_2").is_dir()

@@ -27,7 +27,26 @@ RIGHT = ("image_3", "colored_1", "image_1")  # the cameras that the ground truth
 ANY_FRAME = "000*_[0-2][0-9].*"
 
 
-class Kitti2015(FileDataset):
+class KittiScenes(FileDataset):
+    """Scenes in ROOT/SPLIT/CAMERA. images: the cameras that are taken by default. frame: the name of a telling one."""
+
+    splits = SPLITS
+    images: tuple[str, ...] = ("image_2",)
+    _cameras: tuple[str, ...] = ("image_2", "image_3")
+    frame: str
+
+    @classmethod
+    def has_split(cls, folder: Path) -> bool:
+        return split_has_frames(folder, cls.images, cls.frame)
+
+    def folder_of(self, root: Path, split: str | None, camera: str | None, images: tuple[str, ...]) -> Path:
+        """The camera's folder, or else the first of `images` that is there; by default of the first split."""
+        require_cameras([camera] if camera else [], self._cameras, self.name)
+        folder = root / (split or first_there(root, SPLITS))
+        return require_folder(folder / (camera or first_there(folder, images)), self.expected)
+
+
+class Kitti2015(KittiScenes):
     """The labelled pairs; valid1 from flow_occ, visible1 from flow_noc, foreground1 from obj_map.
 
     ROOT/{training,testing}/image_2/000000_10.png and _11.png,
@@ -36,25 +55,13 @@ class Kitti2015(FileDataset):
     """
 
     name = "kitti2015"
-    images = ("image_2",)
-    _cameras: tuple[str, ...] = ("image_2", "image_3")
+    frame = "000*_10.*"
     expected = "ROOT/training/image_2/000000_10.png and 000000_11.png (or testing/...) with training/flow_occ beside"
 
     def __init__(self, root: Path | str, split: str | None = None, camera: str | None = None):
-        require_cameras([camera] if camera else [], self._cameras, self.name)
-        folder = image_folder(at_home(root), split, (camera,) if camera else self.images, self.expected)
+        folder = self.folder_of(at_home(root), split, camera, self.images)
         pairs = [kitti_pair(image1) for image1 in list_images(folder) if image1.stem.endswith("_10")]
         super().__init__(at_home(root), pairs)
-
-    @classmethod
-    def recognises(cls, root: Path) -> bool:
-        """Whether the folder looks like this dataset."""
-        return has_frames(root, cls.images, "000*_10.*")
-
-    @classmethod
-    def has_split(cls, folder: Path) -> bool:
-        """Whether a folder looks like one of the splits, whatever it is called."""
-        return split_has_frames(folder, cls.images, "000*_10.*")
 
 
 class Kitti2012(Kitti2015):
@@ -66,7 +73,7 @@ class Kitti2012(Kitti2015):
     expected = "ROOT/training/colored_0/000000_10.png and 000000_11.png (or testing/...) with training/flow_occ beside"
 
 
-class Kitti2015Multiview(FileDataset):
+class Kitti2015Multiview(KittiScenes):
     """Frames 00 to 20 of each scene of the multi-view extension, unlabelled.
 
     ROOT/{training,testing}/image_2/000000_00.png to 000000_20.png. A pair with a frame in `leave_out` is left
@@ -74,15 +81,13 @@ class Kitti2015Multiview(FileDataset):
     """
 
     name = "kitti2015_multiview"
-    _cameras = Kitti2015._cameras
-    images = ("image_2",)
+    frame = "000*_05.*"
     expected = "ROOT/training/image_2/000000_00.png to 000000_20.png"
 
     def __init__(
         self, root: Path | str, split: str | None = None, leave_out: range = LABELLED_FRAMES, camera: str | None = None
     ):
-        require_cameras([camera] if camera else [], self._cameras, self.name)
-        folder = image_folder(at_home(root), split, (camera,) if camera else (*self.images, "image_2"), self.expected)
+        folder = self.folder_of(at_home(root), split, camera, (*self.images, "image_2"))
         if not camera:  # unpacked over the set, the extension may lie in other folders than the labelled pairs
             folder = extended(folder.parent, (folder.name, *self._cameras)) or folder
         images = (image for image in list_images(folder) if re.fullmatch(r"\d+_\d+", image.stem))
@@ -93,16 +98,6 @@ class Kitti2015Multiview(FileDataset):
             if following(stem) in frames and not {frame_of(stem), frame_of(stem) + 1} & set(leave_out)
         ]
         super().__init__(at_home(root), pairs)
-
-    @classmethod
-    def recognises(cls, root: Path) -> bool:
-        """Whether the folder looks like this dataset."""
-        return has_frames(root, cls.images, "000*_05.*")
-
-    @classmethod
-    def has_split(cls, folder: Path) -> bool:
-        """Whether a folder looks like one of the splits, whatever it is called."""
-        return split_has_frames(folder, cls.images, "000*_05.*")
 
 
 class Kitti2012Multiview(Kitti2015Multiview):
@@ -135,10 +130,10 @@ class KittiRaw(FileDataset):
                 pairs += [PairFiles(f"{name}/{image1.stem}", image1, image2) for image1, image2 in successive(images)]
         super().__init__(at_home(root), pairs)
 
-    @staticmethod
-    def recognises(root: Path) -> bool:
+    @classmethod
+    def recognises(cls, root: Path) -> bool:
         """Whether the folder looks like this dataset."""
-        return any(True for _ in raw_drives(root))
+        return bool(raw_drives(root))
 
 
 def raw_drives(root: Path) -> list[Path]:
@@ -177,18 +172,6 @@ def name_of(options: dict[str, Any], labelled: bool = True) -> str:
     has_benchmark = scored and (not training.is_dir() or any((one / "flow_occ").is_dir() for one in (split, training)))
     is_benchmark = (labelled and has_benchmark and "leave_out" not in options) or not extended(split, cameras)
     return f"kitti{2012 if is_2012 else 2015}{'' if is_benchmark else '_multiview'}"
-
-
-def image_folder(root: Path, split: str | None, names: tuple[str, ...], expected: str) -> Path:
-    """The first of the folders ROOT/split/name that is there; without a split, of the first split that is there."""
-    split = split or first_there(root, SPLITS)
-    found = [root / split / name for name in names if (root / split / name).is_dir()]
-    return found[0] if found else require_folder(root / split / names[0], expected)
-
-
-def has_frames(root: Path, names: tuple[str, ...], pattern: str) -> bool:
-    """Whether a split has images of that name."""
-    return any(split_has_frames(root / split, names, pattern) for split in SPLITS)
 
 
 def split_has_frames(split: Path, names: tuple[str, ...], pattern: str) -> bool:

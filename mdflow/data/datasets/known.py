@@ -111,7 +111,7 @@ def place_of(name: str, path: Path) -> dict[str, object]:
         return {"root": path}
     if part := part_at(path, name):
         return part.options
-    if is_split(path, name):
+    if DATASETS[name].has_split(path):
         whole = path if path.name not in ("", "..") else path.resolve()  # "." has no name to be a split's
         return {"root": whole.parent, "split": whole.name}
     inside = list(roots_below(path, [name], DEEPEST))
@@ -133,15 +133,9 @@ def was_read_as_frames(path: Path) -> bool:
     return bool(part_at(path)) and not is_known
 
 
-def is_split(path: Path, name: str) -> bool:
-    """Whether a folder holds what one of the dataset's splits holds, whatever its own name is."""
-    has_split = getattr(DATASETS[name], "has_split", None)
-    return has_split is not None and has_split(path)
-
-
 def split_at(path: Path, names: Sequence[str]) -> str | None:
     """The first of these datasets of which a folder is a split."""
-    return next((name for name in names if is_split(path, name)), None)
+    return next((name for name in names if DATASETS[name].has_split(path)), None)
 
 
 def roots_below(path: Path, names: Sequence[str], deepest: int) -> dict[Path, str]:

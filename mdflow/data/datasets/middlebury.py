@@ -34,7 +34,7 @@ class Middlebury(FileDataset):
         ]
         super().__init__(root, pairs)
 
-    @staticmethod
-    def recognises(root: Path) -> bool:
+    @classmethod
+    def recognises(cls, root: Path) -> bool:
         """Whether the folder looks like this dataset."""
         return any(any(root.glob(f"{images}/*/frame10.*")) for images, _ in FOLDERS.values())

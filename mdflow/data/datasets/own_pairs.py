@@ -16,6 +16,7 @@ from mdflow.data.datasets.files import (
     natural,
     require_folder,
 )
+from mdflow.data.decoding.pixels import beginning
 from mdflow.data.sequences.beside import is_beside
 from mdflow.data.sequences.films import arrange
 from mdflow.data.sequences.names import in_order, read_name
@@ -69,8 +70,8 @@ class OwnPairs(FileDataset):
             )
         super().__init__(root, pairs)
 
-    @staticmethod
-    def recognises(root: Path) -> bool:
+    @classmethod
+    def recognises(cls, root: Path) -> bool:
         """Whether images and flow files lie there, as far as the first folders show."""
         sampled = list(islice(first_folders(root), SAMPLED))
         flows = {folder: found for folder in sampled if (found := flows_in(folder))}
@@ -121,11 +122,9 @@ def holds_flow(path: Path) -> bool:
         return True
     if suffix == ".npy":
         return named
-    with path.open("rb") as file:
-        begin = file.read(26)
     if suffix == ".pfm":
-        return begin.startswith(b"PF")  # Pf has one channel: depth or disparity
-    return named and begin[24:26] == b"\x10\x02"  # a PNG of 16 bits and three channels, as KITTI's flow
+        return beginning(path).startswith(b"PF")  # Pf has one channel: depth or disparity
+    return named and beginning(path)[24:26] == b"\x10\x02"  # a PNG of 16 bits and three channels, as KITTI's flow
 
 
 def flows_of(root: Path, folder: Path, flows: dict[Path, list[Path]], folders: int) -> list[Path]:

@@ -50,8 +50,8 @@ class Sintel(FileDataset):
         """Whether the folder looks like this dataset."""
         return any((root / split / render).is_dir() for split in SPLITS for render in ("clean", "final"))
 
-    @staticmethod
-    def has_split(folder: Path) -> bool:
+    @classmethod
+    def has_split(cls, folder: Path) -> bool:
         """Whether a folder looks like one of the splits, whatever it is called: a pass with another or flow beside."""
         there = [name for name in ("clean", "final", "flow") if list_folders(folder / name)]
         return len(there) > 1 and any(list_images(scene) for scene in list_folders(folder / there[0])[:1])

@@ -15,8 +15,6 @@ from mdflow.data.datasets.files import (
 )
 from mdflow.system.paths import at_home
 
-SPLITS = ("train", "test")
-
 
 class Spring(FileDataset):
     """Consecutive frames of each camera, forward and backward flow, at the images' 1920×1080.
@@ -28,10 +26,11 @@ class Spring(FileDataset):
     """
 
     name = "spring"
+    splits = "train", "test"
     expected = "ROOT/train/0001/frame_left/frame_left_0001.png and flow_FW_left/flow_FW_left_0001.flo5 beside"
 
     def __init__(self, root: Path | str, split: str | None = None, cameras: tuple[str, ...] = ("left", "right")):
-        folder = require_folder(at_home(root) / (split or first_there(at_home(root), SPLITS)), self.expected)
+        folder = require_folder(at_home(root) / (split or first_there(at_home(root), self.splits)), self.expected)
         require_cameras(cameras, ("left", "right"), self.name)
         pairs = [
             spring_pair(scene, camera, image1, image2)
@@ -42,14 +41,8 @@ class Spring(FileDataset):
         ]
         super().__init__(at_home(root), pairs)
 
-    @staticmethod
-    def recognises(root: Path) -> bool:
-        """Whether the folder looks like this dataset."""
-        return any(Spring.has_split(root / split) for split in SPLITS)
-
-    @staticmethod
-    def has_split(folder: Path) -> bool:
-        """Whether a folder looks like one of the splits, whatever it is called."""
+    @classmethod
+    def has_split(cls, folder: Path) -> bool:
         return any(folder.glob("*/frame_left")) or any(folder.glob("*/frame_right"))
 
 

@@ -57,8 +57,8 @@ class SceneFlow(FileDataset):
         ]
         super().__init__(root, pairs)
 
-    @staticmethod
-    def recognises(root: Path) -> bool:
+    @classmethod
+    def recognises(cls, root: Path) -> bool:
         """Whether the folder looks like this dataset."""
         return (root / "frames_cleanpass").is_dir() or (root / "frames_finalpass").is_dir()
 
@@ -85,6 +85,7 @@ class ThingsSubset(FileDataset):
     """
 
     name = "things_subset"
+    splits = "train", "val"
     expected = "ROOT/train/image_clean/left/0000000.png and ROOT/train/flow/left/into_future/0000000.flo"
 
     def __init__(
@@ -94,7 +95,7 @@ class ThingsSubset(FileDataset):
         render: str | None = None,
         cameras: tuple[str, ...] = ("left", "right"),
     ):
-        folder = at_home(root) / (split or first_there(at_home(root), ("train", "val")))
+        folder = at_home(root) / (split or first_there(at_home(root), self.splits))
         images = f"image_{render}" if render else first_there(folder, ("image_clean", "image_final"))
         require_folder(folder / "flow", self.expected)
         require_cameras(cameras, CAMERAS, self.name)
@@ -106,14 +107,8 @@ class ThingsSubset(FileDataset):
         ]
         super().__init__(at_home(root), pairs)
 
-    @staticmethod
-    def recognises(root: Path) -> bool:
-        """Whether the folder looks like this dataset."""
-        return any(ThingsSubset.has_split(root / split) for split in ("train", "val"))
-
-    @staticmethod
-    def has_split(folder: Path) -> bool:
-        """Whether a folder looks like one of the splits, whatever it is called."""
+    @classmethod
+    def has_split(cls, folder: Path) -> bool:
         return (folder / "image_clean").is_dir() or (folder / "image_final").is_dir()
 
 

@@ -7,12 +7,11 @@ from pathlib import Path
 
 import numpy as np
 
-from mdflow.data.curation.curate import curate as curate_clip
 from mdflow.data.datasets.files import entries, folders_below, is_film, list_folders, list_images, natural
-from mdflow.data.datasets.frames import FrameFolder, say_if_paired
+from mdflow.data.datasets.frames import FrameFolder, open_clip, say_if_paired
 from mdflow.data.datasets.left_out import frames_beside_videos, say_left_out
 from mdflow.data.decoding.levels import say_once
-from mdflow.data.decoding.stacks import Stack, open_film, stacks_among
+from mdflow.data.decoding.stacks import Stack, stacks_among
 from mdflow.data.decoding.video import Video
 from mdflow.data.parts import locate, stretches
 from mdflow.data.sample import Sample
@@ -29,36 +28,29 @@ log = logging.getLogger(__name__)
 
 @dataclass
 class Clip:
-    """A video, its pairs (n,2) of frame numbers, and the rows and columns of the picture that count."""
+    """A video and its pairs (n,2) of frame numbers."""
 
     video: Video | Stack | FrameFolder
     pairs: np.ndarray
-    crop: tuple[slice, slice] = (slice(None), slice(None))
 
 
 class Videos:
     """Frames `step` apart of one video file, or of every video in a folder or its folders.
 
     A file of a folder that is no video, or has too few frames, is left out with a warning and listed in
-    `left_out` (path to reason); a single file raises InputError. With `curate` each is surveyed first and
-    only the pairs that mdflow.data.curation.curate chooses are given, cropped. At most OPEN_AT_ONCE files are open.
+    `left_out` (path to reason); a single file raises InputError. At most `most_open` files are open.
     Random access within one video is slow (a key frame is often 250 frames away); `runs` names the
     stretches whose pairs should be read near one another (mdflow.data.order). With `frames` the folders of frames
     beside the videos are clips too, as they are where nobody says that a folder is one of videos.
     """
 
     name = "video"
-    _most_open: int | None = None  # in place of OPEN_AT_ONCE
 
-    def __init__(self, root: Path | str, step: int = 1, curate: bool = False, frames: bool = False):
+    def __init__(self, root: Path | str, step: int = 1, frames: bool = False):
         self.root = at_home(root)
         self.base = self.root.parent if self.root.is_file() else self.root
         if step < 1:
             raise InputError(f"The step between the frames of {root} is {step}; expected 1 or more.")
-        if curate and step > 1:
-            raise InputError(
-                f"Curation already chooses the frame step for {root}; leave out either curation or the step."
-            )
         self.left_out: dict[Path, str] = {}
         self.clips: list[Clip] = []
         videos = list_videos(self.root) or videos_below(self.root)
@@ -70,7 +62,7 @@ class Videos:
             say_if_paired(self.root, folders)
         for path in videos + folders:
             try:
-                self.clips.append(curated_clip(path) if curate else whole_clip(path, step))
+                self.clips.append(whole_clip(path, step))
             except InputError as error:
                 if path == self.root:
                     raise
@@ -83,6 +75,7 @@ class Videos:
         self.stems = Counter(clip.video.path.with_suffix("") for clip in self.clips)
         self.ends = np.cumsum([len(clip.pairs) for clip in self.clips])
         self.opened: OrderedDict[int, None] = OrderedDict()
+        self.most_open = OPEN_AT_ONCE
 
     @staticmethod
     def recognises(root: Path) -> bool:
@@ -104,7 +97,7 @@ class Videos:
         image1, image2 = clip.video[number1], clip.video[number2]
         if image1.shape != image2.shape:
             raise InputError(f"Frames {number1} and {number2} of {clip.video.path} differ in size.")
-        return Sample(f"{self.name_of(clip.video.path)}/{number1:06d}", image1[clip.crop], image2[clip.crop])
+        return Sample(f"{self.name_of(clip.video.path)}/{number1:06d}", image1, image2)
 
     def name_of(self, path: Path) -> str:
         """What the pairs of a video are named after: its path without the suffix, or with it where two are alike."""
@@ -126,16 +119,16 @@ class Videos:
         """The clip of that place, open; the one used longest ago is closed when there are too many."""
         self.opened[place] = None
         self.opened.move_to_end(place)
-        if len(self.opened) > (self._most_open or OPEN_AT_ONCE):
+        if len(self.opened) > self.most_open:
             self.clips[self.opened.popitem(last=False)[0]].video.close()
         return self.clips[place]
 
 
 def whole_clip(path: Path, step: int) -> Clip:
     """All pairs of a video, `step` apart."""
-    if path.is_dir():
-        return _frames_clip(FrameFolder(path), step)
-    video = open_film(path)
+    video = open_clip(path)
+    if isinstance(video, FrameFolder):
+        return _frames_clip(video, step)
     if len(video) <= step:
         raise InputError(f"{path} has {len(video)} frame(s); a pair {step} apart needs more.")
     if isinstance(video, Stack):
@@ -148,22 +141,12 @@ def whole_clip(path: Path, step: int) -> Clip:
 
 def _frames_clip(folder: FrameFolder, step: int) -> Clip:
     """The pairs of a folder's frames, none across a gap or from one film to the next."""
-    numbers = {image: number for number, image in enumerate(folder.images)}
+    numbers = {image: number for number, image in enumerate(folder.paths)}
     pairs = [(numbers[one], numbers[other]) for film in folder.films.films for one, other in film.pairs(step)]
     if not pairs:
         raise InputError(f"{folder.path} has no pair of frames {step} apart.")
-    folder.frames.look_ahead()
+    folder.look_ahead()
     return Clip(folder, np.array(pairs))
-
-
-def curated_clip(path: Path) -> Clip:
-    """The pairs and the picture that curation chooses."""
-    video = FrameFolder(path) if path.is_dir() else open_film(path)
-    curation = curate_clip(video)
-    video.close()
-    log.info("%s", curation.summary())
-    top, bottom, left, right = curation.crop
-    return Clip(video, np.array(curation.pairs), (slice(top, bottom), slice(left, right)))
 
 
 def list_videos(root: Path) -> list[Path]:

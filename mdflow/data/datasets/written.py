@@ -12,6 +12,7 @@ from pathlib import Path
 
 import numpy as np
 
+from mdflow.data.decoding.pixels import beginning
 from mdflow.data.decoding.video import Video
 from mdflow.data.io import read_image
 from mdflow.data.sample import evenly
@@ -77,15 +78,6 @@ def is_written_image(path: Path) -> bool:
 def stems_in(folder: Path) -> set[str]:
     """The names in a folder without their endings, but for hidden ones."""
     return {path.stem for path in folder.glob("[!.]*")} if os.access(folder, os.R_OK) else set()
-
-
-def beginning(file: Path) -> bytes:
-    """The first bytes of a file; none if it cannot be read."""
-    try:
-        with file.open("rb") as opened:
-            return opened.read(2048)
-    except OSError:
-        return b""
 
 
 def exists(path: Path) -> bool:

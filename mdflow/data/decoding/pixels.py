@@ -38,6 +38,15 @@ def read_bytes(path: Path) -> bytes:
         raise InputError(f"{path} cannot be read: {error.strerror or error}.") from error
 
 
+def beginning(file: Path) -> bytes:
+    """The first bytes of a file; none if it cannot be read."""
+    try:
+        with file.open("rb") as opened:
+            return opened.read(2048)
+    except OSError:
+        return b""
+
+
 def read_image_bytes(path: Path) -> bytes:
     """The whole of an image file; InputError when it cannot be read, or is large and its header is refused."""
     with suppress(OSError):  # which the reading reports
@@ -58,12 +67,7 @@ def read_pixels(path: Path) -> np.ndarray:
 
     Raises InputError when the file is missing, damaged, or claims more pixels than it can hold.
     """
-    return decode_pixels(read_image_bytes(path), path)
-
-
-def decode_pixels(data: bytes, path: Path | str) -> np.ndarray:
-    """The pixels of an image file's bytes; `path` says where they are from."""
-    return decode(data, path, cv2.IMREAD_UNCHANGED)
+    return decode(read_image_bytes(path), path, cv2.IMREAD_UNCHANGED)
 
 
 def decode_picture(data: bytes, path: Path | str) -> np.ndarray:

@@ -20,7 +20,6 @@ from mdflow.data.decoding.noise import structure
 from mdflow.data.decoding.pixels import silent
 from mdflow.data.decoding.stack_order import order_of
 from mdflow.data.decoding.tiff import BITS, COMPRESSION, MAGICS, SAMPLES, STRIPS, Directories, Page, finished, pages_of
-from mdflow.data.decoding.video import Video
 from mdflow.data.io import as_shown
 from mdflow.data.limits import check_memory
 from mdflow.data.sample import evenly
@@ -69,11 +68,6 @@ def stacks_among(paths: Iterable[Path]) -> list[Path]:
     """The stacks among files; none if the first TIFF is one picture, as then the files themselves are frames."""
     found = sorted(path for path in paths if path.suffix.lower() in STACK_SUFFIXES)
     return [path for path in found if is_stack(path)] if found and is_stack(found[0]) else []
-
-
-def open_film(path: Path | str) -> "Video | Stack":
-    """The film in a file."""
-    return Stack(path) if Path(path).suffix.lower() in STACK_SUFFIXES else Video(path)
 
 
 def mapped(path: Path) -> np.ndarray:

@@ -14,6 +14,7 @@ from weakref import WeakValueDictionary
 
 import numpy as np
 
+from mdflow.data.decoding.pixels import beginning
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError, missing
 from mdflow.system.paths import at_home
@@ -52,10 +53,7 @@ class Packed:
     @staticmethod
     def recognises(root: Path) -> bool:
         """Whether the path looks like such a file."""
-        if not root.is_file():
-            return False
-        with root.open("rb") as file:
-            return file.read(20)[16:] == MAGIC
+        return root.is_file() and beginning(root)[16:20] == MAGIC
 
     def __len__(self) -> int:
         return len(self.places)

@@ -63,7 +63,7 @@ class Films:
     @property
     def notes(self) -> list[str]:
         """A sentence for whatever a person would want to know: what is left out, several films, missing frames."""
-        notes = [self.said_of_left_out] if self.left_out else []
+        notes = [f"Left out {listed(self.left_out)}: does not look like a frame of the video."] if self.left_out else []
         if len(self.films) > 1:
             ends = [f"{film.images[0].stem} to {film.images[-1].stem}" for film in self.films]
             notes.append(
@@ -78,11 +78,6 @@ class Films:
         return (
             [*notes, f"Frames are missing, and no flow is computed across the gap: {listed(gaps)}."] if gaps else notes
         )
-
-    @property
-    def said_of_left_out(self) -> str:
-        """Which images are left out."""
-        return f"Left out {listed(self.left_out)}: does not look like a frame of the video."
 
 
 def arrange(images: Iterable[Path]) -> Films:

@@ -8,6 +8,7 @@ import numpy as np
 
 from mdflow.data.decoding.exr import MAGIC as EXR
 from mdflow.data.decoding.levels import Levels, levels_of_sequence
+from mdflow.data.decoding.pixels import beginning
 from mdflow.data.decoding.tiff import MAGICS
 from mdflow.data.io import as_shown, read_picture
 
@@ -16,12 +17,11 @@ class ImageFiles:
     """Image files as a sequence of (H,W,3) uint8 RGB frames, read on demand.
 
     Where they have more than 8 bits all are read by the same levels, which are chosen and said when the first such
-    frame is met. `source` is what the sequence is called, by default its first file's folder.
+    frame is met.
     """
 
-    def __init__(self, paths: Sequence[Path], source: object = None) -> None:
+    def __init__(self, paths: Sequence[Path]) -> None:
         self.paths = paths
-        self.source = source or (paths[0].parent if paths else None)
 
     def __len__(self) -> int:
         return len(self.paths)
@@ -42,16 +42,12 @@ class ImageFiles:
     @cached_property
     def levels(self) -> Levels | None:
         """What is black and white in all frames, None where their type says it."""
-        return levels_of_sequence(self.source, len(self), lambda number: read_picture(self.paths[number]))
+        return levels_of_sequence(self.paths[0].parent, len(self), lambda number: read_picture(self.paths[number]))
 
 
 def may_be_deep(path: Path) -> bool:
     """Whether an image may have more than 8 bits, by its first bytes."""
-    try:
-        with path.open("rb") as file:
-            beginning = file.read(32)
-    except OSError:
-        return False
-    if beginning.startswith(b"\x89PNG"):
-        return beginning[24:25] == b"\x10"
-    return beginning.startswith((b"P2", b"P3", b"P5", b"P6", EXR, *MAGICS))
+    head = beginning(path)
+    if head.startswith(b"\x89PNG"):
+        return head[24:25] == b"\x10"
+    return head.startswith((b"P2", b"P3", b"P5", b"P6", EXR, *MAGICS))
