@@ -21,7 +21,7 @@ from benchmarks.shares import error, pairs_at
 from mdflow.data.sample import Sample
 from mdflow.kernels.core_library import open_context
 from mdflow.reports.tables import text_table
-from mdflow.synthetic.h264 import after_h264
+from mdflow.synthetic.recording import after_h264
 
 ROOT = Path(__file__).parents[1]
 SPEEDS = "fastest", "fast", "balanced", "best"

@@ -1,4 +1,6 @@
-"""What makes real footage hard: surfaces without texture or with too regular a one, shadows and reflections."""
+"""What makes real footage hard: surfaces without texture or with too regular a one, shadows, and stillness."""
+
+from dataclasses import replace
 
 import cv2
 import numpy as np
@@ -9,6 +11,7 @@ from mdflow.synthetic.scenery import Textures, choose, draw_outline, random_dire
 from mdflow.synthetic.textures import SIZE, noise_field, random_colors, to_uint8
 
 OPAQUE = 127  # an alpha above this takes a pixel over, with its motion: a shadow stays below
+BLANK = 0.4  # the share of the still scenes whose ground is blank; in the others nothing moves
 
 
 def hard_textures(rng: np.random.Generator, textures: Textures) -> Textures:
@@ -92,3 +95,23 @@ def adrift(rng: np.random.Generator, texture: np.ndarray, height: int, width: in
         squeeze=rng.normal(0, 0.3),
     )
     return Layer(texture, motion)
+
+
+def stands_still(layers: list[Layer]) -> list[Layer]:
+    """The scene as a camera on a tripod sees it, with nothing moving: only noise and light differ between frames."""
+
+    def held(layer: Layer) -> Layer:
+        return replace(layer, place=lambda _: layer.place(0.0), bend=None)
+
+    return list(map(held, layers))
+
+
+def blank_ground(rng: np.random.Generator, layers: list[Layer]) -> list[Layer]:
+    """The scene's things before one even colour, often black or white, which stands still."""
+    shade = rng.choice([0.0, 255.0, rng.uniform(0, 255)])
+    tint = rng.uniform(-20, 20, 3) * (rng.random() < 0.5)
+    color = np.clip(shade + tint, 0, 255).astype(np.uint8)
+    texture = np.empty((SIZE, SIZE, 4), np.uint8)
+    texture[..., :3], texture[..., 3] = color, 255
+    middle, nowhere = np.array([SIZE, SIZE]) / 2, np.zeros(2)
+    return [Layer(texture, PlaneMotion(middle, middle, nowhere, nowhere), endless=True), *layers[1:]]

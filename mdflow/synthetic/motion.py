@@ -5,6 +5,16 @@ from dataclasses import dataclass
 import numpy as np
 
 
+def turned(angle: float) -> np.ndarray:
+    """The matrix (2,2) of a rotation."""
+    return np.array([[np.cos(angle), -np.sin(angle)], [np.sin(angle), np.cos(angle)]])
+
+
+def placed(linear: np.ndarray, start: np.ndarray, end: np.ndarray) -> np.ndarray:
+    """The affine map (2,3) with this linear part that takes `start` to `end`."""
+    return np.column_stack([linear, end - linear @ start])
+
+
 @dataclass(frozen=True)
 class PlaneMotion:
     """A layer that moves in the image: translation with acceleration, rotation and zoom about its centre.
@@ -28,13 +38,9 @@ class PlaneMotion:
         """The 3×3 matrix from texture to frame pixels."""
         angle = self.angle + self.turn * time
         scale = self.scale * np.exp(self.zoom * time)
-        rotation = np.array([[np.cos(angle), -np.sin(angle)], [np.sin(angle), np.cos(angle)]])
-        linear = scale * rotation @ np.diag([np.exp(self.squeeze), np.exp(-self.squeeze)])
+        linear = scale * turned(angle) @ np.diag([np.exp(self.squeeze), np.exp(-self.squeeze)])
         center = self.center + self.velocity * time + 0.5 * self.acceleration * time**2
-        matrix = np.eye(3)
-        matrix[:2, :2] = linear
-        matrix[:2, 2] = center - linear @ self.anchor
-        return matrix
+        return np.vstack([placed(linear, self.anchor, center), [0, 0, 1]])
 
 
 @dataclass(frozen=True)

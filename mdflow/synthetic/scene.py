@@ -7,7 +7,7 @@ from functools import cached_property
 import cv2
 import numpy as np
 
-from mdflow.ops import arrays
+from mdflow.ops.arrays import pixel_grid
 
 BEND_ITERATIONS = 8  # a bend shrinks distances by at most MAX_BEND_SLOPE: 0.35**8 is far below 1e-3 px
 MAX_BEND_SLOPE = 0.35
@@ -54,11 +54,6 @@ class View:
     image: np.ndarray
     label: np.ndarray
     points: list[tuple[slice, slice, np.ndarray]]
-
-
-def pixel_grid(height: int, width: int) -> np.ndarray:
-    """The points (x, y) of a frame's pixels, (height,width,2) float32."""
-    return arrays.pixel_grid((height, width)).copy()
 
 
 def look(bend: np.ndarray, points: np.ndarray) -> np.ndarray:
@@ -129,7 +124,7 @@ def view(layers: list[Layer], time: float, height: int, width: int) -> View:
     """The frame at `time`; the layers lie from back to front, the first must cover the frame."""
     image = np.zeros((height, width, 3), np.float32)
     label = np.zeros((height, width), np.int16)
-    grid = pixel_grid(height, width)
+    grid = pixel_grid((height, width))
     points = []
     for number, layer in enumerate(layers):
         rows, columns = region(layer, time, height, width)
@@ -154,7 +149,7 @@ def flow_to(layers: list[Layer], shown: View, time: float) -> np.ndarray:
     """
     height, width = shown.label.shape
     flow = np.zeros((height, width, 2), np.float32)
-    grid = pixel_grid(height, width)
+    grid = pixel_grid((height, width))
     for number, (layer, (rows, columns, found)) in enumerate(zip(layers, shown.points, strict=True)):
         mine = shown.label[rows, columns] == number
         if mine.any():

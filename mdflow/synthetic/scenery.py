@@ -1,5 +1,7 @@
 """What the synthetic scenes contain: layers in the image plane, or surfaces seen by a moving camera."""
 
+from collections.abc import Callable
+
 import cv2
 import numpy as np
 
@@ -163,19 +165,10 @@ def random_direction(rng: np.random.Generator, dimensions: int = 2) -> np.ndarra
     return vector / np.linalg.norm(vector)
 
 
-def sway(rng: np.random.Generator):
+def sway(rng: np.random.Generator) -> Callable[[float], float]:
     """How a bend comes and goes: zero at time 0, at most 1."""
-    return Sway(rng.uniform(0.5, 1.5))
-
-
-class Sway:
-    """sin(rate·t): callable, and picklable for loader workers."""
-
-    def __init__(self, rate: float) -> None:
-        self.rate = rate
-
-    def __call__(self, time: float) -> float:
-        return float(np.sin(self.rate * time))
+    rate = rng.uniform(0.5, 1.5)
+    return lambda time: float(np.sin(rate * time))
 
 
 def random_bend(rng: np.random.Generator, height: int, width: int, amplitude: float) -> np.ndarray:

@@ -5,9 +5,10 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from mdflow.data.decoding.pixels import IMAGE_SUFFIXES
+from mdflow.data.decoding.endings import IMAGE_SUFFIXES
 from mdflow.data.io import read_image
 from mdflow.errors import InputError
+from mdflow.synthetic.motion import turned
 
 SIZE = 512  # a texture is SIZE×SIZE
 
@@ -121,8 +122,7 @@ def star_polygon(rng: np.random.Generator, corners: int, irregularity: float) ->
     squeeze = rng.uniform(0.35, 1)
     turn = rng.uniform(0, 2 * np.pi)
     points = np.stack([radius * np.cos(angles), squeeze * radius * np.sin(angles)], axis=1)
-    rotation = np.array([[np.cos(turn), -np.sin(turn)], [np.sin(turn), np.cos(turn)]])
-    return points @ rotation.T
+    return points @ turned(turn).T
 
 
 def to_uint8(texture: np.ndarray) -> np.ndarray:

@@ -17,6 +17,7 @@ from mdflow.data.augment.distractors import add_wall, shadowed, vignetted
 from mdflow.data.batches import Batch, either_way, planes
 from mdflow.data.sample import Dataset
 from mdflow.ops.arrays import pixel_grid
+from mdflow.synthetic.motion import placed, turned
 from mdflow.synthetic.scenery import draw_outline, random_direction
 from mdflow.system import ranks
 
@@ -126,16 +127,6 @@ def pasted_over(image: np.ndarray, colours: np.ndarray, alpha: np.ndarray) -> np
     """The image behind colours of its size and type, which cover the share `alpha` (H,W) of each pixel."""
     share = alpha.astype(np.float32, copy=False).clip(0, 1)
     return cv2.blendLinear(colours, image, share, 1 - share)
-
-
-def turned(angle: float) -> np.ndarray:
-    """The matrix (2,2) of a rotation."""
-    return np.array([[np.cos(angle), -np.sin(angle)], [np.sin(angle), np.cos(angle)]])
-
-
-def placed(linear: np.ndarray, start: np.ndarray, end: np.ndarray) -> np.ndarray:
-    """The affine map (2,3) with this linear part that takes `start` to `end`."""
-    return np.column_stack([linear, end - linear @ start])
 
 
 def halved(array: np.ndarray) -> np.ndarray:

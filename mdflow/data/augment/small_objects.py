@@ -3,8 +3,9 @@
 import cv2
 import numpy as np
 
-from mdflow.data.augment.copy_paste import pasted_over, placed, turned
+from mdflow.data.augment.copy_paste import pasted_over
 from mdflow.data.sample import Sample
+from mdflow.synthetic.motion import placed, turned
 from mdflow.synthetic.scenery import draw_outline, random_direction
 
 SIDES = 8, 64  # pixels: the smallest and the largest object

@@ -9,13 +9,11 @@ import numpy as np
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError
 from mdflow.synthetic.drives.dashcam import Drive
-from mdflow.synthetic.featureless import featureless
-from mdflow.synthetic.hardness import hard_textures, with_shadows
+from mdflow.synthetic.hardness import BLANK, blank_ground, hard_textures, stands_still, with_shadows
 from mdflow.synthetic.recording import compress, expose, open_shutter
 from mdflow.synthetic.regular import regular_surfaces
 from mdflow.synthetic.scene import Layer, View, flow_to, view, visible_in
-from mdflow.synthetic.scenery import camera_scene, layered_scene
-from mdflow.synthetic.stillness import BLANK, blank_ground, stands_still
+from mdflow.synthetic.scenery import Textures, camera_scene, layered_scene
 from mdflow.synthetic.textures import make_textures, to_uint8
 
 
@@ -31,7 +29,6 @@ class Synthetic:
     camera's shutter blurs where they move (flow and occlusion are of the middle of the exposure), half of them
     compressed. still: the share of scenes where nothing shows a motion: nothing moves at all, or things move before a
     blank ground, whose flow is zero. textures: a folder of the user's own images to take half of the textures from.
-    featureless: the share of moving scenes that are cartoons, have blank things and skies, or lie in haze.
     drives: the share of scenes that are a dashcam's drives, to which only `size`, `frames` and the textures apply.
     Pairs are the consecutive frames of each sequence, `frames` − 1 of them a sequence.
     """
@@ -49,7 +46,6 @@ class Synthetic:
     textures: Path | None = None
     texture_count: int = 96
     still: float = 0.0
-    featureless: float = 0.0
     drives: float = 0.0
 
     name = "synthetic"
@@ -89,18 +85,20 @@ class Synthetic:
 
     def moving_layers(self, sequence: int) -> list[Layer]:
         """The scene of a sequence in which something moves."""
+        chance = np.random.default_rng([self.seed, sequence, 4])
+        if (kind := chance.random()) >= self.hard + self.regular:
+            return self.scene(sequence, self.bank, self.bank)[0]
+        things = hard_textures(chance, self.bank)
+        surfaces = things if kind < self.hard else regular_surfaces(chance, self.bank)
+        layers, speed = self.scene(sequence, surfaces, things)
+        return with_shadows(chance, layers, things, *self.size, speed)
+
+    def scene(self, sequence: int, surfaces: Textures, things: Textures) -> tuple[list[Layer], float]:
+        """A sequence's layers with these textures on large surfaces and on things, and its typical speed."""
         rng = np.random.default_rng([self.seed, sequence, 1])
         speed = float(np.exp(rng.uniform(*np.log(self.motion))))
         make = camera_scene if rng.random() < self.camera else layered_scene
-        chance = np.random.default_rng([self.seed, sequence, 4])
-        kind, look = chance.random(), np.random.default_rng([self.seed, sequence, 7])
-        if look.random() < self.featureless:
-            return featureless(look, make(rng, self.bank, self.bank, *self.size, speed), self.bank, self.size, speed)
-        if kind >= self.hard + self.regular:
-            return make(rng, self.bank, self.bank, *self.size, speed)
-        things = hard_textures(chance, self.bank)
-        surfaces = things if kind < self.hard else regular_surfaces(chance, self.bank)
-        return with_shadows(chance, make(rng, surfaces, things, *self.size, speed), things, *self.size, speed)
+        return make(rng, surfaces, things, *self.size, speed), speed
 
     def __getitem__(self, index: int) -> Sample:
         if not 0 <= index < len(self):

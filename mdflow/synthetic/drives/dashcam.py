@@ -13,7 +13,7 @@ from mdflow.synthetic.drives.chance import Chance
 from mdflow.synthetic.drives.rendering import Canvas, Part, Renderer, View, looked_up
 from mdflow.synthetic.drives.windscreen import Windscreen
 from mdflow.synthetic.drives.world import random_world
-from mdflow.synthetic.h264 import after_h264
+from mdflow.synthetic.recording import after_h264
 
 SHARP = 0.15  # share of the cameras that are sharp and bare, as on a research vehicle
 PANORAMA, SHARP_PANORAMAS = 2.5, 0.8  # frames that are so many times as wide as high have this share instead

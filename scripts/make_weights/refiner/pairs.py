@@ -11,6 +11,7 @@ from tqdm import trange
 
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.system.storage import write_whole
+from scripts.make_weights.featureless import WithFeatureless
 from scripts.make_weights.refiner.occluders import Labelled, cluttered, encoded, smeared, with_decoys
 
 SIZE = (320, 448)
@@ -41,7 +42,7 @@ class Pairs:
 
     def alike(self, motion: tuple[float, float], seed: int, **shares: float) -> Synthetic:
         """Other scenes of the same textures, which take long to make."""
-        scenes = Synthetic(self.count, SIZE, motion, seed, **shares)  # type: ignore[arg-type]
+        scenes = WithFeatureless(self.count, SIZE, motion, seed, **shares)  # type: ignore[arg-type]
         scenes.bank = self.hard.bank
         return scenes
 

@@ -25,7 +25,7 @@ class Stage(Settings):
     minutes: of processor time, for a training. pairs: how many a least-squares fit sees, or how many synthetic scenes
     a training keeps. size: (height, width). motion: the range of typical displacements in pixels. level: the last
     pyramid level that runs. decay: the last share of the minutes, in which the rate falls to zero. videos: those that
-    get pseudo-labels. hard, regular, filmed, featureless: shares of the synthetic scenes, as in `Synthetic`; vignetted:
+    get pseudo-labels. hard, regular, filmed, featureless: shares of the scenes of `WithFeatureless`; vignetted:
     of those with dark corners.
     For train_whole, synthetic: the share of the batches; processes: so many share the minutes, each with its own batch.
     For roads, drives: the folder in which all stages keep the rendered drives, and RAFT's stages the output for

@@ -11,7 +11,7 @@ import numpy as np
 
 from mdflow.ops.arrays import pixel_grid, sampled
 from mdflow.synthetic.drives.chance import Chance
-from mdflow.synthetic.h264 import after_h264
+from mdflow.synthetic.recording import after_h264
 from mdflow.synthetic.scenery import random_direction
 from scripts.make_weights.students import surfaces
 from scripts.make_weights.students.drives import Pair, with_copied_blocks

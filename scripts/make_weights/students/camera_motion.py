@@ -6,9 +6,9 @@ From such footage alone a network learns where its blank surfaces go, instead of
 import cv2
 import numpy as np
 
-from mdflow.data.augment.copy_paste import placed
 from mdflow.data.sample import Sample
 from mdflow.ops.arrays import pixel_grid
+from mdflow.synthetic.motion import placed
 
 PACES = 1.0, 12.0  # pixels: the slowest and the fastest standard deviation of a pan
 

@@ -11,11 +11,11 @@ import torch
 from mdflow.data.augment.distractors import vignetted
 from mdflow.data.augment.hard_views import HardViews, at_rest
 from mdflow.data.batches import Batch, either_way
-from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import read_image
 from mdflow.data.sample import PairList, Sample
 from mdflow.synthetic.textures import image_files
 from mdflow.training.devices import to_device
+from scripts.make_weights.featureless import WithFeatureless
 from scripts.make_weights.students import Stage
 
 REUSE = 4  # times that a synthetic scene is seen on average: making one takes half as long as a step
@@ -30,7 +30,7 @@ def samples(stage: Stage, synthetic: float) -> Iterator[Sample]:
         frames.append(cv2.resize(image, None, fx=scale, fy=scale, interpolation=cv2.INTER_AREA))
     views = HardViews(PairList([at_rest(Sample("", one, one)) for one in frames]), stage.size, stage.seed)
     looks = stage.model_dump(include={"textures", "texture_count", "hard", "regular", "filmed", "featureless"})
-    scenes = Synthetic(10**6, stage.size, stage.motion, stage.seed, camera=0.6, **looks)
+    scenes = WithFeatureless(10**6, stage.size, stage.motion, stage.seed, camera=0.6, **looks)
     made: list[Sample] = []
     for number in itertools.count():
         if rng.random() >= synthetic:

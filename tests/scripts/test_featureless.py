@@ -2,13 +2,14 @@
 
 import numpy as np
 
-from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.ops.directions import warp
+from scripts.make_weights.featureless import WithFeatureless
 
 
 def test_they_have_less_texture_and_move_as_their_labels_say():
     usual, featureless = (
-        list(Synthetic(9, (64, 80), (3, 6), appearance=False, texture_count=2, featureless=share)) for share in (0, 1)
+        list(WithFeatureless(9, (64, 80), (3, 6), appearance=False, texture_count=2, featureless=share))
+        for share in (0, 1)
     )
 
     def texture(pairs):

@@ -1,16 +1,31 @@
 """Scenes that show little of their motion: cartoons, blank things and skies, haze and defocus."""
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 import cv2
 import numpy as np
 
-from mdflow.synthetic.hardness import plain_texture
+from mdflow.data.datasets.synthetic import Synthetic
+from mdflow.synthetic.hardness import plain_texture, stands_still
 from mdflow.synthetic.motion import PlaneMotion
 from mdflow.synthetic.scene import Layer
 from mdflow.synthetic.scenery import Textures, choose, draw_outline, random_bend, random_direction, sway
-from mdflow.synthetic.stillness import stands_still
 from mdflow.synthetic.textures import SIZE, random_colors, star_polygon, to_uint8
+
+
+@dataclass
+class WithFeatureless(Synthetic):
+    """The synthetic set, in which the share `featureless` of the moving scenes has one of these looks."""
+
+    featureless: float = 0.0
+
+    def moving_layers(self, sequence: int) -> list[Layer]:
+        """The scene of a sequence in which something moves."""
+        look = np.random.default_rng([self.seed, sequence, 7])
+        if look.random() >= self.featureless:
+            return super().moving_layers(sequence)
+        layers, speed = self.scene(sequence, self.bank, self.bank)
+        return featureless(look, layers, self.bank, self.size, speed)
 
 
 def featureless(
