@@ -15,7 +15,7 @@ from mdflow.data.datasets.files import list_images
 from mdflow.data.reading.footage import Footage
 from mdflow.errors import InputError
 from mdflow.inference.outputs.disk import DiskUse
-from mdflow.inference.outputs.layout import CLIPS, read_clips
+from mdflow.migrations.outputs import CLIPS, read_clips
 from mdflow.system.ownership import OutputFolder
 from mdflow.system.storage import NoRoom, write_whole, writing
 

@@ -43,17 +43,18 @@ from mdflow.deployment.runtime import ExportedNetwork, OnnxPredictor
 from mdflow.errors import InputError
 from mdflow.inference.outputs.disk import DiskUse
 from mdflow.inference.outputs.gray_flow import GrayFlow
-from mdflow.inference.outputs.layout import PREDICTIONS
 from mdflow.inference.outputs.results import Results
 from mdflow.inference.presets import DEFAULT
 from mdflow.inference.refiner.carrying import Following
 from mdflow.kernels.building import PRESETS
 from mdflow.migrations.adapted import is_run
-from mdflow.system.ownership import OutputFolder, own_folder
+from mdflow.migrations.outputs import CLIPS, predict_files
+from mdflow.system.ownership import Layout, OutputFolder, own_folder
 
 if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor
 
+PREDICTIONS = Layout("predict", predict_files, taken=("flow/[!.]*", "colour/[!.]*", "colour.mp4", CLIPS))
 RESULTS = {"flow", "colour", "occlusion1", "occlusion2", "confidence", "figure", "flow_backward", "colour_backward"}
 
 

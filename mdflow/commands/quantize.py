@@ -17,7 +17,8 @@ from mdflow.deployment.profile import shares_of_modules
 from mdflow.errors import InputError
 from mdflow.inference.binned import unwatched
 from mdflow.inference.predictor import Predictor
-from mdflow.networks.checkpoint import read_network, save_network
+from mdflow.migrations.outputs import quantize_files
+from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.quantized import convolutions, fold_normalization, quantize
 from mdflow.networks.sizes import binning_of
@@ -31,18 +32,7 @@ PAIRS = 16
 COMPARED = 3  # pairs, between the integers' file and their simulation
 FLOATS = 22.0  # percent; more costs time, less costs slow motion (docs/deployment.md, measured)
 SIZE = (448, 1024)
-
-
-def stages_without_record(folder: Path) -> list[Path]:
-    """The files of all stages, if the first stage's is mdflow's."""
-    try:
-        read_network(folder / STAGES["float"])
-    except InputError:
-        return []
-    return [folder / name for name in STAGES.values() if (folder / name).is_file()]
-
-
-QUANTIZED = Layout("quantize", stages_without_record)
+QUANTIZED = Layout("quantize", quantize_files)
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:

@@ -10,6 +10,7 @@ from mdflow.data.sample import Dataset
 from mdflow.distillation.functions import distill, pretrain
 from mdflow.evaluation.evaluate import evaluate
 from mdflow.evaluation.examine import Examiner
+from mdflow.migrations.outputs import quickstart_files
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
@@ -19,7 +20,6 @@ from mdflow.system.settings import build
 from mdflow.system.storage import write_whole
 from mdflow.training.held_out import open_held_out
 from mdflow.training.runs.folder import open_run
-from mdflow.training.runs.layout import files_without_record
 from teachers import load
 
 # Small scenes with little motion, so that minutes are enough. Their ground truth is used to measure alone.
@@ -42,7 +42,7 @@ COLUMNS = [
     Column("fl", "Fl-all %", ".1f"),
 ]
 FILES = "result.txt", "adapted.safetensors", "panels/result.png"  # beside those of its three runs
-QUICKSTART = Layout("quickstart", lambda out: [out / name for name in FILES if files_without_record(out / "first")])
+QUICKSTART = Layout("quickstart", quickstart_files)
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:

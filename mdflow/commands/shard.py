@@ -4,29 +4,19 @@ Images alone: labels are not stored (mdflow pack keeps them).
 """
 
 import argparse
-import re
-from collections.abc import Iterator
 from pathlib import Path
 
 from mdflow.data import open_datasets
-from mdflow.data.datasets.written import beginning
 from mdflow.data.mixture import Mixture
 from mdflow.data.packing.ranges import is_url
-from mdflow.data.packing.shards import Shards, index_of, write_shards
+from mdflow.data.packing.shards import Shards, write_shards
 from mdflow.data.sample import Dataset
 from mdflow.data.training_sets import without_labels
 from mdflow.errors import InputError
+from mdflow.migrations.outputs import shard_files
 from mdflow.system.ownership import Layout, own_folder
 
-
-def shards_without_record(folder: Path) -> Iterator[Path]:
-    """The numbered shards and their indices. Other programs number theirs too, but name the first member otherwise."""
-    for path in folder.glob("*.tar"):
-        if re.fullmatch(r"\d{6,}", path.stem) and re.match(rb"\d{9}\.image1\.", beginning(path)):
-            yield from (path, Path(index_of(str(path))))
-
-
-SHARDS = Layout("shards", shards_without_record, taken=("[0-9]*.tar",))
+SHARDS = Layout("shards", shard_files, taken=("[0-9]*.tar",))
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:

@@ -13,28 +13,19 @@ from mdflow.applications.track import SPEED, Numbered, both_ways
 from mdflow.applications.trails import write_names, write_tracks
 from mdflow.commands.applications import add_common_arguments, numbered_frames, predictor_of
 from mdflow.commands.outputs import FRAMES_PER_SECOND, input_files, quantity
-from mdflow.data.datasets.written import TRACKS_HEADER, beginning
 from mdflow.data.decoding.calibration import Calibration, calibration_of, unit_named
 from mdflow.data.limits import check_points
 from mdflow.data.reading.footage import Footage, open_footage
 from mdflow.data.sequences.stills import ImageFiles
 from mdflow.errors import InputError
+from mdflow.migrations.outputs import track_files
 from mdflow.system.ownership import Layout, own_folder
 from mdflow.system.storage import require_room
 
 _REVERSED_BYTES = 2**27
 FILES = "tracks.csv", "tracks.mp4", "track_names.csv"
 ROW_BYTES = 24  # of a point in a frame, in the table
-
-
-def tracks_without_record(folder: Path) -> list[Path]:
-    """The files of an earlier release, told by the first lines of the tables."""
-    table, video, legend = (folder / name for name in FILES)
-    own = [table, video] if beginning(table).startswith(TRACKS_HEADER) else []
-    return [*own, legend] if own and beginning(legend).startswith(b"point,name") else own
-
-
-TRACKS = Layout("track", tracks_without_record)
+TRACKS = Layout("track", track_files)
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:

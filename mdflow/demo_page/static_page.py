@@ -5,7 +5,6 @@ makes), other networks in ONNX Runtime's web build.
 """
 
 import json
-import re
 import shutil
 import subprocess
 import tarfile
@@ -18,6 +17,7 @@ from mdflow.deployment.core_binning import binning_in
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.errors import InputError
 from mdflow.inference.core.plan import Plan, packed
+from mdflow.migrations.outputs import page_files
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.ownership import Layout
 from mdflow.system.storage import make_folder, write_whole
@@ -29,19 +29,7 @@ LICENSE = "LICENSE-onnxruntime"
 LICENSE_TEXT = (
     f"{PACKAGE} {VERSION}: MIT License, Copyright (c) Microsoft Corporation, https://github.com/microsoft/onnxruntime"
 )
-
-
-def page_without_record(folder: Path) -> list[Path]:
-    """The files of a page that an earlier release wrote, which has a list of networks beside its scripts."""
-    if not all((folder / name).is_file() for name in ("networks.json", "page.js", "colour.js")):
-        return []
-    parts = [part.name for kind in ("static", "presets") for part in files("mdflow.demo_page").joinpath(kind).iterdir()]
-    names = [*parts, *RUNTIME, *map(_served_as, RUNTIME), LICENSE, "networks.json", "presets.mdflow"]
-    networks = [file for file in folder.iterdir() if re.fullmatch(r"network\d+\.(onnx|mdflow)", file.name)]
-    return [file for file in (*networks, *(folder / name for name in names)) if file.is_file()]
-
-
-PAGE = Layout("page", page_without_record, taken=("index.html",))
+PAGE = Layout("page", page_files, taken=("index.html",))
 
 
 def write_page(

@@ -15,6 +15,7 @@ from mdflow.data.io import write_flow
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
+from mdflow.migrations.outputs import submission_files
 from mdflow.system.ownership import Layout
 from mdflow.system.paths import at_home
 from mdflow.system.storage import make_folder, require_room, whole_file
@@ -59,18 +60,7 @@ SUBMISSIONS: dict[str, Callable[[Path], Iterator[Part]]] = {
     "kitti2015": kitti2015_parts,
     "kitti2012": kitti2012_parts,
 }
-
-
-def submissions_without_record(folder: Path) -> Iterator[Path]:
-    """The files of an earlier release: an archive that stands beside its folder, and the files that it lists."""
-    for benchmark in SUBMISSIONS:
-        if (folder / benchmark).is_dir() and zipfile.is_zipfile(archive := folder / f"{benchmark}.zip"):
-            with zipfile.ZipFile(archive) as file:
-                listed = {folder / benchmark / name for name in file.namelist()}
-            yield from (archive, *listed.intersection((folder / benchmark).rglob("*.*")))
-
-
-SUBMITTED = Layout("submission", submissions_without_record)
+SUBMITTED = Layout("submission", submission_files)
 
 
 def write_submission(predictor: Predictor, benchmark: str, root: Path, folder: Path) -> Path:

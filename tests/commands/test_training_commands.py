@@ -13,11 +13,11 @@ from safetensors.torch import load_file
 from mdflow.commands import main
 from mdflow.commands.training import open_held_out, open_training_data
 from mdflow.config import DistillConfig, PretrainConfig
+from mdflow.migrations.outputs import run_files
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 from mdflow.system.settings import build
 from mdflow.system.stopping import STATUS
-from mdflow.training.runs.layout import files_without_record
 from mdflow.training.start import starting_network
 from teachers import load
 
@@ -57,7 +57,7 @@ def test_pretraining_on_a_folder_of_frames_leaves_a_run_that_others_can_use(tmp_
     assert stages == {"pretrain", "pretrain/held-out"}
     assert list(run.glob("events.*"))
     written = {file for file in run.rglob("*") if file.is_file()} - {run / ".mdflow-run"}
-    assert set(files_without_record(run)) == written  # as a copy without the record is recognised
+    assert set(run_files(run)) == written  # as a copy without the record is recognised
     assert [path.name for path in (run / "panels").iterdir()] == ["pretrain_0000002.png"]
     assert {path.name for path in (run / "checkpoints").iterdir()} >= {"last_pretrain", "best_pretrain.safetensors"}
     network = load("fastflownet", run / "network.safetensors")
