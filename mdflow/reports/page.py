@@ -44,14 +44,20 @@ figcaption { font-size: 14px; color: var(--pale); margin-top: 6px; }
 """
 
 
-def page(title: str, lead: str, body: Sequence[str]) -> str:
-    """The whole document; `body` is HTML already, title and lead are plain text."""
-    return (
+def write_page(path: Path, title: str, lead: str, body: Sequence[str]) -> None:
+    """Write the whole document; `body` is HTML already, title and lead are plain text. InputError when that fails."""
+    text = (
         '<!doctype html>\n<html lang="en"><head><meta charset="utf-8">'
         '<meta name="viewport" content="width=device-width, initial-scale=1">'
         f"<title>{escape(title)}</title><style>{STYLE}</style></head><body>"
         f'<h1>{escape(title)}</h1><p class="lead">{escape(lead)}</p>' + "\n".join(body) + "</body></html>\n"
     )
+    write_whole(path, text.encode(errors="backslashreplace"))  # a file's name need not be UTF-8
+
+
+def folded(title: str, *body: str) -> str:
+    """HTML that shows only its title until that is clicked; nothing if there is no body."""
+    return f"<details><summary>{escape(title)}</summary>{''.join(body)}</details>" if body else ""
 
 
 def section(title: str, *body: str) -> str:
@@ -82,8 +88,3 @@ def picture(image: np.ndarray, caption: str) -> str:
         f'<figure><img src="data:image/jpeg;base64,{data}" alt="{escape(caption)}">'
         f"<figcaption>{escape(caption)}</figcaption></figure>"
     )
-
-
-def write_page(path: Path, text: str) -> None:
-    """Write the page; InputError when that fails."""
-    write_whole(path, text.encode(errors="backslashreplace"))  # a file's name need not be UTF-8

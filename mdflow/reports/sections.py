@@ -1,8 +1,8 @@
 """What the reports of all trainings are made of: a table of figures, curves, and flow before and after."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from itertools import accumulate
-from pathlib import Path
+from operator import itemgetter
 
 import numpy as np
 
@@ -16,10 +16,11 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.reports import page
 from mdflow.reports.chart import Line, line_chart
 from mdflow.reports.tables import Column
-from mdflow.training.runs.history import Curve, loss_in, read_metrics
+from mdflow.training.runs.history import Curve, loss_in
 
 SHOWN_PAIRS = 3
 LARGEST_ERROR = 5.0
+FEWEST_POINTS = 3  # of a curve
 UNEXPLAINED = (
     "Unexplained: the difference between frame 1 and frame 2 warped by the flow. Black is none; white is that of "
     "unrelated texture, as where frame 2 hides the pixel."
@@ -42,44 +43,34 @@ def figure_table(
     return page.table(["network", *(column.heading for column in columns), *texts], lines, marked)
 
 
-def charts(folders: Sequence[Path], start: float, _fewest: int = 0) -> list[str]:
-    """The held-out score and the loss over the steps of all stages, without curves of less than `_fewest` points."""
-    stages = {name: curve for folder in folders for name, curve in read_metrics(folder).items()}
+def charts(stages: Mapping[str, Curve], start: float) -> list[str]:
+    """The held-out score, which was `start` at first, and the loss over the steps of all stages."""
     turns = [name for name in stages if not name.endswith("/held-out")]
     begins = dict(zip(turns, accumulate((max(stages[turn]) + 1 for turn in turns), initial=0), strict=False))
-    scores = [line_of(turn, stages[f"{turn}/held-out"], begins[turn], "score") for turn in turns]
+    scores = [line_of(turn, stages[f"{turn}/held-out"], begins[turn], itemgetter("score")) for turn in turns]
     own = next((place for place, turn in enumerate(turns) if not turn.endswith("student")), 0)
     scores[own] = scores[own]._replace(points=[(begins[turns[own]], start), *scores[own].points])
-    losses = [line_of(turn, totals(stages[turn]), begins[turn], "loss") for turn in turns]
+    losses = [line_of(turn, stages[turn], begins[turn], loss_in) for turn in turns]
     body = []
-    if scores := [line for line in scores if len(line.points) >= _fewest]:
+    if scores := [line for line in scores if len(line.points) >= FEWEST_POINTS]:
         body += [page.note("Label-free score on your video:"), line_chart(scores, "step", "score", {"start": start})]
-    if losses := [line for line in losses if len(line.points) >= _fewest]:
+    if losses := [line for line in losses if len(line.points) >= FEWEST_POINTS]:
         body += [page.note("Training loss; its terms differ between stages:"), line_chart(losses, "step", "loss")]
     return body
 
 
-def line_of(turn: str, curve: Curve, begin: int, key: str) -> Line:
+def line_of(turn: str, curve: Curve, begin: int, figure: Callable[[dict[str, float]], float]) -> Line:
     """A figure of a turn over the steps of the whole run."""
     learner = "student" if turn.endswith("student") else "network"
-    return Line(learner, [(begin + step, row[key]) for step, row in curve.items()], int(learner == "student"))
-
-
-def totals(curve: Curve) -> Curve:
-    """The sum of the loss terms of each step."""
-    return {step: {"loss": loss_in(terms)} for step, terms in curve.items()}
+    return Line(learner, [(begin + step, figure(row)) for step, row in curve.items()], int(learner == "student"))
 
 
 def pictures(dataset: Dataset, before: FlowNetwork, after: FlowNetwork) -> list[str]:
     """Figures of a few pairs spread over the dataset."""
     places = np.linspace(0, len(dataset) - 1, min(SHOWN_PAIRS + 2, len(dataset))).astype(int)
     inner = places[1:-1] if len(places) > SHOWN_PAIRS else places
-    return [page.picture(*comparison(dataset[int(place)], before, after)) for place in inner]
-
-
-def comparison(sample: Sample, before: FlowNetwork, after: FlowNetwork, fit: str = "pad") -> tuple[np.ndarray, str]:
-    """A panel of one pair, two rows of three, and its caption: with truth the errors, else what stays unexplained."""
-    return panel_of(sample, flows_of(sample, before, after, fit))
+    pairs = (dataset[int(place)] for place in inner)
+    return [page.picture(*comparison(pair, flows_of(pair, before, after))) for pair in pairs]
 
 
 def flows_of(sample: Sample, before: FlowNetwork, after: FlowNetwork, fit: str = "pad") -> list[np.ndarray]:
@@ -87,8 +78,8 @@ def flows_of(sample: Sample, before: FlowNetwork, after: FlowNetwork, fit: str =
     return [np.asarray(Predictor(network, fit)(sample.image1, sample.image2)) for network in (before, after)]
 
 
-def panel_of(sample: Sample, flows: Sequence[np.ndarray]) -> tuple[np.ndarray, str]:
-    """The `comparison` of a pair's flow before and after."""
+def comparison(sample: Sample, flows: Sequence[np.ndarray]) -> tuple[np.ndarray, str]:
+    """A panel of a pair's flow before and after, and its caption: with truth the errors, else what is unexplained."""
     truth = sample.flow12
     scale = typical_speed(flows[1] if truth is None else truth)
     colours = [flow_to_colour(flow, scale) for flow in flows]

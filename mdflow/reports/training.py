@@ -1,7 +1,6 @@
 """What a training without labels gave: a conclusion, a picture and a small table, and the rest folded away."""
 
 from collections.abc import Mapping, Sequence
-from html import escape
 from pathlib import Path
 
 import numpy as np
@@ -33,7 +32,6 @@ COMPLETED = (
     "preset; green is fixed to the camera."
 )
 LIKE_ZERO_FLOW = "not clearly better than zero flow"  # in the remark on a result that finds no motion
-FEWEST_POINTS = 3  # of a curve
 
 
 def label_free_figures(
@@ -75,18 +73,20 @@ def write_report(
     (*others, last), first = networks.values(), next(iter(shown.values()))[0]
     flows = sections.flows_of(first, last.resized, last.result)
     body = [flow_picture(first, flows), *gain_table(figures, supervision), *completed_labels(folder)]
-    body.append(folded("What the run did", *map(page.note, [lead, *remarks])))
-    body.append(folded("All figures", *all_figures(figures)))
+    body.append(page.folded("What the run did", *map(page.note, [lead, *remarks])))
+    body.append(page.folded("All figures", *all_figures(figures)))
     stages = read_metrics(folder) if (folder / "metrics.jsonl").exists() else {}
     if any(f"{stage}/held-out" in stages for stage in stages):  # a distillation may have left out every turn
-        body.append(folded("Training curves", *sections.charts([folder], examiner(last.resized).score, FEWEST_POINTS)))
-    body.append(folded("Pseudo-labels and the confidence mask", *(mask_picture(*one) for one in examples)))
-    body += [folded("The student, before and after", page.picture(*sections.comparison(first, *one))) for one in others]
+        body.append(page.folded("Training curves", *sections.charts(stages, examiner(last.resized).score)))
+    body.append(page.folded("Pseudo-labels and the confidence mask", *(mask_picture(*one) for one in examples)))
+    for one in others:
+        picture = sections.comparison(first, sections.flows_of(first, *one))
+        body.append(page.folded("The student, before and after", page.picture(*picture)))
     for name, dataset in shown.items():
-        body.append(folded(f"Before and after: {name}", *sections.pictures(dataset, last.resized, last.result)))
-    write_image(folder / "before_after.png", sections.panel_of(first, flows)[0])
+        body.append(page.folded(f"Before and after: {name}", *sections.pictures(dataset, last.resized, last.result)))
+    write_image(folder / "before_after.png", sections.comparison(first, flows)[0])
     sentence = conclusion(figures, ending_of(folder, list(networks)[-1], last, remarks))
-    page.write_page(folder / "report.html", page.page("Flow learned from unlabelled video", sentence, body))
+    page.write_page(folder / "report.html", "Flow learned from unlabelled video", sentence, body)
 
 
 def ending_of(folder: Path, role: str, network: Learned, remarks: Sequence[str]) -> Ending:
@@ -124,8 +124,3 @@ def all_figures(figures: Mapping[str, Figures]) -> list[str]:
     meaning = " ".join([*legend_of(figures), *[MOVING_MEANING] * has_moving, TRUTH_MEANING])
     marked = list(figures).index(start_and_result(figures)[1])
     return [page.note(meaning), sections.figure_table(figures, [*columns_of(figures), ON_MOVING], marked)]
-
-
-def folded(title: str, *body: str) -> str:
-    """HTML that shows only its title until that is clicked; nothing if there is no body."""
-    return f"<details><summary>{escape(title)}</summary>{''.join(body)}</details>" if body else ""

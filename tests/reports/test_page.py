@@ -9,8 +9,9 @@ from mdflow.errors import InputError
 from mdflow.reports import page
 
 
-def test_texts_are_escaped():
-    made = page.page("a & b", "<lead>", [page.section("<s>", page.note("<n>"))])
+def test_texts_are_escaped(tmp_path):
+    page.write_page(tmp_path / "a.html", "a & b", "<lead>", [page.section("<s>", page.note("<n>"))])
+    made = (tmp_path / "a.html").read_text()
     assert not set(re.findall(r"<(lead|s|n)>", made))
     assert "a &amp; b" in made and "&lt;n&gt;" in made
 
@@ -30,4 +31,4 @@ def test_the_marked_line_of_a_table_stands_out():
 
 def test_a_place_that_cannot_be_written_is_said(tmp_path):
     with pytest.raises(InputError, match="Cannot write to"):
-        page.write_page(tmp_path / "missing" / "report.html", "")
+        page.write_page(tmp_path / "missing" / "report.html", "", "", [])

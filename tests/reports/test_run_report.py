@@ -11,7 +11,7 @@ from mdflow.data.io import write_image
 from mdflow.data.sample import PairList, Sample
 from mdflow.distillation.session import NO_MOTION
 from mdflow.networks import create
-from mdflow.reports import sections, training
+from mdflow.reports import training
 from mdflow.reports.gains import Supervision, gain_rows
 from mdflow.reports.last_table import DIS, FAST, Learned
 
@@ -109,7 +109,6 @@ def test_no_curve_has_only_two_points(report, tmp_path, monkeypatch, steps, curv
     stages = {"round1_teacher": {step: {"labels": 1.0} for step in range(steps)}}
     stages["round1_teacher/held-out"] = {steps: {"score": 8}}
     (tmp_path / "metrics.jsonl").touch()
-    for module in (sections, training):
-        monkeypatch.setattr(module, "read_metrics", lambda _: stages)
+    monkeypatch.setattr(training, "read_metrics", lambda _: stages)
     page = report()
     assert page.count("<polyline") == page.count("Training curves") == curves
