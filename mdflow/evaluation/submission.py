@@ -2,7 +2,6 @@
 
 import logging
 import zipfile
-from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import numpy as np
@@ -23,26 +22,21 @@ from mdflow.system.storage import make_folder, require_room, whole_file
 KITTI_LARGEST = 511.0
 """The largest displacement in pixels that KITTI's 16-bit PNG holds, rounded down (its development kit)."""
 
-Part = tuple[Dataset, str]
+SUBMISSIONS = {"sintel": "{render}/{name}.flo", "kitti2015": "flow/{name}.png", "kitti2012": "{name}.png"}
+"""Where each benchmark wants a pair's flow. Sintel's bundler takes the two folders clean/ and final/."""
+SUBMITTED = Layout("submission", submission_files)
 
 
-def sintel_parts(root: Path) -> Iterator[Part]:
-    """clean/SCENE/frame_0001.flo and final/...: the two folders that Sintel's bundler takes."""
+def _test_sets(benchmark: str, root: Path) -> dict[str, Dataset]:
+    """For Sintel one for each pass; KITTI's only one has no name."""
+    if benchmark != "sintel":
+        return {"": _test_set(benchmark, root, "testing")}
     only = place_of("sintel", at_home(root)).get("render")
     if only:
         logging.getLogger(__name__).warning("Warning: %s is in one pass, but Sintel's bundler needs all of both.", root)
-    for render in (only,) if only else ("clean", "final"):
-        yield _test_set("sintel", root, "test", render=render), f"{render}/{{}}.flo"
-
-
-def kitti2015_parts(root: Path) -> Iterator[Part]:
-    """flow/000000_10.png."""
-    yield _test_set("kitti2015", root, "testing"), "flow/{}.png"
-
-
-def kitti2012_parts(root: Path) -> Iterator[Part]:
-    """000000_10.png at the top."""
-    yield _test_set("kitti2012", root, "testing"), "{}.png"
+    return {
+        render: _test_set("sintel", root, "test", render=render) for render in ([only] if only else ["clean", "final"])
+    }
 
 
 def _test_set(name: str, path: Path, split: str, **options: object) -> Dataset:
@@ -55,40 +49,25 @@ def _test_set(name: str, path: Path, split: str, **options: object) -> Dataset:
     return built_at(at_home(path), name, place | options)
 
 
-SUBMISSIONS: dict[str, Callable[[Path], Iterator[Part]]] = {
-    "sintel": sintel_parts,
-    "kitti2015": kitti2015_parts,
-    "kitti2012": kitti2012_parts,
-}
-SUBMITTED = Layout("submission", submission_files)
-
-
 def write_submission(predictor: Predictor, benchmark: str, root: Path, folder: Path) -> Path:
     """Predict the benchmark's test set at `root` into folder/BENCHMARK and its zip, which is returned.
 
     Raises InputError if the test split is not there or the folder cannot be written.
     """
     target = folder / benchmark
-    parts, written = list(SUBMISSIONS[benchmark](root)), []
-    for dataset, layout in parts:
-        for index in tqdm(range(len(dataset)), desc=layout.format(benchmark), unit="pair", leave=False):
-            written.append(_write_flow(predictor, dataset, index, target, layout))
+    parts, written = _test_sets(benchmark, root), []
+    for render, dataset in parts.items():
+        for index in tqdm(range(len(dataset)), desc=f"{benchmark} {render}".strip(), unit="pair", leave=False):
+            sample = dataset[index]
+            written.append(path := target / SUBMISSIONS[benchmark].format(render=render, name=sample.name))
+            make_folder(path.parent)
+            flow = predictor(sample.image1, sample.image2)
+            write_flow(path, np.clip(flow, -KITTI_LARGEST, KITTI_LARGEST) if path.suffix == ".png" else flow)
             if len(written) == 1:  # the archive has each file once more
-                needed = 2 * written[0].stat().st_size * sum(len(part) for part, _ in parts)
+                needed = 2 * written[0].stat().st_size * sum(map(len, parts.values()))
                 require_room(folder, needed, "Give --submission on another disk.")
     archive = folder / f"{benchmark}.zip"
     with whole_file(archive) as partial, zipfile.ZipFile(partial, "w", zipfile.ZIP_DEFLATED) as file:
         for path in written:
             file.write(path, path.relative_to(target))
     return archive
-
-
-def _write_flow(predictor: Predictor, dataset: Dataset, index: int, target: Path, layout: str) -> Path:
-    sample = dataset[index]
-    path = target / layout.format(sample.name)
-    make_folder(path.parent)
-    flow = predictor(sample.image1, sample.image2)
-    if path.suffix == ".png":
-        flow = np.clip(flow, -KITTI_LARGEST, KITTI_LARGEST)
-    write_flow(path, flow)
-    return path
