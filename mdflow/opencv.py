@@ -74,7 +74,7 @@ class DenseFlow:
             raise InputError(f"Both images must have the same size, got {image1.shape[:2]} and {image2.shape[:2]}.")
         known = flow.get() if isinstance(flow, cv2.UMat) else flow
         fits = np.shape(known) == (*image1.shape[:2], 2)
-        dx, dy = common_motion(initial(known, image1.shape[:2])) if fits else (0, 0)
+        dx, dy = common_motion(np.asarray(known)) if fits else (0, 0)
         found = self.predict(image1, moved_back(image2, dx, dy))
         if dx or dy:
             found += np.array([dx, dy], np.float32)
@@ -125,14 +125,6 @@ def as_rgb(image: Any) -> np.ndarray:
         raise InputError(f"Expected an image (H,W) in gray or (H,W,3) in BGR, got {pixels.shape}.")
     check_pixels(pixels.shape[1], pixels.shape[0], "The image")
     return cv2.cvtColor(pixels, cv2.COLOR_GRAY2RGB if pixels.ndim == 2 else cv2.COLOR_BGR2RGB)
-
-
-def initial(flow: Any, size: tuple[int, int]) -> np.ndarray:
-    """An initial flow as an array; InputError if it is none for images of that size."""
-    known = flow.get() if isinstance(flow, cv2.UMat) else np.asarray(flow)
-    if known.shape != (*size, 2):
-        raise InputError(f"The initial flow is {known.shape}, expected {(*size, 2)}; give None to start without one.")
-    return known
 
 
 def common_motion(flow: np.ndarray) -> tuple[int, int]:
