@@ -181,13 +181,13 @@ def is_film(path: Path) -> bool:
 
 
 def successive(images: list[Path]) -> list[tuple[Path, Path]]:
-    """Each image with the next, where the numbers that their names end with are successive.
+    """Each image with the one whose name is the same but for a last number that is larger by one.
 
     A sequence may lack a frame: its neighbours are no pair, and the label between them is of another.
     """
-    ends = [re.search(r"(\d+)$", image.stem) for image in images]
-    numbered = {int(end[1]): image for end, image in zip(ends, images, strict=True) if end}
-    return [(image, numbered[number + 1]) for number, image in numbered.items() if number + 1 in numbered]
+    ends = [re.fullmatch(r"(.*?)(\d+)", image.stem) for image in images]
+    named = {(end[1], int(end[2])): image for end, image in zip(ends, images, strict=True) if end}
+    return [(image, named[text, number + 1]) for (text, number), image in named.items() if (text, number + 1) in named]
 
 
 def list_folders(folder: Path) -> list[Path]:

@@ -1,6 +1,5 @@
 """HD1K (Kondermann et al., CVPR Workshops 2016)."""
 
-from itertools import groupby
 from pathlib import Path
 
 from mdflow.data.datasets.files import FileDataset, PairFiles, if_there, list_images, require_folder, successive
@@ -21,8 +20,7 @@ class Hd1k(FileDataset):
         images = list_images(require_folder(root / "hd1k_input" / "image_2", self.expected))
         pairs = [
             PairFiles(image1.stem, image1, image2, if_there(root / "hd1k_flow_gt" / "flow_occ" / f"{image1.stem}.png"))
-            for _, sequence in groupby(images, lambda image: image.stem.split("_")[0])
-            for image1, image2 in successive(list(sequence))
+            for image1, image2 in successive(images)
         ]
         super().__init__(root, pairs)
 

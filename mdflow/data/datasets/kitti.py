@@ -90,13 +90,9 @@ class Kitti2015Multiview(KittiScenes):
         folder = self.folder_of(at_home(root), split, camera, (*self.images, "image_2"))
         if not camera:  # unpacked over the set, the extension may lie in other folders than the labelled pairs
             folder = extended(folder.parent, (folder.name, *self._cameras)) or folder
-        images = (image for image in list_images(folder) if re.fullmatch(r"\d+_\d+", image.stem))
-        frames = {image.stem: image for image in images}
-        pairs = [
-            PairFiles(stem, image, frames[following(stem)])
-            for stem, image in frames.items()
-            if following(stem) in frames and not {frame_of(stem), frame_of(stem) + 1} & set(leave_out)
-        ]
+        images = [image for image in list_images(folder) if re.fullmatch(r"\d+_\d+", image.stem)]
+        kept = [image for image in images if int(image.stem.partition("_")[2]) not in leave_out]
+        pairs = [PairFiles(image1.stem, image1, image2) for image1, image2 in successive(kept)]
         super().__init__(at_home(root), pairs)
 
 
@@ -196,13 +192,3 @@ def kitti_pair(image1: Path) -> PairFiles:
         matched12=if_there(split / "flow_noc" / f"{image1.stem}.png"),
         objects1=if_there(split / "obj_map" / f"{image1.stem}.png"),
     )
-
-
-def frame_of(stem: str) -> int:
-    """The frame number in 000000_10."""
-    return int(stem.rsplit("_", 1)[1])
-
-
-def following(stem: str) -> str:
-    """The name of the frame after 000000_10."""
-    return f"{stem.rsplit('_', 1)[0]}_{frame_of(stem) + 1:02d}"

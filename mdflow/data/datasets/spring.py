@@ -36,8 +36,7 @@ class Spring(FileDataset):
             spring_pair(scene, camera, image1, image2)
             for scene in list_folders(folder)
             for camera in cameras
-            for images in [list_images(scene / f"frame_{camera}")]
-            for image1, image2 in successive(images)
+            for image1, image2 in successive(list_images(scene / f"frame_{camera}"))
         ]
         super().__init__(at_home(root), pairs)
 

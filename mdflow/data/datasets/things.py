@@ -52,8 +52,7 @@ class SceneFlow(FileDataset):
             sceneflow_pair(root / "optical_flow", folder.relative_to(frames), image1, image2)
             for folder in folders
             if folder.relative_to(frames).as_posix().startswith(scenes)
-            for images in [list_images(folder)]
-            for image1, image2 in successive(images)
+            for image1, image2 in successive(list_images(folder))
         ]
         super().__init__(root, pairs)
 

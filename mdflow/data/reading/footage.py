@@ -17,7 +17,7 @@ import numpy as np
 from mdflow.data.datasets.files import entries, is_image, list_folders, list_images, natural, of_system
 from mdflow.data.datasets.left_out import say_left_out
 from mdflow.data.decoding.damage import refuse_stranger
-from mdflow.data.decoding.pixels import IMAGE_SUFFIXES
+from mdflow.data.decoding.endings import IMAGE_SUFFIXES
 from mdflow.data.decoding.stacks import Stack, is_stack
 from mdflow.data.decoding.times import shortest_gap, unevenness
 from mdflow.data.decoding.video import Video
