@@ -25,7 +25,8 @@ import numpy as np
 from benchmarks.timing import Turn, add_options, machine, prepare, take_measured_turns
 from mdflow import Predictor
 from mdflow.commands.evaluate import FITS_OF_SETS, ROOTS, sets_at
-from mdflow.commands.predictor import name_and_checkpoint, parse_size
+from mdflow.commands.flags import parse_size
+from mdflow.commands.predictor import name_and_checkpoint
 from mdflow.data import open_dataset
 from mdflow.data.datasets.labelled import labelled_only
 from mdflow.data.datasets.synthetic import Synthetic

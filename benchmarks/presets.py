@@ -19,7 +19,7 @@ import torch
 from benchmarks.frontier import YARDSTICK, Predict, Way, measure_times, opencv_ways
 from benchmarks.timing import machine
 from mdflow import Predictor
-from mdflow.commands.predictor import parse_size
+from mdflow.commands.flags import parse_size
 from mdflow.reports.tables import text_table
 
 SIZES = [(240, 320), (436, 1024), (1080, 1920)]

@@ -22,7 +22,8 @@ from onnxruntime.transformers.float16 import convert_float_to_float16
 
 from benchmarks.timing import machine, take_measured_turns
 from mdflow import Predictor
-from mdflow.commands.predictor import name_and_checkpoint, open_weights, parse_size
+from mdflow.commands.flags import parse_size
+from mdflow.commands.predictor import name_and_checkpoint, open_weights
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.deployment.export import to_onnx
 from mdflow.inference.core.choice import exported_plan

@@ -1,6 +1,7 @@
 """A video at a new frame rate, with all else as it was in the one that it is made from."""
 
 from collections.abc import Iterable, Iterator
+from contextlib import ExitStack, closing, suppress
 from fractions import Fraction
 from heapq import merge
 from itertools import chain, repeat
@@ -10,12 +11,19 @@ import av
 import numpy as np
 from av.container import OutputContainer
 
-from mdflow.applications.inputs import Predict
+from mdflow.applications.inputs import Predict, numbered_frames
 from mdflow.applications.other_streams import add_other_streams, say_lost_tags
 from mdflow.applications.pictures import Pixels, bits_of, chroma_of, is_transparent, progressive
 from mdflow.applications.source import Source, side_data
 from mdflow.applications.videos import Say, at_rate, frame_rate, with_pauses, without_repeats
+from mdflow.data.decoding.stacks import Stack
 from mdflow.data.decoding.upright import is_sideways
+from mdflow.data.decoding.video import Video
+from mdflow.data.io import read_picture
+from mdflow.data.reading.footage import Footage
+from mdflow.errors import InputError
+from mdflow.inference.outputs.results import FRAMES_PER_SECOND
+from mdflow.system.storage import whole_file
 
 LOST_SIDE_DATA = {
     "A53_CC": "the closed captions",
@@ -26,6 +34,43 @@ LOST_SIDE_DATA = {
     "SPHERICAL": "the metadata of spherical (360 degree) video",
     "STEREO3D": "the frames' stereo 3D metadata",
 }
+LOWEST, HIGHEST = 0.01, 1000  # frames a second; Matroska counts milliseconds
+
+
+def interpolate_footage(
+    footage: Footage, out: Path, fps: Fraction | None, factor: Fraction, predict: Predict, keep_repeats: bool
+) -> list[str]:
+    """Write a footage at `fps` frames a second, or else at `factor` times its rate; gives sentences on the result."""
+    with ExitStack() as stack:
+        if isinstance(footage.frames, Video) and footage.rate:
+            footage.notes.clear()  # they are about measuring flow; here times and the shape of pixels are kept
+            source = stack.enter_context(closing(Source(footage.frames)))
+            seconds = np.append(source.seconds, source.end)
+        else:
+            if _is_deep(footage):
+                footage.notes.append("The images have more than 8 bits a channel; the video has 8.")
+            source, seconds = None, np.append(footage.ticks, footage.ticks[-1] + 1) / FRAMES_PER_SECOND
+        rate = (factor * frame_rate(seconds) if fps is None else fps).limit_denominator(1001)
+        if not LOWEST <= rate <= HIGHEST:
+            raise InputError(f"{float(rate):g} frames a second are out of range; expected {LOWEST} to {HIGHEST}.")
+        try:
+            with whole_file(out, out.suffix) as partial:
+                notes = write_video(partial, numbered_frames(footage), seconds, rate, predict, source, keep_repeats)
+        except MemoryError:  # PyAV's is an FFmpegError too
+            raise
+        except av.FFmpegError as error:
+            raise InputError(
+                f"FFmpeg cannot make '{out}' of {footage.source}: {error.strerror}; convert the input to .mp4 first."
+            ) from error
+    return [*notes, f"Wrote {out} with {float(rate):.5g} frames a second."]
+
+
+def _is_deep(footage: Footage) -> bool:
+    frames = footage.frames
+    with suppress(InputError):  # said when the frame's turn comes
+        if not isinstance(frames, Video):
+            return (frames.picture(0) if isinstance(frames, Stack) else read_picture(frames.paths[0])).itemsize > 1
+    return False
 
 
 def write_video(

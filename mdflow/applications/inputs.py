@@ -1,14 +1,16 @@
 """What tracking and interpolation start from: checked frames, and a predictor."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import cache
 from pathlib import Path
 from typing import cast
 
 import numpy as np
+from tqdm import tqdm
 
 from mdflow.applications.warp import require_size
 from mdflow.data.decoding.arrays import CHANNELS, pixels_of
+from mdflow.data.reading.footage import Footage
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.resolve import DEFAULT, speed_for
@@ -25,6 +27,21 @@ def open_predictor(
     if checkpoint is None:
         return cast(Predict, _shipped(speed=speed, camera_step=camera_step))
     return cast(Predict, Predictor(speed=speed, checkpoint=checkpoint, camera_step=camera_step))
+
+
+def numbered_frames(footage: Footage) -> Iterator[tuple[int, np.ndarray]]:
+    """The frames that can be read, with a progress bar; the others are named. InputError where the size changes."""
+    for note in footage.notes:
+        print(note)
+    first = None
+    with tqdm(range(len(footage.names)), unit="frame", leave=False) as numbers:
+        for number in numbers:
+            if (frame := footage._read(number)) is None:
+                tqdm.write(f"Left out: {footage.unreadable[-1]}")
+                continue
+            first = first or (number, frame)
+            footage._check_sizes((first[0], number), first[1], frame)
+            yield number, frame
 
 
 def checked_frame(image: object, name: str, first: np.ndarray | None = None) -> np.ndarray:

@@ -1,15 +1,10 @@
-"""What `track` and `interpolate` share: their flags, and the frames of their input."""
+"""What `track` and `interpolate` share: their flags, and the predictor that these ask for."""
 
 import argparse
-from collections.abc import Iterator
-
-import numpy as np
-from tqdm import tqdm
 
 from mdflow.applications.inputs import Predict, open_predictor
 from mdflow.commands.binned import BY_WEIGHTS, announce
-from mdflow.commands.predictor import add_camera_step_argument, takes_camera_step
-from mdflow.data.reading.footage import Footage
+from mdflow.commands.flags import add_camera_step_argument
 from mdflow.inference.presets import PRESETS
 
 
@@ -29,21 +24,6 @@ def add_common_arguments(parser: argparse.ArgumentParser, speed: str) -> None:
 
 def predictor_of(arguments: argparse.Namespace) -> Predict:
     """The predictor that the common flags ask for; its binning is announced."""
-    predict = open_predictor(arguments.speed, arguments.checkpoint, takes_camera_step(arguments), arguments.usual_speed)
+    predict = open_predictor(arguments.speed, arguments.checkpoint, arguments.camera_step, arguments.usual_speed)
     announce(predict, BY_WEIGHTS)
     return predict
-
-
-def numbered_frames(footage: Footage) -> Iterator[tuple[int, np.ndarray]]:
-    """The frames that can be read, with a progress bar; the others are named. InputError where the size changes."""
-    for note in footage.notes:
-        print(note)
-    first = None
-    with tqdm(range(len(footage.names)), unit="frame", leave=False) as numbers:
-        for number in numbers:
-            if (frame := footage._read(number)) is None:
-                tqdm.write(f"Left out: {footage.unreadable[-1]}")
-                continue
-            first = first or (number, frame)
-            footage._check_sizes((first[0], number), first[1], frame)
-            yield number, frame

@@ -8,21 +8,15 @@ from pathlib import Path
 import torch
 
 from mdflow.commands.binned import BY_WEIGHTS, announce
-from mdflow.commands.predictor import (
-    STAGES,
-    name_and_checkpoint,
-    network_of_setup,
-    open_network,
-    parse_size,
-    require_empty_folder,
-)
-from mdflow.commands.speed import add_speed_argument
+from mdflow.commands.flags import add_speed_argument, parse_size
+from mdflow.commands.predictor import STAGES, name_and_checkpoint, network_of_setup, open_network
 from mdflow.demo_page.desk import Desk, Networks, numbered
 from mdflow.demo_page.upload import Limits
 from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError, missing
 from mdflow.inference.core.choice import exported_plan, exported_preset
 from mdflow.inference.core.plan import Plan
+from mdflow.inference.outputs.disk import require_empty_folder
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.resolve import has_core, resolve
 from mdflow.kernels.core_library import open_context
@@ -86,8 +80,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 def run(arguments: argparse.Namespace) -> None:
     """Serve until interrupted; what was uploaded and shown is removed at the end."""
     check_numbers(arguments)
-    checkpoint = getattr(arguments, "checkpoint", None)  # a program may have made the arguments itself
-    if checkpoint:
+    if checkpoint := arguments.checkpoint:
         _check_checkpoint(arguments)
     if arguments.static:
         write_static(arguments)
@@ -119,10 +112,9 @@ def write_static(arguments: argparse.Namespace) -> None:
         if isinstance(network, ExportedNetwork):
             raise InputError(f"'{text}' is an ONNX file; --static takes a network, which it exports itself.")
         networks[numbered(name if file is None else f"{name}, {Path(file).stem}", networks)] = network
-    checkpoint = getattr(arguments, "checkpoint", None)
-    usual = _ADAPTED_SPEEDS if checkpoint else _STATIC_SPEEDS
+    usual = _ADAPTED_SPEEDS if arguments.checkpoint else _STATIC_SPEEDS
     speeds = arguments.speed or (() if networks or exported else usual)
-    presets = {speed: _recipe_at(speed, checkpoint) for speed in speeds}
+    presets = {speed: _recipe_at(speed, arguments.checkpoint) for speed in speeds}
     inputs = [text.partition("=")[2] or text for text in arguments.network or []]
     with own_folder(arguments.static, PAGE, arguments.overwrite, vars(arguments), inputs):
         require_empty_folder(arguments.static, arguments.overwrite)

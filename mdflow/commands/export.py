@@ -7,16 +7,8 @@ from dataclasses import replace
 from pathlib import Path
 
 from mdflow.commands.binned import say_binning
-from mdflow.commands.predictor import (
-    add_camera_step_argument,
-    name_and_checkpoint,
-    network_of_setup,
-    open_weights,
-    parse_option,
-    parse_size,
-    takes_camera_step,
-)
-from mdflow.commands.speed import add_speed_argument
+from mdflow.commands.flags import add_camera_step_argument, add_option_argument, add_speed_argument, parse_size
+from mdflow.commands.predictor import name_and_checkpoint, network_of_setup, open_weights, parse_option
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample, spread
 from mdflow.deployment.export import Difference, compare, difference_on, longest_side_of, to_onnx
@@ -53,9 +45,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         metavar="FILE",
         help="weights; with --speed also a folder of mdflow adapt (default: those that come with mdflow)",
     )
-    parser.add_argument(
-        "--option", action="append", default=[], metavar="KEY=VALUE", help="constructor option of the network"
-    )
+    add_option_argument(parser)
     add_camera_step_argument(parser)
     parser.add_argument("-o", "--out", type=Path, required=True, metavar="FILE", help="output .onnx or .mdflow file")
     parser.add_argument("--size", type=parse_size, default=SIZE, metavar="HxW", help="image size (default 448x1024)")
@@ -77,18 +67,17 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def run(arguments: argparse.Namespace) -> None:
     """Export and compare with PyTorch. An earlier file stays until the new one has passed the comparison."""
-    speed = getattr(arguments, "speed", None)  # a program may have made the arguments itself
-    if not (speed or arguments.network):
+    if not (arguments.speed or arguments.network):
         raise InputError("Nothing to export; give --network NAME=FILE for a network, or --speed for a preset.")
     weights = arguments.checkpoint, (arguments.network or "").partition("=")[2]
     with own_file(arguments.out, arguments.overwrite, weights):
-        (_export_preset if speed else _export_network)(arguments)
+        (_export_preset if arguments.speed else _export_network)(arguments)
 
 
 def _export_network(arguments: argparse.Namespace) -> None:
     name, checkpoint = name_and_checkpoint(arguments.network, arguments.checkpoint)
     network = open_weights(name, checkpoint, arguments.option)
-    if not takes_camera_step(arguments):
+    if not arguments.camera_step:
         network = without_camera_step(network)
     if arguments.out.suffix == ".mdflow":
         _export_to_core(network, arguments)
@@ -139,7 +128,7 @@ def _export_preset(arguments: argparse.Namespace) -> None:
         raise InputError(f"'{checkpoint}' does not exist; give a folder of mdflow adapt, or a .safetensors file.")
     setup = resolve(speed, name or None, checkpoint, dict(map(parse_option, arguments.option)), for_core=True)
     name, checkpoint = setup.network, setup.weights
-    found = exported_preset(network_of_setup(setup), replace(setup, camera_step=takes_camera_step(arguments)))
+    found = exported_preset(network_of_setup(setup), replace(setup, camera_step=arguments.camera_step))
     if isinstance(found, str):
         raise InputError(
             f"The C library computes ladderflow with its usual hidden, fine_steps and shrink, not this {name}; "

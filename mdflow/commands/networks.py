@@ -2,7 +2,7 @@
 
 import argparse
 
-from mdflow.commands.training import parse_size
+from mdflow.commands.flags import parse_size
 from mdflow.deployment.profile import measure_cost
 from mdflow.networks import options_of
 from mdflow.reports.tables import text_table

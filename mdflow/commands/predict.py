@@ -1,39 +1,25 @@
 """Compute the flow of an image pair, a folder of frames or a video; several clips get a folder each."""
 
 import argparse
-import sys
-import time
-from dataclasses import replace
+import os
+from dataclasses import fields
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from tqdm import tqdm
-
 from mdflow.commands.binned import announce
-from mdflow.commands.many import content_of, each_clip, files_of
-from mdflow.commands.outputs import (
-    MOTION,
-    STACK,
-    add_output_arguments,
-    check_outputs,
-    input_files,
-    open_results,
-)
+from mdflow.commands.flags import add_speed_argument, parse_quantity
 from mdflow.commands.predictor import (
     STAGES,
     add_predictor_arguments,
-    make_predictor,
     name_and_checkpoint,
     open_setup,
     predictor_of,
-    require_empty_folder,
+    refuse_flags_of_networks,
     setup_of,
     stage_file,
 )
-from mdflow.commands.speed import add_speed_argument, how_long, say_speed, speed_of
-from mdflow.commands.waiting import Waiting
-from mdflow.data.datasets.files import entries
+from mdflow.data.decoding.endings import IMAGE_SUFFIXES, VIDEO_SUFFIXES
 from mdflow.data.reading.choice import Choice, parse_moment
 from mdflow.data.reading.clips import clips_among
 from mdflow.data.reading.footage import Footage, expanded, open_footage
@@ -41,21 +27,19 @@ from mdflow.data.reading.piped import PIPE, PipedFootage
 from mdflow.deployment.core_file import ShippedPreset
 from mdflow.deployment.runtime import ExportedNetwork, OnnxPredictor
 from mdflow.errors import InputError
-from mdflow.inference.outputs.disk import DiskUse
-from mdflow.inference.outputs.gray_flow import GrayFlow
-from mdflow.inference.outputs.results import Results
-from mdflow.inference.presets import DEFAULT
-from mdflow.inference.refiner.carrying import Following
+from mdflow.inference import presets
+from mdflow.inference.outputs.clips import Clips, content_of
+from mdflow.inference.outputs.formats import FORMATS, GRAY, MOTION, STACK, Outputs
+from mdflow.inference.outputs.gray_flow import BOUND
+from mdflow.inference.outputs.writing import write_footage
+from mdflow.inference.setup import Setup
 from mdflow.kernels.building import PRESETS
 from mdflow.migrations.adapted import is_run
-from mdflow.migrations.outputs import CLIPS, predict_files
-from mdflow.system.ownership import Layout, OutputFolder, own_folder
 
 if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor
 
-PREDICTIONS = Layout("predict", predict_files, taken=("flow/[!.]*", "colour/[!.]*", "colour.mp4", CLIPS))
-RESULTS = {"flow", "colour", "occlusion1", "occlusion2", "confidence", "figure", "flow_backward", "colour_backward"}
+OF_FILES = {*(f".{form}" for form in FORMATS), *IMAGE_SUFFIXES, *VIDEO_SUFFIXES}
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -79,7 +63,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         help="run this file of mdflow export instead of a network; does not need PyTorch",
     )
     add_speed_argument(
-        parser, f"the preset: how fast or how exact (default {DEFAULT}, if no network or option is given)"
+        parser, f"the preset: how fast or how exact (default {presets.DEFAULT}, if no network or option is given)"
     )
     add_predictor_arguments(parser)
     parser.add_argument("--stage", choices=STAGES, help="stage of a --checkpoint folder written by mdflow quantize")
@@ -91,7 +75,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         action="store_true",
         help="also write pictures of how likely each vector is correct to within a pixel",
     )
-    add_output_arguments(parser)
+    _add_output_arguments(parser)
     parser.add_argument("--step", type=int, default=1, metavar="N", help="distance between the two frames of a pair")
     parser.add_argument("--every", type=int, default=1, metavar="N", help="start a pair only at every Nth frame")
     parser.add_argument(
@@ -103,55 +87,66 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     )
 
 
+def _add_output_arguments(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument(
+        "--format",
+        choices=[*FORMATS, MOTION, STACK, GRAY, "none"],
+        default="flo",
+        help="format of the flow files. exr: both motions and occlusion, for Nuke; tif: one float stack; "
+        "jpg: two gray images, for action recognition; none: pictures only",
+    )
+    parser.add_argument("--half", action="store_true", help="write half floats with --format exr")
+    parser.add_argument("--stmap", action="store_true", help="also write STMaps that warp frame 2 onto frame 1 (Nuke)")
+    parser.add_argument(
+        "--bound",
+        type=float,
+        metavar="PIXELS",
+        help=f"displacement that is white with --format jpg (default {BOUND:g})",
+    )
+    parser.add_argument(
+        "--grid", type=int, metavar="N", help="also write a table of mean vectors in cells of NxN pixels"
+    )
+    parser.add_argument(
+        "--unit", type=parse_quantity, metavar="SIZE", help="pixel size such as 0.32um, for tif and --grid"
+    )
+    parser.add_argument(
+        "--interval", type=parse_quantity, metavar="TIME", help="time between frames such as 0.5s, for tif and --grid"
+    )
+    parser.add_argument(
+        "--pictures", choices=["png", "mp4"], help="write pictures as files or as a video (default: like the input)"
+    )
+    parser.add_argument("--scale", type=float, metavar="PIXELS", help="speed that is shown in full colour")
+
+
 def run(arguments: argparse.Namespace) -> None:
     """Predict every pair of consecutive frames and say what was written."""
-    check_outputs(arguments)
+    outputs = Outputs(*(getattr(arguments, field.name) for field in fields(Outputs)))
+    _check(arguments)
     arguments.first, arguments.last = (text and parse_moment(text) for text in (arguments.first, arguments.last))
+    others = ("inputs", "out", "overwrite", "device", "debug")
+    settings = {name: value for name, value in vars(arguments).items() if name not in others}  # which results depend on
+    is_pipe, out = arguments.inputs == [PIPE], arguments.out
+    if not is_pipe and (clips := clips_among([path for given in arguments.inputs for path in expanded(Path(given))])):
+        predictor, choose = choose_predictor(arguments), partial(choose_pairs, arguments=arguments)
+        settings["weights"] = weights_of(predictor, arguments)
+        print(Clips(clips, choose, predictor, outputs, settings).write(out, arguments.overwrite))
+        return
+    footage = PipedFootage() if is_pipe else open_footage(arguments.inputs)
+    choose_pairs(footage, arguments)
+    job = {} if is_pipe else settings | {"inputs": arguments.inputs}
+    pairs = write_footage(footage, choose_predictor(arguments), outputs, out, arguments.overwrite, job)
+    print(f"Wrote the flow of {pairs} pair(s) to {out}.")
+
+
+def _check(arguments: argparse.Namespace) -> None:
+    if arguments.out.suffix.lower() in OF_FILES and not os.path.lexists(arguments.out):
+        raise InputError(f"'{arguments.out}' looks like a file; give a folder for the results.")
+    if arguments.format == MOTION and arguments.step != arguments.every:
+        raise InputError("--format exr has the motion from each frame to its neighbours; give --every the N of --step.")
     if arguments.step < 1 or arguments.every < 1:
         raise InputError(f"--step {arguments.step} --every {arguments.every} is out of range; expected 1 or more.")
-    if arguments.inputs == [PIPE]:
-        predict_one(open_pipe(arguments), arguments)
-        return
-    clips = clips_among([path for given in arguments.inputs for path in expanded(Path(given))])
-    if clips:
-        predict_many(clips, arguments)
-        return
-    predict_one(open_footage(arguments.inputs), arguments)
-
-
-def open_pipe(arguments: argparse.Namespace) -> PipedFootage:
-    """The film that comes through a pipe; InputError for results that need to know how many frames there will be."""
-    if arguments.format in (MOTION, STACK):
+    if arguments.inputs == [PIPE] and arguments.format in (MOTION, STACK):
         raise InputError(f"--format {arguments.format} needs the whole video; write it to a file instead of a pipe.")
-    return PipedFootage()
-
-
-def predict_one(footage: Footage, arguments: argparse.Namespace) -> None:
-    """Write the results of one footage and say how many there are."""
-    choose_pairs(footage, arguments)
-    predictor = choose_predictor(arguments)
-    job = {} if arguments.inputs == [PIPE] else settings_of(arguments) | {"inputs": arguments.inputs}
-    with own_folder(arguments.out, PREDICTIONS, arguments.overwrite, job, input_files(footage)) as folder:
-        if not goes_beside(footage, arguments.out):
-            require_empty_folder(arguments.out, arguments.overwrite)
-        pairs = write_results(footage, predictor, arguments, folder)
-    print(f"Wrote the flow of {pairs} pair(s) to {arguments.out}.")
-
-
-def predict_many(clips: dict[str, Path], arguments: argparse.Namespace) -> None:
-    """Write the results of each clip that is not finished into a folder of its own."""
-    predictor, waiting = choose_predictor(arguments), Waiting(partial(choose_pairs, arguments=arguments))
-
-    def work(footage: Footage, out: Path) -> int:
-        own = argparse.Namespace(**(vars(arguments) | {"out": out, "overwrite": True}))
-        with own_folder(out, replace(PREDICTIONS, taken=()), True, vars(own), input_files(footage)) as inner:
-            return write_results(footage, predictor, own, inner, waiting.later())
-
-    inputs = (file for clip in clips.values() for file in files_of(clip))
-    with own_folder(arguments.out, PREDICTIONS, arguments.overwrite, {}, inputs) as folder:
-        disk = DiskUse(folder, arguments.format, arguments.both, arguments.overwrite)
-        settings = settings_of(arguments) | {"weights": weights_of(predictor, arguments)}
-        each_clip(clips, disk, settings, waiting, work)
 
 
 def weights_of(predictor: "Predictor | ExportedNetwork", arguments: argparse.Namespace) -> list[str]:
@@ -163,22 +158,6 @@ def weights_of(predictor: "Predictor | ExportedNetwork", arguments: argparse.Nam
     from mdflow.networks.checkpoint import digest
 
     return hashes or [digest({name: one.cpu() for name, one in predictor.network.state_dict().items()})]
-
-
-def goes_beside(footage: Footage, out: Path) -> bool:
-    """Whether a folder has results of other footage alone, a file a pair, of which this one's would replace none."""
-    kinds = entries(out)
-    if not kinds or not all(kind.is_dir() and kind.name in RESULTS for kind in kinds):
-        return False
-    written = {path.relative_to(kind).with_suffix("").as_posix() for kind in kinds for path in kind.rglob("*.*")}
-    # A pipe does not know the names of its frames before they come.
-    return bool(footage.names) and written.isdisjoint(footage.names)
-
-
-def settings_of(arguments: argparse.Namespace) -> dict[str, object]:
-    """What the results of a clip depend on."""
-    others = ("inputs", "out", "overwrite", "device", "debug")
-    return {name: value for name, value in vars(arguments).items() if name not in others}
 
 
 def choose_pairs(footage: Footage, arguments: argparse.Namespace) -> None:
@@ -193,39 +172,14 @@ def choose_pairs(footage: Footage, arguments: argparse.Namespace) -> None:
         )
 
 
-def write_results(
-    footage: Footage,
-    predictor: "Predictor | ExportedNetwork",
-    arguments: argparse.Namespace,
-    folder: OutputFolder,
-    later: float = 0,
-) -> int:
-    """Write the results of every pair and say which frames were left out; return the number of pairs.
-
-    `later`: the pixels of other clips, whose results must fit the disk too.
-    """
-    for note in footage.notes:
-        tqdm.write(note)
-    disk = DiskUse(folder, arguments.format, arguments.both, arguments.overwrite, footage.pair_count, later)
-    if arguments.format != STACK:  # whose planes all have one size
-        footage._on_other_size = lambda fault: tqdm.write(f"Warning: {fault}, so that pair is left out.", sys.stderr)
-    with open_results(footage, arguments) as results:
-        backward = arguments.both or arguments.format == MOTION
-        pairs = predict(predictor, footage, results, disk, backward, arguments.confidence)
-    if not pairs and not footage.unreadable:
-        raise InputError(f"{footage.source} has no pair of frames of the same size; crop or resize them.")
-    for sentence in footage.unreadable:
-        tqdm.write(f"Left out: {sentence}")
-    return pairs
-
-
 def choose_predictor(arguments: argparse.Namespace) -> "Predictor | ExportedNetwork":
     """What --network or --onnx names."""
     if arguments.onnx:
         if arguments.network or arguments.checkpoint or arguments.stage:
             raise InputError("An ONNX file is a network with its weights; leave out --network, --checkpoint, --stage.")
-        announce(predictor := make_predictor(OnnxPredictor(arguments.onnx), arguments))
-        return predictor
+        refuse_flags_of_networks(arguments)
+        announce(exported := OnnxPredictor(arguments.onnx, refine=bool(arguments.refine)))
+        return exported
     speed, name, checkpoint = speed_of(arguments), arguments.network or None, arguments.checkpoint
     if name:
         name, checkpoint = name_and_checkpoint(name, checkpoint)
@@ -254,31 +208,17 @@ def with_weights(name: str) -> str:
     return small
 
 
-def predict(
-    predictor: "Predictor | ExportedNetwork",
-    footage: Footage,
-    results: Results | GrayFlow,
-    disk: DiskUse,
-    both: bool,
-    confidence: bool = False,
-) -> int:
-    """Write the results of every pair; return how many there were."""
-    count, start, following = 0, 0.0, Following(predictor)
-    for name, image1, image2 in tqdm(footage.pairs(), total=footage.pair_count, unit="pair", leave=False):
-        found = predictor.both(image1, image2) if both or confidence else None
-        flow = found.flow12 if found else following(image1, image2)
-        if not count:
-            disk.before_first_pair(image1[..., 0].size)
-        if both:
-            results.write_both(name, image1, image2, found)
-        else:
-            results.write_forward(name, flow)
-        if confidence:
-            results.write_confidence(name, found, backward=both)
-        count += 1
-        if count == 1:  # which also made ready what the others find
-            disk.after_first_pair(image1[..., 0].size)
-            start = time.perf_counter()
-        elif count == 2 and footage.pair_count != 2:
-            tqdm.write(how_long(time.perf_counter() - start, footage.pair_count) + disk.in_words())
-    return count
+def speed_of(arguments: argparse.Namespace) -> str | None:
+    """The preset that predict takes: where a network or its options are given, only one that is asked for.
+
+    The folder of an adaptation is no network: it has weights for the speeds.
+    """
+    file = arguments.checkpoint and not is_run(arguments.checkpoint)
+    chosen = arguments.network or file or arguments.stage or arguments.option
+    return arguments.speed or (None if chosen else presets.DEFAULT)
+
+
+def say_speed(speed: str, setup: Setup) -> str:
+    """What the flags have made of a preset, and which others there are."""
+    others = " or ".join(", ".join(other for other in presets.PRESETS if other != speed).rsplit(", ", 1))
+    return f"Preset {speed}: {setup.describe()}; --speed {others} for another."

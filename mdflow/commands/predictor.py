@@ -1,4 +1,4 @@
-"""What the verbs that use a network share: which network, how it meets the frames, where results may go.
+"""What the verbs that use a network share: which network, and how it meets the frames.
 
 PyTorch is imported by the functions that need it alone: `mdflow predict --onnx` runs where there is none.
 """
@@ -11,12 +11,11 @@ from typing import TYPE_CHECKING
 
 import yaml
 
-from mdflow.data.datasets.files import entries
+from mdflow.commands.flags import add_camera_step_argument, add_option_argument, parse_size
 from mdflow.deployment.runtime import ExportedNetwork, OnnxPredictor
 from mdflow.errors import InputError
 from mdflow.inference.resolve import resolve
 from mdflow.inference.setup import Setup
-from mdflow.system.values import several
 
 if TYPE_CHECKING:
     from mdflow.inference.predictor import Predictor
@@ -41,13 +40,7 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
         help="weights of the network: a file, or 'published' to download its authors'; with a preset also a folder of "
         "mdflow adapt (default: the shipped ones)",
     )
-    parser.add_argument(
-        "--option",
-        action="append",
-        default=[],
-        metavar="KEY=VALUE",
-        help="constructor option of the network, such as iterations=24",
-    )
+    add_option_argument(parser)
     parser.add_argument(
         "--fit",
         choices=FITS,
@@ -67,7 +60,7 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--background",
         choices=("still", "moving"),
-        default=argparse.SUPPRESS,  # or the settings of a folder that was begun without it would differ
+        default="still",
         help="whether a blank background stands still (default), or moves with the things on it, as a radar map's does",
     )
     add_camera_step_argument(parser)
@@ -82,20 +75,6 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--device", default="auto", help="cpu, cuda, or auto")
 
 
-def add_camera_step_argument(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument(
-        "--no-camera-step",
-        dest="camera_step",
-        action="store_false",
-        default=argparse.SUPPRESS,  # as that of --background
-        help="leave out the step that gives a pan's motion to a compressed sky and to repeating patterns",
-    )
-
-
-def takes_camera_step(arguments: argparse.Namespace) -> bool:
-    return getattr(arguments, "camera_step", True)
-
-
 def name_and_checkpoint(text: str, checkpoint: str | None) -> tuple[str, str | None]:
     """A --network NAME or NAME=FILE with a --checkpoint, as the network's name and its weights."""
     name, _, file = text.partition("=")
@@ -107,26 +86,22 @@ def name_and_checkpoint(text: str, checkpoint: str | None) -> tuple[str, str | N
 def setup_of(
     arguments: argparse.Namespace,
     speed: str | None,
-    network: "str | FlowNetwork | None",
+    network: str | None,
     checkpoint: str | None,
     options: dict[str, object] | None = None,
 ) -> Setup:
     """What runs for a preset or a network under the flags; `options` in place of --option."""
     if _is_for_core(checkpoint):
         _refuse_flags("A .mdflow file", arguments)
-        refine, background = bool(getattr(arguments, "refine", None)), getattr(arguments, "background", "still")
-        setup = Setup("exported", weights=checkpoint, speed=speed, refine=int(refine), background=background)
-        return replace(setup, camera_step=takes_camera_step(arguments))
+        flags = {"refine": int(bool(arguments.refine)), "background": arguments.background}
+        return Setup("exported", weights=checkpoint, speed=speed, camera_step=arguments.camera_step, **flags)
     if is_exported(checkpoint):
         refuse_flags_of_networks(arguments, speed)
-    given = vars(arguments)  # a verb, or a program that made the arguments itself, may have only some
     names = ("fit", "refine", "review", "compile", "precision", "background", "camera_step")
-    flags = {name: given[name] for name in names if name in given}
-    if given.get("size"):
-        flags["size"] = tuple(given["size"])
+    flags = {name: getattr(arguments, name) for name in names}
     if options is None:
-        options = dict(map(parse_option, given.get("option") or []))
-    return resolve(speed, network, checkpoint or None, options, **flags)
+        options = dict(map(parse_option, arguments.option))
+    return resolve(speed, network, checkpoint or None, options, size=arguments.size and tuple(arguments.size), **flags)
 
 
 def is_exported(checkpoint: str | None) -> bool:
@@ -210,19 +185,6 @@ def stage_file(folder: str | None, stage: str | None) -> str | None:
     return str(path)
 
 
-def make_predictor(
-    network: "FlowNetwork | ExportedNetwork", arguments: argparse.Namespace, fit: str = "pad", speed: str | None = None
-) -> "Predictor | ExportedNetwork":
-    """The network as the flags say, then as the speed does; `fit` where neither settles it.
-
-    An ONNX file pads, whatever the set's fit is.
-    """
-    if isinstance(network, ExportedNetwork):
-        refuse_flags_of_networks(arguments, speed)
-        return predictor_of(setup_of(arguments, None, "onnx", None), network, arguments.device)
-    return predictor_of(setup_of(arguments, speed, network, None), network, arguments.device, fit)
-
-
 def predictor_of(
     setup: Setup, network: "FlowNetwork | ExportedNetwork", device: str, fit: str | None = None
 ) -> "Predictor | ExportedNetwork":
@@ -239,14 +201,14 @@ def predictor_of(
 def refuse_flags_of_networks(arguments: argparse.Namespace, speed: str | None = None) -> None:
     """Raise InputError if a flag was given that an ONNX file, where all is settled, cannot follow."""
     _refuse_flags("An ONNX file", arguments, speed)
-    if not takes_camera_step(arguments):
+    if not arguments.camera_step:
         raise InputError("An ONNX file runs as it was exported; give --no-camera-step to `mdflow export` instead.")
 
 
 def _refuse_flags(file: str, arguments: argparse.Namespace, speed: str | None = None) -> None:
     given = {
         "--speed": speed,
-        "--review": getattr(arguments, "review", None),
+        "--review": arguments.review,
         "--option": arguments.option,
         "--fit": arguments.fit not in (None, "pad"),
         "--size": arguments.size,
@@ -258,20 +220,4 @@ def _refuse_flags(file: str, arguments: argparse.Namespace, speed: str | None = 
     if flags:
         raise InputError(
             f"{file} runs as it was exported, with the fit pad on the processor; leave out {', '.join(flags)}."
-        )
-
-
-def parse_size(text: str) -> list[int]:
-    """ "192x256" as [height, width]."""
-    size = several((int, int), text)
-    if len(size) != 2 or not all(isinstance(length, int) and length > 0 for length in size):
-        raise argparse.ArgumentTypeError(f"'{text}' is not a size; expected HEIGHTxWIDTH such as 192x256")
-    return size
-
-
-def require_empty_folder(path: Path, overwrite: bool) -> None:
-    """Raise InputError if an output folder holds something, unless it is to be overwritten."""
-    if not overwrite and entries(path):
-        raise InputError(
-            f"'{path}' is not empty; use --overwrite to replace mdflow's results in it, or another folder."
         )

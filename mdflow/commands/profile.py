@@ -6,7 +6,8 @@ from pathlib import Path
 
 import torch
 
-from mdflow.commands.predictor import open_network, parse_option, parse_size
+from mdflow.commands.flags import add_option_argument, parse_size
+from mdflow.commands.predictor import open_network, parse_option
 from mdflow.config import UNTRAINED
 from mdflow.deployment.latency import measure_latency
 from mdflow.deployment.profile import block_costs, count_operations, measure_cost
@@ -28,9 +29,7 @@ ROUNDS = 20
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """The flags of `mdflow profile`."""
     parser.add_argument("network", metavar="NETWORK")
-    parser.add_argument(
-        "--option", action="append", default=[], metavar="KEY=VALUE", help="constructor option of the network"
-    )
+    add_option_argument(parser)
     parser.add_argument("--size", type=parse_size, default=SIZE, metavar="HxW", help="image size (default 448x1024)")
     parser.add_argument("--rounds", type=int, default=ROUNDS, help=f"number of timed runs (default {ROUNDS}; 0: none)")
     parser.add_argument("--threads", type=int, default=1, help="number of CPU threads (default 1)")

@@ -5,8 +5,9 @@ import copy
 from pathlib import Path
 
 from mdflow.commands.binned import say_binning, warn
-from mdflow.commands.predictor import STAGES, name_and_checkpoint, open_weights, parse_size, stage_file
-from mdflow.commands.training import add_learning_arguments, build_config, open_held_out, open_training_data
+from mdflow.commands.flags import add_option_argument, parse_size
+from mdflow.commands.predictor import STAGES, name_and_checkpoint, open_weights, stage_file
+from mdflow.commands.training import add_learning_arguments, build_config
 from mdflow.config import QuantizeConfig
 from mdflow.data.large_frames import part_of
 from mdflow.data.sample import Sample, spread
@@ -26,7 +27,9 @@ from mdflow.reports.tables import text_table
 from mdflow.system.ownership import Layout, OutputFolder
 from mdflow.system.storage import whole_file
 from mdflow.training import qat
+from mdflow.training.held_out import open_held_out
 from mdflow.training.runs.folder import open_run
+from mdflow.training.start import open_training_data
 
 PAIRS = 16
 COMPARED = 3  # pairs, between the integers' file and their simulation
@@ -39,9 +42,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     """The flags of `mdflow quantize`; those of training are for --stage qat."""
     parser.add_argument("--network", required=True, metavar="NAME[=FILE]", help="the network, with its float weights")
     parser.add_argument("--checkpoint", metavar="FILE", help="float weights (default: those that come with mdflow)")
-    parser.add_argument(
-        "--option", action="append", default=[], metavar="KEY=VALUE", help="constructor option of the network"
-    )
+    add_option_argument(parser)
     parser.add_argument("--stage", required=True, choices=[stage for stage in STAGES if stage != "float"])
     parser.add_argument("--pairs", type=int, default=PAIRS, help=f"image pairs for calibration (default {PAIRS})")
     parser.add_argument(
@@ -90,7 +91,7 @@ def run_calibration(arguments: argparse.Namespace) -> None:
         raise InputError(f"'{name}' has no convolutions to quantise; choose another network.")
     original = copy.deepcopy(network)
     fold_normalization(network)
-    samples = spread(open_training_data(config_of(arguments)), arguments.pairs)
+    samples = spread(open_training_data(build_config(QuantizeConfig, arguments)), arguments.pairs)
     say_binning(binning_of(network), (one.image1.shape[:2] for one in samples))
     print(f"Quantising each convolution of {name} alone, to measure its effect; this may take minutes.", flush=True)
     ranges, moved = calibrate(network, samples)
@@ -104,13 +105,12 @@ def run_calibration(arguments: argparse.Namespace) -> None:
     save_network(arguments.out / STAGES["float"], original)
     save_network(arguments.out / STAGES["calibration"], quantized)
     flows = [Predictor(network)(sample.image1, sample.image2) for sample in samples]
+    in_integers, in_floats = (f"{sum(shares[name] for name in names):.1f} %" for names in (integers, floats))
     print(
-        f"{len(integers)} of {len(moved)} convolutions, {share_of(integers, shares)} of the multiply-adds, are ", end=""
+        f"{len(integers)} of {len(moved)} convolutions, {in_integers} of the multiply-adds, are quantised, which "
+        f"changes the flow by {100 * distance(quantized, samples, flows):.2f} % of 1 px + its length."
     )
-    print(
-        f"quantised, which changes the flow by {100 * distance(quantized, samples, flows):.2f} % of 1 px + its length."
-    )
-    print(f"The other convolutions, {share_of(floats, shares)}, warping and upsampling are kept in float.")
+    print(f"The other convolutions, {in_floats}, warping and upsampling are kept in float.")
 
 
 def listing(moved: dict[str, float], shares: dict[str, float], floats: list[str]) -> str:
@@ -128,14 +128,9 @@ def shuffled(network: FlowNetwork) -> list[str]:
     return [name for name, layer in convolutions(network).items() if 1 < layer.groups < layer.in_channels]
 
 
-def share_of(names: list[str], shares: dict[str, float]) -> str:
-    """Their part of the multiply-adds in words."""
-    return f"{sum(shares[name] for name in names):.1f} %"
-
-
 def run_qat(arguments: argparse.Namespace) -> None:
     """Train the calibrated network to do as the float one does."""
-    config = config_of(arguments, out=arguments.out / "qat")
+    config = build_config(QuantizeConfig, arguments, out=arguments.out / "qat")
     teacher, learner = (stage_network(arguments, stage) for stage in ("float", "calibration"))
     dataset, held_out = open_training_data(config), open_held_out(config)
     say_binning(binning_of(learner), [dataset[0].image1.shape[:2]])
@@ -150,7 +145,7 @@ def run_integers(arguments: argparse.Namespace) -> None:
     network = stage_network(arguments, stage)
     size = tuple(arguments.size) if arguments.size else SIZE
     path = arguments.out / STAGES["int"]
-    samples = spread(open_training_data(config_of(arguments, data__synthetic__size=size)), COMPARED)
+    samples = spread(open_training_data(build_config(QuantizeConfig, arguments, data__synthetic__size=size)), COMPARED)
     if not all(fits(one.image1.shape, size) for one in samples):
         height, width = (max(one.image1.shape[axis] for one in samples) for axis in (0, 1))
         warn(
@@ -174,12 +169,6 @@ def _middle(pair: Sample, size: tuple[int, ...]) -> Sample:
 def fits(shape: tuple[int, ...], size: tuple[int, ...]) -> bool:
     """Whether an image of a shape (height, width, ...) is no larger than a size (height, width)."""
     return shape[0] <= size[0] and shape[1] <= size[1]
-
-
-def config_of(arguments: argparse.Namespace, **flags: object) -> QuantizeConfig:
-    """The settings of the stage qat, of which the others need the data."""
-    flags = {"out": arguments.out, **flags}
-    return build_config(QuantizeConfig, argparse.Namespace(**{**vars(arguments), "out": flags.pop("out")}), **flags)
 
 
 def stage_network(arguments: argparse.Namespace, stage: str) -> FlowNetwork:

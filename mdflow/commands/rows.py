@@ -94,13 +94,11 @@ def stage_rows(
 def flags_of(arguments: argparse.Namespace) -> Iterator[str]:
     """The given flags that change a flow."""
     given = vars(arguments) | {"size": arguments.size and "x".join(map(str, arguments.size))}
-    usual = {"compile": False, "precision": "float32", "background": "still"}
+    usual = {"compile": False, "precision": "float32", "background": "still", "camera_step": True}
     for name in ("checkpoint", "fit", "size", "refine", "review", *usual):
-        value = given.get(name)
+        value, flag = given[name], name.replace("_", "-")
         if value is not None and value != usual.get(name):
-            yield f"--{name}" if value is True else f"--no-{name}" if value is False else f"--{name} {value}"
-    if not given.get("camera_step", True):
-        yield "--no-camera-step"
+            yield f"--{flag}" if value is True else f"--no-{flag}" if value is False else f"--{flag} {value}"
     yield from (f"--option {option}" for option in arguments.option)
 
 

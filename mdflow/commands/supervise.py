@@ -2,9 +2,22 @@
 
 import argparse
 
-from mdflow.commands.training import add_training_arguments, train_one
+from mdflow.commands.binned import say_binning
+from mdflow.commands.training import add_training_arguments, build_config
 from mdflow.config import SuperviseConfig
+from mdflow.data.sample import evenly
+from mdflow.evaluation.validation import validated_size
+from mdflow.inference.binned import unwatched
+from mdflow.networks.sizes import binning_of
+from mdflow.system import ranks
 from mdflow.training import supervise
+from mdflow.training.held_out import open_held_out
+from mdflow.training.messages import announce, list_left_out, say_data, write_result
+from mdflow.training.request import Request, only_network
+from mdflow.training.runs.folder import open_run
+from mdflow.training.start import open_training_data
+
+_MEASURED = 8  # pairs whose size is held against a binning
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -15,4 +28,21 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def run(arguments: argparse.Namespace) -> None:
     """Train, then write network.safetensors into the run folder."""
-    train_one(SuperviseConfig, supervise.run, arguments)
+    ranks.join()
+    flags = {"network__name": arguments.network, "network__init": arguments.init}
+    config = build_config(SuperviseConfig, arguments, **flags)
+    network = only_network(config, Request(flags, resume=arguments.resume))
+    dataset, held_out = open_training_data(config), open_held_out(config, validated_size(config, network))
+    with open_run(config, arguments.resume, arguments.overwrite) as folder:
+        announce(folder, config, [(config.network, config.steps)])
+        say_data(dataset)
+        (network,) = folder.keep_start(network=network)
+        if folder.writes:
+            sizes = (dataset[place].image1.shape[:2] for place in evenly(len(dataset), _MEASURED))
+            say_binning(binning_of(network), sizes, "give --set network.options.binning=1")
+        try:
+            with unwatched():
+                supervise.run(config, network, dataset, held_out, folder)
+        finally:
+            list_left_out(folder, dataset)
+        write_result(folder, "network", network)

@@ -7,17 +7,20 @@ from pathlib import Path
 import numpy as np
 from tqdm import tqdm
 
+from mdflow.applications.inputs import numbered_frames
 from mdflow.applications.points import Given, read_points
 from mdflow.applications.queries import checked_queries, grid_points
 from mdflow.applications.track import SPEED, Numbered, both_ways
 from mdflow.applications.trails import write_names, write_tracks
-from mdflow.commands.applications import add_common_arguments, numbered_frames, predictor_of
-from mdflow.commands.outputs import FRAMES_PER_SECOND, input_files, quantity
+from mdflow.commands.applications import add_common_arguments, predictor_of
+from mdflow.commands.flags import parse_quantity
 from mdflow.data.decoding.calibration import Calibration, calibration_of, unit_named
 from mdflow.data.limits import check_points
 from mdflow.data.reading.footage import Footage, open_footage
 from mdflow.data.sequences.stills import ImageFiles
 from mdflow.errors import InputError
+from mdflow.inference.outputs.disk import input_files
+from mdflow.inference.outputs.results import FRAMES_PER_SECOND
 from mdflow.migrations.outputs import track_files
 from mdflow.system.ownership import Layout, own_folder
 from mdflow.system.storage import require_room
@@ -40,7 +43,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         help="follow these: columns x, y and optionally frame; or a table of ImageJ, napari or DeepLabCut",
     )
     parser.add_argument(
-        "--unit", type=quantity, metavar="SIZE", help="pixel size in the unit of --points, such as 0.32um or 1px"
+        "--unit", type=parse_quantity, metavar="SIZE", help="pixel size in the unit of --points, such as 0.32um or 1px"
     )
     add_common_arguments(parser, SPEED)
 

@@ -115,9 +115,8 @@ class OutputFolder:
             self.new.add(name)
 
     def note(self, *lines: object) -> None:
-        """Append to the record. A line begins with its line break, so that half a line spoils no later one."""
-        with writing(self.path), self.record.open("a", encoding="utf-8") as record:
-            record.write("".join(f"\n{json.dumps(line)}" for line in (*self.pending, *lines)))
+        """Append to the record."""
+        append_json_lines(self.record, *self.pending, *lines)
         self.pending = []
 
     def remove(self, files: Iterable[Path]) -> None:
@@ -249,6 +248,12 @@ def own_file(path: Path | None, overwrite: bool, inputs: Iterable[Path | str | N
         yield
     finally:
         del lock  # which releases it, though an error's traceback keeps this frame
+
+
+def append_json_lines(path: Path, *lines: object) -> None:
+    """Append to a file of JSON lines. A line begins with its line break, so that half a line spoils no later one."""
+    with writing(path.parent), path.open("a", encoding="utf-8") as file:
+        file.write("".join(f"\n{json.dumps(line)}" for line in lines))
 
 
 def json_lines(path: Path) -> Iterator[object]:

@@ -119,6 +119,12 @@ def with_ending(stem: Path, ending: str) -> Path:
     return stem.with_name(name + ending)
 
 
+def new_file(stem: Path, ending: str) -> Path:
+    """The path `with_ending`, whose folder is made."""
+    make_folder(stem.parent)
+    return with_ending(stem, ending)
+
+
 def require_room(folder: Path, needed: float, advice: str, freed: float = 0) -> None:
     """Raise NoRoom with the advice unless so many bytes fit the folder's disk, once `freed` bytes are removed."""
     free = shutil.disk_usage(folder).free + freed

@@ -3,12 +3,12 @@
 from toy import Translation
 
 from benchmarks.broken_clips import FRAMES, WAYS, make_clips
-from mdflow.commands.training import list_left_out
 from mdflow.config import PretrainConfig
 from mdflow.data import open_dataset
 from mdflow.data.batches import Cached
 from mdflow.data.tolerant import Tolerant
 from mdflow.training import pretrain
+from mdflow.training.messages import list_left_out
 from mdflow.training.runs.folder import open_run
 
 

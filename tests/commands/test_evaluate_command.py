@@ -8,7 +8,7 @@ import pytest
 
 from mdflow.commands import main
 from mdflow.commands.evaluate import add_arguments, shown_fit
-from mdflow.commands.predictor import add_predictor_arguments, make_predictor
+from mdflow.commands.predictor import add_predictor_arguments, setup_of
 from mdflow.commands.rows import chosen_rows, data_name
 from mdflow.data.io import write_flow, write_image
 from mdflow.deployment.runtime import OnnxPredictor
@@ -240,10 +240,10 @@ def test_an_onnx_file_is_asked_for_nothing_that_it_cannot_do(flags):
     parser = argparse.ArgumentParser()
     add_predictor_arguments(parser)
     exported = OnnxPredictor.__new__(OnnxPredictor)
-    assert make_predictor(exported, parser.parse_args(["--fit", "pad"]), "pad-bottom") is exported
+    assert setup_of(parser.parse_args(["--fit", "pad"]), None, "own", "a.onnx").weights == "a.onnx"
     assert shown_fit(exported, "pad-bottom", None) == "pad (in the file)"
     with pytest.raises(InputError, match=rf"leave out {flags[0]}"):
-        make_predictor(exported, parser.parse_args(flags))
+        setup_of(parser.parse_args(flags), None, "own", "a.onnx")
 
 
 def test_synthetic_scenes_with_options_are_held_out_ones(capsys):

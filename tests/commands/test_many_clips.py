@@ -58,6 +58,22 @@ def test_the_same_command_goes_on_and_another_one_is_refused(clips, capsys):
     assert json.loads(record.read_text().splitlines()[0])["step"] == 2
 
 
+@pytest.mark.parametrize("flags", [["--background", "moving"], ["--no-camera-step"]])
+def test_a_flag_that_only_one_of_two_commands_has_is_another_setting(clips, capsys, flags):
+    for out, first, second in ("with", flags, []), ("without", [], flags):
+        assert predict("clips", "-o", out, *first) == 0
+        assert predict("clips", "-o", out, *second) == 2 and "other settings" in capsys.readouterr().err
+
+
+def test_an_earlier_releases_list_of_clips_is_continued(clips, capsys):
+    assert predict("clips", "-o", "out") == 0
+    record, later = clips / "out" / "clips.jsonl", ("background", "camera_step", "weights", "content")
+    lines = map(json.loads, record.read_text().splitlines())
+    record.write_text("\n".join(json.dumps({key: one[key] for key in one if key not in later}) for one in lines))
+    assert predict("clips", "-o", "out", "--no-camera-step") == 2
+    assert predict("clips", "-o", "out") == 0 and "3 were finished before" in capsys.readouterr().out
+
+
 def test_the_gray_pictures_are_read_as_flow(clips):
     """By the steps of MMAction2's RawFrameDecode and of TSN's dataset: the template, x and y, counted from 1."""
     assert predict("clips/a.mp4", "-o", "flow") == 0

@@ -5,8 +5,8 @@ import pytest
 import torch
 
 from mdflow.commands import main
-from mdflow.commands.speed import how_long
 from mdflow.data.io import read_flow, read_image, write_image
+from mdflow.inference.outputs.writing import how_long
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.resolve import PRESETS
 from mdflow.inference.setup import PRESET_NETWORK

@@ -11,14 +11,14 @@ from films import write_moving
 from safetensors.torch import load_file
 
 from mdflow.commands import main
-from mdflow.commands.training import open_held_out, open_training_data
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.migrations.outputs import run_files
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 from mdflow.system.settings import build
 from mdflow.system.stopping import STATUS
-from mdflow.training.start import starting_network
+from mdflow.training.held_out import open_held_out
+from mdflow.training.start import open_training_data, starting_network
 from teachers import load
 
 SMALL = [

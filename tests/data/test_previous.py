@@ -3,7 +3,6 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from mdflow.commands.training import open_training_data
 from mdflow.config import AugmentConfig, DataConfig, PretrainConfig
 from mdflow.data.batches import Cached, Frames
 from mdflow.data.datasets.frames import Frames as FrameFolders
@@ -13,6 +12,7 @@ from mdflow.data.mixture import Mixture
 from mdflow.data.previous import WithPrevious, before, require_previous
 from mdflow.data.tolerant import Tolerant
 from mdflow.errors import InputError
+from mdflow.training.start import open_training_data
 
 
 def numbered(folder: Path, count: int, first: int = 0) -> Path:

@@ -1,19 +1,36 @@
-"""Whether the results of `predict` fit the disk: by their format first, and then by the files of the first pair."""
+"""Whether results may go into a folder, and whether those of `predict` fit its disk."""
 
 from dataclasses import dataclass
+from pathlib import Path
 
+from mdflow.data.datasets.files import entries
+from mdflow.data.reading.footage import Footage
+from mdflow.errors import InputError
 from mdflow.system.ownership import OutputFolder
 from mdflow.system.storage import amount, require_room
 
 PIXEL_BYTES = {"flo": 8, "npy": 8, "pfm": 12, "tif": 8}  # of the formats without compression
 
 
+def input_files(footage: Footage) -> list[Path]:
+    """The files that a footage is read from, which no result may replace."""
+    return list(getattr(footage.frames, "paths", [Path(footage.source)]))
+
+
+def require_empty_folder(path: Path, overwrite: bool) -> None:
+    """Raise InputError if an output folder holds something, unless it is to be overwritten."""
+    if not overwrite and entries(path):
+        raise InputError(
+            f"'{path}' is not empty; use --overwrite to replace mdflow's results in it, or another folder."
+        )
+
+
 @dataclass
 class DiskUse:
     """The results of so many `pairs` in a folder; None: nobody knows how many come.
 
-    `form` is the flow files' format, and `later` the pixels of all pairs of the clips after this one. With `overwrite`
-    the folder's earlier results make way.
+    They are judged by `form`, the flow files' format, and then by the files of the first pair. `later` are the pixels
+    of all pairs of the clips after this one. With `overwrite` the folder's earlier results make way.
     """
 
     folder: OutputFolder

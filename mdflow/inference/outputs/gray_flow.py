@@ -5,12 +5,10 @@ The encoding and the names are those of dense_flow (Wang et al., ECCV 2016), whi
 
 from collections.abc import Callable
 from pathlib import Path
-from typing import Self
 
 import numpy as np
 
 from mdflow.data.io import write_image
-from mdflow.system.storage import make_folder
 
 BOUND = 20.0
 """The displacement in pixels that is white, by common use."""
@@ -29,16 +27,8 @@ class GrayFlow:
     """
 
     def __init__(self, folder: Path, bound: float = BOUND, place: Callable[[], int] = int) -> None:
-        make_folder(folder)
-        self.folder = folder
-        self.bound = bound
+        self.folder, self.bound = folder, bound
         self.count, self.place = 0, place
-
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(self, *error: object) -> None:
-        """Nothing stays open."""
 
     def write_forward(self, name: str, flow12: np.ndarray) -> None:
         """Write the flow (H,W,2) of the next pair."""

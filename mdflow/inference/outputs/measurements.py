@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 
 from mdflow.errors import InputError, missing
-from mdflow.system.storage import make_folder, whole_file, writing
+from mdflow.system.storage import whole_file, writing
 
 LARGEST_PLAIN_TIFF = 2**32 - 2**25  # bytes of pixels, with room for what describes them
 
@@ -87,7 +87,6 @@ class FlowStack:
     def _add(self, name: str, flow12: np.ndarray) -> None:
         with writing(self.path):
             if self.file is None:
-                make_folder(self.path.parent)
                 self.partial = self.open.enter_context(whole_file(self.path))
                 self.file, self.shape = self.package.TiffWriter(self.partial, imagej=True), flow12.shape
             if flow12.shape != self.shape:
@@ -138,7 +137,6 @@ class VectorTable:
         self.open = ExitStack()
 
     def _begin(self) -> None:
-        make_folder(self.path.parent)
         partial, scale = self.open.enter_context(whole_file(self.path)), self.scale
         self.rows = csv.writer(self.open.enter_context(partial.open("w", newline="", encoding="utf-8")))
         place, speed = scale.length.unit, scale.speed.unit

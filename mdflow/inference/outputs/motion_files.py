@@ -13,7 +13,7 @@ import numpy as np
 
 from mdflow.data.decoding.exr import openexr, write_exr
 from mdflow.ops.directions import BothDirections, JudgedDirections
-from mdflow.system.storage import make_folder, with_ending
+from mdflow.system.storage import new_file
 
 
 class MotionFiles:
@@ -48,7 +48,7 @@ class MotionFiles:
             self._write(name, without_motion(forward) | backward)
 
     def _write(self, name: str, channels: dict[str, np.ndarray]) -> None:
-        write_exr(new_file(self.folder, name), {key: one.astype(self.kind) for key, one in channels.items()})
+        write_exr(new_file(self.folder / name, ".exr"), {key: one.astype(self.kind) for key, one in channels.items()})
 
 
 def layers(direction: str, both: BothDirections) -> dict[str, np.ndarray]:
@@ -66,30 +66,13 @@ def without_motion(channels: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
     return {key: np.full_like(one, key.startswith("occlusion")) for key, one in channels.items()}
 
 
-class StMaps:
-    """FOLDER/NAME.exr for every pair: where each pixel of frame 1 lies in frame 2, for Nuke's STMap.
+def write_stmap(folder: Path, name: str, flow12: np.ndarray) -> None:
+    """Write FOLDER/NAME.exr: where each pixel of frame 1 lies in frame 2, for Nuke's STMap.
 
     R and G are x and y from 0 to 1, from the lower left corner: the node warps frame 2 onto frame 1 by them.
     """
-
-    def __init__(self, folder: Path) -> None:
-        openexr()
-        self.folder = folder
-
-    def write(self, name: str, flow12: np.ndarray) -> None:
-        """Write the map of a pair."""
-        height, width = flow12.shape[:2]
-        rows, columns = np.indices((height, width), np.float32)
-        x = (columns + flow12[..., 0] + 0.5) / width
-        y = 1 - (rows + flow12[..., 1] + 0.5) / height
-        write_exr(new_file(self.folder, name), {"R": x, "G": y, "B": np.zeros_like(x)})
-
-    def close(self) -> None:
-        """Nothing stays open."""
-
-
-def new_file(folder: Path, name: str) -> Path:
-    """The file of a frame, in a folder that is there."""
-    path = with_ending(folder / name, ".exr")
-    make_folder(path.parent)
-    return path
+    height, width = flow12.shape[:2]
+    rows, columns = np.indices((height, width), np.float32)
+    x = (columns + flow12[..., 0] + 0.5) / width
+    y = 1 - (rows + flow12[..., 1] + 0.5) / height
+    write_exr(new_file(folder / name, ".exr"), {"R": x, "G": y, "B": np.zeros_like(x)})

@@ -1,13 +1,13 @@
 """What a prediction leaves on disk: flow files, occlusion maps, and pictures as PNG files or a video."""
 
 from collections import deque
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from contextlib import ExitStack
 from fractions import Fraction
 from pathlib import Path
 from statistics import median_high
 from types import TracebackType
-from typing import Protocol, Self
+from typing import Self
 
 import av
 import cv2
@@ -18,8 +18,9 @@ from mdflow.data.io import write_flow, write_image
 from mdflow.inference.outputs.motion_files import MotionFiles
 from mdflow.inference.outputs.visualize import flow_to_colour, gray_image, occlusion_image, panel, typical_speed
 from mdflow.ops.directions import BothDirections, JudgedDirections
-from mdflow.system.storage import make_folder, whole_file, with_ending, writing
+from mdflow.system.storage import new_file, whole_file, writing
 
+FRAMES_PER_SECOND = 24.0  # of a video that is made of images
 _BT709 = 1  # as a matrix, as primaries and as a curve (ITU-T H.273)
 SCALE_MEMORY = 0.95
 """How much of its colour scale a sequence keeps a frame: colours change slowly instead of flickering."""
@@ -42,43 +43,6 @@ class ColourScale:
         self.recent.append(speed := max(map(typical_speed, flows)))
         self.scale = max(speed, min(SCALE_MEMORY * self.scale, LARGEST_LAG * median_high(self.recent)))
         return self.scale
-
-
-class Pictures(Protocol):
-    """Where pictures of one kind go."""
-
-    def write(self, name: str, picture: np.ndarray) -> None:
-        """Add one picture."""
-
-    def close(self) -> None:
-        """Finish the file."""
-
-
-class FlowOutput(Protocol):
-    """Where forward flows go in another form."""
-
-    def write(self, name: str, flow12: np.ndarray) -> None:
-        """Add the flow (H,W,2) of one pair."""
-
-    def close(self) -> None:
-        """Finish the file."""
-
-
-class PngFolder:
-    """Pictures as folder/NAME.png."""
-
-    def __init__(self, folder: Path) -> None:
-        make_folder(folder)
-        self.folder = folder
-
-    def write(self, name: str, picture: np.ndarray) -> None:
-        """Write folder/name.png; a name may have folders in it."""
-        path = with_ending(self.folder / name, ".png")
-        make_folder(path.parent)
-        write_image(path, picture)
-
-    def close(self) -> None:
-        """Nothing stays open."""
 
 
 class VideoFile:
@@ -148,52 +112,33 @@ class _FlowVideo(VideoFile):
     _options: Mapping[str, str] = {"crf": "16", "preset": "superfast", "bf": "0"}
 
 
-class Results:
+class Results(ExitStack):
     """A folder of results, to be used in a `with` statement.
 
     FOLDER/flow/NAME.flo and colour/NAME.png, or colour.mp4 with a `rate` in frames a second; with the
     backward flow also flow_backward/, colour_backward, occlusion1/ and occlusion2/ (white where frame 1 or
     2 is occluded in the other), and figure: frames, flows and occlusions of both directions. `form` is the
     flow files' suffix without the dot, or None for pictures only; `scale` the speed in pixels that has full
-    colour, by default that of 99 % of the pixels, following the sequence slowly. `also` are further outputs of the
-    forward flow, `motion` that of both. `clock` is that of the videos, as VideoFile takes it.
+    colour, by default that of 99 % of the pixels, following the sequence slowly. `clock` is that of the videos, as
+    VideoFile takes it. Further outputs may be added: `also` are called with each pair's name and forward flow, and
+    `motion` gets both directions.
     """
 
     def __init__(
-        self,
-        folder: Path,
-        form: str | None,
-        rate: float | None,
-        scale: float | None,
-        also: Sequence[FlowOutput] = (),
-        motion: MotionFiles | None = None,
-        clock: Callable[[], int] = int,
+        self, folder: Path, form: str | None, rate: float | None, scale: float | None, clock: Callable[[], int] = int
     ) -> None:
-        self.folder = folder
-        self.form = form
-        self.rate, self.clock = rate, clock
-        self.fixed_scale = scale
-        self.scale, self.following = 0.0, ColourScale()
-        self.pictures: dict[str, Pictures] = {}
-        self.also = also
-        self.motion = motion
-        self.open = ExitStack()
-        for output in (*also, *([motion] if motion else [])):
-            self.open.callback(output.close)
-
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        self.open.close()
+        super().__init__()
+        self.folder, self.form, self.rate, self.clock = folder, form, rate, clock
+        self.fixed_scale, self.scale, self.following = scale, 0.0, ColourScale()
+        self.videos: dict[str, VideoFile] = {}
+        self.also: list[Callable[[str, np.ndarray], None]] = []
+        self.motion: MotionFiles | None = None
 
     def write_forward(self, name: str, flow12: np.ndarray) -> np.ndarray:
         """Write the forward flow (H,W,2) of a pair; return its picture."""
         self.scale = self.fixed_scale or self.following(flow12)
         for output in self.also:
-            output.write(name, flow12)
+            output(name, flow12)
         return self._write_flow("", name, flow12)
 
     def write_both(self, name: str, image1: np.ndarray, image2: np.ndarray, both: BothDirections) -> None:
@@ -221,19 +166,16 @@ class Results:
 
     def _write_flow(self, direction: str, name: str, flow: np.ndarray) -> np.ndarray:
         if self.form:
-            path = with_ending(self.folder / f"flow{direction}" / name, f".{self.form}")
-            make_folder(path.parent)
-            write_flow(path, flow)
+            write_flow(new_file(self.folder / f"flow{direction}" / name, f".{self.form}"), flow)
         colour = flow_to_colour(flow, self.scale)
         self._add(f"colour{direction}", name, colour)
         return colour
 
     def _add(self, kind: str, name: str, picture: np.ndarray, as_files: bool = False) -> None:
-        if kind not in self.pictures:
-            path = self.folder / kind
-            files = as_files or not self.rate
-            self.pictures[kind] = (
-                PngFolder(path) if files else _FlowVideo(path.with_suffix(".mp4"), self.rate, self.clock)
-            )
-            self.open.callback(self.pictures[kind].close)
-        self.pictures[kind].write(name, picture)
+        if as_files or not self.rate:
+            write_image(new_file(self.folder / kind / name, ".png"), picture)
+            return
+        if kind not in self.videos:
+            self.videos[kind] = _FlowVideo(self.folder / f"{kind}.mp4", self.rate, self.clock)
+            self.callback(self.videos[kind].close)  # after an error too, so that it plays up to the last pair
+        self.videos[kind].write(name, picture)

@@ -5,7 +5,7 @@ import pytest
 
 from mdflow.commands import main
 from mdflow.data.io import write_image
-from mdflow.inference.outputs.motion_files import MotionFiles, StMaps
+from mdflow.inference.outputs.motion_files import MotionFiles, write_stmap
 from mdflow.ops.directions import BothDirections
 
 OpenEXR = pytest.importorskip("OpenEXR")
@@ -57,7 +57,7 @@ def test_a_gap_ends_a_sequence(tmp_path):
 def test_an_stmap_warps_the_second_frame_onto_the_first(tmp_path):
     """As Nuke's node samples: at R times the width and G times the height, from the lower left corner."""
     second = np.random.default_rng(0).random((HEIGHT, WIDTH))
-    StMaps(tmp_path).write("a", np.full((HEIGHT, WIDTH, 2), (3, -2), np.float32))
+    write_stmap(tmp_path, "a", np.full((HEIGHT, WIDTH, 2), (3, -2), np.float32))
     found = read(tmp_path / "a.exr")
     columns = np.rint(found["R"] * WIDTH - 0.5).astype(int)
     rows = np.rint((1 - found["G"]) * HEIGHT - 0.5).astype(int)

@@ -8,7 +8,7 @@ import pytest
 from programs import output_of
 
 from mdflow.inference.outputs.gray_flow import GrayFlow
-from mdflow.inference.outputs.motion_files import MotionFiles, StMaps
+from mdflow.inference.outputs.motion_files import MotionFiles, write_stmap
 from mdflow.inference.outputs.results import VideoFile
 from mdflow.ops.directions import checked
 
@@ -42,7 +42,7 @@ def test_openexr_lists_the_layers_of_nuke(tmp_path):
 
 def test_ffmpeg_finds_the_places_in_an_st_map(tmp_path):
     pytest.importorskip("OpenEXR")
-    StMaps(tmp_path).write("a", FLOW)
+    write_stmap(tmp_path, "a", FLOW)
     y, _, x = np.frombuffer(by_ffmpeg(tmp_path / "a.exr", "gbrpf32le"), "<f4").reshape(3, 16, 24)
     assert (x[5, 3], y[5, 3]) == pytest.approx((7.5 / 24, 1 - 3.5 / 16))
 

@@ -1,0 +1,41 @@
+"""Flags that several commands have, and how their values are read."""
+
+import argparse
+from typing import Any
+
+from mdflow.inference.outputs.measurements import Quantity, read_quantity
+from mdflow.inference.presets import PRESETS
+from mdflow.system.values import several
+
+
+def add_speed_argument(parser: argparse.ArgumentParser, does: str, **settings: Any) -> None:
+    """The flag that chooses a preset; `does` says for which of the verb's things."""
+    parser.add_argument("--speed", choices=PRESETS, help=f"{does}; other flags override it", **settings)
+
+
+def add_option_argument(parser: argparse.ArgumentParser) -> None:
+    """--option, which may be repeated."""
+    about = "constructor option of the network, such as iterations=24"
+    parser.add_argument("--option", action="append", default=[], metavar="KEY=VALUE", help=about)
+
+
+def add_camera_step_argument(parser: argparse.ArgumentParser) -> None:
+    """--no-camera-step, whose value is `camera_step`."""
+    about = "leave out the step that gives a pan's motion to a compressed sky and to repeating patterns"
+    parser.add_argument("--no-camera-step", dest="camera_step", action="store_false", help=about)
+
+
+def parse_size(text: str) -> list[int]:
+    """ "192x256" as [height, width]."""
+    size = several((int, int), text)
+    if len(size) != 2 or not all(isinstance(length, int) and length > 0 for length in size):
+        raise argparse.ArgumentTypeError(f"'{text}' is not a size; expected HEIGHTxWIDTH such as 192x256")
+    return size
+
+
+def parse_quantity(text: str) -> Quantity:
+    """The value of a flag such as --unit 0.32um."""
+    try:
+        return read_quantity(text)
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error)) from error

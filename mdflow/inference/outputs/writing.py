@@ -1,0 +1,92 @@
+"""`mdflow predict` of one footage. A predictor is a mdflow.Predictor, or an exported file that is called as one."""
+
+import sys
+import time
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from tqdm import tqdm
+
+from mdflow.data.datasets.files import entries
+from mdflow.data.reading.footage import Footage
+from mdflow.errors import InputError
+from mdflow.inference.outputs.disk import DiskUse, input_files, require_empty_folder
+from mdflow.inference.outputs.formats import MOTION, STACK, Outputs, open_results
+from mdflow.inference.refiner.carrying import Following
+from mdflow.migrations.outputs import CLIPS, predict_files
+from mdflow.system.ownership import Layout, OutputFolder, own_folder
+
+PREDICTIONS = Layout("predict", predict_files, taken=("flow/[!.]*", "colour/[!.]*", "colour.mp4", CLIPS))
+RESULTS = {"flow", "colour", "occlusion1", "occlusion2", "confidence", "figure", "flow_backward", "colour_backward"}
+
+
+def write_footage(
+    footage: Footage, predictor: Any, outputs: Outputs, out: Path, overwrite: bool, job: Mapping[str, object]
+) -> int:
+    """Write the results of the chosen pairs into `out`, and return their number. `job` is that of `own_folder`."""
+    with own_folder(out, PREDICTIONS, overwrite, job, input_files(footage)) as folder:
+        if not _goes_beside(footage, out):
+            require_empty_folder(out, overwrite)
+        return write_pairs(footage, predictor, outputs, folder, overwrite)
+
+
+def write_pairs(
+    footage: Footage, predictor: Any, outputs: Outputs, folder: OutputFolder, overwrite: bool, later: float = 0
+) -> int:
+    """The same into an open folder. `later`: the pixels of other clips, whose results must fit the disk too."""
+    for note in footage.notes:
+        tqdm.write(note)
+    disk = DiskUse(folder, outputs.format, outputs.both, overwrite, footage.pair_count, later)
+    if outputs.format != STACK:  # whose planes all have one size
+        footage._on_other_size = lambda fault: tqdm.write(f"Warning: {fault}, so that pair is left out.", sys.stderr)
+    with open_results(footage, folder.path, outputs) as results:
+        count = _predict(
+            footage, predictor, results, disk, outputs.both or outputs.format == MOTION, outputs.confidence
+        )
+    if not count and not footage.unreadable:
+        raise InputError(f"{footage.source} has no pair of frames of the same size; crop or resize them.")
+    for sentence in footage.unreadable:
+        tqdm.write(f"Left out: {sentence}")
+    return count
+
+
+def _predict(footage: Footage, predictor: Any, results: Any, disk: DiskUse, both: bool, confidence: bool) -> int:
+    count, start, following = 0, 0.0, Following(predictor)
+    for name, image1, image2 in tqdm(footage.pairs(), total=footage.pair_count, unit="pair", leave=False):
+        found = predictor.both(image1, image2) if both or confidence else None
+        flow = found.flow12 if found else following(image1, image2)
+        if not count:
+            disk.before_first_pair(image1[..., 0].size)
+        if both:
+            results.write_both(name, image1, image2, found)
+        else:
+            results.write_forward(name, flow)
+        if confidence:
+            results.write_confidence(name, found, backward=both)
+        count += 1
+        if count == 1:  # which also made ready what the others find
+            disk.after_first_pair(image1[..., 0].size)
+            start = time.perf_counter()
+        elif count == 2 and footage.pair_count != 2:
+            tqdm.write(how_long(time.perf_counter() - start, footage.pair_count) + disk.in_words())
+    return count
+
+
+def _goes_beside(footage: Footage, out: Path) -> bool:
+    """Whether a folder has results of other footage alone, a file a pair, of which this one's would replace none."""
+    kinds = entries(out)
+    if not kinds or not all(kind.is_dir() and kind.name in RESULTS for kind in kinds):
+        return False
+    written = {path.relative_to(kind).with_suffix("").as_posix() for kind in kinds for path in kind.rglob("*.*")}
+    # A pipe does not know the names of its frames before they come.
+    return bool(footage.names) and written.isdisjoint(footage.names)
+
+
+def how_long(seconds: float, pairs: int | None) -> str:
+    """How long the footage will take, by what one pair took; None: so many that nobody knows."""
+    if pairs is None:
+        return f"{seconds:.2g} s a pair."
+    whole = seconds * pairs
+    total = f"{whole / 60:.0f} minutes" if whole >= 120 else f"{whole:.0f} seconds" if whole >= 2 else "a second or two"
+    return f"{seconds:.2g} s a pair, so about {total} for {pairs} pairs."
