@@ -118,7 +118,7 @@ def write_static(arguments: argparse.Namespace) -> None:
     inputs = [text.partition("=")[2] or text for text in arguments.network or []]
     with own_folder(arguments.static, PAGE, arguments.overwrite, vars(arguments), inputs):
         require_empty_folder(arguments.static, arguments.overwrite)
-        write_page(arguments.static, networks, arguments.size, arguments.runtime, presets, _exported=exported)
+        write_page(arguments.static, networks, arguments.size, arguments.runtime, presets, exported)
     if any(isinstance(exported_plan(network), Plan) for network in networks.values()):
         print("A FastFlowNet is much faster on the page if you export it to a .mdflow file and give that as --network.")
     server = f"python -m http.server --bind {HOST} -d {quoted(arguments.static.absolute())}"
@@ -209,4 +209,4 @@ def serve(desk: Desk, host: str, port: int | None) -> None:
         if error.name not in ("gradio", "starlette"):
             raise
         raise missing("The page needs Gradio, which is not installed", "demo") from error
-    page.serve(page.build_page(desk), desk, host, port)
+    page.serve(desk, host, port)

@@ -19,6 +19,7 @@ from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
 from mdflow.networks.checkpoint import load_network
+from mdflow.system.storage import new_file
 
 Networks = dict[str, Predictor | ExportedNetwork]
 
@@ -152,7 +153,7 @@ def made_up_images(folder: Path, frames: int = 8, size: tuple[int, int] = (216, 
     )
     samples = [scene[index] for index in range(len(scene))]
     images = [sample.image1 for sample in samples] + [samples[-1].image2]
-    paths = [folder / f"scene_{number:02d}.png" for number in range(frames)]
+    paths = [new_file(folder / f"scene_{number:02d}", ".png") for number in range(frames)]
     for path, image in zip(paths, images, strict=True):
         write_image(path, image)
     return paths

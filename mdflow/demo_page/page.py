@@ -4,8 +4,6 @@ import signal
 import time
 from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass
-from functools import partial
 from html import escape
 from pathlib import Path
 from typing import Any
@@ -34,58 +32,123 @@ footer { display: none !important; }
 SYSTEM = ("ui-sans-serif", "system-ui", "sans-serif")
 
 
-@dataclass(frozen=True)
-class Controls:
-    """What a person can set and press."""
+class Page:
+    """The controls, and what happens when something is dropped, chosen or pressed. `blocks` is what Gradio serves."""
 
-    files: gradio.File
-    names: gradio.HTML
-    swap: gradio.Button
-    sample: gradio.Button
-    network: gradio.Dropdown
-    other: gradio.Dropdown
-    first: gradio.Number
-    count: gradio.Slider
-    longest: gradio.Dropdown
-    weights: gradio.File
-    start: gradio.Button
-    stop: gradio.Button
+    def __init__(self, desk: Desk) -> None:
+        self.desk = desk
+        # Gradio would ask its makers' server for news and tell it of the launch.
+        self.blocks = gradio.Blocks(title="mdflow", analytics_enabled=False, delete_cache=(KEEP_SECONDS, KEEP_SECONDS))
+        with self.blocks:
+            gradio.Markdown(GREETING)
+            with gradio.Row():
+                with gradio.Column(scale=1, min_width=290):
+                    self.make_controls(list(desk.networks), desk.limits.frames)
+                with gradio.Column(scale=4, min_width=480):
+                    self.message = gradio.HTML("", elem_id="message")
+                    self.viewer = make_viewer(desk.limits.megabytes)
+            self.wire()
 
-
-def build_page(desk: Desk) -> gradio.Blocks:
-    """The page of a desk."""
-    # Gradio would ask its makers' server for news and tell it of the launch.
-    with gradio.Blocks(title="mdflow", analytics_enabled=False, delete_cache=(KEEP_SECONDS, KEEP_SECONDS)) as page:
-        gradio.Markdown(GREETING)
+    def make_controls(self, names: list[str], frames: int) -> None:
+        """The left column."""
+        self.files = gradio.File(label="Video or images", file_count="multiple", height=170, elem_id="files")
+        self.names = gradio.HTML("", elem_id="names")
+        self.swap = gradio.Button("Swap the frames", size="sm", visible=False, elem_id="swap")
         with gradio.Row():
-            with gradio.Column(scale=1, min_width=290):
-                controls = make_controls(list(desk.networks), desk.limits.frames)
-            with gradio.Column(scale=4, min_width=480):
-                message = gradio.HTML("", elem_id="message")
-                viewer = make_viewer(desk.limits.megabytes)
-        wire(desk, controls, message, viewer)
-    return page
+            self.start = gradio.Button("Show the flow", variant="primary", scale=2, min_width=160, elem_id="start")
+            self.stop = gradio.Button("Stop", min_width=80, elem_id="stop")
+        self.sample = gradio.Button("Try a synthetic scene", size="sm", elem_id="sample")
+        with gradio.Group():
+            self.network = gradio.Dropdown(names, value=names[0], label="Network", elem_id="network")
+            self.other = gradio.Dropdown([NOTHING, *names], value=NOTHING, label="Compare with", elem_id="other")
+        with gradio.Accordion("Frames and size", open=False):
+            self.first = gradio.Number(0, label="First frame", precision=0, minimum=0, elem_id="first")
+            self.count = gradio.Slider(2, frames, min(Wish.count, frames), step=1, label="Frames", elem_id="count")
+            self.longest = gradio.Dropdown(SIDES, value=Wish.longest, label="Longest side in pixels", elem_id="longest")
+        with gradio.Accordion("Your own weights", open=False):
+            self.weights = gradio.File(label="A .safetensors file of mdflow", height=130, elem_id="weights")
 
+    def wire(self) -> None:
+        """Say which control calls which method."""
+        dropped = gradio.State([], time_to_live=KEEP_SECONDS)
+        brought = gradio.State({}, time_to_live=KEEP_SECONDS)
+        shown = gradio.State(None, time_to_live=KEEP_SECONDS, delete_callback=self.desk.forget)
+        # Private: the page is for people, and offers programs no interface.
+        quiet: dict[str, Any] = {"api_visibility": "private", "show_progress": "hidden"}
+        # A box that holds a file takes no drop, so each is emptied as soon as its files have arrived.
+        taken = [dropped, self.files, self.names, self.swap, self.message]
+        self.files.upload(self.take_files, [dropped, self.files], taken, **quiet)
+        made_up = self.sample.click(lambda: self.take(made_up_images(self.desk.folder / "scene")), None, taken, **quiet)
+        swapped = self.swap.click(lambda paths: self.take(paths[::-1]), dropped, taken, **quiet)
+        wish = [dropped, self.network, self.other, self.first, self.count, self.longest, brought, shown]
+        starts = self.start.click, made_up.then, swapped.then
+        running = [start(self.show_flow, wish, [self.viewer, self.message, shown], **quiet) for start in starts]
+        self.stop.click(lambda: say("Stopped. Finished pairs are kept."), None, self.message, cancels=running, **quiet)
+        self.viewer.too_large(self.refuse_large, None, self.message, **quiet)
+        changed = [self.weights, self.network, self.other, brought, self.message]
+        self.weights.upload(self.bring_weights, [self.weights, brought], changed, **quiet)
 
-def make_controls(names: list[str], frames: int) -> Controls:
-    """The left column."""
-    files = gradio.File(label="Video or images", file_count="multiple", height=170, elem_id="files")
-    dropped = gradio.HTML("", elem_id="names")
-    swap = gradio.Button("Swap the frames", size="sm", visible=False, elem_id="swap")
-    with gradio.Row():
-        start = gradio.Button("Show the flow", variant="primary", scale=2, min_width=160, elem_id="start")
-        stop = gradio.Button("Stop", min_width=80, elem_id="stop")
-    sample = gradio.Button("Try a synthetic scene", size="sm", elem_id="sample")
-    with gradio.Group():
-        network = gradio.Dropdown(names, value=names[0], label="Network", elem_id="network")
-        other = gradio.Dropdown([NOTHING, *names], value=NOTHING, label="Compare with", elem_id="other")
-    with gradio.Accordion("Frames and size", open=False):
-        first = gradio.Number(0, label="First frame", precision=0, minimum=0, elem_id="first")
-        count = gradio.Slider(2, frames, min(Wish.count, frames), step=1, label="Frames", elem_id="count")
-        longest = gradio.Dropdown(SIDES, value=Wish.longest, label="Longest side in pixels", elem_id="longest")
-    with gradio.Accordion("Your own weights", open=False):
-        weights = gradio.File(label="A .safetensors file of mdflow", height=130, elem_id="weights")
-    return Controls(files, dropped, swap, sample, network, other, first, count, longest, weights, start, stop)
+    def take_files(self, before: list[Path], dropped: list[str] | None) -> tuple:
+        """`take` of what the input is after a drop."""
+        return self.take(after_drop(before, [Path(path) for path in dropped or []]))
+
+    def take(self, paths: list[Path]) -> tuple:
+        """The new input, the emptied box, the files' names in order, the button that swaps two, and the message."""
+        try:
+            message, can_swap = say(self.desk.describe(paths)), len(paths) == 2
+        except InputError as error:
+            message, can_swap = say_error(error), False
+        labels = {1: ["Input"], 2: ["Frame 1", "Frame 2"]}.get(len(paths), ["First", "Last"])
+        names = [f"{label}: {path.name}" for label, path in zip(labels, paths[:1] + paths[-1:], strict=False)]
+        return paths, None, "".join(map(say, names)), gradio.update(visible=can_swap), message
+
+    def refuse_large(self, event: gradio.EventData) -> str:
+        """The message line when the browser held a file back."""
+        try:
+            check_size(event.name, event.megabytes, self.desk.limits)
+        except InputError as error:
+            return say_error(error)
+        return say("")
+
+    def bring_weights(self, path: str, brought: Networks) -> tuple:
+        """The emptied box, both lists of networks, all that the person brought, and the message line."""
+        try:
+            name, network = self.desk.bring(Path(path), brought)
+        except InputError as error:
+            return None, gradio.skip(), gradio.skip(), gradio.skip(), say_error(error)
+        brought = {**brought, name: network}
+        names = [*self.desk.networks, *brought]
+        lists = gradio.update(choices=names, value=name), gradio.update(choices=[NOTHING, *names])
+        return None, *lists, brought, say(f"{name}: chosen as the network.")
+
+    def show_flow(
+        self,
+        paths: list[Path],
+        network: str,
+        other: str,
+        first: float | None,
+        count: float,
+        longest: int,
+        brought: Networks,
+        shown: Viewing | None,
+    ) -> Iterator[tuple]:
+        """The viewer's value, the message line and the view, again and again while pairs are added.
+
+        What is `shown` stays until the first new pair replaces it, so a refused run leaves it as it is.
+        """
+        networks = [network] if other in (NOTHING, network) else [network, other]
+        wish = Wish(paths, networks, int(first or 0), int(count), int(longest))
+        yield gradio.skip(), say("Reading the frames ..."), shown
+        view, started, told = None, time.monotonic(), -SECONDS_BETWEEN_VIEWS
+        try:
+            for view in self.desk.look(wish, brought):
+                seconds = time.monotonic() - started
+                if view.finished or seconds - told >= SECONDS_BETWEEN_VIEWS:
+                    told = seconds
+                    yield address(view), say(progress(view, seconds)), view
+                    self.desk.forget(shown)
+        except InputError as error:
+            yield address(view) if view else gradio.skip(), say_error(error), view or shown
 
 
 def make_viewer(megabytes: int) -> gradio.HTML:
@@ -100,113 +163,6 @@ def make_viewer(megabytes: int) -> gradio.HTML:
         elem_id="viewer",
         megabytes=megabytes,
     )
-
-
-def wire(desk: Desk, controls: Controls, message: gradio.HTML, viewer: gradio.HTML) -> None:
-    """Say what happens when something is dropped, chosen or pressed."""
-
-    def too_large(event: gradio.EventData) -> str:  # Gradio looks at the annotation, which a partial has not
-        return refuse_large(desk, event.name, event.megabytes)
-
-    dropped = gradio.State([], time_to_live=KEEP_SECONDS)
-    brought = gradio.State({}, time_to_live=KEEP_SECONDS)
-    shown = gradio.State(None, time_to_live=KEEP_SECONDS, delete_callback=desk.forget)
-    wishes = [dropped, controls.network, controls.other, controls.first, controls.count, controls.longest]
-    # Private: the page is for people, and offers programs no interface.
-    quiet: dict[str, Any] = {"api_visibility": "private", "show_progress": "hidden"}
-    look: dict[str, Any] = {
-        "fn": partial(show_flow, desk),
-        "inputs": [*wishes, brought, shown],
-        "outputs": [viewer, message, shown],
-    }
-    # A box that holds a file takes no drop, so each is emptied as soon as its files have arrived.
-    taken = [dropped, controls.files, controls.names, controls.swap, message]
-    controls.files.upload(partial(take_files, desk), [dropped, controls.files], taken, **quiet)
-    made_up = controls.sample.click(partial(put_scene, desk), None, taken, **quiet)
-    swapped = controls.swap.click(lambda paths: take(desk, paths[::-1]), dropped, taken, **quiet)
-    running = [start(**look, **quiet) for start in (controls.start.click, made_up.then, swapped.then)]
-    controls.stop.click(lambda: say("Stopped. Finished pairs are kept."), None, message, cancels=running, **quiet)
-    viewer.too_large(too_large, None, message, **quiet)
-    controls.weights.upload(
-        partial(bring_weights, desk),
-        [controls.weights, brought],
-        [controls.weights, controls.network, controls.other, brought, message],
-        **quiet,
-    )
-
-
-def take_files(desk: Desk, before: list[Path], dropped: list[str] | None) -> tuple:
-    """`take` of what the input is after a drop."""
-    return take(desk, after_drop(before, [Path(path) for path in dropped or []]))
-
-
-def take(desk: Desk, paths: list[Path]) -> tuple:
-    """The new input, the emptied box, the files' names in their order, the button that swaps two, and the message."""
-    try:
-        message, can_swap = say(desk.describe(paths)), len(paths) == 2
-    except InputError as error:
-        message, can_swap = say_error(error), False
-    labels = {1: ["Input"], 2: ["Frame 1", "Frame 2"]}.get(len(paths), ["First", "Last"])
-    names = [f"{label}: {path.name}" for label, path in zip(labels, paths[:1] + paths[-1:], strict=False)]
-    return paths, None, "".join(map(say, names)), gradio.update(visible=can_swap), message
-
-
-def refuse_large(desk: Desk, name: str, megabytes: float) -> str:
-    """The message line when the browser held a file back."""
-    try:
-        check_size(name, megabytes, desk.limits)
-    except InputError as error:
-        return say_error(error)
-    return say("")
-
-
-def put_scene(desk: Desk) -> tuple:
-    """`take` of the made-up scene, as if it had been dropped."""
-    folder = desk.folder / "scene"
-    folder.mkdir(exist_ok=True)
-    return take(desk, made_up_images(folder))
-
-
-def bring_weights(desk: Desk, path: str, brought: Networks) -> tuple:
-    """The emptied box, both lists of networks, all that the person brought, and the message line."""
-    try:
-        name, network = desk.bring(Path(path), brought)
-    except InputError as error:
-        return None, gradio.skip(), gradio.skip(), gradio.skip(), say_error(error)
-    brought = {**brought, name: network}
-    names = [*desk.networks, *brought]
-    lists = gradio.update(choices=names, value=name), gradio.update(choices=[NOTHING, *names])
-    return None, *lists, brought, say(f"{name}: chosen as the network.")
-
-
-def show_flow(
-    desk: Desk,
-    paths: list[Path],
-    network: str,
-    other: str,
-    first: float | None,
-    count: float,
-    longest: int,
-    brought: Networks,
-    shown: Viewing | None,
-) -> Iterator[tuple]:
-    """The viewer's value, the message line and the view, again and again while pairs are added.
-
-    What is `shown` stays until the first new pair replaces it, so a refused run leaves it as it is.
-    """
-    networks = [network] if other in (NOTHING, network) else [network, other]
-    wish = Wish(paths, networks, int(first or 0), int(count), int(longest))
-    yield gradio.skip(), say("Reading the frames ..."), shown
-    view, started, told = None, time.monotonic(), -SECONDS_BETWEEN_VIEWS
-    try:
-        for view in desk.look(wish, brought):
-            seconds = time.monotonic() - started
-            if view.finished or seconds - told >= SECONDS_BETWEEN_VIEWS:
-                told = seconds
-                yield address(view), say(progress(view, seconds)), view
-                desk.forget(shown)
-    except InputError as error:
-        yield address(view) if view else gradio.skip(), say_error(error), view or shown
 
 
 def say(text: str) -> str:
@@ -232,8 +188,9 @@ def progress(view: Viewing, seconds: float) -> str:
     return f"Pair {done} of {view.total} ..."
 
 
-def serve(page: gradio.Blocks, desk: Desk, host: str, port: int | None) -> None:
+def serve(desk: Desk, host: str, port: int | None) -> None:
     """Answer browsers until interrupted; InputError when the address cannot be used."""
+    page = Page(desk).blocks
     url = launch(page, desk, host, port)
     print(f"The page is at {url} (press Ctrl+C to stop).", flush=True)
     if host not in LOOPBACK:

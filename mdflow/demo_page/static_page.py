@@ -37,31 +37,30 @@ def write_page(
     networks: Mapping[str, FlowNetwork],
     size: tuple[int, int],
     runtime: Path | None,
-    presets: Mapping[str, Plan] | None = None,
-    *,
-    _exported: Mapping[str, bytes] | None = None,  # .mdflow files, by the names that the page shows
+    presets: Mapping[str, Plan],
+    exported: Mapping[str, bytes],
 ) -> None:
-    """Write the page into `folder`, with the networks by the names that it shows, and the presets by their speeds.
+    """Write the page into `folder`, with networks, presets and `exported` .mdflow files by the names that it shows.
 
     size: (height, width) of the frames as a network sees them, and of a camera's; others are scaled to fit.
     runtime: for networks an unpacked onnxruntime-web, else npm brings it. InputError where there is neither, or for a
     network that cannot be exported.
     """
     make_folder(folder)
-    if networks or not (presets or _exported):
+    if networks:
         copy_runtime(folder, runtime)
     listed: list[dict[str, object]] = []
     for number, (name, network) in enumerate(networks.items(), start=1):
         file = f"network{number}.onnx"
         write_model(to_onnx(network, size), folder / file)
         listed.append({"name": name, "file": file, "size": list(size)})
-    for number, (name, content) in enumerate((_exported or {}).items(), start=1):
+    for number, (name, content) in enumerate(exported.items(), start=1):
         write_whole(folder / (file := f"network{number}.mdflow"), content)
         listed.append({"name": name, "weights": file, "size": list(size), "bins": binning_in(content) > 1})
     if presets:
         listed += [{"name": speed, "preset": speed, "size": list(size)} for speed in presets]
         write_whole(folder / "presets.mdflow", packed(presets))
-    if presets or _exported:
+    if presets or exported:
         _copy_parts("presets", folder)
     write_whole(folder / "networks.json", json.dumps(listed).encode())
     _copy_parts("static", folder)

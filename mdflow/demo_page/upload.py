@@ -70,8 +70,11 @@ def open_upload(paths: Sequence[Path], limits: Limits) -> Footage:
         raise InputError(f"{videos[0].name} cannot be combined with other files; drop one video, or images only.")
     if len(paths) == 1 and not videos and not is_stack(paths[0]):
         raise InputError(f"{paths[0].name} is a single frame; drop the second image, or a video.")
-    if videos:
-        check_duration(videos[0], limits)
+    if videos and (seconds := duration(videos[0]) or 0) > limits.seconds:  # by its header
+        raise InputError(
+            f"{videos[0].name} lasts {seconds:.0f} s, and this page takes videos of up to {limits.seconds:g} s; "
+            "cut it, or use `mdflow predict`, which has no limit."
+        )
     return open_footage(paths)
 
 
@@ -92,16 +95,6 @@ def check_size(name: str, megabytes: float, limits: Limits) -> None:
     if megabytes > limits.megabytes:
         raise InputError(
             f"{name} has {megabytes:.0f} MB, and this page takes up to {limits.megabytes} MB; "
-            "cut it, or use `mdflow predict`, which has no limit."
-        )
-
-
-def check_duration(path: Path, limits: Limits) -> None:
-    """Raise InputError when the video's header says that it lasts too long."""
-    seconds = duration(path)
-    if seconds is not None and seconds > limits.seconds:
-        raise InputError(
-            f"{path.name} lasts {seconds:.0f} s, and this page takes videos of up to {limits.seconds:g} s; "
             "cut it, or use `mdflow predict`, which has no limit."
         )
 

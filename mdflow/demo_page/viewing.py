@@ -1,13 +1,10 @@
 """What the page shows of footage: of every pair the frames, and each network's flow, occlusion and confidence."""
 
-from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
-from types import TracebackType
 from typing import Self
 
 import numpy as np
-from torch import Tensor
 
 from mdflow.data.io import write_flow, write_image
 from mdflow.deployment.runtime import ExportedNetwork
@@ -15,8 +12,7 @@ from mdflow.evaluation.quality import label_free_scores
 from mdflow.inference.outputs.results import ColourScale, VideoFile
 from mdflow.inference.outputs.visualize import error_image, flow_to_colour, gray_image, occlusion_image, panel
 from mdflow.inference.predictor import Predictor, image_tensor
-from mdflow.ops.confidence import confidence
-from mdflow.system.storage import make_folder
+from mdflow.system.storage import make_folder, new_file
 
 DIFFERENCE_OF_WHITE = 3.0
 """Pixels between two flows that are shown white: KITTI's bound between right and wrong."""
@@ -33,21 +29,15 @@ class Estimate:
     score: float
 
 
-def confidence_map(image1: Tensor, image2: Tensor, flow12: Tensor, flow21: Tensor) -> Tensor:
-    """How likely the vector of each pixel of frame 1 is right, (B,1,H,W) in [0,1]: mdflow.ops.confidence."""
-    return confidence(image1, image2, flow12, flow21)
-
-
 def estimate(predictor: Predictor | ExportedNetwork, image1: np.ndarray, image2: np.ndarray) -> Estimate:
     """What the network says of two frames (H,W,3) uint8; one that never saw the truth is scored without it."""
     tensor1, tensor2 = image_tensor(image1), image_tensor(image2)
     both = predictor.both(tensor1, tensor2)
-    flow12, flow21, visible1 = both.flow12.cpu(), both.flow21.cpu(), both.visible1.cpu()
-    trust = confidence_map(tensor1, tensor2, flow12, flow21)
+    flow12, flow21 = both.flow12.cpu(), both.flow21.cpu()
     return Estimate(
         flow12[0].permute(1, 2, 0).contiguous().numpy(),
-        visible1[0, 0].numpy() > 0.5,
-        trust[0, 0].numpy(),
+        both.visible1[0, 0].cpu().numpy() > 0.5,
+        both.confidence1[0, 0].cpu().numpy(),
         label_free_scores(tensor1, tensor2, flow12, flow21)["score"],
     )
 
@@ -76,14 +66,10 @@ class Viewing:
         make_folder(self.folder)
         write_image(self.folder / "wheel.png", colour_wheel(WHEEL_SIZE))
         self.film = VideoFile(self.folder / "film.mp4", self.rate)
-        self.open = ExitStack()
-        self.open.callback(self.film.close)
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        self.open.close()
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        self.film.close()
         self.finished = kind is None
 
     def write(self, names: tuple[str, str], image1: np.ndarray, image2: np.ndarray, estimates: list[Estimate]) -> None:
@@ -92,16 +78,15 @@ class Viewing:
         scale = self.scale(*(each.flow12 for each in estimates))
         pictures = {"frame1": image1, "frame2": image2}
         for number, each in enumerate(estimates):
-            make_folder(self.folder / f"flow{number}")
-            write_flow(self.folder / f"flow{number}" / f"{place}.flo", each.flow12)
+            write_flow(new_file(self.folder / f"flow{number}" / str(place), ".flo"), each.flow12)
             pictures[f"colour{number}"] = flow_to_colour(each.flow12, scale)
             pictures[f"occlusion{number}"] = occlusion_image(each.visible1)
             pictures[f"confidence{number}"] = gray_image(each.confidence)
         if len(estimates) == 2:
-            pictures["difference"] = difference_image(*estimates)
+            distance = np.linalg.norm(estimates[0].flow12 - estimates[1].flow12, axis=-1)
+            pictures["difference"] = error_image(distance, largest=DIFFERENCE_OF_WHITE)
         for kind, picture in pictures.items():
-            make_folder(self.folder / kind)
-            write_image(self.folder / kind / f"{place}.{'jpg' if kind.startswith('frame') else 'png'}", picture)
+            write_image(new_file(self.folder / kind / str(place), ".jpg" if "frame" in kind else ".png"), picture)
         self.film.write(names[0], self.figure(pictures, scale))
         scores = [{"score": each.score, "visible": 100 * float(each.visible1.mean())} for each in estimates]
         self.pairs.append({"names": names, "scale": scale, "scores": scores})
@@ -115,7 +100,7 @@ class Viewing:
         ]
         captions = ["frame", f"difference, white {DIFFERENCE_OF_WHITE:g} px"]
         labels = [
-            [captions[number], f"{plain(name)}, full colour {scale:.1f} px", "occluded", "confidence"]
+            [captions[number], f"{name}, full colour {scale:.1f} px", "occluded", "confidence"]
             for number, name in enumerate(self.networks)
         ]
         return panel(rows, labels)
@@ -136,12 +121,6 @@ class Viewing:
         }
 
 
-def difference_image(estimate1: Estimate, estimate2: Estimate) -> np.ndarray:
-    """How far two flows are apart, from black to white at DIFFERENCE_OF_WHITE."""
-    distance = np.linalg.norm(estimate1.flow12 - estimate2.flow12, axis=-1)
-    return error_image(distance, largest=DIFFERENCE_OF_WHITE)
-
-
 def colour_wheel(size: int) -> np.ndarray:
     """The legend of flow_to_colour: the colour of every direction and speed, in a disc of `size` pixels."""
     ends = np.linspace(-1, 1, size, dtype=np.float32)
@@ -149,8 +128,3 @@ def colour_wheel(size: int) -> np.ndarray:
     wheel = flow_to_colour(flow, largest=1)
     wheel[np.linalg.norm(flow, axis=-1) > 1] = 255
     return wheel
-
-
-def plain(text: str) -> str:
-    """The text in ASCII: a film's captions have no other letters."""
-    return text.encode("ascii", "replace").decode()

@@ -92,7 +92,7 @@ def runtime(tmp_path):
 
 def test_a_page_has_its_networks_and_the_runtime(tmp_path, runtime, ladderflow_to_export):
     names = ["<b>light</b>", "other"]
-    write_page(tmp_path / "page", dict.fromkeys(names, ladderflow_to_export), SIZE, runtime)
+    write_page(tmp_path / "page", dict.fromkeys(names, ladderflow_to_export), SIZE, runtime, {}, {})
     listed = json.loads((tmp_path / "page" / "networks.json").read_text())
     assert [one["name"] for one in listed] == names
     assert all((tmp_path / "page" / one["file"]).stat().st_size > 10**5 for one in listed)
@@ -103,13 +103,13 @@ def test_a_page_has_its_networks_and_the_runtime(tmp_path, runtime, ladderflow_t
 def test_a_runtime_that_lacks_a_file_is_refused(tmp_path, runtime):
     (runtime / "dist" / RUNTIME[1]).unlink()
     with pytest.raises(InputError, match=f"has no {RUNTIME[1]}"):
-        write_page(tmp_path / "page", {}, SIZE, runtime)
+        static_page.copy_runtime(tmp_path, runtime)
 
 
 def test_without_npm_there_is_a_way_out(tmp_path, monkeypatch):
     monkeypatch.setattr(static_page.shutil, "which", lambda name: None)
     with pytest.raises(InputError, match=r"install Node\.js, or give an unpacked onnxruntime-web package by --runtime"):
-        write_page(tmp_path / "page", {}, SIZE, None)
+        static_page.copy_runtime(tmp_path, None)
 
 
 def test_a_folder_with_something_in_it_is_not_written_into(tmp_path, capsys):
@@ -171,7 +171,7 @@ def test_the_browser_gives_the_flow_of_the_network(browser, tmp_path, ladderflow
     program("npm")
     served = by_nginx if Path("/etc/nginx/mime.types").exists() else by_python
     network = ladderflow_to_export
-    write_page(tmp_path / "page", {"light": network}, SIZE, None)
+    write_page(tmp_path / "page", {"light": network}, SIZE, None, {}, {})
     pair = Synthetic(1, SIZE, (2, 4), texture_count=4)[0]
     for name, image in (("a", pair.image1), ("b", pair.image2)):
         write_image(tmp_path / f"{name}.png", image)

@@ -154,7 +154,7 @@ def test_an_exported_network_gives_its_flow_beside_a_preset(page, tmp_path):
 def test_a_page_knows_which_file_bins_whatever_its_version(tmp_path, binning, head):
     network = load("fastflownet", binning=binning, shrink=2, fine_iterations=0, head=head)
     content = packed({"own": exported_plan(network)})
-    write_page(tmp_path, {}, (64, 64), None, _exported={"whole": content, "cut": content[:1000], "empty": b""})
+    write_page(tmp_path, {}, (64, 64), None, {}, {"whole": content, "cut": content[:1000], "empty": b""})
     assert [one["bins"] for one in json.loads((tmp_path / "networks.json").read_text())] == [binning > 1, False, False]
 
 

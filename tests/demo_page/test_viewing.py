@@ -6,8 +6,9 @@ import torch
 
 from mdflow.data.decoding.video import Video
 from mdflow.data.io import read_flow, read_image
-from mdflow.demo_page.viewing import Estimate, Viewing, colour_wheel, confidence_map, estimate
+from mdflow.demo_page.viewing import Estimate, Viewing, colour_wheel, estimate
 from mdflow.inference.predictor import Predictor
+from mdflow.ops.confidence import confidence
 from tests.pictures import constant_flow, shifted_pair
 from tests.toy import Translation
 
@@ -31,8 +32,8 @@ def make_view(folder, networks: int) -> Viewing:
 def test_confidence_is_high_where_the_flow_is_right_and_low_where_the_directions_disagree():
     image1, image2 = shifted_pair(3, -2, 40, 60)
     right, back = constant_flow(3, -2, 40, 60), constant_flow(-3, 2, 40, 60)
-    assert confidence_map(image1, image2, right, back)[..., 8:-8, 8:-8].min() > 0.95
-    assert confidence_map(image1, image2, right, right)[..., 8:-8, 8:-8].max() < 0.2
+    assert confidence(image1, image2, right, back)[..., 8:-8, 8:-8].min() > 0.95
+    assert confidence(image1, image2, right, right)[..., 8:-8, 8:-8].max() < 0.2
 
 
 def test_an_estimate_has_the_frames_size_and_scores_the_right_flow_better():
@@ -42,6 +43,7 @@ def test_an_estimate_has_the_frames_size_and_scores_the_right_flow_better():
     assert right.visible1.shape == right.confidence.shape == (40, 60)
     assert (right.flow12[5, 7] == [3, -2]).all()
     assert right.score < wrong.score
+    assert right.confidence.mean() > wrong.confidence.mean()
 
 
 def test_a_view_holds_all_that_the_viewer_asks_for(tmp_path):
