@@ -7,7 +7,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from mdflow.data.datasets.files import is_film, is_image, natural
+from mdflow.data.datasets.folders import is_film, is_image, natural
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES, VIDEO_SUFFIXES
 from mdflow.data.decoding.stacks import is_stack
 from mdflow.data.decoding.streams import duration

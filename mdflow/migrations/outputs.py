@@ -10,7 +10,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from mdflow.data.datasets.written import PREDICTED, TRACKS_HEADER, beginning, has_flow_pictures
+from mdflow.data.datasets.written import PREDICTED, TRACKS_HEADER, has_flow_pictures
+from mdflow.data.decoding.pixels import beginning
 from mdflow.errors import InputError
 from mdflow.system.ownership import json_lines
 

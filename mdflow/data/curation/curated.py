@@ -9,7 +9,8 @@ from tqdm import tqdm
 
 from mdflow.data.curation.contact import contact_sheet
 from mdflow.data.curation.curate import Curation
-from mdflow.data.datasets.files import FileDataset, PairFiles, require_folder
+from mdflow.data.datasets.files import FileDataset, PairFiles
+from mdflow.data.datasets.folders import require_folder
 from mdflow.data.datasets.frames import open_clip
 from mdflow.data.io import write_image
 from mdflow.errors import InputError

@@ -2,7 +2,8 @@
 
 from pathlib import Path
 
-from mdflow.data.datasets.files import FileDataset, PairFiles, entries, natural, require_folder
+from mdflow.data.datasets.files import FileDataset, PairFiles
+from mdflow.data.datasets.folders import entries, natural, require_folder
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home

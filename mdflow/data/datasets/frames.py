@@ -7,7 +7,8 @@ from pathlib import Path
 
 import numpy as np
 
-from mdflow.data.datasets.files import FileDataset, PairFiles, folders_below, list_folders, list_images, require_folder
+from mdflow.data.datasets.files import FileDataset, PairFiles
+from mdflow.data.datasets.folders import folders_below, list_folders, list_images, require_folder
 from mdflow.data.decoding.levels import say_once
 from mdflow.data.decoding.stacks import STACK_SUFFIXES, Stack
 from mdflow.data.decoding.video import Video

@@ -2,7 +2,8 @@
 
 from pathlib import Path
 
-from mdflow.data.datasets.files import FileDataset, PairFiles, if_there, list_images, require_folder, successive
+from mdflow.data.datasets.files import FileDataset, PairFiles
+from mdflow.data.datasets.folders import if_there, list_images, require_folder, successive
 from mdflow.system.paths import at_home
 
 

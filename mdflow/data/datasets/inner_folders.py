@@ -8,7 +8,8 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from mdflow.data.datasets import kitti, middlebury, sintel, spring
-from mdflow.data.datasets.files import FileDataset, list_folders
+from mdflow.data.datasets.files import FileDataset
+from mdflow.data.datasets.folders import list_folders
 from mdflow.data.datasets.hd1k import Hd1k
 from mdflow.data.datasets.things import SceneFlow, ThingsSubset
 from mdflow.errors import InputError

@@ -4,15 +4,13 @@ import re
 from pathlib import Path
 from typing import Any
 
-from mdflow.data.datasets.files import (
-    FileDataset,
-    PairFiles,
+from mdflow.data.datasets.files import FileDataset, PairFiles, require_cameras
+from mdflow.data.datasets.folders import (
     first_there,
     if_there,
     image_at,
     list_folders,
     list_images,
-    require_cameras,
     require_folder,
     successive,
 )

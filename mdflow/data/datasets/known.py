@@ -5,7 +5,7 @@ from pathlib import Path
 
 from mdflow.data.curation.curated import Curated
 from mdflow.data.datasets.chairs import FlyingChairs
-from mdflow.data.datasets.files import entries, list_folders
+from mdflow.data.datasets.folders import entries, list_folders
 from mdflow.data.datasets.frames import Frames
 from mdflow.data.datasets.hd1k import Hd1k
 from mdflow.data.datasets.inner_folders import part_at

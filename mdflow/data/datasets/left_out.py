@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
-from mdflow.data.datasets.files import all_folders, entries, folders_below, is_film, list_folders, list_images
+from mdflow.data.datasets.folders import all_folders, entries, folders_below, is_film, list_folders, list_images
 from mdflow.data.datasets.written import PREDICTED, has_flow_pictures, is_written_folder
 from mdflow.data.decoding.levels import say_once
 from mdflow.data.decoding.stacks import is_stack

@@ -2,7 +2,8 @@
 
 from pathlib import Path
 
-from mdflow.data.datasets.files import FileDataset, PairFiles, if_there, image_at, list_folders, require_folder
+from mdflow.data.datasets.files import FileDataset, PairFiles
+from mdflow.data.datasets.folders import if_there, image_at, list_folders, require_folder
 from mdflow.system.paths import at_home
 
 FOLDERS = {"other": ("other-data", "other-gt-flow"), "eval": ("eval-data", "eval-gt-flow")}

@@ -6,16 +6,8 @@ from collections.abc import Iterator
 from itertools import islice
 from pathlib import Path
 
-from mdflow.data.datasets.files import (
-    FileDataset,
-    PairFiles,
-    entries,
-    folders_below,
-    list_folders,
-    list_images,
-    natural,
-    require_folder,
-)
+from mdflow.data.datasets.files import FileDataset, PairFiles
+from mdflow.data.datasets.folders import entries, folders_below, list_folders, list_images, natural, require_folder
 from mdflow.data.decoding.pixels import beginning
 from mdflow.data.sequences.beside import is_beside
 from mdflow.data.sequences.films import arrange

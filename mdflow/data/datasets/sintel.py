@@ -2,16 +2,8 @@
 
 from pathlib import Path
 
-from mdflow.data.datasets.files import (
-    FileDataset,
-    PairFiles,
-    first_there,
-    if_there,
-    list_folders,
-    list_images,
-    require_folder,
-    successive,
-)
+from mdflow.data.datasets.files import FileDataset, PairFiles
+from mdflow.data.datasets.folders import first_there, if_there, list_folders, list_images, require_folder, successive
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
 

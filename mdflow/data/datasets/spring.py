@@ -2,17 +2,8 @@
 
 from pathlib import Path
 
-from mdflow.data.datasets.files import (
-    FileDataset,
-    PairFiles,
-    first_there,
-    if_there,
-    list_folders,
-    list_images,
-    require_cameras,
-    require_folder,
-    successive,
-)
+from mdflow.data.datasets.files import FileDataset, PairFiles, require_cameras
+from mdflow.data.datasets.folders import first_there, if_there, list_folders, list_images, require_folder, successive
 from mdflow.system.paths import at_home
 
 

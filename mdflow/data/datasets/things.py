@@ -2,16 +2,14 @@
 
 from pathlib import Path
 
-from mdflow.data.datasets.files import (
-    FileDataset,
-    PairFiles,
+from mdflow.data.datasets.files import FileDataset, PairFiles, require_cameras
+from mdflow.data.datasets.folders import (
     entries,
     first_there,
     if_there,
     image_at,
     list_images,
     natural,
-    require_cameras,
     require_folder,
     successive,
 )

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import numpy as np
 
-from mdflow.data.datasets.files import entries, folders_below, is_film, list_folders, list_images, natural
+from mdflow.data.datasets.folders import entries, folders_below, is_film, list_folders, list_images, natural
 from mdflow.data.datasets.frames import FrameFolder, open_clip, say_if_paired
 from mdflow.data.datasets.left_out import frames_beside_videos, say_left_out
 from mdflow.data.decoding.levels import say_once

@@ -15,7 +15,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from mdflow.data.datasets.files import entries, natural
+from mdflow.data.datasets.folders import entries, natural
 from mdflow.data.decoding.damage import Damage
 from mdflow.data.decoding.formats import read_npy
 from mdflow.data.decoding.pixels import decode_picture

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from os.path import commonpath
 from pathlib import Path
 
-from mdflow.data.datasets.files import is_image, list_images
+from mdflow.data.datasets.folders import is_image, list_images
 from mdflow.data.datasets.frames import clip_folders, folders_of_frames, frames_below, say_if_paired
 from mdflow.data.datasets.known import LABELLED, known_layout
 from mdflow.data.datasets.left_out import frames_beside_videos, say_left_out, say_written

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from mdflow.data.datasets.files import entries, is_image, list_folders, list_images, natural, of_system
+from mdflow.data.datasets.folders import entries, is_image, list_folders, list_images, natural, of_system
 from mdflow.data.datasets.left_out import say_left_out
 from mdflow.data.decoding.damage import refuse_stranger
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES

@@ -12,7 +12,7 @@ from typing import Any
 
 from tqdm import tqdm
 
-from mdflow.data.datasets.files import list_images
+from mdflow.data.datasets.folders import list_images
 from mdflow.data.reading.footage import Footage, open_footage
 from mdflow.data.sample import evenly
 from mdflow.errors import InputError

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from pathlib import Path
 
-from mdflow.data.datasets.files import entries
+from mdflow.data.datasets.folders import entries
 from mdflow.data.reading.footage import Footage
 from mdflow.errors import InputError
 from mdflow.system.ownership import OutputFolder

@@ -8,7 +8,7 @@ from typing import Any
 
 from tqdm import tqdm
 
-from mdflow.data.datasets.files import entries
+from mdflow.data.datasets.folders import entries
 from mdflow.data.reading.footage import Footage
 from mdflow.errors import InputError
 from mdflow.inference.outputs.disk import DiskUse, input_files, require_empty_folder
