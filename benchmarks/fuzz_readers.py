@@ -18,7 +18,7 @@ from mdflow.networks import create
 from mdflow.networks.checkpoint import read_network, save_network
 from mdflow.system.settings import build, dump
 from mdflow.training.runs.folder import read_checkpoint
-from teachers.release import read_release
+from teachers.state_dicts import read_states
 
 Read = Callable[[Path], object]
 
@@ -148,7 +148,7 @@ def read_tar(path: Path) -> object:
 SPECIAL: dict[str, tuple[Read, Callable[[Path], None], Callable[[bytes], bytes]]] = {
     "config.yaml": (read_config, write_config, as_it_is),
     "weights.safetensors": (read_network, write_weights, as_it_is),
-    "released.pth": (read_release, write_release, as_it_is),
+    "released.pth": (read_states, write_release, as_it_is),
     "checkpoint": (read_checkpoint, write_checkpoint, right_digest),
     "packed": (read_packed, write_packed, as_it_is),
     "shard.tar.npy": (read_shard_index, write_index, as_it_is),

@@ -12,40 +12,11 @@ from mdflow.networks.checkpoint import described_in, has_head, load_weights, rea
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import is_code, refuse_own
 from mdflow.system.values import named
-from teachers import (
-    deqflow,
-    fastflownet,
-    from_ptlflow,
-    from_raft,
-    from_torchvision,
-    gma,
-    imported,
-    lightflow,
-    liteflownet2,
-    origin,
-    published_weights,
-    pwcnet,
-    raft,
-    raft_mdflow,
-    raft_small,
-)
+from teachers import from_ptlflow, from_raft, from_torchvision, imported, origin, published_weights
 from teachers.recognise import network_of, recognised
-from teachers.release import Release, State, benchmarks_in, read_states, without_wrapper
+from teachers.release import RELEASES
+from teachers.state_dicts import State, read_states, without_wrapper
 
-RELEASES: dict[str, Release] = {
-    "fastflownet": fastflownet.RELEASE,
-    "raft": raft.RELEASE,
-    "raft_small": raft_small.RELEASE,
-    "raft_mdflow": raft_mdflow.RELEASE,
-    "gma": gma.RELEASE,
-    "pwcnet": pwcnet.RELEASE,
-    "lightflow": lightflow.RELEASE,
-    "liteflownet2": liteflownet2.RELEASE,
-    "deqflow": deqflow.BASE,
-    "deqflow_large": deqflow.LARGE,
-    "deqflow_huge": deqflow.HUGE,
-    "deqflow_gigantic": deqflow.GIGANTIC,
-}
 KNOWN = [*dict.fromkeys([*NETWORKS, *RELEASES])]
 WEIGHTS = Path(__file__).parent / "weights"
 _KNOW_ROADS = "fastflownet", "raft"
@@ -78,15 +49,15 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
         options = ({"seen_side": 0} if options.keys() & {"shrink", "binning"} else {}) | options
     if checkpoint is not None and not has_publisher(name):
         require_file(Path(checkpoint))
-    benchmarks = benchmarks_in(Path(checkpoint).stem) if checkpoint and has_publisher(name) else ()
-    if name in from_torchvision.RELEASES and checkpoint is not None and Path(checkpoint).is_file():
-        name = from_torchvision.RELEASES[name].network
+    benchmarks = origin.benchmarks_in(Path(checkpoint).stem) if checkpoint and has_publisher(name) else ()
+    if checkpoint is not None and Path(checkpoint).is_file():
+        name = from_torchvision.OURS.get(name, name)
     if is_code(name):
         network = _source_of(name).load(name, None if checkpoint is None else Path(checkpoint), options)
     elif checkpoint is None:
         network = load_shipped(name, options)
     elif Path(checkpoint).suffix == ".safetensors":
-        network = load_own(name, Path(checkpoint), options)
+        network = restore_named(name, [read_network(Path(checkpoint))], options, Path(checkpoint))
     else:
         network = load_release(name, Path(checkpoint), options)
     network._trained_on = network._trained_on or benchmarks
@@ -144,8 +115,7 @@ def weights_to_fetch(name: str, checkpoint: str | Path) -> published_weights.Wei
     name = known_name(name)
     if name.startswith("ptlflow:") and ":" not in str(checkpoint):
         return None
-    ours = from_torchvision.RELEASES[name].network if name in from_torchvision.RELEASES else name
-    return published_weights.weights_of(ours, checkpoint)
+    return published_weights.weights_of(from_torchvision.OURS.get(name, name), checkpoint)
 
 
 def option_names(name: str) -> list[str]:
@@ -239,11 +209,6 @@ def load_shipped(name: str, options: dict[str, object]) -> FlowNetwork:
     raise InputError(f"mdflow ships no weights for '{name}'; give a checkpoint file.{where_to_find(name)}")
 
 
-def load_own(name: str, path: Path, options: dict[str, object]) -> FlowNetwork:
-    """The network that mdflow.networks.checkpoint.save_network wrote."""
-    return restore_named(name, [read_network(path)], options, path)
-
-
 def restore_named(
     name: str, found: list[tuple[str, dict[str, object], State]], options: dict[str, object], path: Path
 ) -> FlowNetwork:
@@ -268,12 +233,12 @@ def load_release(name: str, path: Path, options: dict[str, object]) -> FlowNetwo
     if name not in RELEASES:
         raise InputError(f"No release of '{name}' is known; give a .safetensors file instead of '{path}'.")
     if name == "lightflow" and "div_flow" not in options:
-        options = lightflow.options_in(path) | options
+        options = origin.lightflow_options(path) | options
     state = without_wrapper(saved[0])
     try:
         return _load_unnamed(name, state, options, path)
     except InputError as error:
-        if (other := network_of(state, RELEASES)) not in (None, RELEASES[name].network):
+        if (other := network_of(state)) not in (None, RELEASES[name].network):
             raise InputError(
                 f"The weights in '{path}' do not fit '{name}': they are those of '{other}'; choose that network."
             ) from error

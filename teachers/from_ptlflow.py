@@ -12,7 +12,7 @@ from mdflow.errors import InputError, hint, missing
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import OwnNetwork, reason
 from teachers.imported import from_file
-from teachers.release import benchmarks_in
+from teachers.origin import benchmarks_in
 
 # The weights that are taken unless others are named: first those that were tuned on no benchmark.
 PREFERRED = ("things", "zero_shot", "mixed", "mix", "sintel")

@@ -10,7 +10,7 @@ from mdflow.migrations.weights import all_options
 from mdflow.networks.checkpoint import read_network
 from mdflow.networks.raft import SIZES
 from mdflow.networks.raft_aggregation import MotionAggregation
-from teachers.release import State
+from teachers.state_dicts import State
 
 NAMES = "gma", "deqflow"
 UPDATE = "deqflow_update.safetensors"  # the tensors of DEQ-Flow that differ from RAFT's

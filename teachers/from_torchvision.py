@@ -9,10 +9,10 @@ from mdflow.migrations.weights import all_options
 from mdflow.networks.checkpoint import load_weights
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import reason
-from teachers import raft, raft_small
-from teachers.release import Release, benchmarks_in
+from teachers.origin import benchmarks_in
+from teachers.release import RELEASES, Release
 
-RELEASES = {"torchvision:raft_large": raft.RELEASE, "torchvision:raft_small": raft_small.RELEASE}
+OURS = {"torchvision:raft_large": "raft", "torchvision:raft_small": "raft_small"}
 USUAL = "C_T_V2"  # of FlyingChairs and FlyingThings3D; raft_large's DEFAULT has also learned Sintel and KITTI
 
 log = logging.getLogger(__name__)
@@ -20,9 +20,9 @@ log = logging.getLogger(__name__)
 
 def release_of(name: str) -> Release:
     """The release of the same architecture; InputError for an unknown name."""
-    if name not in RELEASES:
-        raise InputError(f"Unknown network '{name}': {hint(name, RELEASES)}")
-    return RELEASES[name]
+    if name not in OURS:
+        raise InputError(f"Unknown network '{name}': {hint(name, OURS)}")
+    return RELEASES[OURS[name]]
 
 
 def untrained(name: str, options: dict[str, object]) -> FlowNetwork:

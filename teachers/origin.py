@@ -1,11 +1,12 @@
-"""What only a released file's name or checksum tells: how it takes its images, and which benchmarks it has learned."""
+"""What a released file tells beside its tensors: how it takes its images, and which benchmarks it has learned."""
 
 import re
 from pathlib import Path
 
+from mdflow.errors import InputError
+from mdflow.system.pickled import read_pickled
 from teachers import published_weights
 from teachers.download import has_checksum
-from teachers.release import benchmarks_in
 
 # Both repositories have a fastflownet_chairs.pth; MDFlow's is known by its checksum.
 OF_FASTFLOWNET = re.compile(r"fastflownet_(chairs|things3d|ft_(mix|sintel|kitti))")
@@ -40,3 +41,27 @@ def benchmarks_of(release: str, path: Path) -> tuple[str, ...]:
     if release == "raft_mdflow" or (release == "fastflownet" and not OF_FASTFLOWNET.search(path.name.lower())):
         return ()
     return ("sintel",) if path.name == "pwc_net.pth.tar" else benchmarks_in(path.stem)
+
+
+def benchmarks_in(weights: str) -> tuple[str, ...]:
+    """The benchmarks that published weights were likely trained on, by their name.
+
+    RAFT's schedule, which most follow, mixes three of them in its stage "sintel", and later stages start from that.
+    """
+    words = set(re.findall("[a-z]+", weights.lower()))
+    if words.isdisjoint({"skht", "tskh", "sintel", "kitti", "spring", "mix", "mixed"}):
+        return ()
+    return "sintel", "kitti", "hd1k", *(words & {"spring"})
+
+
+def lightflow_options(path: Path) -> dict[str, object]:
+    """The div_flow that FlowNetL's training saves beside the weights; its command line leaves that a string."""
+    content = read_pickled(path.read_bytes(), path)
+    if not isinstance(content, dict) or "div_flow" not in content:
+        return {}
+    try:
+        return {"div_flow": float(content["div_flow"])}
+    except (TypeError, ValueError) as error:
+        raise InputError(
+            f"'{path}' has the div_flow {content['div_flow']!r}, expected a number; give the option div_flow."
+        ) from error

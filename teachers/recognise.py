@@ -10,7 +10,8 @@ from mdflow.migrations.weights import all_options
 from mdflow.networks import create
 from mdflow.networks.checkpoint import load_weights
 from mdflow.networks.network import FlowNetwork
-from teachers.release import Release, State
+from teachers.release import RELEASES
+from teachers.state_dicts import State
 
 MOTION = 4  # pixels, to the right
 SIZE = (128, 192)
@@ -43,9 +44,9 @@ def recognised(name: str, state: State, candidates: list[dict[str, object]], pat
     return chosen
 
 
-def network_of(state: State, releases: dict[str, Release]) -> str | None:
+def network_of(state: State) -> str | None:
     """The first network whose parameters are all in the state, under its release's keys or under ours."""
-    for release in releases.values():
+    for release in RELEASES.values():
         needed = _shapes(dict(create(release.network, **release.options).named_parameters()))
         if needed <= _shapes(state) or needed <= _shapes(release.convert(state)):
             return release.network

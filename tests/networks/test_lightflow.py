@@ -4,8 +4,7 @@ import torch
 from mdflow.errors import InputError
 from mdflow.networks import create
 from teachers import load
-from teachers.lightflow import BLOCKS
-from teachers.release import rename
+from teachers.layouts import LIGHTFLOW, rename
 
 
 def test_one_value_cannot_be_normalised():
@@ -16,7 +15,7 @@ def test_one_value_cannot_be_normalised():
 
 
 def save_as_released(network, path, div_flow):
-    state = rename(network.state_dict(), {rf"{ours}\.": f"{theirs}." for theirs, ours in BLOCKS.items()})
+    state = rename(network.state_dict(), {rf"{ours}\.": f"{theirs}." for theirs, ours in LIGHTFLOW.items()})
     torch.save({"arch": "flownetl", "state_dict": state, "div_flow": div_flow}, path)
     return path
 
