@@ -1,4 +1,4 @@
-"""Fixed points x = f(x): solvers, gradients through them, and how contractive f is.
+"""Fixed points x = f(x): solvers, and gradients through them.
 
 The solvers are those of deep equilibrium models (Bai et al., NeurIPS 2019): plain iteration, Anderson's
 acceleration (regularised, as in their code) and Broyden's method. All items of a batch are solved at
@@ -167,20 +167,3 @@ def implicit_gradient(function: Function, point: Tensor, solver: str, stop: Stop
     if state.requires_grad:
         state.register_hook(solve_adjoint)
     return state
-
-
-def spectral_radius(function: Function, state: Tensor, iterations: int = 75) -> Tensor:
-    """Size of the largest eigenvalue of f's Jacobian at `state`, (B,), by power iteration.
-
-    Below 1 plain iteration converges near the state. It is the mean growth over the later half of the iterations: the
-    leading eigenvalues of a recurrent cell may be a complex pair, which turns the vector as it grows.
-    """
-    with torch.enable_grad():
-        point = state.detach().requires_grad_()
-        value = function(point)
-    vector, growths = torch.randn_like(point), []
-    for _ in range(iterations):
-        vector = vector / vector.flatten(1).norm(dim=1).view(-1, *[1] * (state.dim() - 1))
-        vector = torch.autograd.grad(value, point, vector, retain_graph=True)[0]
-        growths.append(vector.flatten(1).norm(dim=1))
-    return torch.stack(growths[iterations // 2 :]).log().mean(dim=0).exp()

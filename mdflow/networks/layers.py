@@ -14,7 +14,6 @@ from mdflow.networks.convolution import Convolution, link, takes_float, takes_ha
 from mdflow.ops.geometry import enlarge, interpolated, is_recorded, warp
 from mdflow.ops.layout import in_fast_layout, in_safe_layout
 
-HALF = (torch.bfloat16, torch.float16)
 LARGEST = 2**23  # pixels of an enlarged frame; the maps of larger ones would take ten gigabytes and more
 PIXELS = (1, 2, 3)  # channels and pixels of each item of a batch
 PLACES = (2, 3)
@@ -127,20 +126,14 @@ def joined(*maps: Tensor) -> Tensor:
 
 
 def shuffle_channels(x: Tensor, groups: int) -> Tensor:
-    """F.channel_shuffle: channel c of group g to place c·groups + g.
-
-    In half precision a product with a permutation, which is exact too and takes two thirds of the time.
-    """
+    """F.channel_shuffle: channel c of group g to place c·groups + g."""
     if groups == 1:
         return x
     if is_recorded():
         return F.channel_shuffle(x, groups)
-    if x.dtype not in HALF:
-        # Of channels that are last in memory in half of the time.
-        shuffled = x.movedim(1, -1).unflatten(-1, (groups, -1)).transpose(-1, -2).flatten(-2).contiguous()
-        return in_safe_layout(shuffled.movedim(-1, 1))
-    order = F.channel_shuffle(torch.eye(x.shape[1], dtype=x.dtype, device=x.device)[None], groups)[0]
-    return F.conv2d(x, order[..., None, None])
+    # Of channels that are last in memory in half of the time.
+    shuffled = x.movedim(1, -1).unflatten(-1, (groups, -1)).transpose(-1, -2).flatten(-2).contiguous()
+    return in_safe_layout(shuffled.movedim(-1, 1))
 
 
 def normalize_features(features1: Tensor, features2: Tensor) -> tuple[Tensor, Tensor]:

@@ -25,16 +25,14 @@ class MotionAggregation(nn.Module):
         self.value = Convolution(motion, motion, 1, bias=False)
         self.gain = nn.Parameter(torch.zeros(1))
 
-    def attention(self, context: Tensor) -> Tensor:
-        """Weights (B,N,N) of all pixels for each pixel; the same for all iterations."""
-        query, key = self.query_key(context).flatten(2).chunk(2, dim=1)
-        return (query.transpose(1, 2) @ key * query.shape[1] ** -0.5).softmax(dim=2)
+    def attention(self, context: Tensor) -> Attention:
+        """Weights (B,N,N) of all pixels for each pixel, or of large frames the queries and keys (B,1,N,C) for them.
 
-    def _attention_or_factors(self, context: Tensor) -> Attention:
-        """The `attention`, or of large frames the queries and keys (B,1,N,C) for it."""
-        if is_recorded() or len(context) * (context.shape[2] * context.shape[3]) ** 2 <= _KEPT:
-            return self.attention(context)
+        They are the same for all iterations.
+        """
         query, key = self.query_key(context).flatten(2).chunk(2, dim=1)
+        if is_recorded() or len(context) * (context.shape[2] * context.shape[3]) ** 2 <= _KEPT:
+            return (query.transpose(1, 2) @ key * query.shape[1] ** -0.5).softmax(dim=2)
         return _as_rows(query), _as_rows(key)
 
     def forward(self, motion: Tensor, attention: Attention) -> Tensor:

@@ -98,7 +98,7 @@ class UpdateBlock(nn.Module):
 
     def prepare(self, context: Tensor) -> ContextTerms:
         """What can be computed of the context features once for all iterations."""
-        attention = None if self.aggregation is None else self.aggregation._attention_or_factors(context)
+        attention = None if self.aggregation is None else self.aggregation.attention(context)
         return ContextTerms([gru.context(context) for gru in self.grus], attention)
 
     def forward(self, hidden: Tensor, terms: ContextTerms, cost: Tensor, flow: Tensor) -> tuple[Tensor, Tensor]:

@@ -7,7 +7,6 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-FEW_CHANNELS = 16  # up to so many an exported sampling is no faster as a table of rows
 _COLOURS = 3
 # With channels last, Apple's GPUs raise, abort or compute wrongly in BatchNorm, pooling and grid_sample
 # (pytorch#175189, #188371, #175190 and #174339).
@@ -45,20 +44,9 @@ def sample(image: Tensor, points: Tensor, padding: str = "zeros", align_corners:
     """
     height, width = image.shape[-2:]
     scale = constant([2 / max(width - 1, 1), 2 / max(height - 1, 1)], points).view(1, 2, 1, 1)
-    if is_exporting() and image.shape[1] > FEW_CHANNELS:
-        size = vector([width, height], points).view(1, 2, 1, 1)
-        return gathered_sampling(image, points if align_corners else (points * scale * size - 1) / 2, padding)
     grid = (points * scale - 1).permute(0, 2, 3, 1)
     image = image.contiguous() if image.device.type in CHANNELS_FIRST else image
     return F.grid_sample(image, grid, padding_mode=padding, align_corners=align_corners)
-
-
-def gathered_sampling(image: Tensor, points: Tensor, padding: str) -> Tensor:
-    """As `sample`, for an export: the four pixels around each point are rows of a table, the channels last.
-
-    ONNX Runtime copies rows of 32 or 64 channels in a half or a quarter of the time that its GridSample takes.
-    """
-    return _gathered(image, 0, points, padding)
 
 
 def warp(
@@ -243,7 +231,7 @@ def quotient(integers: Tensor, divisor: Tensor) -> Tensor:
     return exact
 
 
-def _gathered(image: Tensor, pixels: Tensor | int, offsets: Tensor, padding: str) -> Tensor:
+def _gathered(image: Tensor, pixels: Tensor, offsets: Tensor, padding: str) -> Tensor:
     """Bilinear values (B,C,h,w) of image (B,C,H,W) at integer pixels (1,2,h,w) plus offsets (B,2,h,w), both (x, y).
 
     A runtime may compute all floats in 16 bits. In column 300 float16 has steps of 0.25 px and bfloat16 of 2 px, so
@@ -262,6 +250,7 @@ def _gathered(image: Tensor, pixels: Tensor | int, offsets: Tensor, padding: str
         right, down = fraction.flatten(2).split([1, 1], 1)
         upper, lower = (lerp(planes.gather(2, at), planes.gather(2, at + 1), right) for at in (index, index + columns))
         return lerp(upper, lower, down).unflatten(2, offsets.shape[-2:])
+    # ONNX Runtime copies rows of 32 or 64 channels in a half or a quarter of the time that its GridSample takes.
     table = padded.permute(0, 2, 3, 1).reshape(-1, channels)
     index = (torch.arange(batch, device=image.device).view(batch, 1, 1, 1) * (rows * columns) + index).flatten()
     right, down = fraction[:, :1].reshape(-1, 1), fraction[:, 1:].reshape(-1, 1)

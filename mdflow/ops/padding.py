@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 
 import torch.nn.functional as F
 from torch import Tensor
@@ -11,7 +12,6 @@ from mdflow.ops.geometry import interpolated, resize_flow
 from mdflow.ops.layout import in_safe_layout
 
 Size = tuple[int, int]
-SMALL = 0.4
 
 
 @dataclass(frozen=True)
@@ -55,8 +55,7 @@ class Fit:
 
 def pad(original: Size, stride: int) -> Fit:
     """RAFT's way for Sintel (Teed & Deng 2020): padded on all sides to the next multiples of the stride."""
-    height, width = _missing(original, stride)
-    return Fit(original, original, width // 2, width - width // 2, height // 2, height - height // 2)
+    return _centred(original, original, stride)
 
 
 def pad_bottom(original: Size, stride: int) -> Fit:
@@ -82,35 +81,13 @@ def own(original: Size, stride: int) -> Fit:
     A small frame would otherwise be mostly padding, and the coarsest level of a pyramid a single pixel.
     """
     enlarge = min(max(4 * stride / min(original), 1), 4)
-    inner = tuple(round(length * enlarge) for length in original)
-    height, width = _missing(inner, stride)
-    return Fit(original, inner, width // 2, width - width // 2, height // 2, height - height // 2)
+    return _centred(original, (round(original[0] * enlarge), round(original[1] * enlarge)), stride)
 
 
-def small(original: Size, stride: int) -> Fit:
-    """`pad`, of frames at SMALL of their size: a seventh of the time, for a flow that is refined behind the network."""
-    return _shrunk(original, stride, SMALL)
-
-
-def half(original: Size, stride: int) -> Fit:
-    """`pad`, of frames at half of their size, for a flow that is reviewed behind the network."""
-    return _shrunk(original, stride, 0.5)
-
-
-def quarter(original: Size, stride: int) -> Fit:
-    """`pad`, of frames at a quarter of their size, for a flow that is reviewed behind the network."""
-    return _shrunk(original, stride, 0.25)
-
-
-def eighth(original: Size, stride: int) -> Fit:
-    """`pad`, of frames at an eighth of their size, for a flow that is reviewed behind the network."""
-    return _shrunk(original, stride, 0.125)
-
-
-def _shrunk(original: Size, stride: int, share: float) -> Fit:
-    inner = tuple(max(round(share * length), 1) for length in original)
-    height, width = _missing(inner, stride)
-    return Fit(original, inner, width // 2, width - width // 2, height // 2, height - height // 2, by_area=True)
+def shrunk(original: Size, stride: int, share: float) -> Fit:
+    """`pad`, of frames at a share of their size, for a flow that is refined behind the network."""
+    height, width = (max(round(share * length), 1) for length in original)
+    return _centred(original, (height, width), stride, by_area=True)
 
 
 FITS: dict[str, Callable[..., Fit]] = {
@@ -118,11 +95,16 @@ FITS: dict[str, Callable[..., Fit]] = {
     "pad-bottom": pad_bottom,
     "resize": resize,
     "own": own,
-    "half": half,
-    "small": small,
-    "quarter": quarter,
-    "eighth": eighth,
+    "half": partial(shrunk, share=0.5),
+    "small": partial(shrunk, share=0.4),
+    "quarter": partial(shrunk, share=0.25),
+    "eighth": partial(shrunk, share=0.125),
 }
+
+
+def _centred(original: Size, inner: Size, stride: int, by_area: bool = False) -> Fit:
+    height, width = _missing(inner, stride)
+    return Fit(original, inner, width // 2, width - width // 2, height // 2, height - height // 2, by_area)
 
 
 def _missing(original: Size, stride: int) -> Size:

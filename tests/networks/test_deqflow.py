@@ -4,7 +4,6 @@ import pytest
 import torch
 
 from mdflow.networks import create
-from mdflow.networks.fixed_point import spectral_radius
 
 TINY = {"size": "tiny", "iterations": 6}
 
@@ -94,13 +93,3 @@ def test_a_weight_normalised_network_can_be_copied():
     network = create("deqflow", **TINY).eval()
     with torch.no_grad():
         torch.testing.assert_close(copy.deepcopy(network)(*images()), network(*images()))
-
-
-def test_the_spectral_radius_of_the_refinement_can_be_had():
-    torch.manual_seed(0)
-    network = create("deqflow", **TINY).eval()
-    features = network.encode(*images())
-    state = network.solve(*features).state
-    radius = spectral_radius(network.dynamics(*features), state, iterations=10)
-    assert radius.shape == (1,)
-    assert 0 < radius.item() < 10

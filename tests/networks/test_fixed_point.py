@@ -9,7 +9,6 @@ from mdflow.networks.fixed_point import (
     implicit_gradient,
     phantom_gradient,
     solve,
-    spectral_radius,
 )
 
 
@@ -105,13 +104,6 @@ def test_the_implicit_gradient_equals_that_of_many_unrolled_steps():
     assert errors[0] > errors[1] > 100 * errors[2]
 
 
-def test_the_spectral_radius_is_that_of_the_jacobian():
-    matrix = torch.diag(torch.tensor([0.2, -0.9, 0.5])).double()
-    torch.manual_seed(0)
-    radius = spectral_radius(lambda x: x @ matrix, torch.zeros(1, 3, dtype=torch.float64))
-    torch.testing.assert_close(radius, torch.tensor([0.9], dtype=torch.float64))
-
-
 def test_an_unknown_solver_is_answered_with_the_known_ones():
     with pytest.raises(InputError, match="naive, anderson, broyden"):
         solve(torch.tanh, torch.zeros(1, 2), "newton", Stop(3))
@@ -128,13 +120,6 @@ def test_solvers_equal_those_of_torchdeq(solver, theirs):
         found = solve(function, start, solver, Stop(steps))
         expected = torchdeq.get_solver(theirs)(function, start, max_iter=steps, tol=0.0, stop_mode="abs")
         torch.testing.assert_close(found.state, expected[0])
-
-
-def test_a_pair_of_complex_eigenvalues_has_a_size():
-    """0.9 times a quarter turn: no vector is ever stretched along itself."""
-    turn = torch.tensor([[0.0, 0.9], [-0.9, 0.0]], dtype=torch.float64)
-    radius = spectral_radius(lambda x: x @ turn, torch.zeros(1, 2, dtype=torch.float64))
-    torch.testing.assert_close(radius, torch.tensor([0.9], dtype=torch.float64))
 
 
 def test_the_implicit_gradient_of_what_does_not_learn_is_none():

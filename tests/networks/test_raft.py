@@ -173,7 +173,7 @@ def test_aggregation_of_large_frames_keeps_no_weights_and_has_the_same_values_an
     monkeypatch.setattr("mdflow.networks.raft_aggregation._ROWS", 7)
     for kept in (2 * 30**2, 2 * 30**2 - 1):
         monkeypatch.setattr("mdflow.networks.raft_aggregation._KEPT", kept)
-        attention = aggregation._attention_or_factors(context)
+        attention = aggregation.attention(context)
         assert isinstance(attention, torch.Tensor) == (not found)
         shared = aggregation(motion, attention)
         found.append([shared, *torch.autograd.grad(shared.square().mean(), list(aggregation.parameters()))])
