@@ -3,20 +3,9 @@
 import torch
 from torch import Tensor
 
-from mdflow.kernels.native import EITHER, are_half, call, channels_last, map_sizes, require
+from mdflow.kernels.native import EITHER, are_half, call, channels_last, map_sizes, new_maps, require
+from mdflow.kernels.operators import operator
 from mdflow.kernels.twice import recorded_gradients
-
-torch.library.define(
-    "mdflow::cosines",
-    "(Tensor features1, Tensor features2, float flat) -> (Tensor, Tensor, Tensor)",
-    tags=torch.Tag.needs_fixed_stride_order,
-)
-torch.library.define(
-    "mdflow::cosine_gradients",
-    "(Tensor gradient1, Tensor gradient2, Tensor features1, Tensor features2, Tensor statistics, float flat) "
-    "-> (Tensor, Tensor)",
-    tags=torch.Tag.needs_fixed_stride_order,
-)
 
 
 def cosines(features1: Tensor, features2: Tensor, flat: float) -> tuple[Tensor, Tensor]:
@@ -25,50 +14,40 @@ def cosines(features1: Tensor, features2: Tensor, flat: float) -> tuple[Tensor, 
     A length is the root of the mean square over channels plus `flat` times that of both maps. In float32, with
     gradients.
     """
-    cosines1, cosines2, _ = torch.ops.mdflow.cosines.default(features1, features2, flat)
+    cosines1, cosines2, _ = cosines_and_statistics(features1, features2, flat)
     return cosines1, cosines2
 
 
-@torch.library.impl("mdflow::cosines", "cpu")
-def _cosines(features1: Tensor, features2: Tensor, flat: float) -> tuple[Tensor, Tensor, Tensor]:
+def new_cosines(features1: Tensor, features2: Tensor, *_: object) -> tuple[Tensor, Tensor, Tensor]:
+    """Room for the results."""
+    maps = new_maps(features1, features2, dtype=torch.float32)
+    return maps[0], maps[1], features1.new_empty(len(features1), features1.shape[1] + 1, dtype=torch.float32)
+
+
+@operator(new_cosines)
+def cosines_and_statistics(features1: Tensor, features2: Tensor, flat: float) -> tuple[Tensor, Tensor, Tensor]:
+    """`cosines`, and the statistics (B,C+1) of both maps that the gradients need."""
     for features in (features1, features2):
         require("features", features, features1.shape, *EITHER)
-    maps, results = [channels_last(features1), channels_last(features2)], new_cosines(features1, features2, flat)
+    maps, results = [channels_last(features1), channels_last(features2)], new_cosines(features1, features2)
     call("cosines", [*maps, *results], map_sizes(features1), flat, *are_half(*maps))
     return results
 
 
-@torch.library.register_fake("mdflow::cosines")
-def new_cosines(features1: Tensor, features2: Tensor, flat: float) -> tuple[Tensor, Tensor, Tensor]:
-    """Room for the results."""
-    last, single = torch.channels_last, torch.float32
-    cosines1 = torch.empty_like(features1, dtype=single, memory_format=last)
-    cosines2 = torch.empty_like(features2, dtype=single, memory_format=last)
-    return cosines1, cosines2, features1.new_empty(len(features1), features1.shape[1] + 1, dtype=single)
-
-
-@torch.library.impl("mdflow::cosine_gradients", "cpu")
-def _gradients(
+@operator(lambda gradient1, gradient2, features1, features2, *_: new_maps(features1, features2))
+def cosine_gradients(
     gradient1: Tensor, gradient2: Tensor, features1: Tensor, features2: Tensor, statistics: Tensor, flat: float
-) -> tuple[Tensor, Tensor]:
+) -> list[Tensor]:
+    """The gradients of both features from those of their cosines."""
     for features, gradient in ((features1, gradient1), (features2, gradient2)):
         require("features", features, features1.shape, *EITHER)
         require("a gradient", gradient, features1.shape, torch.float32)
     require("the statistics", statistics, (len(features1), features1.shape[1] + 1), torch.float32)
-    results = new_gradients(gradient1, gradient2, features1, features2, statistics, flat)
+    results = new_maps(features1, features2)
     maps = [channels_last(each) for each in (gradient1, gradient2, features1, features2)]
     maps += [statistics.contiguous(), *results]
     call("cosine_gradients", maps, map_sizes(features1), flat, *are_half(features1, features2))
     return results
-
-
-@torch.library.register_fake("mdflow::cosine_gradients")
-def new_gradients(
-    gradient1: Tensor, gradient2: Tensor, features1: Tensor, features2: Tensor, statistics: Tensor, flat: float
-) -> tuple[Tensor, Tensor]:
-    """Room for the results."""
-    last = torch.channels_last
-    return torch.empty_like(features1, memory_format=last), torch.empty_like(features2, memory_format=last)
 
 
 def _plain_cosines(features1: Tensor, features2: Tensor, flat: float) -> tuple[Tensor, ...]:
@@ -87,10 +66,11 @@ def remember(ctx, inputs: tuple, output: tuple) -> None:
 
 def back(ctx, gradient1: Tensor, gradient2: Tensor, _: Tensor) -> tuple[Tensor, Tensor, None]:
     """The gradients of both maps."""
+    features1, features2, statistics = ctx.saved_tensors
     if torch.is_grad_enabled():
-        return recorded_gradients(_plain_cosines, (*ctx.saved_tensors[:2], ctx.flat), (gradient1, gradient2))
-    back1, back2 = torch.ops.mdflow.cosine_gradients.default(gradient1, gradient2, *ctx.saved_tensors, ctx.flat)
+        return recorded_gradients(_plain_cosines, (features1, features2, ctx.flat), (gradient1, gradient2))
+    back1, back2 = cosine_gradients(gradient1, gradient2, features1, features2, statistics, ctx.flat)
     return back1, back2, None
 
 
-torch.library.register_autograd("mdflow::cosines", back, setup_context=remember)
+torch.library.register_autograd("mdflow::cosines_and_statistics", back, setup_context=remember)

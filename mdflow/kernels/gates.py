@@ -3,23 +3,19 @@
 The sums, sigmoids and products of each half take one pass, which also joins what the next convolution wants joined.
 """
 
-import torch
 from torch import Tensor
 
-from mdflow.kernels.native import EITHER, are_half, call, channels_last, require
-
-torch.library.define(
-    "mdflow::unit_gates",
-    "(Tensor gates, Tensor share, Tensor hidden, Tensor inputs) -> (Tensor, Tensor)",
-    tags=torch.Tag.needs_fixed_stride_order,
-)
-torch.library.define(
-    "mdflow::unit_state",
-    "(Tensor candidate, Tensor share, Tensor update, Tensor hidden) -> Tensor",
-    tags=torch.Tag.needs_fixed_stride_order,
-)
+from mdflow.kernels.native import EITHER, are_half, call, channels_last, new_map, require
+from mdflow.kernels.operators import operator
 
 
+def new_gates(gates: Tensor, share: Tensor, hidden: Tensor, inputs: Tensor) -> tuple[Tensor, Tensor]:
+    """Room for the results."""
+    batch, channels, height, width = hidden.shape
+    return new_map(gates, hidden.shape), new_map(gates, (batch, channels + inputs.shape[1], height, width))
+
+
+@operator(new_gates)
 def unit_gates(gates: Tensor, share: Tensor, hidden: Tensor, inputs: Tensor) -> tuple[Tensor, Tensor]:
     """The update, and what the candidate's convolution takes: the hidden state behind the reset, joined with `inputs`.
 
@@ -27,11 +23,6 @@ def unit_gates(gates: Tensor, share: Tensor, hidden: Tensor, inputs: Tensor) -> 
     inputs (B,I,h,w): all float32 or all bfloat16, as are the results; the hidden state is either of them. Computed in
     float32.
     """
-    return torch.ops.mdflow.unit_gates.default(gates, share, hidden, inputs)
-
-
-@torch.library.impl("mdflow::unit_gates", "cpu")
-def _unit_gates(gates: Tensor, share: Tensor, hidden: Tensor, inputs: Tensor) -> tuple[Tensor, Tensor]:
     batch, channels, *sides = hidden.shape
     require("a hidden state", hidden, hidden.shape, *EITHER)
     require("gates", gates, (batch, 2 * channels, *sides), *EITHER)
@@ -43,41 +34,18 @@ def _unit_gates(gates: Tensor, share: Tensor, hidden: Tensor, inputs: Tensor) ->
     return results
 
 
-@torch.library.register_fake("mdflow::unit_gates")
-def new_gates(gates: Tensor, share: Tensor, hidden: Tensor, inputs: Tensor) -> tuple[Tensor, Tensor]:
-    """Room for the results."""
-    batch, channels, height, width = hidden.shape
-    joint = batch, channels + inputs.shape[1], height, width
-    return new_map(gates, hidden.shape), new_map(gates, joint)
-
-
+@operator(lambda candidate, share, update, hidden: new_map(hidden, hidden.shape))
 def unit_state(candidate: Tensor, share: Tensor, update: Tensor, hidden: Tensor) -> Tensor:
     """The next hidden state, of the kind of the one before; maps (B,C,h,w), and the share, as for `unit_gates`."""
-    return torch.ops.mdflow.unit_state.default(candidate, share, update, hidden)
-
-
-@torch.library.impl("mdflow::unit_state", "cpu")
-def _unit_state(candidate: Tensor, share: Tensor, update: Tensor, hidden: Tensor) -> Tensor:
     batch, channels, *sides = hidden.shape
     require("a hidden state", hidden, hidden.shape, *EITHER)
     require("a candidate", candidate, hidden.shape, *EITHER)
     require("the context's share", share, (batch, 3 * channels, *sides), candidate.dtype)
     require("an update", update, hidden.shape, candidate.dtype)
     maps = [channels_last(each) for each in (candidate, share, update, hidden)]
-    result = new_state(*maps)
+    result = new_map(hidden, hidden.shape)
     call("unit_state", [*maps, result], sizes_of(hidden), *are_half(candidate, hidden))
     return result
-
-
-@torch.library.register_fake("mdflow::unit_state")
-def new_state(candidate: Tensor, share: Tensor, update: Tensor, hidden: Tensor) -> Tensor:
-    """Room for the result."""
-    return new_map(hidden, hidden.shape)
-
-
-def new_map(like: Tensor, size: tuple[int, ...]) -> Tensor:
-    """Room for a map of the kind of another, its channels last in memory."""
-    return torch.empty(size, dtype=like.dtype, device=like.device, memory_format=torch.channels_last)
 
 
 def sizes_of(hidden: Tensor) -> list[int]:

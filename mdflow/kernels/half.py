@@ -13,7 +13,8 @@ from torch import Tensor
 
 from mdflow.errors import InputError
 from mdflow.kernels.kept import once
-from mdflow.kernels.native import call, channels_last, require, require_multiple
+from mdflow.kernels.native import call, channels_last, new_map, require, require_multiple
+from mdflow.kernels.operators import operator
 
 SIDE, DEPTH = 16, 32  # outputs of a tile, and inputs
 NUMBERS = 5  # whole numbers that a link has: groups, stride, padding (2), parts
@@ -37,14 +38,6 @@ class Link:
 
 Lists = tuple[list[Tensor], list[Tensor], list[int], list[float]]
 
-# An operator takes tensors and numbers in lists, no objects. So links go in as `lists_of` them and are put together
-# again behind it by `links_of`.
-torch.library.define(
-    "mdflow::convolve_chain",
-    "(Tensor x, Tensor[] weights, Tensor[] biases, int[] numbers, float[] slopes) -> Tensor",
-    tags=torch.Tag.needs_fixed_stride_order,
-)
-
 
 def convolve_chain(x: Tensor, links: Sequence[Link]) -> Tensor:
     """The links one after the other, of x (B,I,H,W) in bfloat16; weights and biases are rounded as autocast would.
@@ -57,7 +50,7 @@ def convolve_chain(x: Tensor, links: Sequence[Link]) -> Tensor:
         if wanted != channels:
             raise InputError(f"The convolution takes {wanted} channels, got {channels}.")
         channels = len(link.weight)
-    return torch.ops.mdflow.convolve_chain.default(x, *lists_of(links))
+    return convolve_lists(x, *lists_of(links))
 
 
 def lists_of(links: Sequence[Link]) -> Lists:
@@ -76,19 +69,27 @@ def links_of(weights: list[Tensor], biases: list[Tensor], numbers: list[int], sl
     return links
 
 
-@torch.library.impl("mdflow::convolve_chain", "cpu")
-def _convolve(
+def room_for(x: Tensor, links: list[Link]) -> Tensor:
+    """Room for what the links make of x."""
+    sides = list(x.shape[2:])
+    for link in links:
+        sides = sides_behind(sides, link)
+    return new_map(x, (len(x), len(links[-1].weight), *sides))
+
+
+@operator(lambda x, *lists: room_for(x, links_of(*lists)))
+def convolve_lists(
     x: Tensor, weights: list[Tensor], biases: list[Tensor], numbers: list[int], slopes: list[float]
 ) -> Tensor:
-    chain = weights, biases, numbers, slopes
-    check_links(x, links_of(*chain))
-    y = new_outputs(x, *chain)
+    """`convolve_chain` with `lists_of` the links, since an operator takes no objects."""
+    links = links_of(weights, biases, numbers, slopes)
+    check_links(x, links)
+    y = room_for(x, links)
     # Each thread has rows of its own, and computes those before and behind them that later links look at anew.
-    if len(y) * y.shape[2] >= 2 * len(weights) * torch.get_num_threads():
-        return run_links(x, *chain, y)
-    for link in links_of(*chain):
-        alone = lists_of([link])
-        x = run_links(x, *alone, new_outputs(x, *alone))
+    if len(y) * y.shape[2] >= 2 * len(links) * torch.get_num_threads():
+        return run_links(x, links, y)
+    for link in links:
+        x = run_links(x, [link], room_for(x, [link]))
     return x
 
 
@@ -119,32 +120,19 @@ def sides_behind(sides: Sequence[int], link: Link) -> list[int]:
     return [(side + 2 * more - kernel) // link.stride + 1 for side, more, kernel in sizes]
 
 
-def run_links(
-    x: Tensor, weights: list[Tensor], biases: list[Tensor], numbers: list[int], slopes: list[float], y: Tensor
-) -> Tensor:
+def run_links(x: Tensor, links: list[Link], y: Tensor) -> Tensor:
     """The links at one go, to y."""
     x, layers, held = channels_last(x), [], []
-    for link, bias in zip(links_of(weights, biases, numbers, slopes), biases, strict=True):
+    for link in links:
+        assert link.bias is not None  # `check_links` has seen to it
         outputs, inputs, *kernel = link.weight.shape
         # As `Layer` in cpp/half.cpp has them.
         layers += [inputs * link.groups, outputs, link.groups, *kernel, link.stride, *link.padding]
-        held += [packed_weights(link), padded_bias(bias), channel_order(outputs, link.parts)]
+        held += [packed_weights(link), padded_bias(link.bias), channel_order(outputs, link.parts)]
     pointers = torch.tensor([0 if each is None else each.data_ptr() for each in held])
-    maps = [x, torch.tensor(layers), pointers, torch.tensor(slopes, dtype=torch.float32), y]
-    call("convolve_chain", maps, [len(x), *x.shape[2:], len(weights)])
+    slopes = torch.tensor([link.slope for link in links], dtype=torch.float32)
+    call("convolve_chain", [x, torch.tensor(layers), pointers, slopes, y], [len(x), *x.shape[2:], len(links)])
     return y
-
-
-@torch.library.register_fake("mdflow::convolve_chain")
-def new_outputs(
-    x: Tensor, weights: list[Tensor], biases: list[Tensor], numbers: list[int], slopes: list[float]
-) -> Tensor:
-    """Room for the outputs."""
-    sides = list(x.shape[2:])
-    for link in links_of(weights, biases, numbers, slopes):
-        sides = sides_behind(sides, link)
-    size = len(x), len(weights[-1]), *sides
-    return torch.empty(size, dtype=x.dtype, device=x.device, memory_format=torch.channels_last)
 
 
 def packed_weights(link: Link) -> Tensor:

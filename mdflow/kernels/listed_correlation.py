@@ -6,18 +6,10 @@ import torch
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.kernels.native import PIECE, call, channels_last, panel, require, require_multiple
-from mdflow.kernels.twice import plain_costs, recorded_gradients
-
-torch.library.define(
-    "mdflow::correlate_listed",
-    "(Tensor features1, Tensor features2, int[] displacements) -> Tensor",
-    tags=torch.Tag.needs_fixed_stride_order,
-)
-torch.library.define(
-    "mdflow::correlate_listed_backward",
-    "(Tensor gradient, Tensor features1, Tensor features2, int[] displacements) -> (Tensor, Tensor)",
-)
+from mdflow.kernels.banded_correlation import banded_correlation
+from mdflow.kernels.native import PIECE, call, channels_last, new_maps, panel, require, require_multiple
+from mdflow.kernels.operators import operator
+from mdflow.kernels.twice import recorded_gradients
 
 
 def has_listed_correlation(features: Tensor) -> bool:
@@ -34,12 +26,18 @@ def listed_correlation(features1: Tensor, features2: Tensor, displacements: list
             f"channels, got {features1.shape[1]} in {features1.dtype}; use another backend."
         )
     listed = [step for displacement in displacements for step in displacement]
-    maps = [channels_last(features.float()) for features in (features1, features2)]
-    return torch.ops.mdflow.correlate_listed.default(*maps, listed).movedim(-1, 1)
+    return correlate_listed(channels_last(features1.float()), channels_last(features2.float()), listed).movedim(-1, 1)
 
 
-@torch.library.impl("mdflow::correlate_listed", "cpu")
-def _correlate(features1: Tensor, features2: Tensor, displacements: list[int]) -> Tensor:
+def new_costs(features1: Tensor, features2: Tensor, displacements: list[int]) -> Tensor:
+    """Room for the costs."""
+    batch, _, height, width = features1.shape
+    return features1.new_empty(batch, height, width, len(displacements) // 2)
+
+
+@operator(new_costs)
+def correlate_listed(features1: Tensor, features2: Tensor, displacements: list[int]) -> Tensor:
+    """The costs (B,h,w,K); `displacements` has dy and dx by turns."""
     check_maps(features1, features2, displacements)
     costs = new_costs(features1, features2, displacements)
     maps = [channels_last(features1), channels_last(features2), listed_steps(tuple(displacements)), costs]
@@ -47,33 +45,16 @@ def _correlate(features1: Tensor, features2: Tensor, displacements: list[int]) -
     return costs
 
 
-@torch.library.register_fake("mdflow::correlate_listed")
-def new_costs(features1: Tensor, features2: Tensor, displacements: list[int]) -> Tensor:
-    """Room for the costs (B,h,w,K)."""
-    batch, _, height, width = features1.shape
-    return features1.new_empty(batch, height, width, len(displacements) // 2)
-
-
-@torch.library.impl("mdflow::correlate_listed_backward", "cpu")
-def _gradients(
-    gradient: Tensor, features1: Tensor, features2: Tensor, displacements: list[int]
-) -> tuple[Tensor, Tensor]:
+@operator(lambda gradient, features1, features2, _: new_maps(features1, features2))
+def listed_gradients(gradient: Tensor, features1: Tensor, features2: Tensor, displacements: list[int]) -> list[Tensor]:
+    """The gradients of both features from that of their costs."""
     check_maps(features1, features2, displacements)
     batch, _, height, width = features1.shape
     require("a gradient", gradient, (batch, height, width, len(displacements) // 2), torch.float32)
-    found = new_gradients(gradient, features1, features2, displacements)
+    found = new_maps(features1, features2)
     maps = [channels_last(features1), channels_last(features2), listed_steps(tuple(displacements))]
     call("correlation_gradients", [*maps, gradient.contiguous(), *found], sizes_of(features1, displacements))
     return found
-
-
-@torch.library.register_fake("mdflow::correlate_listed_backward")
-def new_gradients(
-    gradient: Tensor, features1: Tensor, features2: Tensor, displacements: list[int]
-) -> tuple[Tensor, Tensor]:
-    """Room for the gradients of both features."""
-    last = torch.channels_last
-    return torch.empty_like(features1, memory_format=last), torch.empty_like(features2, memory_format=last)
 
 
 def check_maps(features1: Tensor, features2: Tensor, displacements: list[int]) -> None:
@@ -104,10 +85,11 @@ def remember(ctx, inputs: tuple, output: Tensor) -> None:
 
 def back(ctx, gradient: Tensor) -> tuple[Tensor, Tensor, None]:
     """The gradients of both features."""
+    features1, features2 = ctx.saved_tensors
     if torch.is_grad_enabled():
         listed = list(zip(ctx.displacements[::2], ctx.displacements[1::2], strict=True))
-        return recorded_gradients(plain_costs, (*ctx.saved_tensors, listed), gradient.movedim(-1, 1))
-    back1, back2 = torch.ops.mdflow.correlate_listed_backward.default(gradient, *ctx.saved_tensors, ctx.displacements)
+        return recorded_gradients(banded_correlation, (features1, features2, listed), gradient.movedim(-1, 1))
+    back1, back2 = listed_gradients(gradient, features1, features2, ctx.displacements)
     return back1, back2, None
 
 

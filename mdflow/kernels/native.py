@@ -177,6 +177,16 @@ def channels_last(maps: Tensor) -> Tensor:
     return maps.contiguous(memory_format=torch.channels_last)
 
 
+def new_map(like: Tensor, size: Sequence[int], dtype: torch.dtype | None = None) -> Tensor:
+    """Room for a map (B,C,h,w) on the device and of the type of another, its channels last in memory."""
+    return torch.empty(size, dtype=dtype or like.dtype, device=like.device, memory_format=torch.channels_last)
+
+
+def new_maps(*likes: Tensor, dtype: torch.dtype | None = None) -> list[Tensor]:
+    """`new_map` of the size of each."""
+    return [new_map(like, like.shape, dtype) for like in likes]
+
+
 def required_library() -> ctypes.CDLL:
     """`native_library`; InputError where there is none."""
     found = native_library()

@@ -7,37 +7,26 @@ from torch import Tensor
 
 from mdflow.errors import InputError
 from mdflow.kernels.native import EITHER, are_half, call, channels_last, map_sizes, require
+from mdflow.kernels.operators import operator
 from mdflow.kernels.twice import recorded_gradients
 
-torch.library.define("mdflow::statistics", "(Tensor x, float least) -> (Tensor, Tensor)")
-torch.library.define(
-    "mdflow::affine_",
-    "(Tensor(a!) x, Tensor scale, Tensor shift, bool relu, Tensor? shortcut) -> ()",
-    tags=torch.Tag.needs_fixed_stride_order,
-)
+
+def new_statistics(x: Tensor, *_: object) -> tuple[Tensor, Tensor]:
+    """Room for the results."""
+    scale = x.new_empty(x.shape[:2], dtype=torch.float32)
+    return scale, torch.empty_like(scale)
 
 
+@operator(new_statistics)
 def statistics(x: Tensor, least: float) -> tuple[Tensor, Tensor]:
     """The factors and the shifts (B,C) that take each channel of each item to mean 0 and variance 1.
 
     `least` is added to the variance. In float32.
     """
-    return torch.ops.mdflow.statistics.default(x, least)
-
-
-@torch.library.impl("mdflow::statistics", "cpu")
-def _statistics(x: Tensor, least: float) -> tuple[Tensor, Tensor]:
     require("a map", x, x.shape, *EITHER)
-    x, results = channels_last(x), new_statistics(x, least)
+    x, results = channels_last(x), new_statistics(x)
     call("statistics", [x, *results], map_sizes(x), least, *are_half(x))
     return results
-
-
-@torch.library.register_fake("mdflow::statistics")
-def new_statistics(x: Tensor, least: float) -> tuple[Tensor, Tensor]:
-    """Room for the results."""
-    scale = x.new_empty(x.shape[:2], dtype=torch.float32)
-    return scale, torch.empty_like(scale)
 
 
 def affine_(x: Tensor, scale: Tensor, shift: Tensor, relu: bool = False, shortcut: Tensor | None = None) -> Tensor:
@@ -47,12 +36,13 @@ def affine_(x: Tensor, scale: Tensor, shift: Tensor, relu: bool = False, shortcu
     its channels last in memory; where x has so too, it takes x's place.
     """
     x = channels_last(x)
-    torch.ops.mdflow.affine_.default(x, scale, shift, relu, shortcut)
+    affine_in_place(x, scale, shift, relu, shortcut)
     return x
 
 
-@torch.library.impl("mdflow::affine_", "cpu")
-def _affine(x: Tensor, scale: Tensor, shift: Tensor, relu: bool, shortcut: Tensor | None) -> None:
+@operator(lambda *_: None, changes=["x"])
+def affine_in_place(x: Tensor, scale: Tensor, shift: Tensor, relu: bool, shortcut: Tensor | None) -> None:
+    """`affine_` of a map that has its channels last in memory."""
     if not x.is_contiguous(memory_format=torch.channels_last):
         raise InputError("A map that is changed in place must have its channels last in memory; call `affine_`.")
     require("a map", x, x.shape, *EITHER)
@@ -63,11 +53,6 @@ def _affine(x: Tensor, scale: Tensor, shift: Tensor, relu: bool, shortcut: Tenso
     scale, shift = (each.expand(len(x), -1).contiguous() for each in (scale, shift))
     maps = [x, scale, shift, None if shortcut is None else channels_last(shortcut)]
     call("affine", maps, map_sizes(x), relu, *are_half(x))
-
-
-@torch.library.register_fake("mdflow::affine_")
-def _change_nothing(x: Tensor, scale: Tensor, shift: Tensor, relu: bool, shortcut: Tensor | None) -> None:
-    """Shapes stay."""
 
 
 def _plain_norm(x: Tensor, least: float, relu: bool) -> Tensor:

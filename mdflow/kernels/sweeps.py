@@ -11,7 +11,7 @@ from mdflow.kernels.twice import recorded_gradients
 
 
 class KernelSweeps(torch.autograd.Function):
-    """`Sweeps` of mdflow.networks.solver, whose thousands of small operations take ten times as long."""
+    """`swept`, whose many small operations take ten times as long."""
 
     @staticmethod
     def forward(ctx: Any, equations: Tensor, beyond: Tensor, half_row: int) -> Tensor:
@@ -39,9 +39,9 @@ class KernelSweeps(torch.autograd.Function):
 def swept(equations: Tensor, beyond: Tensor, half_row: int) -> Tensor:
     """From zero on, the cells of each colour in turn go `beyond` times as far as their equations (2,9,n) ask.
 
-    This is `KernelSweeps` in four operations for each half sweep. A cell's solution is linear in its neighbours, so the
-    factors are computed once. Copies of the other colour are joined with gaps, which shift each against the one before:
-    cut into rows of n, they are the neighbours below, to the right, to the left and above.
+    Each half sweep is four operations. A cell's solution is linear in its neighbours, so the factors are computed once.
+    Copies of the other colour are joined with gaps, which shift each against the one before: cut into rows of n, they
+    are the neighbours below, to the right, to the left and above.
     """
     factors, count = [factors_of(one) for one in equations.unbind()], equations.shape[2]
     zeros = torch.zeros_like(equations[0, :2])

@@ -7,6 +7,7 @@ from torch import Tensor
 
 from mdflow.kernels.census import SOFTNESS, TOLERANCE, plain_distance
 from mdflow.kernels.native import require_gray
+from mdflow.kernels.operators import operator
 from mdflow.kernels.triton_tiles import DEVICES, inside, tile_pixels, tiles
 from mdflow.kernels.twice import recorded_gradients
 
@@ -14,14 +15,13 @@ TILE = 8, 32  # pixels of a program, high and wide
 CONSTANTS = {"SOFTNESS": SOFTNESS, "TOLERANCE": TOLERANCE, "TILE_HEIGHT": TILE[0], "TILE_WIDTH": TILE[1]}
 
 
-torch.library.define("mdflow::census_distance", "(Tensor gray1, Tensor gray2, int radius) -> Tensor")
-torch.library.define("mdflow::census_gradient", "(Tensor gradient, Tensor gray, Tensor other, int radius) -> Tensor")
-census_distance = torch.ops.mdflow.census_distance.default
-census_gradient = torch.ops.mdflow.census_gradient.default
+def new_gray(gray: Tensor, *_: object) -> Tensor:
+    """Room for a result like this image."""
+    return torch.empty_like(gray, memory_format=torch.contiguous_format)
 
 
-@torch.library.impl("mdflow::census_distance", DEVICES)
-def _census_distance(gray1: Tensor, gray2: Tensor, radius: int) -> Tensor:
+@operator(new_gray, DEVICES)
+def census_distance(gray1: Tensor, gray2: Tensor, radius: int) -> Tensor:
     """Σ Δd²/(0.1 + Δd²) over the window, (B,1,H,W) of such images in 0..255; see CensusDistance."""
     require_gray(gray1, gray2)
     gray1, gray2 = gray1.contiguous(), gray2.contiguous()
@@ -32,13 +32,8 @@ def _census_distance(gray1: Tensor, gray2: Tensor, radius: int) -> Tensor:
     return distance
 
 
-@torch.library.register_fake("mdflow::census_distance")
-def _(gray1: Tensor, gray2: Tensor, radius: int) -> Tensor:
-    return torch.empty_like(gray1, memory_format=torch.contiguous_format)
-
-
-@torch.library.impl("mdflow::census_gradient", DEVICES)
-def _census_gradient(gradient: Tensor, gray: Tensor, other: Tensor, radius: int) -> Tensor:
+@operator(lambda gradient, gray, *_: new_gray(gray), DEVICES)
+def census_gradient(gradient: Tensor, gray: Tensor, other: Tensor, radius: int) -> Tensor:
     """The gradient of `gray` from that of its distance to `other`; the distance is the same both ways round."""
     require_gray(gradient, gray, other)
     gradient, gray, other = gradient.contiguous(), gray.contiguous(), other.contiguous()
@@ -47,11 +42,6 @@ def _census_gradient(gradient: Tensor, gray: Tensor, other: Tensor, radius: int)
     with torch.cuda.device_of(gray):
         gradient_tile[grid(gray)](gradient, gray, other, result, height, width, radius, **CONSTANTS)
     return result
-
-
-@torch.library.register_fake("mdflow::census_gradient")
-def _(gradient: Tensor, gray: Tensor, other: Tensor, radius: int) -> Tensor:
-    return torch.empty_like(gray, memory_format=torch.contiguous_format)
 
 
 def _save(ctx, inputs: tuple, output: Tensor) -> None:

@@ -14,20 +14,14 @@ import triton.language as tl
 from torch import Tensor
 
 from mdflow.errors import InputError
+from mdflow.kernels.banded_correlation import banded_correlation
 from mdflow.kernels.native import require, require_one_shape
+from mdflow.kernels.operators import operator
 from mdflow.kernels.triton_tiles import DEVICES, inside, tile_pixels, tiles
-from mdflow.kernels.twice import plain_costs, recorded_gradients
+from mdflow.kernels.twice import recorded_gradients
 
 TILE_VALUES = 2048  # pixels × channels of a tile, what a program's registers hold
 INTERPRETED = triton.knobs.runtime.interpret  # TRITON_INTERPRET=1 at the import: the kernels run on a CPU
-
-torch.library.define("mdflow::correlate", "(Tensor features1, Tensor features2, int[] rows, int[] columns) -> Tensor")
-torch.library.define(
-    "mdflow::correlate_backward",
-    "(Tensor gradient, Tensor features1, Tensor features2, int[] rows, int[] columns) -> (Tensor, Tensor)",
-)
-correlate = torch.ops.mdflow.correlate.default
-correlate_backward = torch.ops.mdflow.correlate_backward.default
 
 
 def triton_correlation(features1: Tensor, features2: Tensor, displacements: list[tuple[int, int]]) -> Tensor:
@@ -41,12 +35,18 @@ def triton_correlation(features1: Tensor, features2: Tensor, displacements: list
             f"The correlation backend 'triton' needs a GPU, and the features are on {features1.device}; move the "
             "network and its images to 'cuda', or set TRITON_INTERPRET=1 before the start to try it without one."
         )
-    rows, columns = zip(*displacements, strict=True)
-    return correlate(features1, features2, rows, columns)
+    return correlate(features1, features2, [dy for dy, _ in displacements], [dx for _, dx in displacements])
 
 
-@torch.library.impl("mdflow::correlate", DEVICES)
-def _correlate(features1: Tensor, features2: Tensor, rows: list[int], columns: list[int]) -> Tensor:
+def new_cost(features1: Tensor, features2: Tensor, rows: list[int], columns: list[int]) -> Tensor:
+    """Room for the costs."""
+    batch, _, height, width = features1.shape
+    kind = torch.promote_types(features1.dtype, torch.float32)
+    return features1.new_empty(batch, len(rows), height, width, dtype=kind)
+
+
+@operator(new_cost, DEVICES)
+def correlate(features1: Tensor, features2: Tensor, rows: list[int], columns: list[int]) -> Tensor:
     """triton_correlation as an operator, which torch.compile calls as it is."""
     require_one_shape(features1, features2)
     cost = new_cost(features1, features2, rows, columns)
@@ -58,16 +58,8 @@ def _correlate(features1: Tensor, features2: Tensor, rows: list[int], columns: l
     return cost
 
 
-@torch.library.register_fake("mdflow::correlate")
-def new_cost(features1: Tensor, features2: Tensor, rows: list[int], columns: list[int]) -> Tensor:
-    """Room for the costs."""
-    batch, _, height, width = features1.shape
-    kind = torch.promote_types(features1.dtype, torch.float32)
-    return features1.new_empty(batch, len(rows), height, width, dtype=kind)
-
-
-@torch.library.impl("mdflow::correlate_backward", DEVICES)
-def _correlate_backward(
+@operator(lambda gradient, one, other, *_: (torch.empty_like(one), torch.empty_like(other)), DEVICES)
+def correlate_backward(
     gradient: Tensor, features1: Tensor, features2: Tensor, rows: list[int], columns: list[int]
 ) -> tuple[Tensor, Tensor]:
     """The gradients of both features from that of their cost.
@@ -78,7 +70,7 @@ def _correlate_backward(
     require_one_shape(features1, features2)
     require("a gradient", gradient, (len(features1), len(rows), *features1.shape[2:]), gradient.dtype)
     gradient = gradient.contiguous()
-    result1, result2 = new_gradients(gradient, features1, features2, rows, columns)
+    result1, result2 = torch.empty_like(features1), torch.empty_like(features2)
     back = [-row for row in rows], [-column for column in columns]
     for other, result, steps, shifted in (
         (features2, result1, (rows, columns), False),
@@ -91,25 +83,18 @@ def _correlate_backward(
     return result1, result2
 
 
-@torch.library.register_fake("mdflow::correlate_backward")
-def new_gradients(
-    gradient: Tensor, features1: Tensor, features2: Tensor, rows: list[int], columns: list[int]
-) -> tuple[Tensor, Tensor]:
-    """Room for the gradients."""
-    return torch.empty_like(features1), torch.empty_like(features2)
-
-
 def _save(ctx, inputs: tuple, output: Tensor) -> None:
     features1, features2, ctx.rows, ctx.columns = inputs
     ctx.save_for_backward(features1, features2)
 
 
 def _differentiate(context, gradient: Tensor) -> tuple[Tensor, Tensor, None, None]:
+    features1, features2 = context.saved_tensors
     if torch.is_grad_enabled():
         listed = list(zip(context.rows, context.columns, strict=True))
-        back1, back2, _ = recorded_gradients(plain_costs, (*context.saved_tensors, listed), gradient)
+        back1, back2, _ = recorded_gradients(banded_correlation, (features1, features2, listed), gradient)
     else:
-        back1, back2 = correlate_backward(gradient, *context.saved_tensors, context.rows, context.columns)
+        back1, back2 = correlate_backward(gradient, features1, features2, context.rows, context.columns)
     return back1, back2, None, None
 
 

@@ -11,8 +11,6 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from mdflow.kernels.banded_correlation import banded_correlation
-
 
 def recorded_gradients(
     plain: Callable[..., Any], inputs: Sequence[Any], gradients: Tensor | Sequence[Tensor]
@@ -24,13 +22,6 @@ def recorded_gradients(
     with torch.autocast(own[0].device.type, enabled=False):
         found = torch.autograd.grad(plain(*own), list(asking.values()), gradients, create_graph=True, allow_unused=True)
     return tuple(map(dict(zip(asking, found, strict=True)).get, range(len(own))))
-
-
-def plain_costs(features1: Tensor, features2: Tensor, displacements: list[tuple[int, int]]) -> Tensor:
-    """The local cost volume (B,K,H,W) of features (B,C,H,W) at K displacements (dy, dx), in float32 at least."""
-    radius = max(abs(step) for displacement in displacements for step in displacement)
-    kind = torch.promote_types(features1.dtype, torch.float32)
-    return banded_correlation(features1.to(kind), features2.to(kind), radius, displacements)
 
 
 def sampled(maps: Tensor, x: Tensor, y: Tensor) -> Tensor:

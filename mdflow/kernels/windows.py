@@ -12,20 +12,22 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.kernels.native import PIECE, asks_matrix_unit, call, channels_last, panel, require, require_multiple
+from mdflow.kernels.native import (
+    PIECE,
+    asks_matrix_unit,
+    call,
+    channels_last,
+    new_map,
+    new_maps,
+    panel,
+    require,
+    require_multiple,
+)
+from mdflow.kernels.operators import operator
 from mdflow.kernels.twice import recorded_gradients, sampled
 
 WIDEST, TALLEST = 8, 7  # the largest radius, and that of the matrix unit's kernel
 SQUARE, MARGIN = 4, 32  # pixels: of that kernel's squares of neighbours, and of zeros around a level
-
-torch.library.define("mdflow::pack_windows", "(Tensor features1, Tensor[] levels) -> Tensor[]")
-torch.library.define(
-    "mdflow::windows", "(Tensor features1, Tensor[] levels, Tensor[] packed, Tensor points, int radius) -> Tensor"
-)
-torch.library.define(
-    "mdflow::windows_gradients",
-    "(Tensor gradient, Tensor features1, Tensor[] levels, Tensor points, int radius) -> Tensor[]",
-)
 
 
 def has_windows(features: Tensor, radius: int) -> bool:
@@ -40,20 +42,23 @@ def pack(features1: Tensor, levels: list[Tensor], radius: int) -> list[Tensor]:
 
     That one is taken but for autocast to bfloat16.
     """
-    return pack_windows(features1, levels) if asks_matrix_unit() and radius <= TALLEST else []
+    if not asks_matrix_unit() or radius > TALLEST:
+        return []
+    return pack_windows(features1.detach(), [level.detach() for level in levels])
 
 
+def new_packed(features1: Tensor, levels: list[Tensor]) -> list[Tensor]:
+    """Features in groups, and room for the columns of the levels."""
+    return [in_groups(features1), *(level.new_empty(column_shape(level), dtype=torch.bfloat16) for level in levels)]
+
+
+@operator(new_packed)
 def pack_windows(features1: Tensor, levels: list[Tensor]) -> list[Tensor]:
     """Features (B,C,h,w) and levels (B,C,H,W) rounded to bfloat16, for a radius up to TALLEST.
 
     features1 in groups of neighbours, (B, rows, groups, those of two squares, C), zeros beyond; each level as
     (B, columns, pairs of channels, rows, 2), zeros around it.
     """
-    return torch.ops.mdflow.pack_windows.default(features1.detach(), [level.detach() for level in levels])
-
-
-@torch.library.impl("mdflow::pack_windows", "cpu")
-def _pack(features1: Tensor, levels: list[Tensor]) -> list[Tensor]:
     require_multiple("channels", features1.shape[1], PIECE)
     for level in levels:
         require("a level", level, (*features1.shape[:2], *level.shape[2:]), level.dtype)
@@ -64,23 +69,12 @@ def _pack(features1: Tensor, levels: list[Tensor]) -> list[Tensor]:
     return packed
 
 
-@torch.library.register_fake("mdflow::pack_windows")
-def new_packed(features1: Tensor, levels: list[Tensor]) -> list[Tensor]:
-    """Features in groups, and room for the levels."""
-    return [in_groups(features1), *(new_columns(level) for level in levels)]
-
-
 def in_groups(features1: Tensor) -> Tensor:
     """Features (B,C,h,w) rounded, in groups of neighbours."""
     last = features1.bfloat16().permute(0, 2, 3, 1)
     filled = F.pad(last, (0, 0, 0, -last.shape[2] % (2 * SQUARE), 0, -last.shape[1] % SQUARE))
     cut = filled.unflatten(2, (-1, 2, SQUARE)).unflatten(1, (-1, SQUARE))  # (B,rows,SQUARE,groups,2,SQUARE,C)
     return cut.permute(0, 1, 3, 4, 2, 5, 6).flatten(3, 5).contiguous()
-
-
-def new_columns(level: Tensor) -> Tensor:
-    """Room for the columns of a level (B,C,H,W)."""
-    return level.new_empty(column_shape(level), dtype=torch.bfloat16)
 
 
 def column_shape(level: Tensor) -> tuple[int, ...]:
@@ -101,7 +95,7 @@ def windows(
     """
     check_shapes(features1, levels, points)
     levels = [level.float() for level in levels]
-    return torch.ops.mdflow.windows.default(features1.float(), levels, list(packed), points.float(), radius)
+    return window_costs(features1.float(), levels, list(packed), points.float(), radius)
 
 
 def check_shapes(features1: Tensor, levels: list[Tensor], points: Tensor) -> None:
@@ -130,8 +124,15 @@ def check_packed(features1: Tensor, levels: list[Tensor], packed: list[Tensor]) 
         require("packed features", maps, shape, torch.bfloat16)
 
 
-@torch.library.impl("mdflow::windows", "cpu")
-def _windows(features1: Tensor, levels: list[Tensor], packed: list[Tensor], points: Tensor, radius: int) -> Tensor:
+def new_costs(features1: Tensor, levels: list[Tensor], packed: list[Tensor], points: Tensor, radius: int) -> Tensor:
+    """Room for the costs."""
+    batch, _, height, width = features1.shape
+    return new_map(features1, (batch, len(levels) * (2 * radius + 1) ** 2, height, width))
+
+
+@operator(new_costs)
+def window_costs(features1: Tensor, levels: list[Tensor], packed: list[Tensor], points: Tensor, radius: int) -> Tensor:
+    """`windows` of maps in float32."""
     check_maps(features1, levels, points, radius, TALLEST if packed else WIDEST)
     if packed:
         check_packed(features1, levels, packed)
@@ -145,20 +146,15 @@ def _windows(features1: Tensor, levels: list[Tensor], packed: list[Tensor], poin
     return costs
 
 
-@torch.library.register_fake("mdflow::windows")
-def new_costs(features1: Tensor, levels: list[Tensor], packed: list[Tensor], points: Tensor, radius: int) -> Tensor:
-    """Room for the costs."""
-    batch, _, height, width = features1.shape
-    size = batch, len(levels) * (2 * radius + 1) ** 2, height, width
-    return torch.empty(size, dtype=torch.float32, device=features1.device, memory_format=torch.channels_last)
-
-
-@torch.library.impl("mdflow::windows_gradients", "cpu")
-def _gradients(gradient: Tensor, features1: Tensor, levels: list[Tensor], points: Tensor, radius: int) -> list[Tensor]:
+@operator(lambda gradient, features1, levels, *_: new_maps(features1, *levels))
+def window_gradients(
+    gradient: Tensor, features1: Tensor, levels: list[Tensor], points: Tensor, radius: int
+) -> list[Tensor]:
+    """The gradients of features1 and of the levels from that of the costs."""
     check_maps(features1, levels, points, radius)
     batch, _, *sides = features1.shape
     require("a gradient", gradient, (batch, len(levels) * (2 * radius + 1) ** 2, *sides), torch.float32)
-    found = [zeros.zero_() for zeros in new_gradients(gradient, features1, levels, points, radius)]
+    found = [zeros.zero_() for zeros in new_maps(features1, *levels)]
     gradient, features1, points = channels_last(gradient), channels_last(features1), points.contiguous()
     for number, level in enumerate(levels):
         part = gradient[:, number * (2 * radius + 1) ** 2 :]
@@ -166,14 +162,6 @@ def _gradients(gradient: Tensor, features1: Tensor, levels: list[Tensor], points
         maps = [features1, channels_last(level), points, part, found[0], found[1 + number]]
         call("window_gradients", maps, sizes, 0.5**number)
     return found
-
-
-@torch.library.register_fake("mdflow::windows_gradients")
-def new_gradients(
-    gradient: Tensor, features1: Tensor, levels: list[Tensor], points: Tensor, radius: int
-) -> list[Tensor]:
-    """Room for the gradients of features1 and of the levels."""
-    return [torch.empty_like(maps, memory_format=torch.channels_last) for maps in (features1, *levels)]
 
 
 def sizes_of(features1: Tensor, level: Tensor, radius: int, costs: Tensor) -> list[int]:
@@ -204,11 +192,12 @@ def remember(ctx, inputs: tuple, output: Tensor) -> None:
 def back(ctx, gradient: Tensor) -> tuple[Tensor, list[Tensor], list[None], None, None]:
     """The gradients of the features; the points have none."""
     features1, points, *levels = ctx.saved_tensors
+    found: Sequence[Tensor]
     if torch.is_grad_enabled():
         found = recorded_gradients(partial(_plain_windows, points.detach(), ctx.radius), (features1, *levels), gradient)
     else:
-        found = torch.ops.mdflow.windows_gradients.default(gradient, features1, levels, points, ctx.radius)
+        found = window_gradients(gradient, features1, levels, points, ctx.radius)
     return found[0], list(found[1:]), [None] * ctx.packed, None, None
 
 
-torch.library.register_autograd("mdflow::windows", back, setup_context=remember)
+torch.library.register_autograd("mdflow::window_costs", back, setup_context=remember)

@@ -12,80 +12,111 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.kernels.activation import activation_gradient
 from mdflow.kernels.kept import once
-from mdflow.kernels.native import call, channels_last, is_eager, prepared, require, require_multiple, required_library
+from mdflow.kernels.native import (
+    call,
+    channels_last,
+    is_eager,
+    new_map,
+    prepared,
+    require,
+    require_multiple,
+    required_library,
+)
+from mdflow.kernels.operators import operator
 from mdflow.kernels.twice import recorded_gradients
 
 PLACES = {(3, 3): 36, (5, 1): 8, (1, 5): 8, (1, 1): 1}  # products of a tile, by kernel
 
-# Operators, so that what only follows shapes (the compiler, the count of operations) never looks at the memory.
-torch.library.define(
-    "mdflow::winograd",
-    "(Tensor x, Tensor weight, Tensor? bias, int groups, bool turned, float slope, int parts) -> Tensor",
-    tags=torch.Tag.needs_fixed_stride_order,  # or the compiler would hand over channels first, which costs a copy
-)
-torch.library.define("mdflow::winograd_gradient", "(Tensor x, Tensor gradient, Tensor weight, int groups) -> Tensor")
 
-
-def winograd(
-    x: Tensor,
-    weight: Tensor,
-    bias: Tensor | None,
-    groups: int,
-    turned: bool = False,
-    slope: float = 1.0,
-    parts: int = 1,
-) -> Tensor:
+def winograd(x: Tensor, weight: Tensor, bias: Tensor | None, groups: int, slope: float = 1.0, parts: int = 1) -> Tensor:
     """The convolution of x (B,I,H,W) with weights (O,I,kh,kw), kernels of PLACES, that keeps its size; no gradient.
 
     Then F.leaky_relu of a slope (1: none) and F.channel_shuffle by `parts` (1: none). The result has its channels last
-    in memory. turned: the convolution that takes a gradient of the outputs to one of the inputs.
+    in memory.
     """
-    return (_convolved if is_eager(x) else torch.ops.mdflow.winograd.default)(
-        x, weight, bias, groups, turned, slope, parts
-    )
+    return (convolved if is_eager(x) else convolved_as_operator)(x, weight, bias, groups, slope, parts)
 
 
-def _convolved(
-    x: Tensor, weight: Tensor, bias: Tensor | None, groups: int, turned: bool, slope: float, parts: int
-) -> Tensor:
-    inputs, outputs = weight.shape[1] * groups, len(weight)
-    inputs, outputs = (outputs, inputs) if turned else (inputs, outputs)
-    check_maps(x, inputs, weight, groups)
+def convolved(x: Tensor, weight: Tensor, bias: Tensor | None, groups: int, slope: float, parts: int) -> Tensor:
+    """`winograd`, without the time that the call of an operator takes."""
+    check_maps(x, weight, groups, parts)
     if bias is not None:
-        require("a bias", bias, (outputs,), torch.float32)
-    require_multiple("outputs", outputs, parts)
-    x, y = channels_last(x), new_outputs(x, weight, bias, groups, turned, slope, parts)
-    values = once(weight, (turned, groups), lambda: transform_weights(weight, groups, turned))
-    bias = x.new_zeros(outputs) if bias is None else bias.contiguous()
-    sizes = [len(x), *x.shape[2:], x.shape[1], y.shape[1], groups]
-    call("convolve", [x, values, bias, y], sizes, *weight.shape[2:], float(slope), parts)
+        require("a bias", bias, (len(weight),), torch.float32)
+    x, y = channels_last(x), new_outputs(x, weight)
+    bias = x.new_zeros(len(weight)) if bias is None else bias.contiguous()
+    sizes = [len(x), *x.shape[2:], x.shape[1], len(weight), groups]
+    call("convolve", [x, transformed(weight, groups, False), bias, y], sizes, *weight.shape[2:], float(slope), parts)
     return y
 
 
-torch.library.impl("mdflow::winograd", "cpu", _convolved)
+def gradients(
+    gradient: Tensor,
+    x: Tensor,
+    weight: Tensor,
+    y: Tensor | None,
+    groups: int,
+    slope: float,
+    parts: int,
+    wanted: list[bool],
+) -> tuple[Tensor, Tensor, Tensor]:
+    """The gradients of x, the weights and the bias, from that of `winograd`'s outputs y.
+
+    y is None without LeakyReLU and shuffle. The first two results are computed only if they are `wanted`. The kernels
+    run in a row: each empties the processor's cache, after which Python takes several times as long.
+    """
+    check_maps(x, weight, groups, parts)
+    (batch, inputs, *size), (outputs, _, *kernel) = x.shape, weight.shape
+    for maps in (gradient, gradient if y is None else y):
+        require("outputs and their gradient", maps, (batch, outputs, *size), torch.float32)
+    x, gradient, zeros = channels_last(x), channels_last(gradient), x.new_zeros(inputs)
+    of_x, of_weight, of_bias = new_gradients(gradient, x, weight)
+    if y is None:
+        before, of_bias, steps = gradient, gradient.sum((0, 2, 3)), []
+    else:
+        before, y = torch.empty_like(gradient), channels_last(y)
+        sizes = [y.numel() // outputs, parts, outputs // parts]
+        steps = [prepared("activation_gradient", [gradient, y, before, of_bias], sizes, float(slope))]
+    if wanted[1]:
+        sizes = [batch, *size, inputs, outputs, groups]
+        steps.append(prepared("weight_gradient", [x, before, of_weight], sizes, *kernel))
+    if wanted[0]:
+        values, sizes = transformed(weight, groups, True), [batch, *size, outputs, inputs, groups]
+        steps.append(prepared("convolve", [before, values, zeros, of_x], sizes, *kernel, 1.0, 1))
+    for step in steps:
+        step()
+    return of_x, of_weight, of_bias
 
 
-@torch.library.register_fake("mdflow::winograd")
-def new_outputs(
-    x: Tensor, weight: Tensor, bias: Tensor | None, groups: int, turned: bool, slope: float, parts: int
-) -> Tensor:
+def new_outputs(x: Tensor, weight: Tensor, *_: object) -> Tensor:
     """Room for the outputs."""
-    size = x.shape[0], weight.shape[1] * groups if turned else len(weight), *x.shape[2:]
-    return torch.empty(size, dtype=x.dtype, device=x.device, memory_format=torch.channels_last)
+    return new_map(x, (x.shape[0], len(weight), *x.shape[2:]))
 
 
-def check_maps(x: Tensor, channels: int, weight: Tensor, groups: int) -> None:
-    """Raise InputError for a map of other than so many channels, and for weights that the kernels do not know."""
-    require("inputs", x, (len(x), channels, *x.shape[2:]), torch.float32)
+def new_gradients(gradient: Tensor, x: Tensor, weight: Tensor, *_: object) -> tuple[Tensor, Tensor, Tensor]:
+    """Room for the gradients."""
+    return new_map(x, x.shape), weight.new_empty(weight.shape), weight.new_empty(len(weight))
+
+
+convolved_as_operator, gradients_as_operator = operator(new_outputs)(convolved), operator(new_gradients)(gradients)
+
+
+def check_maps(x: Tensor, weight: Tensor, groups: int, parts: int) -> None:
+    """Raise InputError for a map that does not fit the weights, and for weights that the kernels do not know."""
+    require("inputs", x, (len(x), weight.shape[1] * groups, *x.shape[2:]), torch.float32)
     require("weights", weight, weight.shape, torch.float32)
     require_multiple("outputs", len(weight), groups)
+    require_multiple("outputs", len(weight), parts)
     if tuple(weight.shape[2:]) not in PLACES:
         raise InputError(f"Minimal filtering takes kernels of {list(PLACES)}, got {tuple(weight.shape[2:])}.")
     least, found = required_library().panel() // 2, min(weight.shape[1], len(weight) // groups)
     if found < least:
         raise InputError(f"Minimal filtering takes at least {least} channels in each group, got {found}.")
+
+
+def transformed(weight: Tensor, groups: int, turned: bool) -> Tensor:
+    """`transform_weights`, once for each value of them. turned: for the convolution that gives the gradient of x."""
+    return once(weight, (turned, groups), lambda: transform_weights(weight, groups, turned))
 
 
 def transform_weights(weight: Tensor, groups: int, turned: bool) -> Tensor:
@@ -98,52 +129,6 @@ def transform_weights(weight: Tensor, groups: int, turned: bool) -> Tensor:
     sizes = [inputs * groups, outputs * groups, groups]
     call("transform_weights", [weight.contiguous(), values], sizes, rows, columns, turned)
     return values
-
-
-def weight_gradient(x: Tensor, gradient: Tensor, weight: Tensor, groups: int) -> Tensor:
-    """The gradient of weights like `weight` from that of the outputs (B,O,H,W), for inputs x (B,I,H,W)."""
-    return torch.ops.mdflow.winograd_gradient.default(x, gradient, weight, groups)
-
-
-@torch.library.impl("mdflow::winograd_gradient", "cpu")
-def _winograd_gradient(x: Tensor, gradient: Tensor, weight: Tensor, groups: int) -> Tensor:
-    check_maps(x, weight.shape[1] * groups, weight, groups)
-    require("a gradient", gradient, (len(x), len(weight), *x.shape[2:]), torch.float32)
-    x, gradient = channels_last(x), channels_last(gradient)
-    result = new_gradient(x, gradient, weight, groups)
-    sizes = [len(x), *x.shape[2:], x.shape[1], len(weight), groups]
-    call("weight_gradient", [x, gradient, result], sizes, *weight.shape[2:])
-    return result
-
-
-@torch.library.register_fake("mdflow::winograd_gradient")
-def new_gradient(x: Tensor, gradient: Tensor, weight: Tensor, groups: int) -> Tensor:
-    """Room for the weights' gradient."""
-    return torch.empty_like(weight, memory_format=torch.contiguous_format)
-
-
-def _all_gradients(
-    x: Tensor, weight: Tensor, y: Tensor | None, gradient: Tensor, groups: int, slope: float, parts: int
-) -> tuple[Tensor, Tensor, Tensor]:
-    """The gradients of x, the weights and the bias, after a forward pass that has checked the shapes.
-
-    The three kernels run in a row: each empties the processor's cache, after which Python takes several times as long.
-    """
-    (batch, inputs, *size), (outputs, _, *kernel) = x.shape, weight.shape
-    x, gradient = channels_last(x), channels_last(gradient)
-    of_x, of_weight, zeros = torch.empty_like(x), weight.new_empty(weight.shape), x.new_zeros(inputs)
-    if y is None:
-        before, of_bias, steps = gradient, gradient.sum((0, 2, 3)), []
-    else:
-        before, of_bias, y = torch.empty_like(gradient), x.new_empty(outputs), channels_last(y)
-        sizes = [y.numel() // outputs, parts, outputs // parts]
-        steps = [prepared("activation_gradient", [gradient, y, before, of_bias], sizes, float(slope))]
-    sums = prepared("weight_gradient", [x, before, of_weight], [batch, *size, inputs, outputs, groups], *kernel)
-    values = once(weight, (True, groups), lambda: transform_weights(weight, groups, True))
-    back = prepared("convolve", [before, values, zeros, of_x], [batch, *size, outputs, inputs, groups], *kernel, 1.0, 1)
-    for step in *steps, sums, back:
-        step()
-    return of_x, of_weight, of_bias
 
 
 def _plain_convolution(x: Tensor, weight: Tensor, bias: Tensor | None, groups: int, slope: float, parts: int) -> Tensor:
@@ -161,8 +146,7 @@ class WinogradConvolution(torch.autograd.Function):
     ) -> Tensor:
         """(B,I,H,W) to (B,O,H,W)."""
         y = winograd(x, weight, bias, groups, slope=slope, parts=parts)
-        ctx.alone = slope == 1 and parts == 1
-        ctx.save_for_backward(x, weight, bias, None if ctx.alone else y)
+        ctx.save_for_backward(x, weight, bias, None if slope == 1 and parts == 1 else y)
         ctx.groups, ctx.slope, ctx.parts = groups, slope, parts
         return y
 
@@ -172,19 +156,6 @@ class WinogradConvolution(torch.autograd.Function):
         x, weight, bias, y = ctx.saved_tensors
         if torch.is_grad_enabled():
             return recorded_gradients(_plain_convolution, (x, weight, bias, ctx.groups, ctx.slope, ctx.parts), gradient)
-        of_x, of_weight, of_bias, *_ = ctx.needs_input_grad
-        if of_x and of_weight and is_eager(gradient):
-            *found, sums = _all_gradients(x, weight, y, gradient, ctx.groups, ctx.slope, ctx.parts)
-            return *found, sums if of_bias else None, None, None, None
-        if ctx.alone:
-            bias = gradient.sum((0, 2, 3)) if of_bias else None
-        else:
-            gradient, bias = activation_gradient(gradient, y, ctx.slope, ctx.parts)
-        return (
-            winograd(gradient, weight, None, ctx.groups, turned=True) if of_x else None,
-            weight_gradient(x, gradient, weight, ctx.groups) if of_weight else None,
-            bias if of_bias else None,
-            None,
-            None,
-            None,
-        )
+        wanted, compute = list(ctx.needs_input_grad[:3]), gradients if is_eager(gradient) else gradients_as_operator
+        found = compute(gradient, x, weight, y, ctx.groups, ctx.slope, ctx.parts, wanted)
+        return *(one if is_wanted else None for one, is_wanted in zip(found, wanted, strict=True)), None, None, None

@@ -19,5 +19,5 @@ class IntegerCorrelation(LocalCorrelation):
         with without_autocast(features1.device.type):
             maps = features1.float(), features2.float()
             if torch.compiler.is_exporting():
-                return banded_integer_correlation(*maps, self.radius, self.displacements)
+                return banded_integer_correlation(*maps, self.displacements)
             return local_correlation(*map(on_whole_steps, maps), self.radius, self.displacements)

@@ -12,14 +12,14 @@ from mdflow.kernels import HAS_TRITON
 from mdflow.kernels.banded_correlation import banded_correlation
 from mdflow.kernels.listed_correlation import has_listed_correlation, listed_correlation
 from mdflow.kernels.native import require_one_shape
-from mdflow.kernels.tiled_correlation import tiled_correlation
 from mdflow.kernels.triton_check import triton_runs
+from mdflow.ops.layout import in_fast_layout
 from mdflow.ops.sampler import has_sampler, sampler_correlation, sampler_runs
 from mdflow.ops.tracing import without_autocast
 
 Displacements = list[tuple[int, int]]
 
-BACKENDS = ("plain", "listed", "tiled", "banded", "triton", "sampler")
+BACKENDS = ("plain", "listed", "banded", "triton", "sampler")
 forced_backend: str | None = None  # set by `backend`
 
 
@@ -52,17 +52,10 @@ def local_correlation(
             from mdflow.kernels.triton_correlation import triton_correlation  # not installed on every machine
 
             return triton_correlation(features1, features2, displacements)
-        if name == "banded":
-            return banded_correlation(features1, features2, radius, displacements)
-        correlate = sampler_correlation if name == "sampler" else tiled_correlation
-        everything = correlate(features1, features2, radius)
-    chosen = [(dy + radius) * (2 * radius + 1) + dx + radius for dy, dx in displacements]
-    if chosen == list(range(everything.shape[1])):
-        return everything
-    if torch.jit.is_tracing():  # which would record the device of a list of indices
-        indices = torch.stack([everything.new_full((), index, dtype=torch.long) for index in chosen])
-        return everything.movedim(1, -1).index_select(-1, indices).movedim(-1, 1)
-    return everything.movedim(1, -1)[..., chosen].movedim(-1, 1)  # the channels stay last in memory
+        if name == "sampler":
+            return sampler_correlation(features1, features2, radius, displacements)
+        costs = banded_correlation(features1, features2, displacements)
+    return costs if torch.compiler.is_exporting() else in_fast_layout(costs)
 
 
 class LocalCorrelation(nn.Module):
@@ -86,7 +79,7 @@ def usual_backend(features: Tensor) -> str:
         return "sampler"
     if has_listed_correlation(features):
         return "listed"
-    return "tiled" if features.device.type == "cpu" else "plain"
+    return "banded" if features.device.type == "cpu" else "plain"
 
 
 @contextmanager

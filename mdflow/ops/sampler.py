@@ -30,9 +30,12 @@ def sampler_runs(device: torch.device) -> bool:
     return torch.cuda.current_stream(device) == torch.cuda.default_stream(device)
 
 
-def sampler_correlation(features1: Tensor, features2: Tensor, radius: int) -> Tensor:
-    """The costs (B,(2·radius+1)²,H,W) of all displacements, row-major."""
+def sampler_correlation(
+    features1: Tensor, features2: Tensor, radius: int, displacements: list[tuple[int, int]]
+) -> Tensor:
+    """As mdflow.ops.correlation.local_correlation. The package computes all displacements within the radius."""
     kind = torch.promote_types(features1.dtype, torch.float32)
     maps = (features.to(kind).contiguous() for features in (features1, features2))
     sums = import_module(PACKAGE).spatial_correlation_sample(*maps, patch_size=2 * radius + 1)
-    return sums.flatten(1, 2) / features1.shape[1]
+    chosen = [(dy + radius) * (2 * radius + 1) + dx + radius for dy, dx in displacements]
+    return sums.flatten(1, 2).movedim(1, -1)[..., chosen].movedim(-1, 1) / features1.shape[1]

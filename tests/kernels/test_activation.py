@@ -2,13 +2,20 @@ import pytest
 import torch
 import torch.nn.functional as F
 
-from mdflow.kernels.activation import activation_gradient
-from mdflow.kernels.native import panel
+from mdflow.kernels.native import call, channels_last, panel
 
 needs_kernels = pytest.mark.skipif(panel() is None, reason="no kernels for this processor, or no compiler")
 
 # Channels, parts; pixels off every block.
 CASES = [(40, 1), (96, 3), (12, 4), (7, 7)]
+
+
+def activation_gradient(gradient, y, slope, parts):
+    """The kernel alone, with fewer channels than a convolution has."""
+    gradient, y, channels = channels_last(gradient), channels_last(y), y.shape[1]
+    found = torch.empty_like(y), torch.empty(channels)
+    call("activation_gradient", [gradient, y, *found], [y.numel() // channels, parts, channels // parts], slope)
+    return found
 
 
 def exact(gradient, x, slope, parts):
@@ -41,12 +48,6 @@ def test_sums_of_many_pixels_are_exact():
     _, bias = activation_gradient(gradient, y, 0.1, 1)
     expected = torch.full_like(bias, 1500**2 * gradient[0, 0, 0, 0].item())
     torch.testing.assert_close(bias, expected, rtol=1e-5, atol=0)
-
-
-def test_shapes_alone_are_enough():
-    y = torch.empty(2, 12, 5, 7, device="meta")
-    found, bias = activation_gradient(y, y, 0.1, 3)
-    assert found.shape == y.shape and bias.shape == (12,)
 
 
 @needs_kernels

@@ -109,7 +109,7 @@ def test_shape_alone():
     """The compiler follows shapes without memory."""
     links = [random_link(*SINGLE["few channels"]), random_link(*SINGLE["half a tile"])]
     x = torch.randn(2, 3, 21, 33).bfloat16()
-    meta = torch.ops.mdflow.convolve_chain.default(
+    meta = torch.ops.mdflow.convolve_lists.default(
         x.to("meta"),
         [link.weight.to("meta") for link in links],
         [link.bias.to("meta") for link in links],

@@ -61,7 +61,7 @@ def test_the_compiler_is_told_the_truth_about_the_operators():
     tests = ("test_schema", "test_autograd_registration", "test_faketensor")
     for operator, inputs in (
         (torch.ops.mdflow.correlate_listed.default, (one.requires_grad_(), two.requires_grad_(), listed)),
-        (torch.ops.mdflow.correlate_listed_backward.default, (gradient, one.detach(), two.detach(), listed)),
+        (torch.ops.mdflow.listed_gradients.default, (gradient, one.detach(), two.detach(), listed)),
     ):
         assert set(torch.library.opcheck(operator, inputs, test_utils=tests).values()) == {"SUCCESS"}
 
@@ -70,7 +70,7 @@ def test_the_compiler_is_told_the_truth_about_the_operators():
 @pytest.mark.parametrize(("channels", "kind"), [(40, torch.float32), (32, torch.float64)])
 def test_what_the_kernels_cannot_do_goes_another_way_unless_asked_for(channels, kind):
     maps = torch.randn(2, 1, channels, 6, 7, dtype=kind).unbind()
-    assert usual_backend(maps[0]) == "tiled"
+    assert usual_backend(maps[0]) == "banded"
     with backend("listed"), pytest.raises(InputError, match=f"multiple of 32 channels, got {channels} in {kind}"):
         local_correlation(*maps, 1)
 
@@ -81,9 +81,9 @@ def test_the_other_width_of_registers_gives_the_same(other_registers):
         test_costs_and_gradients_are_those_of_float64(*case)
 
 
-def test_without_kernels_tiles_are_taken(monkeypatch):
+def test_without_kernels_bands_are_taken(monkeypatch):
     monkeypatch.setattr("mdflow.kernels.listed_correlation.panel", lambda: None)
     maps = torch.randn(2, 1, 32, 6, 7).unbind()
-    assert usual_backend(maps[0]) == "tiled"
+    assert usual_backend(maps[0]) == "banded"
     with pytest.raises(InputError, match="needs kernels"):
         listed_correlation(*maps, [(0, 0)])

@@ -13,12 +13,10 @@ from mdflow.kernels.cosines import cosines
 from mdflow.kernels.listed_correlation import listed_correlation
 from mdflow.kernels.native import panel, without_kernels
 from mdflow.kernels.normalization import InstanceNormFunction
-from mdflow.kernels.sweeps import swept
-from mdflow.kernels.tiled_correlation import tiled_correlation
 from mdflow.kernels.warp import Warp
 from mdflow.kernels.windows import windows
 from mdflow.kernels.winograd import WinogradConvolution
-from mdflow.networks.solver import Sweeps, relaxed
+from mdflow.networks.solver import relaxed
 from mdflow.ops.correlation import backend
 
 MAPS = 2, 32, 6, 7
@@ -32,10 +30,8 @@ KERNELS: dict[str, tuple[Callable[..., Tensor], list[tuple[int, ...]]]] = {
     "census": (lambda *grays: CensusDistance.apply(*grays, 2) / 9, [(2, 1, 6, 7)] * 2),
     "cosines": (lambda *maps: torch.cat(cosines(*maps, 0.1)), [MAPS] * 2),
     "listed": (lambda *maps: listed_correlation(*maps, [(0, 1), (-2, 1)]), [MAPS] * 2),
-    "tiled": (lambda *maps: tiled_correlation(*maps, 1), [MAPS] * 2),
     "windows": (lambda maps, *levels: windows(maps, list(levels), POINTS, 1), [MAPS, MAPS, (2, 32, 3, 3)]),
     "sweeps": (lambda terms, beyond: relaxed(terms * INNER, beyond), [(7, 2, 6, 7), (4,)]),
-    "sweeps in float64": (lambda terms, beyond: relaxed(terms.double() * INNER, beyond.double()), [(7, 2, 6, 7), (4,)]),
 }
 
 pytestmark = [
@@ -68,7 +64,7 @@ def test_a_kernel_has_second_derivatives(name: str) -> None:
 
 @pytest.mark.parametrize(("name", "options"), [("fastflownet", {"head": True}), ("raft_small", {"iterations": 2})])
 def test_a_penalty_through_a_frozen_network_is_that_of_autograd_in_float64(
-    name: str, options: dict[str, object], monkeypatch: pytest.MonkeyPatch
+    name: str, options: dict[str, object]
 ) -> None:
     def of_penalty(network: torch.nn.Module, images: Tensor) -> Tensor:
         flow = network(*images.requires_grad_())[-1]
@@ -81,7 +77,6 @@ def test_a_penalty_through_a_frozen_network_is_that_of_autograd_in_float64(
     )
     scene = torch.nn.functional.interpolate(torch.rand(1, 3, 16, 16), (128, 131), mode="bicubic").clamp(0, 1)
     images = torch.stack([scene[..., 3:], scene[..., :-3]])
-    with backend("plain"), without_kernels(), monkeypatch.context() as patched:
-        patched.setattr(Sweeps, "apply", swept)  # the last backward pass of our own
+    with backend("plain"), without_kernels():
         wanted = of_penalty(copy.deepcopy(network).double(), images.double())
     assert (of_penalty(network, images) - wanted).norm() < 0.02 * wanted.norm()

@@ -4,7 +4,6 @@ import pytest
 import torch
 
 from mdflow.errors import InputError
-from mdflow.kernels.activation import activation_gradient
 from mdflow.kernels.census import CensusDistance
 from mdflow.kernels.cosines import cosines
 from mdflow.kernels.gates import unit_gates, unit_state
@@ -13,15 +12,14 @@ from mdflow.kernels.kept import once
 from mdflow.kernels.mixing import convex_mix
 from mdflow.kernels.native import panel, without_kernels
 from mdflow.kernels.normalization import affine_, statistics
-from mdflow.kernels.tiled_correlation import tiled_correlation
 from mdflow.kernels.windows import pack_windows, windows
-from mdflow.kernels.winograd import weight_gradient, winograd
+from mdflow.kernels.winograd import gradients, winograd
 from mdflow.ops.correlation import local_correlation
 
 pytestmark = pytest.mark.skipif(panel() is None, reason="no kernels for this processor, or no compiler")
 operators = torch.ops.mdflow
-correlate, correlate_back = operators.correlate_listed.default, operators.correlate_listed_backward.default
-windows_back, cosines_back = operators.windows_gradients.default, operators.cosine_gradients.default
+correlate, correlate_back = operators.correlate_listed.default, operators.listed_gradients.default
+windows_back, cosines_back = operators.window_gradients.default, operators.cosine_gradients.default
 
 
 def convolve(x, weight, bias, stride=1, padding=1, groups=1, parts=1):
@@ -35,7 +33,6 @@ def packed_costs(features1, level, points, radius, packed_of):
 # Each function with arguments that fit, sizes standing for random maps, and for some of them others that do not.
 MAP, WIDE = (2, 32, 6, 7), (2, 64, 6, 7)
 CASES = {
-    "activation": (activation_gradient, (MAP, MAP, 0.1, 4), {0: [(1, 32, 6, 7), (2, 32, 6, 8)], 3: [5, 0]}),
     "cosines": (cosines, (MAP, MAP, 0.1), {0: [(1, 32, 6, 7)], 1: [(2, 31, 6, 7), (2, 32, 7, 6)]}),
     "cosines, back": (
         cosines_back,
@@ -69,7 +66,6 @@ CASES = {
     ),
     "listed": (correlate, (MAP, MAP, [0, 1, -1, 0]), {0: [WIDE], 1: [(2, 32, 5, 7)], 2: [[0, 1, 2]]}),
     "listed, back": (correlate_back, ((2, 6, 7, 2), MAP, MAP, [0, 1, -1, 0]), {0: [(2, 6, 7, 1)], 1: [WIDE]}),
-    "tiled": (tiled_correlation, (MAP, MAP, 2), {0: [(1, 32, 6, 7)], 1: [(2, 32, 12, 14), (2, 32, 6, 3)]}),
     "windows": (
         lambda features1, level, points, radius: windows(features1, [level], points, radius),
         (MAP, (2, 32, 9, 8), (2, 2, 6, 7), 3),
@@ -91,9 +87,9 @@ CASES = {
         {0: [(2, 16, 6, 7), WIDE], 1: [(48, 16, 3, 3), (48, 32, 7, 7), (2, 32, 3, 3)], 2: [(47,)], 3: [5, 0]},
     ),
     "filtering, back": (
-        weight_gradient,
-        (MAP, (2, 48, 6, 7), (48, 32, 3, 3), 1),
-        {0: [WIDE], 1: [(1, 48, 6, 7), WIDE]},
+        lambda *given: gradients(*given[:4], 1, 0.1, given[4], [True, True]),
+        ((2, 48, 6, 7), MAP, (48, 32, 3, 3), (2, 48, 6, 7), 4),
+        {0: [(1, 48, 6, 7), (2, 48, 6, 8), WIDE], 1: [WIDE], 3: [(1, 48, 6, 7), WIDE], 4: [5, 0]},
     ),
     "half": (
         convolve,
@@ -124,7 +120,7 @@ def test_what_does_not_fit_is_refused(name, place, value):
         function(*given(name, [value if i == place else one for i, one in enumerate(right)]))
 
 
-@pytest.mark.parametrize("name", [name for name in CASES if name not in ("half", "census", "tiled", "packed windows")])
+@pytest.mark.parametrize("name", [name for name in CASES if name not in ("half", "census", "packed windows")])
 def test_numbers_of_another_type_are_refused_or_converted(name):
     function, right, _ = CASES[name]
     maps = given(name, right)

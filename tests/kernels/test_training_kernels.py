@@ -7,9 +7,8 @@ import torch.nn.functional as F
 from mdflow.errors import InputError
 from mdflow.kernels.native import panel, without_kernels
 from mdflow.kernels.normalization import InstanceNormFunction
-from mdflow.kernels.sweeps import KernelSweeps
+from mdflow.kernels.sweeps import KernelSweeps, swept
 from mdflow.kernels.warp import Warp, has_warp
-from mdflow.networks.solver import Sweeps
 from mdflow.ops.geometry import warp
 
 pytestmark = pytest.mark.skipif(panel() is None, reason="no kernels for this processor, or no compiler")
@@ -53,7 +52,7 @@ def test_only_a_training_step_takes_the_warp():
 
 @pytest.mark.parametrize(("count", "half_row", "halves"), [(45, 4, 8), (3, 1, 3), (64, 0, 2)])
 def test_sweeps(count, half_row, halves):
-    ways = (lambda *maps, kind=kind: kind.apply(*maps, half_row) for kind in (KernelSweeps, Sweeps))
+    ways = (lambda *maps, kind=kind: kind(*maps, half_row) for kind in (KernelSweeps.apply, swept))
     assert_alike(*ways, 0.5 * torch.rand(2, 9, count), 1 + torch.rand(halves))
 
 

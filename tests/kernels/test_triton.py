@@ -97,7 +97,7 @@ def test_a_gpu_takes_triton_where_it_is(monkeypatch):
     monkeypatch.setattr(triton_check, "known", {})
     monkeypatch.setattr(triton_check, "launch", lambda device: None)
     assert usual_backend(SimpleNamespace(device=torch.device("cuda"))) == "triton"
-    assert usual_backend(torch.empty(1, 3, 8, 8)) == "tiled"
+    assert usual_backend(torch.empty(1, 3, 8, 8)) == "banded"
 
 
 def test_a_triton_that_cannot_launch_is_a_warning_once(monkeypatch, recwarn):

@@ -42,7 +42,9 @@ def rounded_maps(channels, size):
 
 def half_costs(features1, levels, points, radius):
     """As on a matrix unit, which the kernel imitates where there is none."""
-    return windows(features1, levels, points, radius, pack_windows(features1, levels))
+    return windows(
+        features1, levels, points, radius, pack_windows(features1.detach(), [one.detach() for one in levels])
+    )
 
 
 def ours(features1, features2, points, radius):

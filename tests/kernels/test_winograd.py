@@ -4,7 +4,7 @@ import torch.nn.functional as F
 
 from mdflow.kernels.kept import made
 from mdflow.kernels.native import panel, without_kernels
-from mdflow.kernels.winograd import winograd
+from mdflow.kernels.winograd import gradients_as_operator, winograd
 from mdflow.networks.convolution import Convolution
 
 # Inputs and outputs off every multiple; sizes off the tiles, one smaller than a tile; groups.
@@ -150,7 +150,22 @@ def test_shapes_alone_are_enough_for_the_operators():
     with torch.device("meta"):
         x, weight = torch.empty(2, 32, 8, 9), torch.empty(48, 32, 3, 3)
     assert winograd(x, weight, None, 1).shape == (2, 48, 8, 9)
-    assert winograd(torch.empty(2, 48, 8, 9, device="meta"), weight, None, 1, turned=True).shape == (2, 32, 8, 9)
+    found = gradients_as_operator(torch.empty(2, 48, 8, 9, device="meta"), x, weight, None, 1, 1.0, 1, [True, True])
+    assert [one.shape for one in found] == [x.shape, weight.shape, (48,)]
+
+
+@needs_kernels
+@pytest.mark.parametrize("slope", [1.0, 0.1])
+@pytest.mark.parametrize(("of_x", "of_weights"), [(True, True), (True, False), (False, True)])
+def test_the_compiler_takes_the_gradients_that_are_wanted(of_x, of_weights, slope):
+    layer, x = convolution_of((3, 3), 16, 24, 1), torch.randn(1, 16, 8, 8, requires_grad=True)
+    everything = [x, *layer.parameters()]
+    expected = torch.autograd.grad(layer.filtered(x, slope).square().sum(), everything)
+    x.requires_grad_(of_x), layer.requires_grad_(of_weights)
+    torch.compiler.reset()
+    torch.compile(layer.filtered, backend="aot_eager", fullgraph=True)(x, slope).square().sum().backward()
+    for one, gradient in zip(everything, expected, strict=True):
+        torch.testing.assert_close(one.grad, gradient if one.requires_grad else None)
 
 
 @needs_kernels

@@ -2,8 +2,7 @@ import pytest
 import torch
 
 from mdflow.errors import InputError
-from mdflow.kernels.banded_correlation import banded_correlation
-from mdflow.kernels.tiled_correlation import TILE, correlate_tiles, correlate_tiles_backward, tiled_correlation
+from mdflow.kernels.banded_correlation import TILE, banded_correlation
 from mdflow.ops.correlation import backend as use
 from mdflow.ops.correlation import local_correlation, plain_correlation, square_displacements
 
@@ -13,10 +12,10 @@ def plain(features1, features2, radius):
 
 
 def banded(features1, features2, radius):
-    return banded_correlation(features1, features2, radius, square_displacements(radius))
+    return banded_correlation(features1, features2, square_displacements(radius))
 
 
-BACKENDS = [plain, tiled_correlation, banded]
+BACKENDS = [plain, banded]
 SIZES = [(1, 1), (5, 7), (3, TILE), (4, TILE - 1), (6, TILE + 1), (2, 2 * TILE + 3)]
 
 
@@ -46,12 +45,11 @@ def test_every_backend_is_the_definition(backend, height, width):
     assert (found - by_loops(one, two, displacements)).abs().max() < 1e-12
 
 
-@pytest.mark.parametrize("backend", BACKENDS[1:])
 @pytest.mark.parametrize(("height", "width"), SIZES)
 @pytest.mark.parametrize("radius", [1, 4, 9])
-def test_every_backend_has_the_values_and_gradients_of_the_plain_one(backend, height, width, radius):
+def test_bands_have_the_values_and_gradients_of_the_plain_products(height, width, radius):
     results = []
-    for function in (plain, backend):
+    for function in (plain, banded):
         one, two = (each.requires_grad_() for each in features(height, width))
         cost = function(one, two, radius)
         generator = torch.Generator().manual_seed(1)
@@ -61,23 +59,7 @@ def test_every_backend_has_the_values_and_gradients_of_the_plain_one(backend, he
         assert (found - expected).abs().max() < 1e-12
 
 
-def test_the_tiled_backward_is_the_derivative():
-    one, two = (each.requires_grad_() for each in features(2, 3, batch=1, channels=2))
-    assert torch.autograd.gradcheck(lambda a, b: tiled_correlation(a, b, 1), (one, two))
-
-
-def test_the_compiler_is_told_the_truth_about_the_tiled_operator():
-    one, two = torch.randn(2, 2, 3, 6, TILE + 3).unbind()
-    gradient = torch.randn(2, 6, TILE + 3, 9)
-    tests = ("test_schema", "test_autograd_registration", "test_faketensor")
-    for operator, inputs in (
-        (correlate_tiles, (one.requires_grad_(), two.requires_grad_(), 1)),
-        (correlate_tiles_backward, (gradient, one.detach(), two.detach(), 1)),
-    ):
-        assert set(torch.library.opcheck(operator, inputs, test_utils=tests).values()) == {"SUCCESS"}
-
-
-@pytest.mark.parametrize("correlation", [local_correlation, plain_correlation, banded_correlation])
+@pytest.mark.parametrize("correlation", [local_correlation, plain_correlation])
 def test_chosen_displacements_come_in_the_order_they_were_given(correlation):
     one, two = features(4, 6)
     chosen = [(2, 0), (0, 0), (-1, 2), (0, 0)]
@@ -123,6 +105,6 @@ def test_both_uses_give_the_same_values(needs_gradient):
 
 def test_half_precision_features_are_correlated_in_float32():
     one, two = (each.bfloat16().requires_grad_() for each in features(5, 20))
-    found = tiled_correlation(one, two, 2)
+    found = banded(one, two, 2)
     assert found.dtype == torch.float32
     assert (found - plain(one.float(), two.float(), 2)).abs().max() < 1e-6

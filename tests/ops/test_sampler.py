@@ -52,7 +52,7 @@ def test_fastflownet_gives_the_same_flow(sampler):
         ("cuda", False, True, 0, "sampler"),
         ("cuda", False, True, 1, "plain"),
         ("cuda", False, False, 0, "plain"),
-        ("cpu", False, True, 0, "tiled"),
+        ("cpu", False, True, 0, "banded"),
     ],
 )
 def test_it_is_chosen_on_a_gpu_without_triton(monkeypatch, device, triton, installed, stream, expected):

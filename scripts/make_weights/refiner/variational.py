@@ -4,10 +4,10 @@ from torch import Tensor
 
 from mdflow.inference.refiner.plans import Settle
 from mdflow.kernels.settling import CLUES
-from mdflow.networks.solver import Sweeps, neighbours, relaxed
+from mdflow.networks.solver import relaxed
 from mdflow.networks.variational import LOUD, START, VariationalStep, linear, with_neighbours
 
-__all__ = ["LOUD", "START", "Settler", "Sweeps", "linear", "neighbours", "relaxed", "with_neighbours"]
+__all__ = ["LOUD", "START", "Settler", "linear", "relaxed", "with_neighbours"]
 
 
 class Settler(VariationalStep):
