@@ -5,7 +5,6 @@ import functools
 import torch
 from torch import Tensor
 
-from mdflow.errors import InputError
 from mdflow.kernels.banded_correlation import banded_correlation
 from mdflow.kernels.native import PIECE, call, channels_last, new_maps, panel, require, require_multiple
 from mdflow.kernels.operators import operator
@@ -19,12 +18,7 @@ def has_listed_correlation(features: Tensor) -> bool:
 
 
 def listed_correlation(features1: Tensor, features2: Tensor, displacements: list[tuple[int, int]]) -> Tensor:
-    """As mdflow.ops.correlation.local_correlation, the channels last in memory; InputError where there is no kernel."""
-    if not has_listed_correlation(features1):
-        raise InputError(
-            f"Correlation at listed displacements needs kernels for the processor, float32 and a multiple of {PIECE} "
-            f"channels, got {features1.shape[1]} in {features1.dtype}; use another backend."
-        )
+    """As mdflow.ops.correlation.local_correlation, the channels last in memory."""
     listed = [step for displacement in displacements for step in displacement]
     return correlate_listed(channels_last(features1.float()), channels_last(features2.float()), listed).movedim(-1, 1)
 

@@ -13,7 +13,6 @@ import triton
 import triton.language as tl
 from torch import Tensor
 
-from mdflow.errors import InputError
 from mdflow.kernels.banded_correlation import banded_correlation
 from mdflow.kernels.native import require, require_one_shape
 from mdflow.kernels.operators import operator
@@ -21,20 +20,13 @@ from mdflow.kernels.triton_tiles import DEVICES, inside, tile_pixels, tiles
 from mdflow.kernels.twice import recorded_gradients
 
 TILE_VALUES = 2048  # pixels × channels of a tile, what a program's registers hold
-INTERPRETED = triton.knobs.runtime.interpret  # TRITON_INTERPRET=1 at the import: the kernels run on a CPU
 
 
 def triton_correlation(features1: Tensor, features2: Tensor, displacements: list[tuple[int, int]]) -> Tensor:
     """Means over channels (B,K,H,W) of features1 (B,C,H,W) times features2 at each of K displacements (dy, dx).
 
-    As mdflow.ops.correlation.local_correlation; summed in float32, or float64 for such features. Raises InputError for
-    features that no GPU holds.
+    As mdflow.ops.correlation.local_correlation; summed in float32, or float64 for such features.
     """
-    if not features1.is_cuda and not INTERPRETED:
-        raise InputError(
-            f"The correlation backend 'triton' needs a GPU, and the features are on {features1.device}; move the "
-            "network and its images to 'cuda', or set TRITON_INTERPRET=1 before the start to try it without one."
-        )
     return correlate(features1, features2, [dy for dy, _ in displacements], [dx for _, dx in displacements])
 
 

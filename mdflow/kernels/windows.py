@@ -93,23 +93,17 @@ def windows(
     features, if something: then the products are those of rounded features, but summed in float32 all the same.
     InputError if the shapes do not go together.
     """
-    check_shapes(features1, levels, points)
     levels = [level.float() for level in levels]
     return window_costs(features1.float(), levels, list(packed), points.float(), radius)
 
 
-def check_shapes(features1: Tensor, levels: list[Tensor], points: Tensor) -> None:
-    """Raise InputError if the shapes do not go together."""
+def check_maps(features1: Tensor, levels: list[Tensor], points: Tensor, radius: int, widest: int = WIDEST) -> None:
+    """Raise InputError for what the kernels would read wrongly."""
     batch, channels, *sides = features1.shape
     if points.shape != (batch, 2, *sides) or any(level.shape[:2] != (batch, channels) for level in levels):
         shapes = [tuple(maps.shape) for maps in (features1, *levels, points)]
         raise InputError(f"Expected features (B,C,h,w), levels (B,C,H,W) and points (B,2,h,w), got {shapes}.")
-
-
-def check_maps(features1: Tensor, levels: list[Tensor], points: Tensor, radius: int, widest: int = WIDEST) -> None:
-    """Raise InputError for what the kernels would read wrongly."""
-    check_shapes(features1, levels, points)
-    require_multiple("channels", features1.shape[1], PIECE)
+    require_multiple("channels", channels, PIECE)
     for maps in (features1, *levels, points):
         require("a map", maps, maps.shape, torch.float32)
     if not 0 <= radius <= widest:

@@ -14,7 +14,7 @@ from mdflow.kernels.listed_correlation import has_listed_correlation, listed_cor
 from mdflow.kernels.native import require_one_shape
 from mdflow.kernels.triton_check import triton_runs
 from mdflow.ops.layout import in_fast_layout
-from mdflow.ops.sampler import has_sampler, sampler_correlation, sampler_runs
+from mdflow.ops.sampler import sampler_correlation, sampler_runs
 from mdflow.ops.tracing import without_autocast
 
 Displacements = list[tuple[int, int]]
@@ -84,20 +84,10 @@ def usual_backend(features: Tensor) -> str:
 
 @contextmanager
 def backend(name: str) -> Iterator[None]:
-    """Within, every local correlation is computed by the backend `name`.
-
-    Raises InputError if there is none such, or if it needs what is not installed.
-    """
+    """Within, every local correlation is computed by one of BACKENDS: for counting operations, and for comparisons."""
     global forced_backend
     if name not in BACKENDS:
         raise InputError(f"Unknown correlation backend '{name}'; expected one of {', '.join(BACKENDS)}.")
-    if name == "triton" and not HAS_TRITON:
-        raise InputError("The correlation backend 'triton' needs Triton, which is not installed; pip install triton.")
-    if name == "sampler" and not has_sampler():
-        raise InputError(
-            "The correlation backend 'sampler' needs spatial-correlation-sampler, which is not installed; "
-            "docs/networks.md says how to build it."
-        )
     before, forced_backend = forced_backend, name
     try:
         yield

@@ -1,11 +1,9 @@
 import pytest
 import torch
 
-from mdflow.errors import InputError
 from mdflow.kernels import native
-from mdflow.kernels.listed_correlation import listed_correlation
 from mdflow.networks.fastflownet import DISPLACEMENTS
-from mdflow.ops.correlation import backend, local_correlation, plain_correlation, square_displacements, usual_backend
+from mdflow.ops.correlation import local_correlation, plain_correlation, square_displacements, usual_backend
 
 needs_kernels = pytest.mark.skipif(native.panel() is None, reason="no kernels for this processor, or no compiler")
 CASES = [
@@ -68,11 +66,9 @@ def test_the_compiler_is_told_the_truth_about_the_operators():
 
 @needs_kernels
 @pytest.mark.parametrize(("channels", "kind"), [(40, torch.float32), (32, torch.float64)])
-def test_what_the_kernels_cannot_do_goes_another_way_unless_asked_for(channels, kind):
+def test_what_the_kernels_cannot_do_goes_another_way(channels, kind):
     maps = torch.randn(2, 1, channels, 6, 7, dtype=kind).unbind()
     assert usual_backend(maps[0]) == "banded"
-    with backend("listed"), pytest.raises(InputError, match=f"multiple of 32 channels, got {channels} in {kind}"):
-        local_correlation(*maps, 1)
 
 
 @needs_kernels
@@ -85,5 +81,3 @@ def test_without_kernels_bands_are_taken(monkeypatch):
     monkeypatch.setattr("mdflow.kernels.listed_correlation.panel", lambda: None)
     maps = torch.randn(2, 1, 32, 6, 7).unbind()
     assert usual_backend(maps[0]) == "banded"
-    with pytest.raises(InputError, match="needs kernels"):
-        listed_correlation(*maps, [(0, 0)])

@@ -11,9 +11,8 @@ from types import SimpleNamespace
 import pytest
 import torch
 
-from mdflow.errors import InputError
 from mdflow.kernels import triton_check
-from mdflow.ops.correlation import backend, local_correlation, usual_backend
+from mdflow.ops.correlation import usual_backend
 
 KERNELS = {
     "triton_correlation": {"cost_tile", "gradient_tile"},
@@ -77,18 +76,8 @@ def test_the_kernels_compile_for_a_gpu(file, tmp_path):
     assert set(done.stdout.split()) == KERNELS[file]
 
 
-@pytest.mark.skipif(torch.cuda.is_available(), reason="there is a GPU")
-def test_without_a_gpu_the_backend_says_so():
-    pytest.importorskip("triton", reason="Triton is not installed")
-    one = torch.zeros(1, 1, 2, 2)
-    with backend("triton"), pytest.raises(InputError, match="needs a GPU, and the features are on cpu"):
-        local_correlation(one, one, 1)
-
-
-def test_without_triton_the_backend_says_so_and_is_not_the_usual_one(monkeypatch):
+def test_without_triton_it_is_not_the_usual_backend(monkeypatch):
     monkeypatch.setattr("mdflow.ops.correlation.HAS_TRITON", False)
-    with pytest.raises(InputError, match="needs Triton"), backend("triton"):
-        pass
     assert usual_backend(SimpleNamespace(device=torch.device("cuda"))) == "plain"
 
 

@@ -6,7 +6,6 @@ from unittest.mock import Mock
 import pytest
 import torch
 
-from mdflow.errors import InputError
 from mdflow.ops import correlation
 from mdflow.ops import sampler as _sampler
 from mdflow.ops.correlation import backend, local_correlation, usual_backend
@@ -69,6 +68,5 @@ def test_a_build_for_another_pytorch_is_explained(tmp_path, monkeypatch):
     (tmp_path / "stale_sampler.py").write_text("raise ImportError('undefined symbol')")
     monkeypatch.syspath_prepend(tmp_path)
     monkeypatch.setattr(_sampler, "PACKAGE", "stale_sampler")
-    monkeypatch.setattr(correlation, "has_sampler", _sampler.has_sampler.__wrapped__)
-    with pytest.warns(match="undefined symbol"), pytest.raises(InputError, match="needs spatial"), backend("sampler"):
-        pass
+    with pytest.warns(match="undefined symbol"):
+        assert not _sampler.has_sampler.__wrapped__()
