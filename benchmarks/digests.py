@@ -66,7 +66,7 @@ def digest_of(name: str) -> str:
     if status:
         raise SystemExit(said.getvalue())
     weights = [load_file(file) for file in sorted(Path(name).glob("*.safetensors"))]
-    exported = [np.fromfile(file, np.uint8) for file in Path(name).glob("*.mdflow")]
+    exported = [np.fromfile(file, np.uint8) for file in Path(name).glob("network.mdflow")]
     return digest([*(one[key] for one in weights for key in sorted(one)), *exported])
 
 
