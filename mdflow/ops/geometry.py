@@ -114,8 +114,6 @@ def enlarge(image: Tensor, factor: int) -> Tensor:
     batch, channels, height, width = image.shape
     if not torch.compiler.is_compiling() or is_exporting():
         size = height * factor, width * factor
-        if _suits_matrices(image, size):
-            return _resized_by_matrices(image, size)
         # With few channels last in memory the interpolation takes three times as long.
         return F.interpolate(image.contiguous(), size, mode="bilinear", align_corners=False)
     weight = bilinear_mix(factor, image)[:, None]
@@ -161,16 +159,6 @@ def interpolated(image: Tensor, size: Sequence[int], antialias: bool = True) -> 
     if not antialias or image.device.type == "cpu" or (image.is_cuda and factor <= _CUDA_FACTOR):
         return F.interpolate(image, size, mode="bilinear", align_corners=False, antialias=antialias)
     return _resized_by_matrices(image, size)
-
-
-def _suits_matrices(maps: Tensor, size: Sequence[int]) -> bool:
-    """Whether these are training crops on a CPU, which matrices resize in a third of F.interpolate's time.
-
-    A product with a matrix would spread one value that is not finite over the whole map.
-    """
-    if not (torch.is_grad_enabled() and is_readable(maps) and maps.requires_grad and maps.is_cpu):
-        return False
-    return 64 < max(*maps.shape[-2:], *size) <= 512 and bool(maps.detach().sum().isfinite())
 
 
 def _resized_by_matrices(image: Tensor, size: Sequence[int]) -> Tensor:
