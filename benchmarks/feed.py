@@ -69,7 +69,7 @@ def main() -> None:
     cv2.setNumThreads(1)  # as in a worker
     video = open_dataset(arguments.data)
     flow_of = RefinedFlow(create("dis"), refiner=False)
-    labels, rows = [with_flow(pair, flow_of, (512, 640)) for pair in spread(video, PAIRS)], []
+    labels, rows = [with_flow(pair, flow_of) for pair in spread(video, PAIRS)], []
     for workers in arguments.workers:
         config = DistillConfig(steps=arguments.steps, batch_size=arguments.batch_size, data=DataConfig(workers=workers))
         with tempfile.TemporaryDirectory() as folder:

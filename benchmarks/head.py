@@ -25,7 +25,7 @@ from mdflow import Predictor, open_dataset
 from mdflow.data.sample import Sample, spread
 from mdflow.evaluation.by_reference import as_users_call
 from mdflow.evaluation.reference import FlowOf
-from mdflow.networks.fastflownet import BINNINGS
+from mdflow.networks.scale import BINNINGS
 from mdflow.networks.sizes import SMALLEST_BINNED, WITH_HEAD, as_flags, binning_of, size_of
 from mdflow.ops.arrays import length
 from mdflow.reports.tables import text_table

@@ -30,7 +30,6 @@ from mdflow.data.split import read_division
 from mdflow.distillation.labels.sources import RefinedFlow
 from mdflow.distillation.rollback import settle
 from mdflow.distillation.stored_plan import stored_turns
-from mdflow.distillation.turn import Turn
 from mdflow.evaluation.by_reference import ByReference
 from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.reference import is_clearly_worse
@@ -64,7 +63,7 @@ class Case(NamedTuple):
 
 def cases(run: Path, test: str, distances: Sequence[float]) -> Iterator[Case]:
     """The case of the weights at each distance."""
-    turn, saved = next(one for one in stored_turns(run, Turn) if one.role == "teacher"), run / "checkpoints"
+    turn, saved = next(one for one in stored_turns(run) if one.role == "teacher"), run / "checkpoints"
     files = [saved / f"{name}.safetensors" for name in (f"refused_{turn.stage}", f"kept_{turn.stage}", "../teacher")]
     end, pairs = load_network(next(filter(Path.exists, files))), pairs_at(test)
     starts = {file.stem: load_network(file) for file in sorted(saved.glob("start_*.safetensors"))}  # the student first

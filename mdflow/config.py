@@ -127,7 +127,7 @@ class DataConfig(Settings):
     held_out: tuple[str, ...] = ()
     """Validation data. If empty, unseen synthetic scenes or held-out frames serve; `supervise` takes its own data."""
     frame: Size = (256, 320)
-    """Height and width of the part that is cut out of a frame before augmentation; at least `augment.crop`."""
+    """Height and width of the part of a frame that is augmented; `distill` cuts it only under `paper`."""
     resize: bool = True
     """Whether larger frames are first shrunk until they just cover `frame`; `distill` reads it only under `paper`."""
     cache: bool = False

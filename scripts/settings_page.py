@@ -70,7 +70,10 @@ _COMMON = {
     "seed": ("--seed", "to see how far runs differ"),
     "batch_size": ("--batch-size", "up to fill a GPU, down if its memory runs out"),
     "augment.crop": ("--size", "up for large motion, with `data.frame`"),
-    "data.frame": ("", "up if shrinking loses small objects; the default `distill` has `teacher.options.shrink`"),
+    "data.frame": (
+        "",
+        "up if shrinking loses small objects; the default `distill` has `teacher.options.shrink`",
+    ),
     "data.workers": ("", "up if a GPU waits for batches"),
     "data.held_out": ("", "to validate on other video"),
     "data.unreadable": ("", "up for a collection with many broken files"),

@@ -84,7 +84,7 @@ def distil(config, teacher, student, pairs, held_out) -> None:
     asked = {"teacher": teacher, "student": student, "recipe": "offline" if config.offline else "paper"}
     with (
         patch("mdflow.distillation.drive_search.open_training_data", lambda *_: pairs),
-        patch("mdflow.distillation.session.open_held_out", lambda *_: held_out),
+        patch("mdflow.distillation.session.whole_held_out", lambda *_: held_out),
         patch("mdflow.distillation.session.conclude"),
         patch("mdflow.distillation.distill.say_time"),
         patch("mdflow.distillation.plan.starts_trained", lambda *_: False),

@@ -239,16 +239,12 @@ def planes(image: np.ndarray) -> Tensor:
 
 
 def label_planes(pair: Sample) -> Batch:
-    """Flow 12 and its mask as tensors, unknown flow as zero; InputError if the pair has no labels.
-
-    rendered: whether what is hidden is known too, as of scenes that were made: their flow is exact everywhere.
-    """
+    """Flow 12 and its mask as tensors, unknown flow as zero; InputError if the pair has no labels."""
     if pair.flow12 is None:
         raise InputError(f"The pair {pair.name} has no flow to learn from; use mdflow pretrain for unlabelled frames.")
     known = pair.known1
     flow = np.where(known[..., None], pair.flow12, 0).astype(np.float32)
-    rendered = torch.tensor(pair.visible1 is not None)
-    return {"flow12": planes(flow), "valid1": planes(known[..., None]), "rendered": rendered}
+    return {"flow12": planes(flow), "valid1": planes(known[..., None])}
 
 
 def batches(

@@ -53,18 +53,16 @@ class FlowFiles:
             self.files[self.key_of(path.stem)].append(path)
         self.offsets: dict[bool, int] = {}  # a file's number less its frame's, by whether it is backward flow
 
-    def labelled(self, video: Dataset, places: Iterable[int], size: tuple[int, int]) -> Iterator[Sample]:
-        """The pairs at these places that have a file, shrunk to cover `size`; the first call does the `check`."""
+    def labelled(self, video: Dataset, places: Iterable[int]) -> Iterator[Sample]:
+        """The pairs at these places that have a file; the first call does the `check`."""
         if not self.offsets:
             self.check(video)
-        for place in places:
-            pair = video[place]
+        for pair in map(video.__getitem__, places):
             if forward := self.file_of(pair.name, backward=False):
-                small = covering(Sample(pair.name, pair.image1, pair.image2), size)
-                flow12, valid1 = read_for(forward, pair, small)
+                flow12, valid1 = read_for(forward, pair, pair)
                 backward = self.file_of(pair.name, backward=True)
-                flow21, valid2 = read_for(backward, pair, small) if backward else (None, None)
-                yield replace(small, flow12=flow12, valid1=valid1, flow21=flow21, valid2=valid2)
+                flow21, valid2 = read_for(backward, pair, pair) if backward else (None, None)
+                yield Sample(pair.name, pair.image1, pair.image2, flow12, valid1, flow21=flow21, valid2=valid2)
 
     def check(self, video: Dataset) -> None:
         """Find on a few pairs how the files are numbered, and raise InputError if they do not fit their frames.

@@ -8,7 +8,6 @@ import io
 import zipfile
 import zlib
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import accumulate, chain, islice
 from pathlib import Path
@@ -17,7 +16,7 @@ from typing import Any
 import numpy as np
 from torch.utils.data import get_worker_info
 
-from mdflow.data.batches import covering, cut
+from mdflow.data.batches import cut
 from mdflow.data.held_out import LONGEST, split
 from mdflow.data.large_frames import WIDE_WINDOW, binned, windowed
 from mdflow.data.order import runs_of
@@ -31,7 +30,6 @@ from mdflow.system.settings import warn_once
 from mdflow.system.storage import write_whole
 
 SOURCES = 8  # at most so many give held-out stretches, all of whose frames are read
-AS_IT_IS = 1 << 20, 1 << 20  # a size that no frame is shrunk to cover
 LARGEST = 1088 * 1920  # pixels that are labelled or validated at once
 DAMAGE = OSError, EOFError, ValueError, KeyError, TypeError, zipfile.BadZipFile  # of reading a stored division
 TRIES = 64  # pairs that are looked at for one that can be used
@@ -59,7 +57,7 @@ class Division:
     def within(self, pixels: int) -> "Division":
         """The division with a part of each validating pair, if that is needed to have so many pixels in all."""
         each = pixels // len(self.pairs)
-        return replace(self, pairs=PairList(bounded(pair, AS_IT_IS, each) for pair in self.pairs))
+        return replace(self, pairs=PairList(bounded(pair, each) for pair in self.pairs))
 
     def save(self, path: Path) -> None:
         """Write it as one file of arrays."""
@@ -88,22 +86,14 @@ def read_division(path: Path, video: Dataset) -> Division:
         raise InputError(f"'{path}' is damaged; remove it, and resume again.") from error
 
 
-def stored_length(path: Path) -> int | None:
-    """How many pairs the video of a stored division had; None if the file is damaged, which `read_division` says."""
-    with suppress(*DAMAGE), np.load(path) as file:
-        return int(file["length"])
-    return None
-
-
 def divide(
     video: Dataset,
     count: int,
-    size: tuple[int, int],
     other: Dataset | None = None,
     binning: Binning = 1,
     previous: bool = False,
 ) -> Division:
-    """Hold out stretches of each source, and take `count` of their pairs, binned and shrunk to cover `size`.
+    """Hold out stretches of each source, and take `count` of their pairs, binned.
 
     With `other` video that validates instead. If all sources are too short to be split, their pairs serve both ends.
     With `previous` the pairs have the frame before.
@@ -127,7 +117,7 @@ def divide(
     if callable(binning):
         binning = binning(list(first.values())) if first else 1
     chosen = chain(first.items(), found) if first else ((index, source[places[index]]) for index in wanted)
-    pairs = {index: windowed(covering(binned(pair, binning), size), WIDE_WINDOW) for index, pair in chosen}
+    pairs = {index: windowed(binned(pair, binning), WIDE_WINDOW) for index, pair in chosen}
     return Division(
         PairList(map(pairs.__getitem__, sorted(pairs))), frozenset(frames), training, len(video), bool(first), binning
     )
@@ -147,9 +137,8 @@ def without_repeats(
         yield first
 
 
-def bounded(pair: Sample, size: tuple[int, int], most: int = LARGEST) -> Sample:
-    """The pair, shrunk to cover a size. Of more than `most` pixels a part is cut, at a place that they decide."""
-    pair = covering(pair, size)
+def bounded(pair: Sample, most: int = LARGEST) -> Sample:
+    """The pair, or a part of it if it has more than `most` pixels, at a place that its frames decide."""
     height, width = pair.image1.shape[:2]
     if (share := (most / (height * width)) ** 0.5) >= 1:
         return pair

@@ -5,7 +5,7 @@ from pathlib import Path
 from mdflow.data.datasets import kitti
 from mdflow.data.datasets.chairs import FlyingChairs
 from mdflow.data.datasets.files import FileDataset, PairFiles
-from mdflow.data.datasets.known import DATASETS, PUBLISHED, found_at, known_layout, split_at
+from mdflow.data.datasets.known import DATASETS, PUBLISHED, found_at
 from mdflow.data.datasets.sources import read_source, split_weight
 from mdflow.data.sample import Dataset
 from mdflow.system.paths import text_at_home
@@ -34,16 +34,6 @@ def without_labels(source: str) -> str:
         return source
     name = kitti.name_of(found | given, labelled=False)
     return source if name in KITTI else f"{name}={source}"
-
-
-def before_extension(source: str) -> str:
-    """The source as earlier releases trained on it: KITTI is the benchmark's pairs, even beside the extension."""
-    source = text_at_home(source)
-    name, place, given = read_source(split_weight(source)[0], frozenset(DATASETS))
-    if name or "leave_out" in given or not Path(place).is_dir():
-        return source
-    name = known_layout(Path(place), KITTI) or split_at(Path(place), KITTI)
-    return f"{name}={source}" if name else source
 
 
 def what_is_read(dataset: Dataset) -> list[str]:

@@ -61,7 +61,7 @@ def read_request(request: Request) -> Asked:
     base, recipe = base_of(request, plain), recipe_settings("distill", recipe_of(plain), stored=plain.recipe_values)
     config = request.config(DistillConfig, overlay(recipe, base))
     check_settings(config, flags.keys() if typed.keys() & {"offline", "recipe"} else ())
-    resumed = stored_turns(config.out, Turn) if request.goes_on(config) else None
+    resumed = stored_turns(config.out) if request.goes_on(config) else None
     return Asked(request, base, config, typed, stored, of_last_role, resumed)
 
 

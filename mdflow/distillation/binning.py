@@ -9,9 +9,9 @@ from mdflow.data.large_frames import WIDE_WINDOW, binned, stays_whole, windowed
 from mdflow.data.sample import PairList, Sample
 from mdflow.data.split import Division, checksums
 from mdflow.distillation.turn import Size, Turn
-from mdflow.evaluation.binning import PAIRS, Scale, best_scale, try_scales
-from mdflow.networks.fastflownet import BINNINGS, LARGE
+from mdflow.evaluation.binning import PAIRS, best_scale, try_scales
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.scale import BINNINGS, LARGE, Scale
 from mdflow.networks.sizes import binning_of, size_of
 from mdflow.system.settings import warn_once
 

@@ -21,6 +21,7 @@ from mdflow.networks.modes import fewer_iterations, for_training
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.one_decoder import has_one_decoder
 from mdflow.networks.own import check_crop
+from mdflow.networks.scale import STRIDES
 from mdflow.networks.sizes import size_of
 from mdflow.ops.losses import output_weights
 from mdflow.system import ranks
@@ -158,10 +159,10 @@ def check_turn(turn: Turn, recipe: Turn, network: FlowNetwork, run: DistillConfi
 def check_crop_of(turn: Turn, network: FlowNetwork) -> Iterator[str]:
     """InputError unless a turn's crop fits its network at an input scale that the turn may have."""
     crop = turn.values()["augment.crop"]
-    fitting = [shrink for shrink, stride in network._strides.items() if math.gcd(*crop) % stride == 0]
-    if turn.size != "auto" or not fitting:
+    fitting = [shrink for shrink, stride in STRIDES.items() if math.gcd(*crop) % stride == 0]
+    if turn.size != "auto" or not (fitting and network.input_scale):
         check_crop(turn.without_head(network), crop)
-    elif len(fitting) < len(network._strides):
+    elif len(fitting) < len(STRIDES):
         yield f"The {turn.role}'s augment.crop fits only shrink={fitting[0]}, and is rounded at another input scale."
 
 

@@ -8,7 +8,7 @@ import numpy as np
 from mdflow.distillation.facts import Facts
 from mdflow.distillation.recipe import shared_out
 from mdflow.distillation.turn import CROP, Size, Turn
-from mdflow.networks.fastflownet import LARGE
+from mdflow.networks.scale import LARGE
 from mdflow.networks.sizes import best_trade, first_near_best
 
 # 34 public clips had up to 0.11, and real snowfall 0.07. Simulated night, heavy rain and dense snow had 0.21 to 0.38.

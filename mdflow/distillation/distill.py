@@ -17,7 +17,7 @@ from mdflow.distillation.plan_text import facts_lines, lost_head, plan_lines
 from mdflow.distillation.recipe import is_outmatched, recipe_of
 from mdflow.distillation.run import Run
 from mdflow.distillation.starts import is_downloaded
-from mdflow.distillation.training_data import Material, size_for
+from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import Turn
 from mdflow.errors import InputError
 from mdflow.networks.one_decoder import start_with_one_decoder
@@ -103,9 +103,9 @@ def split(plan: Plan, video: Video) -> Material:
     for new in {turn.role for turn in turns if turn.one_decoder and turn.start == UNTRAINED}:
         start_with_one_decoder(networks[new])
     require_inputs(turns, networks, video.dataset)
-    size, binning = size_for(config, networks.values(), turns), binning_of_turns(config, networks, turns)
-    video.travel = travel_at(video, size, binning, networks, turns)
-    material = session.material_of(config, video.dataset, plan.request, size, binning, travels=bool(video.travel))
+    binning = binning_of_turns(config, networks, turns)
+    video.travel = travel_at(video, binning, networks, turns)
+    material = session.material_of(config, video.dataset, plan.request, binning, travels=bool(video.travel))
     material.order.index_of(0)  # which checks the flow files
     return material
 

@@ -9,7 +9,6 @@ from mdflow.config import DistillConfig
 from mdflow.data.for_threads import keep_one_file_open
 from mdflow.data.frame_sizes import FrameSizes
 from mdflow.data.sample import Dataset
-from mdflow.data.split import AS_IT_IS
 from mdflow.distillation.asked import Asked
 from mdflow.distillation.binning import binning_role, for_whole_frames
 from mdflow.distillation.drives.road_network import RoadNetwork
@@ -23,7 +22,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training.devices import pick_device
 from mdflow.training.messages import warn
-from mdflow.training.start import open_training_data, sources_as_begun
+from mdflow.training.start import open_training_data
 
 CANNOT = "camera=travels was given, but no ground is labelled, since"
 
@@ -33,7 +32,6 @@ class Video:
     """A run's video. Each further process opens and surveys it for itself."""
 
     config: DistillConfig
-    sources: Sequence[str]
     is_forced: bool  # whether the user has said that the camera travels
     stored: Facts | None  # of a run that is resumed
     travel: Travel | None = None
@@ -41,7 +39,7 @@ class Video:
     @cached_property
     def dataset(self) -> Dataset:
         """All of its pairs."""
-        dataset = open_training_data(self.config, self.sources)
+        dataset = open_training_data(self.config)
         if self.config.offline:  # which reads single pairs from all over the video
             keep_one_file_open(dataset)
         return dataset
@@ -67,8 +65,7 @@ def open_video(asked: Asked) -> Video:
     """The video of a request, with the facts that a resumed run has stored."""
     config, goes_on = asked.config, asked.resumed is not None
     is_forced = completes_labels(config) and any("travels" in asked.cameras(role) for role in OTHER)
-    sources = sources_as_begun(config) if goes_on else config.data.sources
-    return Video(config, sources, is_forced, stored_facts(config.out) if goes_on else None)
+    return Video(config, is_forced, stored_facts(config.out) if goes_on else None)
 
 
 def look_for_drive(video: Video) -> bool:
@@ -89,10 +86,10 @@ def look_for_drive(video: Video) -> bool:
 
 
 def travel_at(
-    video: Video, size: tuple[int, int], binning: int | None, networks: Mapping[str, FlowNetwork], turns: Sequence[Turn]
+    video: Video, binning: int | None, networks: Mapping[str, FlowNetwork], turns: Sequence[Turn]
 ) -> Travel | None:
-    """The video's travel, unless frames that are labelled at `size` stay too large at a given `binning`."""
-    if video.stored or not (video.travel and size == AS_IT_IS and binning):
+    """The video's travel, unless its frames stay too large at a given `binning`."""
+    if video.stored or not (video.travel and binning):
         return video.travel
     if binning >= (least := ranks.from_first(ranks.number() == 0 and for_whole_frames(FrameSizes(video.dataset)))):
         return video.travel

@@ -12,10 +12,10 @@ from pydantic import Field
 
 from mdflow.config import DistillConfig
 from mdflow.data.picture import picture_of
-from mdflow.data.split import AS_IT_IS
 from mdflow.distillation.drives.travel import Travel
 from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import Camera, Size
+from mdflow.evaluation.binning import work_with_head
 from mdflow.evaluation.by_reference import ByReference
 from mdflow.evaluation.classical import ByClassicalReference
 from mdflow.evaluation.video import is_fixed_camera, noise_of, with_dis_flow
@@ -80,7 +80,7 @@ def measure(
 def binnings(material: Material) -> list[Candidate]:
     """The sizes by whose errors the video's binning was chosen."""
     return [
-        Candidate(size=Size.model_validate(WITH_HEAD[0] | one._asdict()), error=error, work=one.work())
+        Candidate(size=Size.model_validate(WITH_HEAD[0] | one._asdict()), error=error, work=work_with_head(one))
         for one, error in material.tried.items()
     ]
 
@@ -92,7 +92,7 @@ def candidates(material: Material, validation: ByReference | None, role: str, ne
     """
     config, binning = material.config, material.division.binning
     typed, rebinned = getattr(config, role).options, {"binning": binning} if material.is_rebinned else {}
-    if not (validation and material.size == AS_IT_IS and size_of(network)):
+    if not (validation and size_of(network)):
         return [Candidate(size=Size.model_validate(rebinned))]
     adds_head = isinstance(config, DistillConfig) and config._may_add_head
     is_shipped_head = (adds_head or size_of(network)["head"]) and not isinstance(validation, ByClassicalReference)

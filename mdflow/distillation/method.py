@@ -20,7 +20,7 @@ from mdflow.distillation.run import Run
 from mdflow.distillation.turn import Turn
 from mdflow.evaluation.reference import GAIN
 from mdflow.networks.network import FlowNetwork
-from mdflow.networks.sizes import for_shrunk_frames, set_size
+from mdflow.networks.sizes import set_size
 from mdflow.system import ranks
 from mdflow.training.head import set_holding
 from mdflow.training.runs.kept import kept
@@ -54,7 +54,7 @@ def take(run: Run, turn: Turn) -> bool:
 def learn_offline(run: Run, turn: Turn, by: str, before: FlowNetwork) -> None:
     """Label and mask pairs as the turn goes on, make augmented samples of them, and train on those."""
     config, learner = turn.config(run.config), run.networks[turn.role]
-    flow_of = RefinedFlow(run.networks[by], config.refiner, own_size=run.is_classical)
+    flow_of = RefinedFlow(run.networks[by], config.refiner)
     misleads = bool(run.validation and run.validation.completed)  # on the held-out pairs
     *completion, mask = stages_of(config, turn.camera, run.survey, run.device, run.road_student, misleads)
     source = run.source(turn, flow_of, before, context=bool(completion))
@@ -64,11 +64,10 @@ def learn_offline(run: Run, turn: Turn, by: str, before: FlowNetwork) -> None:
         run.completed += [completed] if completion else []
         run.examples[turn.role] = masked = mask(completed).sample()
         if turn.trains_head(before):
-            network = for_shrunk_frames(before, not run.is_whole(flow_of)).eval()
-            run.keep_for_head(turn, network, index, completed.sample(), masked)
+            run.keep_for_head(turn, before.eval(), index, completed.sample(), masked)
         return masked
 
-    with closing(run.window(turn, flow_of, before, label)) as window:
+    with closing(run.window(turn, before, label)) as window:
         augmented = partial(window.batches, turn, learner)
         run.train(turn, before, partial(label_terms, turn, config, learner), augmented)
     run.note(turn, by, flow_of.refiner)

@@ -14,8 +14,8 @@ from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import Turn
 from mdflow.evaluation.by_reference import ByReference, is_on_cuda
 from mdflow.inference.predictor import Predictor
-from mdflow.networks.fastflownet import LARGE
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.scale import LARGE
 from mdflow.networks.sizes import Size, as_flags, at_size, binning_of, size_of
 from mdflow.reports.last_table import Learned
 from mdflow.system.settings import flat

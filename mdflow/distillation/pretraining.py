@@ -10,14 +10,12 @@ import numpy as np
 
 from mdflow.config import UNTRAINED, PretrainConfig, recipe_settings
 from mdflow.data.sample import Sample
-from mdflow.data.split import AS_IT_IS
 from mdflow.distillation import session
 from mdflow.distillation.binning import binning_for
 from mdflow.distillation.checks import long_with_one_decoder
 from mdflow.distillation.decide import best_size
 from mdflow.distillation.facts import measure
 from mdflow.distillation.plan_text import choice_line, lost_head
-from mdflow.distillation.training_data import size_for
 from mdflow.evaluation.validation import affordable_pixels
 from mdflow.migrations.configs import migrated
 from mdflow.networks.network import FlowNetwork
@@ -33,7 +31,7 @@ from mdflow.training.messages import announce, list_left_out, say, say_data, say
 from mdflow.training.request import Request, described, for_device, network_of, only_network
 from mdflow.training.runs.folder import open_run
 from mdflow.training.runs.resuming import DIVISION
-from mdflow.training.start import open_training_data, sources_as_begun, start_of
+from mdflow.training.start import open_training_data, start_of
 
 GPU_BATCH_FACTOR = 4  # of FastFlowNet, as in configs/recipes/distill/offline.yaml
 PASSES = 2.2  # both directions, and the photometric loss
@@ -76,9 +74,9 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
     if config.one_decoder and has_one_decoder(network) and not request.goes_on(config):
         for sentence in long_with_one_decoder("one_decoder", config.steps, config.minutes):
             warn(sentence)
-    dataset = open_training_data(config, sources_as_begun(config) if request.goes_on(config) else ())
+    dataset = open_training_data(config)
     binning = binning_for(config, "network", network, has_open_size(network, config))
-    material = session.material_of(config, dataset, request, size_for(config, [network]), binning)
+    material = session.material_of(config, dataset, request, binning)
     binning = material.division.binning
     with open_run(config, request.resume, request.overwrite) as folder, advice_on_memory(config), ExitStack() as stack:
         lead = announce(folder, config, [(config.network, config.steps)])
@@ -104,7 +102,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
             pretrain.run(config, network, video, material.division.pairs, folder, clock)
         finally:
             list_left_out(folder, dataset)
-        if validation and chooses_size and material.size == AS_IT_IS:
+        if validation and chooses_size:
             facts = measure(material, validation, {"network": network})
             set_size(network, best_size(facts, "network").options())
             if folder.writes and (line := choice_line("network", network, facts, material)):

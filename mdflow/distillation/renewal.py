@@ -37,24 +37,21 @@ class Window:
         cache: LabelCache,
         index_of: Callable[[int], int],
         label: Callable[[int], Sample],
-        is_whole: bool = True,
     ) -> None:
         self.config, self.cache, self.index_of, self.label = config, cache, index_of, label
-        self.is_whole = is_whole  # whether pairs have the video's own size
         self.threads = 0 if config.device.lower().startswith("mps") else config.data.workers
         self.pool = ThreadPoolExecutor(max(self.threads, 1), "pseudo-labels")
         self.coming: dict[int, Future[None]] = {}
 
     def batches(self, turn: Turn, learner: FlowNetwork, start: int) -> Iterator[Batch]:
         """The endless stream from step `start` on, at the sizes at which the learner will see the video."""
-        shrink = size_of(learner).get("shrink", 1) if self.is_whole else 1
         for_head = turn.trains_head(learner)
         samples = LabelSamples(
             self.cache,
             self.config.augment,
             self.config.seed,
             enlarged=turn.enlarged if learner._skips_fine_iterations() else 0,
-            shrink=None if turn.halved and self.config.refiner else shrink,
+            shrink=None if turn.halved and self.config.refiner else size_of(learner).get("shrink", 1),
             for_head=for_head,
             head_cell=cast(FastFlowNet, learner)._head_cell() if for_head else None,
             fixed_camera=turn.camera == "fixed",

@@ -14,7 +14,6 @@ import torch
 from mdflow.config import CLASSICAL, FROM_TEACHER, DistillConfig
 from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
-from mdflow.data.split import AS_IT_IS
 from mdflow.distillation.decide import decide
 from mdflow.distillation.drives.travel import Survey, Travel
 from mdflow.distillation.facts import Facts, measure
@@ -23,9 +22,9 @@ from mdflow.distillation.labels.labels import LabelledPair
 from mdflow.distillation.labels.samples import packed
 from mdflow.distillation.labels.sources import FromNetwork, RefinedFlow, Source, from_files
 from mdflow.distillation.labels.stages import stages_of
-from mdflow.distillation.recipe import OTHER, recipe_of
+from mdflow.distillation.recipe import OTHER
 from mdflow.distillation.renewal import Window
-from mdflow.distillation.stored_plan import beside_turns, store_plan
+from mdflow.distillation.stored_plan import store_plan
 from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import CROP, Turn
 from mdflow.evaluation.by_reference import ByReference
@@ -79,14 +78,13 @@ class Run:
             stored if stored and not open_sizes else measure(self.material, self.validation, open_sizes, travel)
         )
         decided = [self.fitted(turn) for turn in decide(turns, self.facts, self.on_roads)]
-        others = beside_turns(self.config.model_dump(mode="json"), decided)
-        store_plan(self.folder, recipe_of(self.config), decided, self.material.division, others, self.facts)
+        store_plan(self.folder, self.config, decided, self.material.division, self.facts)
         return decided
 
     def to_size(self, role: str) -> FlowNetwork:
         """The network whose sizes are measured. With a new head, the size that it came with is not preferred."""
         network, typed = self.networks[role], getattr(self.config, role).options
-        if self.validation and self.material.size == AS_IT_IS and "head" not in typed and self.start_head(network):
+        if self.validation and "head" not in typed and self.start_head(network):
             return at_size(network, {name: value for name, value in WITH_HEAD[-1].items() if name not in typed})
         return network
 
@@ -198,22 +196,13 @@ class Run:
         """The run's device with its number, by which other threads find it."""
         return torch.empty(0, device=pick_device(self.config.device)).device
 
-    def is_whole(self, flow_of: RefinedFlow) -> bool:
-        """Whether labelled pairs have the size at which the network will see the video, and not data.frame."""
-        return self.labelled_size(flow_of) != self.config.data.frame
-
-    def labelled_size(self, flow_of: RefinedFlow) -> tuple[int, int]:
-        """What frames are shrunk to cover before they are labelled."""
-        is_exact = flow_of.refiner or flow_of.own_size or self.config.label_folder
-        return self.material.size if is_exact else self.config.data.frame
-
     def source(self, turn: Turn, flow_of: RefinedFlow, learner: FlowNetwork, context: bool) -> Source:
         """What makes a turn's labels: the run's flow files, or else a network's flow."""
         if files := self.material.order.files:
             self.material.order.index_of(0)  # which checks how the files are numbered
-            return partial(from_files, files, self.material.size)
+            return partial(from_files, files)
         shrink, (height, width) = size_of(learner).get("shrink", 1), turn.values()[CROP]
-        return FromNetwork(flow_of, self.labelled_size(flow_of), (shrink * height, shrink * width), context)
+        return FromNetwork(flow_of, (shrink * height, shrink * width), context)
 
     def cache(self, turn: Turn) -> LabelCache:
         """Where this rank keeps a turn's labelled pairs."""
@@ -228,11 +217,11 @@ class Run:
         example = camera_example(network, pair, turn.camera == "fixed", rng)
         self.cache(turn).write(f"{index}.head", packed([example, *views]))
 
-    def window(self, turn: Turn, flow_of: RefinedFlow, before: FlowNetwork, label: Callable[[int], Sample]) -> Window:
+    def window(self, turn: Turn, before: FlowNetwork, label: Callable[[int], Sample]) -> Window:
         """The pairs of a turn, which go on behind those of the turns before."""
         order, cache = self.material.order, self.cache(turn)
         config = self.material.within_disk(turn, turn.config(self.config), before, cache.folder.parent)
-        return Window(config, cache, lambda count: order.index_of(self.labelled + count), label, self.is_whole(flow_of))
+        return Window(config, cache, lambda count: order.index_of(self.labelled + count), label)
 
     def train(self, turn: Turn, before: FlowNetwork, step: Step, stream: Callable[[int], Iterator[Batch]]) -> None:
         """Take the steps of a turn, from its checkpoint if it has one."""
@@ -265,8 +254,8 @@ class Run:
                 turn.stage,
                 replan=replan,
                 optimiser=optimiser,
-                _warns=not is_brief,
-                _warm_up_steps=turn.warm_up_steps,
+                warns=not is_brief,
+                warm_up_steps=turn.warm_up_steps,
             )
 
     def note(self, turn: Turn, by: str, refiner: bool) -> None:

@@ -7,10 +7,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from mdflow.config import SHIPPED, DistillConfig, NetworkConfig, PretrainConfig, RunConfig
+from mdflow.data.batches import Cached
 from mdflow.data.frame_sizes import FrameSizes
 from mdflow.data.large_frames import WHOLE, Binned
 from mdflow.data.sample import Dataset, PairList, Sample, spread
-from mdflow.data.split import AS_IT_IS, sources_of
+from mdflow.data.split import sources_of
 from mdflow.distillation.plan_text import binning_line
 from mdflow.distillation.recipe import is_new, owner_of_start
 from mdflow.distillation.training_data import Material, affordable, set_up
@@ -18,8 +19,8 @@ from mdflow.distillation.turn import Turn
 from mdflow.evaluation.by_reference import ByReference
 from mdflow.evaluation.classical import ByClassicalReference
 from mdflow.evaluation.validation import examiner_of, is_well_trained
-from mdflow.networks.fastflownet import LARGE
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.scale import LARGE
 from mdflow.reports.gains import Supervision
 from mdflow.reports.last_table import Learned, figures_of, legend_of, outcome_of, seconds_to_conclude, table_of
 from mdflow.reports.sections import SHOWN_PAIRS
@@ -28,7 +29,7 @@ from mdflow.system import local_ranks
 from mdflow.system.spawning import is_portable
 from mdflow.training.clock import Clock, compile_kernels
 from mdflow.training.devices import pick_device
-from mdflow.training.held_out import open_held_out
+from mdflow.training.held_out import whole_held_out
 from mdflow.training.messages import say
 from mdflow.training.request import Request
 from mdflow.training.runs.folder import RunFolder
@@ -96,20 +97,19 @@ def material_of(
     config: RunConfig,
     dataset: Dataset,
     request: Request,
-    size: tuple[int, int],
     binning: int | None = 1,
     travels: bool = False,
 ) -> Material:
     """The split of a run's data, or that which it has stored."""
     is_other = config.data.held_out or all(source.name == "synthetic" for source, _ in sources_of(dataset))
-    other = open_held_out(config, AS_IT_IS) if is_other else None
+    other = Cached(whole_held_out(config)) if is_other else None
     resumed = config.out if request.goes_on(config) else None
-    if size != AS_IT_IS or "score_pairs" in request.typed() or not getattr(config, "minutes", None):
-        return set_up(config, dataset, other, resumed, size, binning, travels)
+    if "score_pairs" in request.typed() or not getattr(config, "minutes", None):
+        return set_up(config, dataset, other, resumed, binning, travels)
     pixels = FrameSizes(other or dataset).pixels
     count = affordable(config, WHOLE if (is_large := pixels >= LARGE) else pixels, is_large)
     few = config.model_copy(update={"score_pairs": count})
-    material = set_up(few, dataset, other, resumed, size, binning, travels)
+    material = set_up(few, dataset, other, resumed, binning, travels)
     if is_large and not resumed:  # only now is it known how many pixels the binning leaves
         pairs = material.division.pairs
         # Each counts twice, since reading it and choosing the binning have taken as long as validation will.

@@ -10,19 +10,18 @@ from mdflow import __version__
 from mdflow.config import FORMAT, DistillConfig
 from mdflow.data.split import Division
 from mdflow.distillation.facts import Facts
-from mdflow.distillation.recipe import OTHER
+from mdflow.distillation.recipe import OTHER, recipe_of
 from mdflow.distillation.turn import PER_TURN, PHOTOMETRIC, SCHEDULE, Turn, is_per_turn
 from mdflow.errors import InputError
-from mdflow.migrations.configs import RECIPES, NewerFormat, migrated
-from mdflow.migrations.runs import BEFORE_PLANS, read_record
+from mdflow.migrations.configs import RECIPES, NewerFormat
+from mdflow.migrations.runs import BEFORE_PLANS, read_config, read_record
 from mdflow.system import ranks
-from mdflow.system.settings import Settings, as_yaml, flat, nested, read_yaml
+from mdflow.system.settings import as_yaml, flat, nested, read_yaml
 from mdflow.system.storage import write_whole
 from mdflow.training.request import ANEW, stored_settings
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.resuming import DIVISION, MEMORY, PLAN, PLAN_COPY, STEPS
 
-AnyTurn = TypeVar("AnyTurn", bound=Settings)
 Found = TypeVar("Found")
 NOTE = """# `mdflow distill --config` takes this file, or an edited copy. `split` and `facts` only tell what was found.
 # A turn's learning_rate is the one that applies; its rate_share scales only a typed optimiser.learning_rate.
@@ -31,30 +30,22 @@ NOTE = """# `mdflow distill --config` takes this file, or an edited copy. `split
 
 
 def store_plan(
-    folder: RunFolder,
-    recipe: str,
-    turns: Sequence[Settings],
-    division: Division,
-    run: dict[str, Any] | None = None,
-    facts: Facts | None = None,
+    folder: RunFolder, config: DistillConfig, turns: Sequence[Turn], division: Division, facts: Facts | None = None
 ) -> None:
-    """Write plan.yaml, its copy, and the held-out pairs that it names. `run`: the settings that no turn has."""
-    if folder.writes:
-        division.save(folder.path / DIVISION)
-        split = {"pairs": division.length, "training": len(division.training), "file": DIVISION}
-        split["validation"] = [pair.name for pair in division.pairs]
-        plan: dict[str, object] = {"format": FORMAT, "mdflow": __version__, "recipe": recipe, "split": split}
-        plan |= {"facts": facts.model_dump(exclude_defaults=True)} if facts else {}
-        plan |= {"turns": [turn.model_dump(mode="json") for turn in turns]} | ({"settings": run} if run else {})
-        for name in PLAN, PLAN_COPY:
-            write_whole(folder.path / name, (NOTE * bool(run) + as_yaml(plan, flow_style=None)).encode())
-
-
-def beside_turns(settings: dict[str, Any], turns: Sequence[Turn]) -> dict[str, Any]:
-    """Those of a run's settings that its turns do not have, so that each value stands once in a plan."""
+    """Write plan.yaml, its copy, and the held-out pairs that it names. Each value stands once in it."""
+    if not folder.writes:
+        return
+    division.save(folder.path / DIVISION)
+    split = {"pairs": division.length, "training": len(division.training), "file": DIVISION}
+    split["validation"] = [pair.name for pair in division.pairs]
     own = [f"{turn.role}{key}" for turn in turns for key in (".name", ".init", "_turn")]
     elsewhere = *PER_TURN, *STEPS, *own, "rounds", "offline", "out", "format"
-    return nested({key: value for key, value in flat(settings).items() if not key.startswith(elsewhere)})
+    others = {key: one for key, one in flat(config.model_dump(mode="json")).items() if not key.startswith(elsewhere)}
+    plan: dict[str, object] = {"format": FORMAT, "mdflow": __version__, "recipe": recipe_of(config), "split": split}
+    plan |= {"facts": facts.model_dump(exclude_defaults=True)} if facts else {}
+    plan |= {"turns": [turn.model_dump(mode="json") for turn in turns], "settings": nested(others)}
+    for name in PLAN, PLAN_COPY:
+        write_whole(folder.path / name, (NOTE + as_yaml(plan, flow_style=None)).encode())
 
 
 def resumed_turns(run: Path, fresh: Sequence[Turn]) -> tuple[Turn, ...]:
@@ -63,7 +54,7 @@ def resumed_turns(run: Path, fresh: Sequence[Turn]) -> tuple[Turn, ...]:
     A role's next turn begins with the weights that its last one ended with. So once that has begun, the steps that are
     added to the earlier one go to it.
     """
-    stored = stored_turns(run, Turn)
+    stored = stored_turns(run)
     begun = ranks.from_first({file.stem.removeprefix("last_") for file in run.glob("checkpoints/last_*")})
     by_stage, by_role = {one.stage: one for one in fresh}, {one.role: one for one in stored}
     more = [one for one in fresh if one.round > max((one.round for one in stored), default=0)]
@@ -112,7 +103,7 @@ def edited_settings(run: Path) -> list[str]:
 
 def read_turns(file: Path, folder: Path) -> list[dict[str, Any]]:
     """The turns in the plan of a run `folder` that is resumed, each with all the settings that it reads today."""
-    plan = migrated(read_yaml(file), file)
+    plan = read_config(file)
     usual = flat(DistillConfig().model_dump(mode="json"))
     run = usual | flat(read_record(folder))
 
@@ -139,11 +130,11 @@ def from_stored_plan(run: Path, read: Callable[[Path], Found]) -> Found | None:
         raise InputError(f"'{files[0] if files else run / PLAN}' is damaged; {advice}.") from error
 
 
-def stored_turns(run: Path, kind: type[AnyTurn]) -> list[AnyTurn]:
+def stored_turns(run: Path) -> list[Turn]:
     """The turns in a run's plan.yaml, each with all of its settings; none if the run has no plan."""
-    return from_stored_plan(run, lambda file: [kind(**one) for one in read_turns(file, run)]) or []
+    return from_stored_plan(run, lambda file: [Turn(**one) for one in read_turns(file, run)]) or []
 
 
 def stored_facts(run: Path) -> Facts | None:
-    """The facts in a run's plan.yaml, which those of release 0.4.0 and before lack."""
-    return from_stored_plan(run, lambda file: Facts(**own) if (own := read_yaml(file).get("facts")) else None)
+    """The facts in a run's plan.yaml, if it has any."""
+    return from_stored_plan(run, lambda file: Facts(**own) if (own := read_config(file).get("facts")) else None)

@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 
-from mdflow.config import CLASSICAL, DataConfig, DistillConfig, RunConfig
+from mdflow.config import CLASSICAL, DistillConfig, RunConfig
 from mdflow.data.frame_sizes import FrameSizes
 from mdflow.data.sample import Dataset
-from mdflow.data.split import AS_IT_IS, Binning, Division, ForTraining, divide, read_division, sources_of
+from mdflow.data.split import Binning, Division, ForTraining, divide, read_division, sources_of
 from mdflow.distillation.binning import Chooser, for_whole_frames
 from mdflow.distillation.labels.cache import HEAD_BYTES, PIXEL_BYTES, room_at
 from mdflow.distillation.labels.labels import Stage
@@ -19,11 +19,10 @@ from mdflow.distillation.labels.order import PairOrder
 from mdflow.distillation.renewal import AHEAD
 from mdflow.distillation.turn import Turn
 from mdflow.errors import InputError
-from mdflow.evaluation.binning import Scale
 from mdflow.evaluation.by_reference import ByReference
 from mdflow.evaluation.classical import ByClassicalReference
-from mdflow.evaluation.validation import labelled_size
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.scale import Scale
 from mdflow.networks.sizes import binning_of, on_binned_video, size_of
 from mdflow.system import ranks
 from mdflow.system.memory import release_pages
@@ -38,12 +37,11 @@ FEWEST, FEWEST_LARGE = 2, 3  # pairs; of large frames each shows only a window
 
 @dataclass
 class Material:
-    """Made by `set_up`. Frames are labelled and validated shrunk to cover `size`."""
+    """A run's video with its split, as `set_up` makes it."""
 
     config: RunConfig
     video: Dataset  # to learn from
     division: Division
-    size: tuple[int, int]
     frames: FrameSizes
     tried: dict[Scale, float] = field(default_factory=dict)  # the sizes by whose errors the binning was chosen
     is_rebinned: bool = False  # whether the binning is another than that of a network's starting weights
@@ -102,7 +100,6 @@ def set_up(
     video: Dataset,
     other: Dataset | None,
     resumed: Path | None,
-    size: tuple[int, int],
     binning: int | None = 1,
     travels: bool = False,
 ) -> Material:
@@ -117,26 +114,19 @@ def set_up(
         found = read_division(resumed / DIVISION, video)
     elif ranks.number() == 0:
         has_begun = resumed is not None and begun(resumed)  # in a release that stored no split
-        way: Binning = binning or (1 if has_begun or size != AS_IT_IS else chooser)
+        way: Binning = binning or (1 if has_begun else chooser)
         way = for_whole_frames(frames) if travels and way is chooser else way
-        found = divide(video, config.score_pairs, size, other, way, travels)
+        found = divide(video, config.score_pairs, other, way, travels)
         found = chooser.on_usual_pairs(found) if other is None else found
     release_pages()  # of the whole frames
     division, tried = ranks.from_first((found, chooser.tried))
     assert division is not None
-    return Material(config, ForTraining(video, division), division, size, frames, tried)
+    return Material(config, ForTraining(video, division), division, frames, tried)
 
 
 def is_synthetic(video: Dataset) -> bool:
     """Whether it has only synthetic scenes."""
     return all(source.name == "synthetic" for source, _ in sources_of(video))
-
-
-def size_for(config: RunConfig, networks: Iterable[FlowNetwork], turns: Iterable[Turn] = ()) -> tuple[int, int]:
-    """The video's own size, unless data.frame was lowered to save time and no network shrinks the frames itself."""
-    shrinks = any(size.get("shrink", 1) > 1 for size in (*map(size_of, networks), *map(Turn.options, turns)))
-    is_lowered = math.prod(config.data.frame) < math.prod(DataConfig().frame)
-    return labelled_size(config.data.frame) if is_lowered and not shrinks else AS_IT_IS
 
 
 def affordable(config: RunConfig, pixels: int, is_large: bool) -> int:

@@ -9,21 +9,20 @@ import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from itertools import product
-from typing import NamedTuple
 
 import cv2
 import numpy as np
 
 from mdflow.data.large_frames import binned
 from mdflow.data.sample import Sample, spread
-from mdflow.data.split import AS_IT_IS, LARGEST, bounded
+from mdflow.data.split import LARGEST, bounded
 from mdflow.evaluation.reference import FlowOf, geometric_mean
 from mdflow.evaluation.video import is_fixed_camera
 from mdflow.inference.binned import SHORTEST
 from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
-from mdflow.networks.fastflownet import BINNINGS
+from mdflow.networks.scale import BINNINGS, STRIDES, Scale
 from mdflow.networks.sizes import WITH_HEAD, at_size, best_trade, most_shrink, work_at
 from mdflow.ops.arrays import length, sampled, stays_inside
 from mdflow.ops.motion_weights import motion_weights
@@ -38,23 +37,17 @@ THINNED = np.s_[1::3, 1::3]  # the pixels at which flows are compared
 Way = Callable[[Sample], np.ndarray]  # gives a pair's flow (H,W,2)
 
 
-class Scale(NamedTuple):
-    """Two options of FastFlowNet."""
-
-    binning: int
-    shrink: int
-
-    def work(self) -> float:
-        """Roughly its time with the head, in the units of `work_at`."""
-        return work_at({**WITH_HEAD[0], "shrink": self.shrink}, self.binning)
+HALF = Scale(shrink=2)
 
 
-HALF = Scale(1, 2)
+def work_with_head(scale: Scale) -> float:
+    """Roughly FastFlowNet's time at a scale and with its head, in the units of `work_at`."""
+    return work_at({**WITH_HEAD[0], "shrink": scale.shrink}, scale.binning)
 
 
 def best_scale(errors: Mapping[Scale, float]) -> Scale:
     """The size with the best trade of its error, in the video's pixels, against its time."""
-    return list(errors)[best_trade(list(errors.values()), [one.work() for one in errors])]
+    return list(errors)[best_trade(list(errors.values()), list(map(work_with_head, errors)))]
 
 
 class Judge:
@@ -66,7 +59,7 @@ class Judge:
 
     def scales(self, shorter_side: int) -> list[Scale]:
         """The sizes that suit such frames."""
-        every = map(Scale._make, product(BINNINGS, [HALF.shrink] if self.classical else [1, 2, 4]))
+        every = map(Scale._make, product(BINNINGS, [HALF.shrink] if self.classical else STRIDES))
         wide = (one for one in every if one.binning == 1 or shorter_side // one.binning >= SHORTEST)
         return [one for one in wide if one.shrink <= max(most_shrink(shorter_side // one.binning, one.binning), 2)]
 
@@ -189,7 +182,7 @@ class Trials:
 def try_scales(pairs: Sequence[Sample], classical: bool) -> dict[Scale, float]:
     """The errors of the sizes for 720p or more; `classical`: judged by DIS, so only those of the binnings."""
     frames = (Sample(pair.name, pair.image1, pair.image2) for pair in spread(pairs, PAIRS))
-    pairs, judge = [bounded(pair, AS_IT_IS, 4 * LARGEST) for pair in frames], Judge(classical)
+    pairs, judge = [bounded(pair, 4 * LARGEST) for pair in frames], Judge(classical)
     if min(min(pair.image1.shape[:2]) for pair in pairs) < 2 * SHORTEST or pairs[0].image1[..., 0].size <= LARGEST:
         return Trials(judge, pairs).tried()
     # Whole frames of 4K take seconds each, and matter only if halved ones are best or the camera is fixed.

@@ -57,11 +57,6 @@ def is_well_trained(network: FlowNetwork) -> bool:
     return own < WELL_TRAINED * dis
 
 
-def labelled_size(frame: tuple[int, int]) -> tuple[int, int]:
-    """What frames are shrunk to cover where they are not labelled as they are: the refiner's network sees half."""
-    return 2 * frame[0], 2 * frame[1]
-
-
 def validated_size(config: RunConfig, network: FlowNetwork | None = None) -> tuple[int, int]:
     """What held-out frames are shrunk to cover for curves and panels; larger for a network that shrinks them itself."""
     least = 2 * SMALLEST if getattr(config, "minutes", None) or getattr(config, "offline", False) else SHORTER_SIDE

@@ -357,7 +357,7 @@ class Predictor:
 
 def _binning_of(network: object) -> int:
     """The binning that runs. Within a run on binned video that is 1, whatever the network's file will have."""
-    return int(vars(network).get("binning", 1)) if getattr(network, "_strides", None) else 1
+    return scale.binning if (scale := getattr(network, "input_scale", None)) else 1
 
 
 def _is_training(network: torch.nn.Module) -> bool:

@@ -14,7 +14,7 @@ CORRECTED = "self_weight", "self_loss.", "loss.smooth_native", "augment.flip_ver
 
 
 def read_config(file: Path) -> dict[str, Any]:
-    """A run's config.yaml, migrated."""
+    """A run's config.yaml or plan.yaml, migrated."""
     return migrated(read_yaml(file), file)
 
 
@@ -25,3 +25,10 @@ def read_record(run: Path) -> dict[str, Any]:
     except InputError:
         return {}
     return migrated(values, run / "config.yaml")
+
+
+def migrated_pair(parts: dict[str, Any]) -> dict[str, Any]:
+    """The arrays of a cached pair. Release 0.5.0 marked the pair's own labels, where today's marks the added ones."""
+    for frame in "12" if "visible1" in parts else "":
+        parts[f"added{frame}"] = parts[f"valid{frame}"] & ~parts.pop(f"visible{frame}")
+    return parts

@@ -45,7 +45,7 @@ def measures_statistics(network: nn.Module) -> bool:
 
 def warn_of_mode(network: Any) -> None:
     """Warn if training mode turns off the head or the input scale."""
-    if network.training and network._strides and (network.head or network.shrink * network.binning > 1):
+    if network.training and network.input_scale and (network.head or network.input_scale.factor > 1):
         warnings.warn(
             "The flow network is in training mode, where it runs without its head and at full scale, so its flow is "
             "less accurate. Call its eval(), in which gradients pass too, or freeze it by requires_grad_(False).",

@@ -34,6 +34,7 @@ from mdflow.networks.layers import (
 )
 from mdflow.networks.network import Features, FlowNetwork
 from mdflow.networks.pooling import binned, on_grid, pooled
+from mdflow.networks.scale import BINNINGS, FULL, LARGE, STRIDES, Scale
 from mdflow.networks.upsampling import BORDERS
 from mdflow.ops.camera_step import BINNED_CELL, CELL
 from mdflow.ops.correlation import LocalCorrelation
@@ -43,8 +44,6 @@ from mdflow.ops.tracing import without_autocast
 RADIUS = 4
 FINEST, COARSEST = 2, 6  # pyramid levels, at 1/4 and 1/64 of the image
 LEVELS = COARSEST - FINEST + 1
-LARGE = 720 * 1280  # pixels: in frames of so many a motion of 100 px was not found any more
-BINNINGS = 1, 2, 4, 8
 
 
 def center_dense_displacements() -> list[tuple[int, int]]:
@@ -100,7 +99,6 @@ class FastFlowNet(FlowNetwork):
     stride = 64
     _needs_float32 = True
     div_flow = 20.0  # the decoders work in units of 20 pixels of the full image
-    _strides: ClassVar[dict[int, int]] = {1: 64, 2: 32, 4: 64}  # so the coarse levels of shrunk frames may be odd
     shrink, border, head, binning, seen_side = 1, "constant", False, 1, 0
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {
         "encoder": ("pconv",),
@@ -123,14 +121,14 @@ class FastFlowNet(FlowNetwork):
     ) -> None:
         super().__init__()
         check_choice("border", border, BORDERS)
-        if shrink not in self._strides:
+        if shrink not in STRIDES:
             raise InputError(f"FastFlowNet needs a shrink of 1, 2 or 4, got {shrink}.")
         if binning not in BINNINGS:
             raise InputError(f"FastFlowNet needs a binning of 1, 2, 4 or 8, got {binning}.")
         if seen_side < 0 or seen_side % self.stride:
             raise InputError(f"FastFlowNet needs a seen_side of 0 or a multiple of {self.stride}, got {seen_side}.")
-        self.seen_side = seen_side
-        self.shrink, self.binning, self.stride, self.border = shrink, binning, self._strides[shrink] * binning, border
+        self.shrink, self.binning, self.seen_side, self.border = shrink, binning, seen_side, border
+        self.stride = self.input_scale.stride
         check_choice("preprocessing", preprocessing, ("centred", "bgr"))
         if min(coarse_passes or 0, fine_iterations, finest_iterations) < 0:
             raise InputError(
@@ -194,25 +192,32 @@ class FastFlowNet(FlowNetwork):
             del state_dict[key]
         super()._load_from_state_dict(state_dict, prefix, *more, **named)
 
-    def _follows_frames(self) -> bool:
-        """Whether `seen_side` sets its shrink and its binning."""
-        return self.seen_side > 0 and self.shrink == self.binning == 1
+    @property
+    def input_scale(self) -> Scale:
+        """Its options `binning` and `shrink`."""
+        return Scale(self.binning, self.shrink)
+
+    def follows_frames(self) -> bool:
+        """Whether `seen_side` sets its input scale."""
+        return self.seen_side > 0 and self.input_scale == FULL
+
+    def scale_for(self, size: Sequence[int]) -> Scale:
+        """The input scale at which it evaluates frames of this size (height, width)."""
+        return Scale.for_side(min(map(int, size)), self.seen_side) if self.follows_frames() else self.input_scale
 
     def stride_for(self, size: Sequence[int]) -> int:
         """With a `seen_side`, large frames are binned, and so have a larger stride."""
-        if not self._follows_frames():
-            return self.stride
-        return max(self.stride, self._strides[2] * _size_for(min(size), self.seen_side)["binning"])
+        return max(self.stride, self.scale_for(size).stride)
 
     def _for_frames(self, image: Tensor) -> "FastFlowNet":
-        """The network at the size that `seen_side` gives such frames; both share their weights.
+        """The network with the input scale for such frames; both share their weights.
 
         A file that is exported for frames of any size sees them whole.
         """
-        if self.training or not self._follows_frames() or image.dim() != 4 or is_any_size(image):
+        if self.training or not self.follows_frames() or image.dim() != 4 or is_any_size(image):
             return self
-        size = _size_for(min(map(int, image.shape[2:])), self.seen_side)
-        vars(sized := copy.copy(self)).update(size, seen_side=0, stride=self._strides[size["shrink"]] * size["binning"])
+        scale = self.scale_for(image.shape[2:])
+        vars(sized := copy.copy(self)).update(scale._asdict(), seen_side=0, stride=scale.stride)
         return sized
 
     def forward(self, image1: Tensor, image2: Tensor, last_only: bool = False) -> list[Tensor]:
@@ -233,20 +238,20 @@ class FastFlowNet(FlowNetwork):
         last of all a map without channels that has their size.
         """
         sides = image1.shape[-2:]
-        is_stretched = self._binned_by() > 1 and any(side % self.stride for side in sides)
+        is_stretched = self._scale().binning > 1 and any(side % self.stride for side in sides)
         if is_stretched:
             fitting = [side + -side % self.stride for side in sides]
             image1, image2 = (interpolated(image, fitting, antialias=False) for image in (image1, image2))
-        image1, image2 = (binned(image, self._binned_by()) for image in (image1, image2))
+        image1, image2 = (binned(image, self._scale().binning) for image in (image1, image2))
         images, real = torch.cat(self._centred(image1, image2)), {}
-        for size in (size for size in (4, 2) if size <= self._shrunk_by()):
+        for size in (size for size in (4, 2) if size <= self._scale().shrink):
             real[size], images = images, F.interpolate(images, scale_factor=0.5, mode="bilinear")
         levels, smaller = self.pyramid(images), images
         for _ in range(self.passes_for(*images.shape[-2:])):
             smaller = scaled(smaller, 0.5, 2**COARSEST)
             levels += self.pyramid(smaller)
         for size, _ in self.fine_stages():
-            nearest = min(size, self._shrunk_by())
+            nearest = min(size, self._scale().shrink)
             levels += map(
                 self.finest_features, scaled_frames(real.get(nearest, images), [size // nearest], self.stride)
             )
@@ -276,11 +281,9 @@ class FastFlowNet(FlowNetwork):
     def _head_replaces_decoder(self) -> bool:
         return self._runs_head() and self.shrink == 1 and self._head_cell() == 2 ** (FINEST + 1)
 
-    def _shrunk_by(self) -> int:
-        return 1 if self.training else self.shrink
-
-    def _binned_by(self) -> int:
-        return 1 if self.training else self.binning
+    def _scale(self) -> Scale:
+        """The input scale that runs. A training's loader has shrunk the frames already."""
+        return FULL if self.training else self.input_scale
 
     def _least_stride(self) -> int:
         return self.stride // self.binning
@@ -315,7 +318,7 @@ class FastFlowNet(FlowNetwork):
             height, width = int(height), int(width)
         if self.training or not (isinstance(height, int) and isinstance(width, int)):
             return 0
-        pixels, times = height * width, self.shrink * self.binning
+        pixels, times = height * width, self.input_scale.factor
         limit = LARGE // 2 if self.head or times > 1 else LARGE
         return 1 + int(math.log2(pixels / limit) / 2) if pixels >= limit and pixels * times**2 >= LARGE else 0
 
@@ -343,7 +346,7 @@ class FastFlowNet(FlowNetwork):
         the head's.
         """
         flows, cell = self._decoded(features1, features2)
-        height, width = (side * 2**FINEST * self._shrunk_by() * self._binned_by() for side in features1[0].shape[-2:])
+        height, width = (side * 2**FINEST * self._scale().factor for side in features1[0].shape[-2:])
         if _was_stretched(features1):
             (height, width), features1, features2 = features1[-1].shape[-2:], features1[:-1], features2[:-1]
         last = flows[-1]
@@ -366,7 +369,7 @@ class FastFlowNet(FlowNetwork):
         found = list(islice(self.decode_passes(pyramids1, pyramids2), count))
         found += [(FINEST, finer) for finer in self.refine(enlarged1, enlarged2, found[-1][1])]
         enlarged_by = max([1, *(size for size, _ in self.fine_stages()[: len(enlarged1)])])
-        cell = 2 ** found[-1][0] * self._shrunk_by() // enlarged_by
+        cell = 2 ** found[-1][0] * self._scale().shrink // enlarged_by
         return [flow * (self.div_flow / 2**level) for level, flow in found], cell
 
     def sketch(self, image1: Tensor, image2: Tensor) -> Tensor:
@@ -378,7 +381,7 @@ class FastFlowNet(FlowNetwork):
             *_, (_, flow) = self.decode_passes(pyramids1, pyramids2)
             *_, flow = flow, *self.refine(enlarged1, enlarged2, flow)
             return resize_flow(flow * (self.div_flow / 2**FINEST), (image1.shape[-2], image1.shape[-1]))
-        count = LEVELS * len(pyramids1) - (self._shrunk_by() == 1)
+        count = LEVELS * len(pyramids1) - (self._scale().shrink == 1)
         *_, (level, flow) = islice(self.decode_passes(pyramids1, pyramids2), count)
         return flow * (self.div_flow / 2**level)
 
@@ -445,12 +448,6 @@ class FastFlowNet(FlowNetwork):
             cost = activated_cost(cost)
         decoder = getattr(self, f"decoder{level}")
         return decoder(joined(cost, chained(feature1, getattr(self, f"rconv{level}")), start)).float()
-
-
-def _size_for(shorter_side: int, seen_side: int) -> dict[str, int]:
-    """The `shrink` and `binning` at which the network sees at most `seen_side` pixels of a frame's shorter side."""
-    binning = next((one for one in BINNINGS if shorter_side <= 2 * one * seen_side), BINNINGS[-1])
-    return {"shrink": 1 if shorter_side <= seen_side else 2, "binning": binning}
 
 
 def _was_stretched(features: Features) -> bool:

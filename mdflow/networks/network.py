@@ -12,6 +12,7 @@ from torch import Tensor, nn
 from mdflow.errors import InputError
 from mdflow.networks.calling import called
 from mdflow.networks.modes import MEANT
+from mdflow.networks.scale import Scale
 from mdflow.ops.layout import in_fast_layout
 
 Features = list[Tensor]
@@ -38,7 +39,6 @@ class FlowNetwork(nn.Module, ABC):
     stepwise: bool = False
     knows_roads: bool = False  # whether its weights have learned that blank asphalt moves; set where they are opened
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {}
-    _strides: ClassVar[dict[int, int]] = {}  # for each `shrink`, if a run may choose one
     name: str
     options: dict[str, object]
     # The refiner's weights that `adapt` trained behind this network, by preset and step. They are saved in its file.
@@ -49,6 +49,11 @@ class FlowNetwork(nn.Module, ABC):
     _fine_tuned = False
     _needs_float32 = False  # whether it computes in float32 even if it was cast, as by .half()
     _matches_all_pairs = False  # whether its costs compare all cells of the first maps that `encode` gives
+
+    @property
+    def input_scale(self) -> Scale | None:
+        """How much it shrinks the frames itself, if a run may choose that."""
+        return None
 
     def train(self, mode: bool = True) -> Self:
         """Set the mode, as of any module."""

@@ -10,6 +10,7 @@ import numpy as np
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.one_decoder import has_one_decoder
+from mdflow.networks.scale import FULL
 
 Size = Mapping[str, int]  # values of these options:
 OPTIONS = "shrink", "fine_iterations", "head"
@@ -26,7 +27,7 @@ RESIZING = 0.016  # the work of reading whole frames and of enlarging a flow to 
 
 def size_of(network: FlowNetwork) -> dict[str, int]:
     """A network's present size; empty for other networks than FastFlowNet."""
-    return {name: getattr(network, name) for name in OPTIONS} if getattr(network, "_strides", None) else {}
+    return {name: getattr(network, name) for name in OPTIONS} if getattr(network, "input_scale", None) else {}
 
 
 def sizes_for(network: FlowNetwork, shorter_side: int, head: bool = False) -> list[Size]:
@@ -83,9 +84,9 @@ def best_trade(errors: Sequence[float] | np.ndarray, works: Sequence[float]) -> 
 def set_size(network: FlowNetwork, size: Size) -> None:
     """Change a network's size in place, also in the options that its file will have."""
     if size and size_of(network):
-        vars(network).update(size, options=getattr(network, "options", {}) | dict(size))
-        network.stride = network._strides[size_of(network)["shrink"]] * cast(FastFlowNet, network).binning
-        cast(FastFlowNet, network)._set_head(bool(size_of(network)["head"]))
+        vars(own := cast(FastFlowNet, network)).update(size, options=getattr(network, "options", {}) | dict(size))
+        own.stride = own.input_scale.stride
+        own._set_head(bool(own.head))
 
 
 def keep_size(network: FlowNetwork) -> None:
@@ -107,7 +108,7 @@ def for_shrunk_frames(network: FlowNetwork, shrunk: bool = True) -> FlowNetwork:
 
     Its `shrink` and `binning` were chosen for the video's own frames, and would shrink these a second time.
     """
-    return at_size(network, {"shrink": 1, "binning": 1}) if shrunk else network
+    return at_size(network, FULL._asdict()) if shrunk else network
 
 
 def binning_of(network: FlowNetwork) -> int:

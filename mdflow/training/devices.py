@@ -1,10 +1,8 @@
 """Where a training computes, and how exactly."""
 
-import logging
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager
-from functools import cache
 
 import torch
 
@@ -14,13 +12,14 @@ from mdflow.errors import InputError
 from mdflow.inference.host import float32_by_default, processor_by_default
 from mdflow.system import processor, ranks
 from mdflow.system.cuda import cuda_problem
+from mdflow.system.settings import warn_once
 
 
 def pick_device(name: str) -> torch.device:
     """The device; "auto" is the GPU if there is one that this PyTorch can use."""
     if name.lower() == "auto":
         if problem := cuda_problem(torch.device("cuda")):
-            warn_once(f"Warning: the CPU is used. {problem}")
+            warn_once(f"the CPU is used. {problem}")
         return torch.device("cuda" if torch.cuda.is_available() and not problem else "cpu")
     try:
         device = torch.device(name.lower().replace("gpu", "cuda"))
@@ -31,11 +30,6 @@ def pick_device(name: str) -> torch.device:
         usable = "cpu, cuda or auto" if torch.cuda.is_available() else "cpu or auto"
         raise InputError(f"The device '{name}' is not available here; try {usable}.") from error
     return device
-
-
-@cache
-def warn_once(sentence: str) -> None:
-    logging.getLogger(__name__).warning(sentence)
 
 
 def to_device(batch: Batch, device: torch.device) -> Batch:

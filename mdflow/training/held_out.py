@@ -6,24 +6,26 @@ from mdflow.data.batches import Cached, Covering
 from mdflow.data.datasets.labelled import labelled_places
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
-from mdflow.evaluation.validation import labelled_size, validated_size
-from mdflow.training.start import (
-    open_sources,
-)
+from mdflow.evaluation.validation import validated_size
+from mdflow.training.start import open_sources
 
 HELD_OUT_SEED = 1_000_000  # added to the synthetic seed: scenes that no training sees
 
 
-def open_held_out(config: RunConfig, _size: tuple[int, int] | None = None) -> Dataset:
+def open_held_out(config: RunConfig, size: tuple[int, int] | None = None) -> Dataset:
+    """The pairs of `whole_held_out`, shrunk to cover a size, by default that of the run's curves and panels."""
+    return Cached(Covering(whole_held_out(config), size or validated_size(config)))
+
+
+def whole_held_out(config: RunConfig) -> Dataset:
     """What a training is judged on: data.held_out, or synthetic scenes that it does not see, or its own pairs.
 
     Label-free scores over-fit little, so for a user's own material the training pairs may serve.
     """
     unseen = {"length": config.score_pairs, "seed": config.data.synthetic.seed + HELD_OUT_SEED}
     sources = config.data.held_out or [without_seed(source) for source in config.data.sources]
-    size = _size or max(validated_size(config), labelled_size(config.data.frame))
     try:
-        return Cached(Covering(open_sources(config, sources, **unseen), size))
+        return open_sources(config, sources, **unseen)
     except InputError as error:
         if not config.data.held_out:
             raise

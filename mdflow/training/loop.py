@@ -61,8 +61,8 @@ def train(
     replan: Callable[[int], int] | None = None,
     optimiser: torch.optim.Optimizer | None = None,
     *,
-    _warns: bool = True,  # of collapsed flow, which is no news of an untrained network with a few steps
-    _warm_up_steps: int = 1,  # the fewest in which the rate rises, unless the config has no warm-up
+    warns: bool = True,  # of collapsed flow, which is no news of an untrained network with a few steps
+    warm_up_steps: int = 1,  # the fewest in which the rate rises, unless the config has no warm-up
 ) -> None:
     """Train `learner` for `steps` steps; it leaves with the averaged weights (EMA).
 
@@ -95,7 +95,7 @@ def train(
             if isinstance(replan, Pace):
                 progress, done = replan.elapsed, max(replan.elapsed, _FIRST_RATE * config.optimiser.warm_up)
                 bar.pace = replan.seconds
-            most = (number + 1) / _warm_up_steps if config.optimiser.warm_up else 1
+            most = (number + 1) / warm_up_steps if config.optimiser.warm_up else 1
             set_rate(optimiser, config.optimiser, done, most)
             batch = next(batches)  # before the seed: a loader that starts draws a number
             torch.manual_seed(config.seed * 1_000_003 + number)
@@ -114,7 +114,7 @@ def train(
                 report(bar, folder, stage, number, terms | {"learning_rate": rate})
             if is_due(config.score_every, finished, steps):
                 figures = state.judge(examine, finished, picture=is_due(config.panel_every, finished, steps))
-                if _warns:
+                if warns:
                     watch.examined(finished, figures, photometric=not PHOTOMETRIC.keys().isdisjoint(terms))
             urgent = ranks.any_of(asked_to_stop() or (folder.writes and time.monotonic() > state._due))
             if urgent or is_due(config.checkpoint_every, finished, steps):

@@ -9,9 +9,8 @@ from mdflow.config import AUTO, FROM_TEACHER, ROADS, SHIPPED, UNTRAINED, Network
 from mdflow.data import open_datasets
 from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset
-from mdflow.data.split import stored_length
 from mdflow.data.tolerant import Tolerant
-from mdflow.data.training_sets import before_extension, without_labels
+from mdflow.data.training_sets import without_labels
 from mdflow.errors import InputError
 from mdflow.evaluation.validation import is_well_trained
 from mdflow.networks.network import FlowNetwork
@@ -19,7 +18,6 @@ from mdflow.networks.own import is_code
 from mdflow.networks.sizes import keep_size
 from mdflow.system import ranks
 from mdflow.training.devices import pick_device
-from mdflow.training.runs.resuming import DIVISION
 from teachers import has_own_file, has_publisher, is_near_shipped, load, untrained
 
 GIVEN = "the given module"  # as `init`
@@ -74,24 +72,10 @@ def origin_of(config: NetworkConfig) -> str:
     return f"from {words.get(start, start)}"
 
 
-def open_training_data(config: RunConfig, sources: Sequence[str] = ()) -> Dataset:
-    """The dataset to train on, in memory if config.data.cache; `sources` replace the config's."""
-    dataset = Tolerant(open_sources(config, sources or config.data.sources), config.data.unreadable)
+def open_training_data(config: RunConfig) -> Dataset:
+    """The dataset to train on, in memory if config.data.cache."""
+    dataset = Tolerant(open_sources(config, config.data.sources), config.data.unreadable)
     return Cached(dataset) if config.data.cache else dataset
-
-
-def sources_as_begun(config: RunConfig) -> Sequence[str]:
-    """The sources of a resumed run, which does not change over to KITTI's multi-view extension.
-
-    A run that began on the extension has a stored split, of another number of pairs than the benchmark gives.
-    """
-    earlier, split = [before_extension(one) for one in config.data.sources], config.out / DIVISION
-    if earlier == list(config.data.sources):
-        return config.data.sources
-    is_earlier = ranks.number() == 0 and (
-        not split.exists() or stored_length(split) == len(open_sources(config, earlier))
-    )
-    return earlier if ranks.from_first(is_earlier) else config.data.sources
 
 
 def open_sources(config: RunConfig, sources: Sequence[str], **synthetic: object) -> Dataset:

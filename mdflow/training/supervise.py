@@ -2,10 +2,9 @@
 
 from functools import partial
 
-import torch
-from torch import Tensor, nn
+from torch import nn
 
-from mdflow.config import AugmentConfig, SuperviseConfig, SupervisedConfig
+from mdflow.config import SuperviseConfig
 from mdflow.data.augment.copy_paste import collage_batches
 from mdflow.data.batches import Batch, Covering, batches
 from mdflow.data.sample import Dataset
@@ -13,7 +12,6 @@ from mdflow.evaluation.examine import Examiner
 from mdflow.evaluation.validation import validated_size
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import as_flow_network
-from mdflow.ops.geometry import inside_frame
 from mdflow.training.augment import draw_geometry, erase
 from mdflow.training.loop import train
 from mdflow.training.pseudo_labels.uncertainty import judged_loss
@@ -24,27 +22,14 @@ def supervised_step(network: FlowNetwork, config: SuperviseConfig, batch: Batch)
     """The loss of the augmented batch against its labels, augmented alike."""
     if config.freeze_batch_norm:
         freeze_batch_norm(network)
-    if config.collages:
-        images, weight = (batch["image1"], batch["image2"]), batch["valid1"].float()
-        return {"supervised": judged_loss(network, *images, batch["flow12"], weight, config.loss)}
-    return {"supervised": labelled_loss(network, batch, config.augment, config.loss)}
-
-
-def labelled_loss(
-    network: FlowNetwork, batch: Batch, augment: AugmentConfig, loss: SupervisedConfig, leaving: Tensor | None = None
-) -> Tensor:
-    """Distance of the network's flows of an augmented batch from its labels, augmented alike.
-
-    leaving (B,1,1,1): how much the pixels of each pair count that leave the crop; none: as all others.
-    """
-    image1, image2 = batch["coloured1"], batch["coloured2"]
-    geometry = draw_geometry(len(image1), image1.shape[-2:], augment, image1.device)
-    target = geometry.flow12(batch["flow12"])
-    weight = geometry.mask1(batch["valid1"])
-    if leaving is not None:
-        weight = weight * torch.where(inside_frame(target) > 0, 1, leaving)
-    seen2 = erase(geometry.image2(image2), augment)
-    return judged_loss(network, geometry.image1(image1), seen2, target, weight, loss)
+    if config.collages:  # which the loader has augmented
+        images, target, weight = (batch["image1"], batch["image2"]), batch["flow12"], batch["valid1"].float()
+    else:
+        image1, image2 = batch["coloured1"], batch["coloured2"]
+        geometry = draw_geometry(len(image1), image1.shape[-2:], config.augment, image1.device)
+        images = geometry.image1(image1), erase(geometry.image2(image2), config.augment)
+        target, weight = geometry.flow12(batch["flow12"]), geometry.mask1(batch["valid1"])
+    return {"supervised": judged_loss(network, *images, target, weight, config.loss)}
 
 
 def freeze_batch_norm(network: nn.Module) -> None:

@@ -73,7 +73,6 @@ def test_a_batch_has_what_training_needs():
         "coloured2": image,
         "flow12": ((2, 2, 16, 24), torch.float32),
         "valid1": ((2, 1, 16, 24), torch.bool),
-        "rendered": ((2,), torch.bool),
     }
 
 

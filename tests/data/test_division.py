@@ -46,7 +46,7 @@ def test_no_rank_learns_a_validated_frame_whatever_the_sources_and_after_clips_w
     def mixed(clips):
         return Tolerant(Mixture(clips, rng.uniform(0.3, 1, len(clips)) if seed % 2 else None))
 
-    (division := divide(video := mixed(sources), 4, SIZE)).save(tmp_path / "split.npz")
+    (division := divide(video := mixed(sources), 4)).save(tmp_path / "split.npz")
     assert division.pairs and not any("synthetic" in pair.name for pair in division.pairs)
     for now, count in ((video, 1 + seed % 3), (mixed([Clip(pan(9, 9)), *sources]), 1 + seed % 4)):
         stored, learned = read_division(tmp_path / "split.npz", now), set()
@@ -68,7 +68,7 @@ def test_a_break_in_the_middle_is_neither_validated_on_nor_labelled(kind):
         np.random.default_rng(0).normal(12, 4, (7, *SIZE, 3)).clip(0).astype(np.uint8),
     )
     pause = {"black": 0 * noise, "white": 0 * noise + 255, "covered lens": noise, "frozen": [first[-1]] * 7, "cut": []}
-    division = divide(video := Clip([*first, *pause[kind], *second]), 4, SIZE)
+    division = divide(video := Clip([*first, *pause[kind], *second]), 4)
     broken = set(range(19, 20 + len(pause[kind])))
     assert len(division.pairs) >= 3 and broken.isdisjoint(int(pair.name) for pair in division.pairs)
     training = ForTraining(video, division)
@@ -77,7 +77,7 @@ def test_a_break_in_the_middle_is_neither_validated_on_nor_labelled(kind):
 
 @pytest.mark.parametrize("frames", [swirling(0, 20)[0], panning(20, noise=60), panning(20) // 32, panning(20, 30)])
 def test_sparse_noisy_faint_and_fast_video_loses_no_pair(frames):
-    training = ForTraining(video := Clip(frames), divide(video, 4, SIZE))
+    training = ForTraining(video := Clip(frames), divide(video, 4))
     assert [int(training[place].name) for place in training.places] == training.places
 
 

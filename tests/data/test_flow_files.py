@@ -14,12 +14,12 @@ IMAGE = np.zeros((32, 48, 3), np.uint8)
 
 
 def labelled(folder, names, files, shape=(32, 48)):
-    """Each pair's forward and backward flow at half the size, which is the number of its file, from 1."""
+    """Each pair's forward and backward flow, which is the number of its file, from 1."""
     for number, file in enumerate(files.split(), 1):
         (folder / file).parent.mkdir(parents=True, exist_ok=True)
-        write_flow(folder / file, np.full((*shape, 2), 2 * number))
+        write_flow(folder / file, np.full((*shape, 2), number))
     video = [Sample(name, IMAGE, IMAGE) for name in names.split()]
-    found = FlowFiles(folder).labelled(video, range(len(video)), (16, 24))
+    found = FlowFiles(folder).labelled(video, range(len(video)))
     return [[flow.mean() for flow in (pair.flow12, pair.flow21) if flow is not None] for pair in found]
 
 
@@ -85,7 +85,7 @@ def test_each_pair_gets_its_own_flow_however_the_files_count(tmp_path, caplog, c
     write_all(tmp_path, -flows, backward, "_bwd")
     files = FlowFiles(tmp_path)
     for place, flow in enumerate(flows):
-        (pair,) = files.labelled(video, [place], (64, 80))
+        (pair,) = files.labelled(video, [place])
         assert (pair.flow12 == flow).all() and (pair.flow21 == -flow).all()
     assert len(caplog.messages) == caplog.text.count("are numbered") == (forward != frames) + (backward != frames)
 
@@ -94,8 +94,8 @@ def test_a_missing_first_file_moves_no_other(tmp_path, caplog):
     video, flows = pan(SHAKY)
     write_all(tmp_path, [*flows[1:], (0, 0)], 1)
     files = FlowFiles(tmp_path)
-    assert not list(files.labelled(video, [0], (64, 80)))
-    assert (next(files.labelled(video, [1], (64, 80))).flow12 == flows[1]).all() and not caplog.text
+    assert not list(files.labelled(video, [0]))
+    assert (next(files.labelled(video, [1])).flow12 == flows[1]).all() and not caplog.text
 
 
 @pytest.mark.parametrize(
@@ -126,7 +126,7 @@ def test_the_true_flow_under_drifting_fog_is_taken_although_dis_follows_the_fog(
     video, flow = [Sample(f"a/{k}", *frames[k : k + 2]) for k in range(4)], np.full((96, 128, 2), (-3, 0), np.float32)
     for number in range(4):
         write_flow(tmp_path / f"{number}.flo", flow)
-    (pair,) = FlowFiles(tmp_path).labelled(video, [0], (96, 128))
+    (pair,) = FlowFiles(tmp_path).labelled(video, [0])
     assert contradicted(pair) is not None and (pair.flow12 == flow).all()
 
 

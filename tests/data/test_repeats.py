@@ -7,7 +7,7 @@ from films import encode
 from noisy import panning, written
 
 from mdflow import open_dataset
-from mdflow.data.split import AS_IT_IS, Division, ForTraining, divide
+from mdflow.data.split import Division, ForTraining, divide
 
 
 @pytest.mark.parametrize(
@@ -71,4 +71,4 @@ def test_a_repeat_is_replaced_by_the_nearest_pair_that_moves_and_does_not_valida
     training = for_training(tmp_path / "clip.mp4", panning(25, step=5, size=(96, 160)).repeat(4, 0), crf="32", g="10")
     taken = [int(training[place].name[-6:]) for place in training.places]
     assert taken == [min(place // 4 * 4 + 3, 95) for place in training.places]
-    assert {int(pair.name[-6:]) % 4 for pair in divide(training.video, 4, AS_IT_IS).pairs} == {3}
+    assert {int(pair.name[-6:]) % 4 for pair in divide(training.video, 4).pairs} == {3}

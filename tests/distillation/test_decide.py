@@ -12,7 +12,7 @@ from mdflow.config import _installed
 from mdflow.data.split import Division
 from mdflow.distillation.decide import decide
 from mdflow.distillation.facts import Facts
-from mdflow.distillation.stored_plan import beside_turns, store_plan, stored_facts
+from mdflow.distillation.stored_plan import store_plan, stored_facts
 from mdflow.distillation.turn import CROP, RATE
 from mdflow.errors import InputError
 from mdflow.system.settings import dump
@@ -46,8 +46,7 @@ def decided(found, settings="", file=None):
 def stored(found, settings=""):
     config, turns = planned(Request({"device": "cpu"}, overrides=settings.split()))
     with open_run(config) as folder:
-        turns, others = decide(turns, found), beside_turns(config.model_dump(mode="json"), turns)
-        store_plan(folder, "offline", turns, Division([], frozenset(), [], 0), others, found)
+        store_plan(folder, config, turns := decide(turns, found), Division([], frozenset(), [], 0), found)
     return config.out, turns
 
 

@@ -14,10 +14,9 @@ import yaml
 from mdflow.commands import main
 from mdflow.config import DistillConfig
 from mdflow.data.sample import PairList, Sample
-from mdflow.data.split import AS_IT_IS, Division
+from mdflow.data.split import Division
 from mdflow.distillation import pretraining, session
-from mdflow.distillation.recipe import recipe_of
-from mdflow.distillation.stored_plan import beside_turns, store_plan
+from mdflow.distillation.stored_plan import store_plan
 from mdflow.distillation.turn import Size
 from mdflow.errors import InputError
 from mdflow.networks import create
@@ -77,8 +76,7 @@ def begun(settings, **asked):
     """The plan of a run that has taken a step in runs/run."""
     config, turns = planned(settings, **asked)
     with open_run(config) as folder:
-        others = beside_turns(config.model_dump(mode="json"), turns)
-        store_plan(folder, recipe_of(config), turns, Division([], frozenset(), [], 0), others)
+        store_plan(folder, config, turns, Division([], frozenset(), [], 0))
         folder.log("round1_student", 0, {})
     return yaml.safe_load((config.out / "plan.yaml").read_text())
 
@@ -342,7 +340,7 @@ def test_a_short_run_validates_on_fewer_pairs_unless_their_number_is_typed(setti
     monkeypatch.setattr("mdflow.distillation.training_data.ForTraining", lambda *_: None)
     request, frame = Request({"minutes": 1, "device": "cpu"}, overrides=settings), np.zeros((480, 640, 3), np.uint8)
     video = PairList([Sample("pair", frame, frame)])
-    assert session.material_of(request.config(DistillConfig), video, request, AS_IT_IS).division.count == count
+    assert session.material_of(request.config(DistillConfig), video, request).division.count == count
 
 
 def test_a_typed_batch_size_of_one_role_is_not_raised_to_fill_the_cores(monkeypatch):

@@ -15,10 +15,10 @@ from mdflow.config import DistillConfig
 from mdflow.data.frame_sizes import FrameSizes
 from mdflow.data.large_frames import windowed
 from mdflow.data.sample import PairList, Sample
-from mdflow.data.split import AS_IT_IS
 from mdflow.distillation.binning import Chooser
 from mdflow.distillation.training_data import set_up
-from mdflow.evaluation.binning import Judge, Scale, best_scale, reference_of, try_scales
+from mdflow.evaluation.binning import Judge, best_scale, reference_of, try_scales, work_with_head
+from mdflow.networks.scale import Scale
 from mdflow.system.settings import warn_once
 from teachers import load
 
@@ -62,7 +62,10 @@ def test_a_sharp_pan_takes_a_fast_size_that_is_nearly_as_accurate():
     frames = panning(2, step=3, size=(1080, 1920))
     taken = best_scale(try_scales([Sample("", *frames)], classical=False))
     flow = mdflow.Predictor(load("fastflownet", head=True, fine_iterations=0, **taken._asdict()))(*frames)
-    assert taken.work() < Scale(1, 2).work() / 3 and np.linalg.norm(flow - (-3, 0), axis=-1).mean() < 0.25
+    assert (
+        work_with_head(taken) < work_with_head(Scale(1, 2)) / 3
+        and np.linalg.norm(flow - (-3, 0), axis=-1).mean() < 0.25
+    )
 
 
 def test_the_reference_follows_whole_frames_that_agree_and_else_the_median():
@@ -91,7 +94,6 @@ def test_most_of_the_video_decides_the_binning_and_validates(large, small, binni
         mdflow.open_dataset("clips"),
         None,
         None,
-        AS_IT_IS,
         None,
     )
     assert material.division.binning == binning

@@ -37,7 +37,8 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
 
     monkeypatch.setattr(stages, "masked", mask)
     monkeypatch.setattr(method, "label_terms", step)
-    compose, flags = colour.albumentations.Compose, "--size 64x64 --set data.frame=64x64 --set score_pairs=1 --steps 4"
+    compose = colour.albumentations.Compose
+    flags = "--size 64x64 --set teacher.options.head=false --set score_pairs=1 --steps 4"
     with (
         patch.object(method, "RefinedFlow", wraps=method.RefinedFlow) as labelling,
         patch.object(affine, "get_affine_matrix2d", wraps=affine.get_affine_matrix2d) as kornia,

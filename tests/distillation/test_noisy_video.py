@@ -14,7 +14,6 @@ import mdflow
 from mdflow.commands import main
 from mdflow.config import DistillConfig
 from mdflow.data.sample import PairList, Sample
-from mdflow.data.split import AS_IT_IS
 from mdflow.distillation import run as shared
 from mdflow.distillation.decide import NOISY, decide
 from mdflow.distillation.facts import Facts, measure
@@ -54,7 +53,7 @@ def test_blank_frames_and_a_flow_that_leaves_the_frame_have_no_noise():
 
 
 def facts_of(*pairs):
-    material = set_up(DistillConfig(), PairList(pairs), None, None, AS_IT_IS)
+    material = set_up(DistillConfig(), PairList(pairs), None, None)
     return measure(material, SimpleNamespace(references=pairs), {})
 
 
@@ -67,7 +66,7 @@ def test_most_pairs_decide():
 @pytest.mark.parametrize(("step", "camera"), [(0, "fixed"), (2, "turns")])
 def test_a_run_without_a_reference_flow_knows_its_camera(step, camera):
     video = PairList([Sample("", *panning(2, step=step))])
-    facts = measure(set_up(DistillConfig(), video, video, None, AS_IT_IS), None, {})
+    facts = measure(set_up(DistillConfig(), video, video, None), None, {})
     assert (facts.camera, facts.noise) == (camera, None)
 
 

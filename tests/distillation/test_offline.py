@@ -12,7 +12,7 @@ from toy import Pairs, Translation
 
 from mdflow import write_flow
 from mdflow.config import DistillConfig
-from mdflow.data.split import AS_IT_IS, Division, ForTraining
+from mdflow.data.split import Division, ForTraining
 from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.labels.labels import LabelledPair
 from mdflow.distillation.labels.mask import masked
@@ -28,7 +28,7 @@ mask = partial(masked, CONFIG.confidence, torch.device("cpu"))
 def labels(video, network, count, refiner=False, start=0, **settings):
     whole = Division([], frozenset(), range(len(video)), len(video))
     order = PairOrder(ForTraining(video, whole), CONFIG.model_copy(update=settings))
-    source = partial(from_files, order.files, AS_IT_IS) if order.files else FromNetwork(RefinedFlow(network, refiner))
+    source = partial(from_files, order.files) if order.files else FromNetwork(RefinedFlow(network, refiner))
     indices = [order.index_of(number) for number in range(start, start + count)]
     found = {index: mask(source(order.own_video(), index)).sample() for index in set(indices)}
     return [found[index] for index in indices]

@@ -10,8 +10,7 @@ from pretended_gpu import pretended_gpus
 
 from mdflow.commands import main
 from mdflow.data.split import Division
-from mdflow.distillation.recipe import recipe_of
-from mdflow.distillation.stored_plan import beside_turns, resumed_turns, store_plan
+from mdflow.distillation.stored_plan import resumed_turns, store_plan
 from mdflow.errors import InputError
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
@@ -113,8 +112,7 @@ def test_a_file_says_that_it_was_fine_tuned_and_an_older_one_shows_it(network, s
 def stored(settings, run, edit=lambda plan: None):
     config, turns = planned(settings)
     with RunFolder(run) as folder:
-        others = beside_turns(config.model_dump(mode="json"), turns)
-        store_plan(folder, recipe_of(config), turns, Division([], frozenset(), [], 0), others)
+        store_plan(folder, config, turns, Division([], frozenset(), [], 0))
     edit(plan := yaml.safe_load((file := run / "plan.yaml").read_text()))
     file.write_text(yaml.safe_dump(plan))
     return file
@@ -122,9 +120,11 @@ def stored(settings, run, edit=lambda plan: None):
 
 @pytest.mark.parametrize("settings", REPEATED)
 def test_a_runs_plan_gives_its_turns_and_settings_again(settings, tmp_path):
-    (config, turns), (again, repeated) = planned(settings), planned(file=stored(settings, tmp_path))
+    (_, turns), (again, repeated) = planned(settings), planned(file=(file := stored(settings, tmp_path)))
     assert repeated == turns
-    assert beside_turns(again.model_dump(), turns) == beside_turns(config.model_dump(), turns)
+    with RunFolder(tmp_path / "again") as folder:
+        store_plan(folder, again, turns, Division([], frozenset(), [], 0))
+    assert yaml.safe_load((folder.path / "plan.yaml").read_text()) == yaml.safe_load(file.read_text())
 
 
 def test_an_edited_plan_does_what_it_says_and_what_is_typed_beside_it_wins(tmp_path):

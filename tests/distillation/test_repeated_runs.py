@@ -12,7 +12,8 @@ from toy import Pairs
 import mdflow
 from mdflow.commands import main
 from mdflow.data.batches import scaled
-from mdflow.data.split import AS_IT_IS, LARGEST, bounded
+from mdflow.data.split import LARGEST, bounded
+from mdflow.distillation.labels.cache import LabelCache
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.history import read_metrics
 from teachers import load
@@ -99,14 +100,15 @@ def test_tensorboard_forgets_the_steps_that_a_stage_takes_again(tmp_path):
     assert steps == [[0, 1, 2, 3], [0, 1, 2, 3], [1, 2, 3, 4]]
 
 
-@pytest.mark.parametrize(
-    ("setting", "side"),
-    [("teacher.options.shrink=1", 128), ("teacher.options.shrink=2", 192), ("teacher_turn.size.shrink=2", 192)],
-)
-def test_a_lowered_frame_does_not_shrink_what_the_network_shrinks_itself(setting, side, tmp_path):
+@pytest.mark.parametrize("refiner", [True, False])
+def test_pairs_are_labelled_and_validated_at_the_videos_size_whatever_the_frame(refiner, tmp_path, monkeypatch):
     written(tmp_path / "square", panning(3, step=8, noise=3, size=(192, 192)))
-    mdflow.distill("square", "run", steps=1, student="ladderflow", settings=[*SMALL, "data.frame=[64,64]", setting])
-    assert np.load("run/checkpoints/start_held_out.npz")["0_image1"].shape == (side, side, 3)
+    shapes, store = set(), LabelCache.__setitem__
+    monkeypatch.setattr(LabelCache, "__setitem__", lambda *given: shapes.add(given[2].flow12.shape) or store(*given))
+    settings = [*SMALL, "data.frame=[64,64]", f"refiner={refiner}", "teacher.options.head=false"]
+    mdflow.distill("square", "run", steps=1, student="ladderflow", settings=settings)
+    assert np.load("run/checkpoints/start_held_out.npz")["0_image1"].shape == (192, 192, 3)
+    assert shapes == {(192, 192, 2)}
 
 
 def test_a_size_is_chosen_on_the_real_frames_and_the_plan_repeats_the_run(tmp_path, capsys):
@@ -125,7 +127,7 @@ def test_a_size_is_chosen_on_the_real_frames_and_the_plan_repeats_the_run(tmp_pa
 
 
 def test_of_a_huge_frame_a_part_is_validated_at_its_own_scale():
-    part = bounded(scaled(Pairs()[0], 2160, 3840), AS_IT_IS)
+    part = bounded(scaled(Pairs()[0], 2160, 3840))
     assert 0.99 * LARGEST < part.flow12[..., 0].size <= LARGEST and (part.flow12[..., 0] == 120).all()
 
 

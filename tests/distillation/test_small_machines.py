@@ -13,7 +13,7 @@ from planning import plan_of
 from mdflow.commands import main
 from mdflow.config import DistillConfig
 from mdflow.data.sample import Sample
-from mdflow.data.split import AS_IT_IS, Division
+from mdflow.data.split import Division
 from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.renewal import Window
 from mdflow.distillation.training_data import Material
@@ -60,7 +60,7 @@ def test_labels_and_the_heads_files_stay_within_the_room_on_the_disk(workers, ro
     network, cache = load("fastflownet", fine_iterations=0, head=True), LabelCache(tmp_path)
     config = DistillConfig(offline=True, data={"workers": workers}, teacher_turn={"pair_every": 2})
     turn, example, sizes = plan_of(config, ["teacher"])[-1], example_of(network, pair, mask)._asdict(), []
-    config = Material(config, [], Division([pair], frozenset(), [], 1), AS_IT_IS, None).within_disk(
+    config = Material(config, [], Division([pair], frozenset(), [], 1), None).within_disk(
         turn, config, network, tmp_path
     )
 

@@ -24,8 +24,7 @@ import yaml
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.data.split import Division
 from mdflow.distillation import pretraining
-from mdflow.distillation.recipe import recipe_of
-from mdflow.distillation.stored_plan import beside_turns, store_plan, stored_turns
+from mdflow.distillation.stored_plan import store_plan, stored_turns
 from mdflow.distillation.turn import PER_TURN, Turn
 from mdflow.errors import InputError
 from mdflow.migrations.configs import ENDED
@@ -92,8 +91,7 @@ def begin(request):
     """Write the files of a distillation, as it does before its first step."""
     config, turns = planned(request)
     with open_run(config, request.resume) as folder:
-        others = beside_turns(config.model_dump(mode="json"), turns)
-        store_plan(folder, recipe_of(config), turns, Division([], frozenset(), [], 0), others)
+        store_plan(folder, config, turns, Division([], frozenset(), [], 0))
     return config.out
 
 
@@ -194,7 +192,7 @@ def test_an_untrained_small_raft_has_the_options_and_the_loss_of_its_release(rel
 
 def test_a_resumed_turn_gets_the_settings_that_its_plan_lacks(runs):
     assert "flip_vertical" not in (runs / "84157ed/default/plan.yaml").read_text()
-    assert [one.values()["augment.flip_vertical"] for one in stored_turns(runs / "84157ed/default", Turn)] == [0.1, 0.1]
+    assert [one.values()["augment.flip_vertical"] for one in stored_turns(runs / "84157ed/default")] == [0.1, 0.1]
 
 
 def test_an_older_pretraining_goes_without_a_later_setting_of_its_recipe(runs):

@@ -12,7 +12,6 @@ from toy import Pairs, Translation
 from mdflow import Predictor
 from mdflow.config import DistillConfig
 from mdflow.data.sample import Sample
-from mdflow.data.split import AS_IT_IS
 from mdflow.distillation.decide import best_size
 from mdflow.distillation.facts import Facts, candidates
 from mdflow.distillation.training_data import Material
@@ -30,7 +29,7 @@ from teachers import load
 def size_for(validation, network, typed, head=False):
     """The size that a run chooses for small frames."""
     config = DistillConfig(refiner=head, teacher={"options": typed})
-    material = Material(config, None, SimpleNamespace(binning=1), AS_IT_IS, None)
+    material = Material(config, None, SimpleNamespace(binning=1), None)
     sizes = candidates(material, validation, "teacher", network)
     return best_size(Facts(frame=(480, 640), sizes={"teacher": sizes}), "teacher").options()
 

@@ -6,12 +6,11 @@ from types import SimpleNamespace
 import pytest
 
 from mdflow.config import DistillConfig
-from mdflow.data.split import AS_IT_IS
 from mdflow.distillation.decide import best_size
 from mdflow.distillation.facts import Facts, binnings, candidates
 from mdflow.distillation.training_data import Material
-from mdflow.evaluation.binning import Scale
 from mdflow.networks import create
+from mdflow.networks.scale import Scale
 from mdflow.networks.sizes import WITH_HEAD, best_trade
 
 
@@ -36,7 +35,7 @@ def test_a_third_of_the_time_is_worth_12_percent_or_a_tenth_of_a_pixel(errors, w
 def chosen(errors, binning, typed, head=True, camera="turns", tried=()):
     """The shrink of a network that has these errors at a shrink of 4, 2 and 1."""
     config = DistillConfig(refiner=head, teacher={"options": typed})
-    material = Material(config, None, SimpleNamespace(binning=binning), AS_IT_IS, None, dict.fromkeys(tried, 0.2), True)
+    material = Material(config, None, SimpleNamespace(binning=binning), None, dict.fromkeys(tried, 0.2), True)
     validation = SimpleNamespace(sizes=lambda *_: WITH_HEAD, by_size=lambda _, sizes: [*errors, 9][: len(sizes)])
     facts = Facts(frame=(1080, 1920), camera=camera, binnings=binnings(material))
     sizes = candidates(material, validation, "teacher", create("fastflownet"))

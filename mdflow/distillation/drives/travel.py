@@ -40,12 +40,10 @@ class Travel:
     """A travelling camera, as a plan stores it. Points are counted from the middle of the frame, in frame widths.
 
     `heading`: the focus of expansion (x, y) in one of its clips. `aspect`: the width of those frames over their height.
-    `bonnet`: only plans of release 0.5.0 have it.
     """
 
     heading: Point
     aspect: float
-    bonnet: tuple[float, ...] = ()
 
 
 class Mounting(NamedTuple):

@@ -12,6 +12,7 @@ import numpy as np
 
 from mdflow.data.sample import CompletedSample, Sample
 from mdflow.errors import InputError
+from mdflow.migrations.runs import migrated_pair
 from mdflow.system.storage import write_whole, writing
 
 PARTS = "flow12", "flow21", "image1", "image2", "valid1", "valid2", "added1", "added2"  # floats first, to align
@@ -40,9 +41,7 @@ class LabelCache:
         self.write(f"{index}.pair", {name: one for name in PARTS if (one := getattr(pair, name, None)) is not None})
 
     def __getitem__(self, index: int) -> Sample:
-        parts = self.read(f"{index}.pair")
-        for frame in "12" if "visible1" in parts else "":  # release 0.5.0 marked the pair's own labels instead
-            parts[f"added{frame}"] = parts[f"valid{frame}"] & ~parts.pop(f"visible{frame}")
+        parts = migrated_pair(self.read(f"{index}.pair"))
         return (CompletedSample if "added1" in parts else Sample)(str(index), **parts)
 
     def write(self, name: str, parts: Mapping[str, np.ndarray]) -> None:

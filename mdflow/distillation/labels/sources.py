@@ -7,11 +7,10 @@ from functools import partial
 
 import numpy as np
 
-from mdflow.data.batches import covering
 from mdflow.data.flow_files import FlowFiles
 from mdflow.data.large_frames import WIDE_WINDOW, WINDOW, binned, windowed
 from mdflow.data.sample import PairList, Sample
-from mdflow.data.split import AS_IT_IS, ForTraining, bounded
+from mdflow.data.split import ForTraining, bounded
 from mdflow.distillation.labels.labels import BothWays, LabelledPair
 from mdflow.distillation.labels.scale import FITS, labelling_shrink
 from mdflow.inference.at_speed import AtSpeed
@@ -23,30 +22,25 @@ from mdflow.networks.sizes import for_shrunk_frames
 
 Source = Callable[[ForTraining, int], LabelledPair]  # labels the pair at an index of a video
 
-LEAST_OF_CROP = (
-    0.8  # of a training crop's sides are labelled; it is then enlarged a little, as those of small video are
-)
+# At least this share of a training crop's sides is labelled. It is then enlarged a little, as those of small video are.
+LEAST_OF_CROP = 0.8
 
 
 class RefinedFlow:
     """The flow of a network's present weights after the `refiner`, or else after a plain variational step.
 
-    With `own_size`, the plain step follows the network at its own input scale, on frames of the video's size.
+    Before the refiner the frames are shrunk by their size. Before the plain step the network has its own input scale.
     """
 
-    def __init__(self, network: FlowNetwork, refiner: bool, own_size: bool = False) -> None:
-        self.refiner = refiner and has_review()
-        self.own_size = own_size and not self.refiner
-        network = for_shrunk_frames(copy.deepcopy(network), not self.own_size)
+    def __init__(self, network: FlowNetwork, refiner: bool) -> None:
+        self.refiner, network = refiner and has_review(), copy.deepcopy(network)
         if isinstance(network, AtSpeed):
             self.predictors = dict.fromkeys(FITS, Predictor(network.network, speed=network.speed))
         elif self.refiner:
-            network.coarsen()
+            (network := for_shrunk_frames(network)).coarsen()
             self.predictors = {by: by_matching(network, fit) for by, fit in FITS.items()}
-        elif self.own_size:
-            self.predictors = dict.fromkeys(FITS, Predictor(network, refine=2))
         else:
-            self.predictors = {by: Predictor(network, FITS[max(by // 2, 1)], refine=2) for by in FITS}
+            self.predictors = dict.fromkeys(FITS, Predictor(network, refine=2))
 
     def __call__(self, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
         """The flow (H,W,2) between two frames (H,W,3)."""
@@ -67,23 +61,22 @@ def both_ways(predictor: Predictor, image1: np.ndarray, image2: np.ndarray) -> t
     return np.asarray(both.flow12), np.asarray(both.flow21)
 
 
-def with_flow(pair: Sample, flow_of: RefinedFlow, size: tuple[int, int]) -> Sample:
-    """The pair, shrunk to cover `size`, with this flow both ways in place of any ground truth."""
-    pair = bounded(Sample(pair.name, pair.image1, pair.image2), size)
+def with_flow(pair: Sample, flow_of: RefinedFlow) -> Sample:
+    """The pair with this flow both ways in place of any ground truth."""
+    pair = bounded(Sample(pair.name, pair.image1, pair.image2))
     flow12, flow21 = flow_of.both_ways(pair.image1, pair.image2)
     return replace(pair, flow12=flow12, flow21=flow21)
 
 
 @dataclass
 class FromNetwork:
-    """Labels by a network's refined flow, of frames that are shrunk to cover `size`.
+    """Labels by a network's refined flow.
 
     Of large frames only a crop is labelled, which has room for training samples of `sample_size` in the frames' pixels.
     With `context`, frames of up to 720p stay whole, and a pair comes with the frames before and behind it.
     """
 
     flow_of: RefinedFlow
-    size: tuple[int, int] = AS_IT_IS
     sample_size: tuple[int, int] = 0, 0
     context: bool = False
 
@@ -93,9 +86,8 @@ class FromNetwork:
             self.to_neighbours = partial(both_ways, behind_ladderflow("balanced"))
 
     def __call__(self, video: ForTraining, index: int) -> LabelledPair:
-        pair = self.cropped(video[index]) if self.size == AS_IT_IS else with_flow(video[index], self.flow_of, self.size)
-        around = video.around(index) if self.context else (None, None)
-        image0, image3 = (one if one is None else covering(Sample("", one, one), self.size).image1 for one in around)
+        pair = self.cropped(video[index])
+        image0, image3 = video.around(index) if self.context else (None, None)
         return LabelledPair.of(replace(pair, image0=image0), image3, self.to_neighbours)
 
     def cropped(self, pair: Sample) -> Sample:
@@ -105,10 +97,10 @@ class FromNetwork:
         narrow = wide if self.context else tuple(np.maximum(WINDOW, least))
         # At quarter scale the labelling network needs more of the surroundings than the samples do.
         seen = windowed(pair, wide if labelling_shrink(pair.image1) > 2 else narrow)
-        return windowed(with_flow(seen, self.flow_of, AS_IT_IS), narrow)
+        return windowed(with_flow(seen, self.flow_of), narrow)
 
 
-def from_files(files: FlowFiles, size: tuple[int, int], video: ForTraining, index: int) -> LabelledPair:
-    """The pair at an index with the flow of its files, shrunk to cover `size`."""
-    pair = next(files.labelled(PairList([video.unbinned(index)]), [0], size))
-    return LabelledPair.of(bounded(binned(pair, video.binning), size))
+def from_files(files: FlowFiles, video: ForTraining, index: int) -> LabelledPair:
+    """The pair at an index with the flow of its files."""
+    pair = next(files.labelled(PairList([video.unbinned(index)]), [0]))
+    return LabelledPair.of(bounded(binned(pair, video.binning)))

@@ -37,9 +37,7 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
         "the frames are too large for the C library": fit and not core_library.binding.takes(*fit.original),
     }
     if not setup.refiner:
-        stride = network._strides.get(network.shrink, 1) * network.binning
-        stride = network.stride_for(fit.original) if fit and network.seen_side else stride
-        is_padded = fit == pad(fit.original, stride) if fit else setup.fit in (None, "pad")
+        is_padded = fit == pad(fit.original, network.stride_for(fit.original)) if fit else setup.fit in (None, "pad")
         reasons |= {
             "the network has no head": not network.head,  # and so needs no compiled core
             "a variational refinement follows": setup.refine,
@@ -72,7 +70,7 @@ def exported_plan(
             return f"the option {option}={getattr(network, option)} (it takes at most {most})"
     if part := changed_part(network):
         return f"{part}, which is quantised or otherwise changed"
-    if not refiner and network._follows_frames() and network._head_cell() == 2 ** (FINEST + 1):
+    if not refiner and network.follows_frames() and network._head_cell() == 2 ** (FINEST + 1):
         return "the option seen_side with a head that replaces the finest decoder"
     if not refiner:
         return fastflownet_plan(network)

@@ -63,7 +63,7 @@ def options_of(network: FastFlowNet) -> tuple[int, ...]:
     passes = -1 if network.coarse_passes is None else network.coarse_passes
     marks = network.normalize, network.activate_costs, network.preprocessing == "bgr", network.border == "replicate"
     finest_decoder = network._head_cell() != 2 ** (FINEST + 1) * network.shrink
-    seen_side = network.seen_side * network._follows_frames()
+    seen_side = network.seen_side * network.follows_frames()
     return *map(bool, marks), passes, network.fine_iterations, finest_decoder, network.binning, seen_side
 
 

@@ -5,6 +5,7 @@ import io
 import json
 from collections.abc import Callable
 from contextlib import ExitStack
+from functools import cache, partial
 from pathlib import Path
 from typing import Any, Self, TypeVar, cast
 
@@ -53,7 +54,7 @@ class RunFolder:
         self.path, self.keep = path, keep
         (path / "panels").mkdir(parents=True, exist_ok=True)
         (path / "checkpoints").mkdir(exist_ok=True)
-        self.open = ExitStack()
+        self.open, self.role_and_offset = ExitStack(), cache(partial(role_and_offset, path))
         self.events = SummaryWriter(self.open.enter_context(utf8_name(path)), filename_suffix=EVENTS_SUFFIX)
 
     def __enter__(self) -> Self:
@@ -74,7 +75,7 @@ class RunFolder:
                 file.write(json.dumps({"stage": stage, "step": step, **figures}) + "\n")
             for name, value in figures.items():
                 self.events.add_scalar(f"{stage}/{name}", value, step)
-            if found := role_and_offset(self.path, stage):
+            if found := self.role_and_offset(stage):
                 for name, value in role_figures(figures).items():
                     self.events.add_scalar(f"{found[0]}/{name}", value, found[1] + step)
 
@@ -92,7 +93,7 @@ class RunFolder:
             self.events.close()  # it opens a new file when it is next written to
             forget_events(self.path, stage, step)
             write_whole(metrics, b"".join(kept))
-            if found := role_and_offset(self.path, stage):
+            if found := self.role_and_offset(stage):
                 forget_events(self.path, found[0], found[1] + step)
 
     def picture(self, stage: str, step: int, panel: np.ndarray) -> None:

@@ -11,12 +11,10 @@ import pytest
 from mdflow.commands import main
 from mdflow.config import PretrainConfig
 from mdflow.data import open_dataset, open_datasets
-from mdflow.data.split import Division
 from mdflow.data.tolerant import Tolerant
 from mdflow.data.training_sets import what_is_read, without_labels
 from mdflow.errors import InputError
-from mdflow.training.runs.resuming import DIVISION
-from mdflow.training.start import open_training_data, sources_as_begun
+from mdflow.training.start import open_training_data
 
 DRIVES = (
     "2011_09_26/2011_09_26_drive_0001_sync 2011_09_26/2011_09_26_drive_0002_sync 2011_09_28/2011_09_28_drive_0001_sync"
@@ -118,17 +116,10 @@ def test_the_extension_over_the_set_is_learned_from_and_the_set_is_measured_on(u
 
 
 @pytest.mark.parametrize("source", ["set", "set?split=testing"])
-@pytest.mark.parametrize(
-    ("stored", "resumed", "pairs"), [(None, True, 1), (1, True, 1), (15, True, 15), (1, False, 15)]
-)
-def test_a_resumed_run_keeps_the_kitti_pairs_that_it_began_with(unpack, source, stored, resumed, pairs):
+def test_a_training_without_labels_reads_the_extension(unpack, source):
     unpack("kitti2015")
     unpack("kitti2015_multiview")
-    Path("run/checkpoints").mkdir(parents=True)
-    if stored:
-        Division([], frozenset(), range(stored), stored).save(Path("run", DIVISION))
-    config = PretrainConfig(out="run", data={"sources": [source]})
-    assert len(open_training_data(config, sources_as_begun(config) if resumed else ())) == pairs
+    assert len(open_training_data(PretrainConfig(data={"sources": [source]}))) == 15
 
 
 @pytest.mark.parametrize(("folder", "scored"), [("training/final/cave_1", True), ("training/final", False)])
