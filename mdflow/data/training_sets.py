@@ -7,7 +7,7 @@ from mdflow.data.datasets.chairs import FlyingChairs
 from mdflow.data.datasets.files import FileDataset, PairFiles
 from mdflow.data.datasets.known import DATASETS, PUBLISHED, found_at
 from mdflow.data.datasets.sources import read_source, split_weight
-from mdflow.data.sample import Dataset
+from mdflow.data.sample import Dataset, inner_datasets
 from mdflow.system.paths import text_at_home
 
 KITTI = "kitti2015", "kitti2012"
@@ -38,7 +38,7 @@ def without_labels(source: str) -> str:
 
 def what_is_read(dataset: Dataset) -> list[str]:
     """For each source a line with its set, split, pass and pairs, and whether a benchmark scores them."""
-    if inner := getattr(dataset, "datasets", [dataset.dataset] if hasattr(dataset, "dataset") else []):
+    if inner := inner_datasets(dataset):
         return [line for one in inner for line in what_is_read(one)]
     name, pairs = dataset.name, f"{len(dataset)} pair{'s' * (len(dataset) != 1)}"
     if name not in PUBLISHED or not isinstance(dataset, FileDataset):

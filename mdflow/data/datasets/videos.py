@@ -7,6 +7,7 @@ from pathlib import Path
 
 import numpy as np
 
+from mdflow.data.curation.curate import curate as curate_clip
 from mdflow.data.datasets.folders import entries, folders_below, is_film, list_folders, list_images, natural
 from mdflow.data.datasets.frames import FrameFolder, open_clip, say_if_paired
 from mdflow.data.datasets.left_out import frames_beside_videos, say_left_out
@@ -28,17 +29,19 @@ log = logging.getLogger(__name__)
 
 @dataclass
 class Clip:
-    """A video and its pairs (n,2) of frame numbers."""
+    """A video, its pairs (n,2) of frame numbers, and the rows and columns of the picture that count."""
 
     video: Video | Stack | FrameFolder
     pairs: np.ndarray
+    crop: tuple[slice, slice] = (slice(None), slice(None))
 
 
 class Videos:
     """Frames `step` apart of one video file, or of every video in a folder or its folders.
 
     A file of a folder that is no video, or has too few frames, is left out with a warning and listed in
-    `left_out` (path to reason); a single file raises InputError. At most `most_open` files are open.
+    `left_out` (path to reason); a single file raises InputError. With `curate` each is surveyed first, and gives
+    only the pairs that mdflow.data.curation.curate chooses, cropped. At most `most_open` files are open.
     Random access within one video is slow (a key frame is often 250 frames away); `runs` names the
     stretches whose pairs should be read near one another (mdflow.data.order). With `frames` the folders of frames
     beside the videos are clips too, as they are where nobody says that a folder is one of videos.
@@ -46,11 +49,13 @@ class Videos:
 
     name = "video"
 
-    def __init__(self, root: Path | str, step: int = 1, frames: bool = False):
+    def __init__(self, root: Path | str, step: int = 1, curate: bool = False, frames: bool = False):
         self.root = at_home(root)
         self.base = self.root.parent if self.root.is_file() else self.root
         if step < 1:
             raise InputError(f"The step between the frames of {root} is {step}; expected 1 or more.")
+        if curate and step > 1:
+            raise InputError(f"Curation already chooses the frame step for {root}; leave out curate or the step.")
         self.left_out: dict[Path, str] = {}
         self.clips: list[Clip] = []
         videos = list_videos(self.root) or videos_below(self.root)
@@ -62,7 +67,7 @@ class Videos:
             say_if_paired(self.root, folders)
         for path in videos + folders:
             try:
-                self.clips.append(whole_clip(path, step))
+                self.clips.append(curated_clip(path) if curate else whole_clip(path, step))
             except InputError as error:
                 if path == self.root:
                     raise
@@ -97,7 +102,7 @@ class Videos:
         image1, image2 = clip.video[number1], clip.video[number2]
         if image1.shape != image2.shape:
             raise InputError(f"Frames {number1} and {number2} of {clip.video.path} differ in size.")
-        return Sample(f"{self.name_of(clip.video.path)}/{number1:06d}", image1, image2)
+        return Sample(f"{self.name_of(clip.video.path)}/{number1:06d}", image1[clip.crop], image2[clip.crop])
 
     def name_of(self, path: Path) -> str:
         """What the pairs of a video are named after: its path without the suffix, or with it where two are alike."""
@@ -147,6 +152,13 @@ def _frames_clip(folder: FrameFolder, step: int) -> Clip:
         raise InputError(f"{folder.path} has no pair of frames {step} apart.")
     folder.look_ahead()
     return Clip(folder, np.array(pairs))
+
+
+def curated_clip(path: Path) -> Clip:
+    """The pairs and the picture that curation chooses."""
+    log.info("%s", (curation := curate_clip(path)).summary())
+    top, bottom, left, right = curation.crop
+    return Clip(open_clip(path), np.array(curation.pairs), (slice(top, bottom), slice(left, right)))
 
 
 def list_videos(root: Path) -> list[Path]:

@@ -209,6 +209,14 @@ def test_a_list_of_pairs_that_cannot_be_trusted_is_said(tmp_path, content):
         open_dataset(tmp_path)
 
 
+def test_videos_can_be_curated_when_they_are_opened(tmp_path):
+    encode(tmp_path / "a.mp4", scene(0, 20) + scene(1, 20), qp="4")
+    encode(tmp_path / "b.mp4", [scene(2, 1)[0]] * 20, qp="4")
+    dataset = open_dataset(tmp_path, curate=True)
+    assert len(dataset) == 19 + 19
+    assert "No usable pairs" in dataset.left_out[tmp_path / "b.mp4"]
+
+
 def test_clips_have_names_of_their_own(tmp_path, monkeypatch):
     """Whatever files stand beside them, and wherever the clip is looked at from."""
     monkeypatch.chdir(tmp_path)
