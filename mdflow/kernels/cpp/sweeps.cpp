@@ -1,4 +1,4 @@
-// Red-black over-relaxation of a learned variational step, and its gradients; see Sweeps in mdflow/networks/solver.py.
+// Red-black over-relaxation of a learned variational step, and its gradients; see `swept` in mdflow/kernels/sweeps.py.
 // Equations are (2 colours, 9, count). Solutions and their gradients are (2, margin + count + margin), for u and v.
 
 #include "lanes.h"
