@@ -14,7 +14,6 @@ constexpr int HIDDEN = 48;        // channels of the decoder's state
 constexpr int MIXES = 9 * 4;      // of the upsampling: 3x3 neighbours for each of 2x2 pixels
 constexpr int LAST_STEP_INPUTS = 32, CANDIDATES = 4;
 
-// Also a row of the table that mdflow/kernels/ladder.py makes.
 struct Layer {
     const int16_t *weights;                         // (panels, lines, side, inputs / 2, PANEL, 2)
     const float *units, *biases;                    // (panels, lines, PANEL), (outputs)

@@ -18,8 +18,8 @@ from mdflow.inference.core.choice import exported_plan, exported_preset
 from mdflow.inference.core.plan import Plan
 from mdflow.inference.outputs.disk import require_empty_folder
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.resolve import has_core, resolve
-from mdflow.kernels.core_library import open_context
+from mdflow.inference.resolve import resolve
+from mdflow.kernels.core_library import has_core, open_context
 from mdflow.migrations.adapted import is_run
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.ownership import own_folder

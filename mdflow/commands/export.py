@@ -18,8 +18,7 @@ from mdflow.errors import InputError
 from mdflow.inference.core.choice import exported_plan, exported_preset
 from mdflow.inference.core.plan import packed
 from mdflow.inference.resolve import resolve
-from mdflow.kernels.core_library import open_context
-from mdflow.kernels.review import has_review
+from mdflow.kernels.core_library import has_core, open_context
 from mdflow.networks.head import without_camera_step
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import binning_of, size_of
@@ -135,7 +134,7 @@ def _export_preset(arguments: argparse.Namespace) -> None:
             f"--network {name} alone exports the network."
         )
     content = packed({speed: found})
-    if has_review():
+    if has_core():
         open_context(content)
     write_whole(out, content)
     print(
@@ -154,7 +153,7 @@ def _export_to_core(network: FlowNetwork, arguments: argparse.Namespace) -> None
     content, out = packed({"fastflownet": plan}), arguments.out
     say_binning(binning_of(network), _sizes_in(arguments.data))
     compared = "There is no C++ compiler here, so it was not compared with PyTorch."
-    if has_review():
+    if has_core():
         samples = images_of(arguments.data, (256, 384), any_size=True)
         context = open_context(content)
         difference = difference_on(network, lambda *pair: context.compute(pair, False)[0], samples)

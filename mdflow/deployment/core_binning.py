@@ -3,8 +3,7 @@
 import struct
 import zlib
 
-from mdflow.inference.core.fastflownet import FASTFLOWNET, WITH_BINNING
-from mdflow.inference.core.plan import MAGIC
+from mdflow.inference.core.plan import MAGIC, WITH_BINNING, Kind
 
 
 def binning_in(content: bytes) -> int:
@@ -20,4 +19,4 @@ def binning_in(content: bytes) -> int:
         place += 8 + -(-bits * count // 32) * 4
     # The number of plans, a name and the number of steps; then a step's kind, cell, weights and eight options.
     kind, *settings = struct.unpack_from("<11i", content, place + 24)
-    return int(settings[-1]) if kind == FASTFLOWNET else 1
+    return int(settings[-1]) if kind == Kind.FASTFLOWNET else 1

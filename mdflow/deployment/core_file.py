@@ -1,6 +1,5 @@
 """A .mdflow file as the commands run it: in the C library, without PyTorch."""
 
-import os
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -21,9 +20,7 @@ class CoreFile(ExportedNetwork):
     def __init__(self, path: Path, speed: str | None, background: str, camera_step: bool = True) -> None:
         if core_library.library() is None:
             raise InputError(f"'{path}' needs the C library; install g++, or give the .safetensors file in its place.")
-        asked = os.environ.get("OMP_NUM_THREADS", "")  # as PyTorch takes it
-        threads = min(int(asked), core_library.binding.MAX_THREADS) if asked.isdecimal() else 0  # 0: one a core
-        self.context = core_library.open_context(path, threads, background, speed, camera_step)
+        self.context = core_library.open_context(path, core_library.count_threads(), background, speed, camera_step)
 
     def _flow(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None) -> np.ndarray:
         return self._compute([image1, image2], ["flow"], before)[0]

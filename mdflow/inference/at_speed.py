@@ -1,4 +1,4 @@
-"""A preset in the form of a network, for all that validates networks or labels with them."""
+"""A preset in the form of a network, for the code that validates and times networks."""
 
 import numpy as np
 import torch
@@ -22,7 +22,7 @@ class AtSpeed(FlowNetwork):
         return [image1], [image2]
 
     def estimate(self, features1: Features, features2: Features) -> list[Tensor]:
-        """One flow at full resolution. By way of arrays, which are shrunk as the frames of a film are."""
+        """One flow at full resolution. By way of arrays, which are shrunk as a video's frames are."""
         predict = Predictor(self.network, speed=self.speed)
         pairs = zip(rgb_batch(features1[0]), rgb_batch(features2[0]), strict=True)
         flows = np.stack([np.asarray(predict(*pair)) for pair in pairs])

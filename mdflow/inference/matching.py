@@ -7,9 +7,14 @@ plane must give the flow.
 from dataclasses import replace
 
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.presets import shipped_network
-from mdflow.inference.resolve import has_core, resolve
+from mdflow.inference.resolve import resolve
+from mdflow.kernels.core_library import has_core
 from mdflow.networks.network import FlowNetwork
+
+
+def shipped_network(speed: str, network: str = "fastflownet") -> FlowNetwork:
+    """A light network with its shipped weights, and the options with which a preset runs it."""
+    return resolve(speed, network, review=False).load()
 
 
 def by_matching(network: FlowNetwork, fit: str) -> Predictor:

@@ -16,12 +16,10 @@ from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.errors import InputError
 from mdflow.inference.binned import Watch
 from mdflow.inference.compiled import compiled
-from mdflow.inference.core.built_in import shipped_steps
 from mdflow.inference.core.choice import core_plan
-from mdflow.inference.core.contexts import Contexts
-from mdflow.inference.core.given import FirstFlow
+from mdflow.inference.core.contexts import Contexts, FirstFlow
 from mdflow.inference.core.plan import Plan
-from mdflow.inference.core.preset import given_plan
+from mdflow.inference.core.preset import given_plan, refiner_of
 from mdflow.inference.host import float32_by_default, in_float32, processor_by_default
 from mdflow.inference.images import (
     Image,
@@ -39,8 +37,7 @@ from mdflow.inference.refiner.stored import plan_of
 from mdflow.inference.resolve import name_of, resolve
 from mdflow.inference.setup import SHRUNK_TO, Setup
 from mdflow.inference.stretching import stretch
-from mdflow.kernels.core_library import binding
-from mdflow.kernels.review import has_review
+from mdflow.kernels.core_library import binding, has_core
 from mdflow.networks.head import without_camera_step
 from mdflow.networks.modes import evaluating
 from mdflow.networks.network import FlowNetwork
@@ -53,6 +50,7 @@ from mdflow.ops.padding import FITS, Fit, Size, resize
 from mdflow.system.processor import require_bfloat16
 
 PRECISIONS = {"float32": torch.float32, "bfloat16": torch.bfloat16}
+BOTH_WAYS = ["flow", "backward_flow", "occlusion", "backward_occlusion"]  # outputs of the core
 
 
 class Predictor:
@@ -204,8 +202,8 @@ class Predictor:
         array; two (B,3,H,W) tensors, uint8 or float in [0,1], give a (B,2,H,W) tensor on the network's device. Raises
         InputError for anything else, and for NaN.
 
-        `before`: in a film, the flow to image1 from the frame before it, as this gave it. Refinement and review
-        take it where it goes on so, which is nearer to the truth and steadier (mdflow.inference.refiner.carrying).
+        `before`: in a video, the flow of the pair before. The refiner and the plain refinement start from it where it
+        fits, which is nearer to the truth and steadier (mdflow.inference.refiner.carrying).
         """
         if not isinstance(image1, Tensor) and not isinstance(image2, Tensor):  # the core needs none of PyTorch's modes
             self._follow_network()
@@ -213,39 +211,35 @@ class Predictor:
             if found := self._by_core([image1, image2], fit, ["flow"], before):
                 return found[0]
         with self._predicting(image1, image2):
-            pair, fit = self._prepare(image1, image2)
-            if self.review and has_review():
-                (flow,) = self._batch_by_refiner(pair, fit, ["flow"], before)
-            else:
-                with self._mixed(self._device().type):
-                    flows = self._forward(*(self._fitted(image, fit) for image in pair), last_only=True)
-                flow = self._refined(*pair, fit.undo(flows[-1].float()), before)
+            (flow,) = self._as_tensors(*self._prepare(image1, image2), ["flow"], before)
             return flow.contiguous() if isinstance(image1, Tensor) else as_array(flow)
 
     def both(self, image1: Image, image2: Image) -> JudgedDirections:
         """Flows in both directions, the visibility by their forward-backward check, and how likely they are right."""
         with self._predicting(image1, image2):
-            return self._both(image1, image2)
-
-    def _both(self, image1: Image, image2: Image) -> JudgedDirections:
-        pair, fit = self._prepare(image1, image2)
-        wanted = ["flow", "backward_flow", "occlusion", "backward_occlusion"]
-        if not isinstance(pair[0], Tensor) and (found := self._by_core(pair, fit, wanted)):
-            *flows, hidden1, hidden2 = found
-            return JudgedDirections.of(BothDirections(*flows, hidden1 == 0, hidden2 == 0), *pair)
-        if self.review and has_review():
-            flow12, flow21 = self._batch_by_refiner(pair, fit, wanted[:2])
-        else:
-            with self._mixed(self._device().type):
-                flows12, flows21 = self._both_directions(*(self._fitted(image, fit) for image in pair), last_only=True)
-            flow12 = self._refined(*pair, fit.undo(flows12[-1].float()))
-            flow21 = self._refined(*pair[::-1], fit.undo(flows21[-1].float()))
-        both = flow12, flow21, forward_backward(flow12, flow21), forward_backward(flow21, flow12)
-        if not isinstance(image1, Tensor):
+            pair, fit = self._prepare(image1, image2)
+            if not isinstance(pair[0], Tensor) and (found := self._by_core(pair, fit, BOTH_WAYS)):
+                return JudgedDirections.of(BothDirections(*found[:2], *(hidden == 0 for hidden in found[2:])), *pair)
+            flow12, flow21 = self._as_tensors(pair, fit, BOTH_WAYS[:2])
+            both = flow12, flow21, forward_backward(flow12, flow21), forward_backward(flow21, flow12)
+            if isinstance(image1, Tensor):
+                return JudgedDirections.of(BothDirections(*(tensor.contiguous() for tensor in both)), *pair)
             arrays = [as_array(tensor) for tensor in both]
-            found = BothDirections(*arrays[:2], *(mask[..., 0] > 0.5 for mask in arrays[2:]))
-            return JudgedDirections.of(found, *pair)
-        return JudgedDirections.of(BothDirections(*(tensor.contiguous() for tensor in both)), *pair)
+            return JudgedDirections.of(BothDirections(*arrays[:2], *(one[..., 0] > 0.5 for one in arrays[2:])), *pair)
+
+    def _as_tensors(self, pair: list[Image], fit: Fit, wanted: list[str], before: Image | None = None) -> list[Tensor]:
+        """The `wanted` flows (B,2,H,W) of two prepared images or batches: the forward one, or both."""
+        if self.review and has_core():
+            frames = [rgb_batch(image) for image in pair]
+            earlier = flows_before(before, (len(frames[0]), 2, *fit.original))
+            found = [self._by_refiner(two, fit, wanted, one) for *two, one in zip(*frames, earlier, strict=True)]
+            batches = (torch.from_numpy(np.stack(flows)) for flows in zip(*found, strict=True))
+            return [batch.permute(0, 3, 1, 2).to(self._device()) for batch in batches]
+        with self._mixed(self._device().type):
+            run = self._both_directions if len(wanted) > 1 else self._forward
+            levels = run(*(self._fitted(image, fit) for image in pair), last_only=True)
+        ways = zip((pair, pair[::-1]), levels if len(wanted) > 1 else [levels], strict=False)
+        return [self._refined(*images, fit.undo(flows[-1].float()), before) for images, flows in ways]
 
     def first_flow(self, image1: np.ndarray, image2: np.ndarray) -> Grid:
         """The network's flow of two arrays (H,W,3), on the cells from which the refiner starts."""
@@ -290,25 +284,14 @@ class Predictor:
             return self._core(plan, images, wanted, before)
         # Another network, or one that sees whole frames, keeps the scale that was chosen for it.
         takes_pyramid = (self._setup.own_network or name_of(self._running) == "ladderflow") and fit.by_area
-        if self._setup.last_step:
-            plan = given_plan(takes_pyramid, *shipped_steps(self.review, self._setup.camera_step))
-        else:
-            plan = given_plan(takes_pyramid, *plan_of(self.review, self.network, self._setup.camera_step))
+        speed, camera_step = self.review, self._setup.camera_step
+        refiner = refiner_of(speed, camera_step) if self._setup.last_step else plan_of(speed, self.network, camera_step)
+        plan = given_plan(takes_pyramid, *refiner)
         return self._core(plan, images, wanted, before, self._first_flows() if len(wanted) > 1 else self.first_flow)
-
-    def _batch_by_refiner(
-        self, pair: list[Image], fit: Fit, wanted: list[str], before: Image | None = None
-    ) -> list[Tensor]:
-        """The `wanted` flows (B,2,H,W) of two batches."""
-        images = [rgb_batch(image) for image in pair]
-        earlier = flows_before(before, (len(images[0]), 2, *fit.original))
-        found = [self._by_refiner(two, fit, wanted, one) for *two, one in zip(*images, earlier, strict=True)]
-        batches = (torch.from_numpy(np.stack(flows)) for flows in zip(*found, strict=True))
-        return [batch.permute(0, 3, 1, 2).to(self._device()) for batch in batches]
 
     def _by_core(self, pair: list[Image], fit: Fit, wanted: list[str], before: Image | None = None) -> list[np.ndarray]:
         """The core's outputs for two arrays; none where PyTorch runs."""
-        if self.review and has_review():
+        if self.review and has_core():
             return self._by_refiner(pair, fit, wanted, *flows_before(before, (1, 2, *fit.original)))
         if isinstance(plan := self._plan(fit), Plan):
             with suppress(InputError):  # the core refuses weights that are no numbers, which PyTorch runs

@@ -1,4 +1,4 @@
-"""The presets, and the one place that decides which network, weights, fit, refiner and back end a call gets.
+"""The one place that decides which network, weights, fit, refiner and back end a call gets.
 
 PyTorch is imported by the functions that need it alone: an exported network runs where there is none.
 """
@@ -6,10 +6,13 @@ PyTorch is imported by the functions that need it alone: an exported network run
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from mdflow.errors import InputError
+from mdflow.inference.presets import DEFAULT, PRESETS, Preset
 from mdflow.inference.setup import Setup
+from mdflow.kernels import core_library
+from mdflow.kernels.core_library import has_core
 from mdflow.migrations.adapted import file_at, is_run
 from mdflow.system.values import named
 
@@ -18,35 +21,6 @@ if TYPE_CHECKING:
 
 LIGHT_NETWORKS = ("fastflownet", "ladderflow")  # those behind which the refiner was trained
 PLAIN_NETWORK = "fastflownet"  # where neither a preset nor the weights name one
-
-
-class Preset(NamedTuple):
-    """How the name of a speed runs a network. A fit is one of mdflow.ops.padding.FITS.
-
-    `fit`: of the presets' own FastFlowNet, and of a LadderFlow. `other_fit`: of any other network, where None keeps
-    its own input scale. `refine`: the `points` of the plain variational step, which runs where the refiner does not.
-    `options`: those of a light network that is given, by its name.
-    """
-
-    fit: str
-    other_fit: str | None
-    refine: int
-    options: Mapping[str, Mapping[str, object]]
-
-
-def light_options(fine_iterations: int = 0, **of_ladderflow: int) -> dict[str, Mapping[str, object]]:
-    """A preset's `options`."""
-    return {"fastflownet": {"fine_iterations": fine_iterations}, "ladderflow": of_ladderflow}
-
-
-# What each costs and how far off it is: python -m benchmarks.frontier, docs/presets.md.
-PRESETS = {
-    "fastest": Preset("eighth", "quarter", 1, light_options()),
-    "fast": Preset("quarter", "small", 1, light_options()),
-    "balanced": Preset("half", None, 2, light_options(coarse_steps=3, finest_steps=1)),
-    "best": Preset("half", None, 2, light_options(fine_iterations=1, coarse_steps=3, finest_steps=2)),
-}
-DEFAULT = "balanced"
 
 
 def resolve(
@@ -78,7 +52,9 @@ def resolve(
         checkpoint = None if str(checkpoint) == SHIPPED and not Path(SHIPPED).exists() else checkpoint
     if network is None and checkpoint is None and not options:
         speed = speed or DEFAULT
-    chosen = preset(speed) if speed else Preset("pad", None, 0, {})
+    if speed and speed not in PRESETS:
+        raise InputError(f"Unknown preset '{speed}'; choose from {', '.join(PRESETS)}.")
+    chosen = PRESETS[speed] if speed else Preset("pad")
     is_own = speed is not None and network is None and checkpoint is None
     weights = file_at(Path(checkpoint), speed) if checkpoint and speed and network is None else checkpoint
     name = network_in(weights, PLAIN_NETWORK) if network is None else name_of(network)
@@ -110,13 +86,6 @@ def resolve(
     return replace(setup, warnings=(*missing_core(setup, wants_refiner), *unused(setup, meant)))
 
 
-def preset(speed: str) -> Preset:
-    """The preset of that name; InputError for another name."""
-    if speed not in PRESETS:
-        raise InputError(f"Unknown preset '{speed}'; choose from {', '.join(PRESETS)}.")
-    return PRESETS[speed]
-
-
 def speed_for(speed: str | None, checkpoint: Path | str | None, usual: str) -> str | None:
     """The preset that was asked for, else the `usual` one; but a network's own weights run as they were trained."""
     return speed or (usual if checkpoint is None or is_run(checkpoint) or refiners_in(checkpoint) else None)
@@ -135,13 +104,6 @@ def options_of(network: "str | Module", usual: Mapping[str, object], given: Mapp
     if isinstance(network, str) or not usual:
         return {**usual, **given}
     return {key: value for key, value in getattr(network, "options", {}).items() if key in usual}
-
-
-def has_core() -> bool:
-    """Whether the refiner can run here; the first call on a machine compiles it."""
-    from mdflow.kernels.core_library import available
-
-    return available()
 
 
 def network_in(file: Path | str | None, otherwise: str) -> str:
@@ -169,11 +131,7 @@ def is_safetensors(file: Path | str) -> bool:
 
 def missing_core(setup: Setup, wants_refiner: bool) -> list[str]:
     """The warning for a preset that lacks its refiner for want of a compiler, and not by `without_kernels`."""
-    if setup.refiner or not wants_refiner:
-        return []
-    from mdflow.kernels.core_library import library
-
-    if library() is not None:
+    if setup.refiner or not wants_refiner or core_library.library() is not None:
         return []
     return [
         f"mdflow's core is not compiled, so the preset '{setup.speed}' runs without its refiner and has more error; "

@@ -10,7 +10,8 @@ if TYPE_CHECKING:
 SHRUNK_TO = {"half": "1/2", "small": "2/5", "quarter": "1/4", "eighth": "1/8"}
 WEIGHTS = Path(__file__).with_name("weights")
 PRESET_NETWORK = WEIGHTS / "fastflownet.safetensors"
-# The refiners were trained behind it, and lose accuracy behind LadderFlows that learned from mixed video.
+# The refiners were trained behind it, and lose accuracy behind LadderFlows that learned from mixed video. It must not
+# change, since stored refiners take their backward flow from it.
 PRESET_LADDERFLOW = WEIGHTS / "0.1" / "ladderflow.safetensors"
 
 

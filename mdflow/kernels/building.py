@@ -53,7 +53,7 @@ def prebuilt_library(folder: Path, flags: Sequence[str]) -> Path:
     return PREBUILT / library_name(folder, flags)
 
 
-def _core_files() -> list[Path]:
+def core_files() -> list[Path]:
     """All that the core's library is made of."""
     found = [file for folder in ("include", "src") for file in (CORE / folder).rglob("*")]
     return sorted(file for file in found if file.suffix in (".h", ".cpp"))
@@ -74,7 +74,7 @@ def core_command(compiler: Sequence[str], flags: Sequence[str]) -> list[str]:
 
 def core_name(words: Sequence[str]) -> str:
     """As `library_name`, and the same wherever the sources lie."""
-    content = b"".join(file.read_bytes() for file in (*_core_files(), _STEPS))
+    content = b"".join(file.read_bytes() for file in (*core_files(), _STEPS))
     return f"core-{hashlib.sha256(content + ' '.join([_CORE_OPTIONS, *words]).encode()).hexdigest()[:16]}.so"
 
 

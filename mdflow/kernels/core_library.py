@@ -1,13 +1,20 @@
-"""The core (core/ in the repository): the presets in one call, and their kernels for the reference steps."""
+"""The core (core/ in the repository): its contexts, and the single kernels that networks in PyTorch call.
+
+A .mdflow file runs without PyTorch, so this module does not import it.
+"""
 
 import ctypes
 import functools
 import importlib.util
+import os
 import subprocess
+import sys
 import warnings
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
+
+import numpy as np
 
 from mdflow.errors import InputError
 from mdflow.kernels import building, loading
@@ -44,9 +51,15 @@ def library() -> ctypes.CDLL | None:
         return None
 
 
-def available() -> bool:
-    """Whether there is a core, and kernels are allowed."""
+def has_core() -> bool:
+    """Whether there is a core, and kernels are allowed. The first call on a machine may compile it."""
     return loading.allowed and library() is not None
+
+
+def count_threads() -> int:
+    """As many as PyTorch takes. In a program without it, those of $OMP_NUM_THREADS, or 0 for one a core."""
+    torch, asked = sys.modules.get("torch"), os.environ.get("OMP_NUM_THREADS", "")
+    return int(min(torch.get_num_threads() if torch else int(asked) if asked.isdecimal() else 0, binding.MAX_THREADS))
 
 
 def open_context(
@@ -63,18 +76,32 @@ def open_context(
         raise InputError(str(error)) from error
 
 
-def call(step: str, tensors: Sequence["Tensor"], sizes: Sequence[int], *numbers: float) -> None:
-    """A function of core_steps.cpp, on as many threads as PyTorch takes."""
-    import torch  # here, since a .mdflow file runs without it
+def call(
+    step: str, maps: Sequence[Any], sizes: Sequence[int], *numbers: float, within: ctypes.CDLL | None = None
+) -> None:
+    """Call a function of core_steps.cpp, or of the library `within`.
 
-    found = library()
+    Each of the `maps` is a contiguous array, such a tensor on the CPU, or None for a null pointer.
+    """
+    found = within or library()
     if found is None:
         raise InputError("mdflow's core is not compiled for this machine; install g++, or name a compiler in $CXX.")
-    if not all(tensor.is_cpu for tensor in tensors):
-        devices = ", ".join(str(tensor.device) for tensor in tensors)
-        raise InputError(f"The kernel needs all maps on the CPU, got them on {devices}.")
     function = getattr(found, f"step_{step}")
     function.restype = ctypes.c_bool
-    pointers = [ctypes.c_void_p(tensor.data_ptr()) for tensor in tensors]
-    if not function(*pointers, *map(int, sizes), *map(ctypes.c_float, numbers), torch.get_num_threads()):
+    pointers = [None if one is None else np.asarray(one).ctypes for one in maps]
+    if not function(*pointers, *map(int, sizes), *map(ctypes.c_float, numbers), count_threads()):
         raise MemoryError("There is not enough memory for frames of this size.")
+
+
+def checked(name: str, array: np.ndarray, shape: Sequence[int], kind: type = np.float32) -> np.ndarray:
+    """An array as a kernel reads it; InputError for another shape or type."""
+    if array.shape != tuple(shape) or array.dtype != kind:
+        raise InputError(
+            f"The kernel needs {name} of shape {tuple(shape)} in {np.dtype(kind)}, got {array.shape} in {array.dtype}."
+        )
+    return np.ascontiguousarray(array)
+
+
+def in_a_row(tensors: Iterable["Tensor"]) -> np.ndarray:
+    """The values of all tensors as one array of float32, as the core reads weights."""
+    return np.concatenate([one.detach().float().cpu().numpy().ravel() for one in tensors])

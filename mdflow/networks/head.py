@@ -16,7 +16,7 @@ import torch.nn.functional as F
 from safetensors.numpy import load_file
 from torch import Tensor, nn
 
-from mdflow.kernels.settling import CLUES
+from mdflow.kernels.variational import CLUES
 from mdflow.networks import last_step
 from mdflow.networks.head_frames import KernelFrames, TensorFrames, frames_for
 from mdflow.networks.last_step import LastStep

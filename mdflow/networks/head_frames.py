@@ -10,7 +10,7 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.kernels import core_library
-from mdflow.kernels.settling import Overlay, rimmed
+from mdflow.kernels.variational import Overlay, rimmed
 from mdflow.ops.camera_step import CELL, corrected, unchanged_share, with_camera_motion
 from mdflow.ops.evidence import evidence_of, with_margin
 from mdflow.ops.fixed import Fixed, Mix
@@ -27,7 +27,7 @@ mean_of_four, gray = Mix(np.eye(3).repeat(4, 1) / 4, 0.5), Mix([GRAY], 0.5)
 def frames_for(image1: Tensor, image2: Tensor) -> "TensorFrames | KernelFrames":
     """Two batches (B,3,H,W) in [0,1], in the form for the kernel wherever that can run."""
     is_plain = type(image1) is Tensor and not (is_recorded() or torch.compiler.is_compiling())
-    has_kernel = is_plain and image1.is_cpu and image1.dtype == torch.float32 and core_library.available()
+    has_kernel = is_plain and image1.is_cpu and image1.dtype == torch.float32 and core_library.has_core()
     return (KernelFrames if has_kernel else TensorFrames)(image1, image2)
 
 
@@ -82,7 +82,7 @@ class KernelFrames:
                 raise ValueError(
                     f"Expected a float32 flow on the frames' cells of up to {compared} pixels, got {own.shape}."
                 )
-            core_library.call("camera", [*map(torch.from_numpy, pair), own, found], (height, width, cell, compared))
+            core_library.call("camera", [*pair, own, found], (height, width, cell, compared))
         return corrected(flow, result - flow)
 
     def overlays(self, cell: int, flow: Tensor, trend: Tensor) -> list[Overlay]:

@@ -9,13 +9,12 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.kernels.core_library import available
-from mdflow.kernels.ladder import HIDDEN, LAYERS, climb
+from mdflow.kernels.core_library import has_core
+from mdflow.kernels.ladderflow import HIDDEN, climb
 from mdflow.kernels.native import computes
 from mdflow.networks.convolution import Convolution
 from mdflow.networks.fastflownet import DISPLACEMENTS, RADIUS
 from mdflow.networks.layers import (
-    Activated,
     activated_cost,
     chained,
     convolution,
@@ -152,26 +151,22 @@ class LadderFlow(FlowNetwork):
         return [*flows, self.at_full_size(flows[-1], state, features1)]
 
     def sketch(self, image1: Tensor, image2: Tensor) -> Tensor:
-        """The flow at 1/2 of what it looks at; in integers where there is a kernel (mdflow.kernels.ladder)."""
+        """The flow at 1/2 of what it looks at; in integers where there is a kernel (mdflow.kernels.ladderflow)."""
         if self.fine_steps:
             return super().sketch(image1, image2)
-        layers = self.for_kernel(image1, image2)
-        if not layers:
+        if not self.has_kernel(image1, image2):
             flows, state = self.climbed(*self.encode_pair(image1, image2))
             return self.upsampling(flows[-1], state)
         check_images(image1, image2, self.stride)
         image1, image2 = self.shrunk(image1), self.shrunk(image2)
         levels = levels_for(max(image1.shape[-2:]) // QUARTER)
-        return self.upsampling(*climb(image1, image2, layers, levels, self.coarse_steps, self.finest_steps))
+        return self.upsampling(*climb(image1, image2, self, levels, self.coarse_steps, self.finest_steps))
 
-    def for_kernel(self, image1: Tensor, image2: Tensor) -> list[Convolution]:
-        """The layers that the kernel takes; none where it cannot do this network, or such images."""
+    def has_kernel(self, image1: Tensor, image2: Tensor) -> bool:
+        """Whether the core can compute this network on such images."""
         if self.hidden != HIDDEN or image1.dtype != torch.float32 or torch.compiler.is_compiling():
-            return []
-        blocks = [getattr(self, name) for name in LAYERS]
-        layers = [block[0] if isinstance(block, Activated) else block for block in blocks]
-        plain = not changed_part(self) and computes(image1, image2, *(layer.weight for layer in layers))
-        return layers if plain and available() else []
+            return False
+        return not changed_part(self) and computes(image1, image2, *self.parameters()) and has_core()
 
     def climbed(self, features1: Features, features2: Features) -> tuple[list[Tensor], Tensor]:
         """The flow of every step, and the last hidden state."""

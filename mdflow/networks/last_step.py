@@ -69,10 +69,10 @@ class LastStep(nn.Module):
         """
         given, first = refined.detach(), first.detach().clamp(-LARGEST, LARGEST)
         if isinstance(frames, KernelFrames):
-            result, weights = torch.empty(given.shape, dtype=given.dtype), torch.from_numpy(self.packed())
+            result, weights = torch.empty(given.shape, dtype=given.dtype), self.packed()
             for pair, *maps, found in zip(frames.at(1), given.contiguous(), first.contiguous(), result, strict=True):
                 sizes = *pair[0].shape[:2], CELL // FINER, CELL, takes_camera
-                core_library.call("last", [*map(torch.from_numpy, pair), *maps, weights, found], sizes)
+                core_library.call("last", [*pair, *maps, weights, found], sizes)
             return corrected(refined, result - given)
         evidence, camera = evidence_of(frames.at(1), (frames.grays(2), frames.grays(4)), given, first)
         logits = self(evidence)
@@ -83,7 +83,7 @@ class LastStep(nn.Module):
 
     def packed(self) -> np.ndarray:
         """The weights in a row, as the core reads them."""
-        return np.concatenate([one.detach().float().cpu().numpy().ravel() for one in self.parameters()])
+        return core_library.in_a_row(self.parameters())
 
     def unpack(self, packed: np.ndarray) -> Self:
         """Take on the weights that `packed` gave."""

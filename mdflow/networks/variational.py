@@ -12,7 +12,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
-from mdflow.kernels.settling import BOLDEST, CLUES, EVIDENCE, STAY, VERDICTS
+from mdflow.kernels.variational import BOLDEST, CLUES, EVIDENCE, STAY, VERDICTS
 from mdflow.networks.solver import relaxed
 from mdflow.ops.evidence import exp2, shifted, with_margin
 from mdflow.ops.geometry import is_exporting

@@ -52,7 +52,7 @@ lengths = Mix(
 
 
 def evidence_of(colours: Tensor, finer_grays: Tensor, flow: Tensor, trend: Tensor) -> Tensor:
-    """What mdflow.kernels.settling.Overlay.evidence gives with local planes, for a batch: (42,B,h,w).
+    """What mdflow.kernels.variational.Overlay.evidence gives with local planes, for a batch: (42,B,h,w).
 
     colours: (2 frames,B,3,h,w) RGB from 0 to 255. finer_grays: (2 frames,B,2h,2w), their gray levels at twice the size.
     flow: (B,2,h,w) in cells. trend: a smooth flow like it, whose slopes cost nothing.

@@ -13,8 +13,8 @@ from mdflow.evaluation.evaluate import evaluate
 from mdflow.evaluation.reference import REFERENCE
 from mdflow.evaluation.validation import Figures
 from mdflow.inference.at_speed import AtSpeed
-from mdflow.inference.core.preset import SHRINK
 from mdflow.inference.predictor import Predictor
+from mdflow.inference.presets import SHRINK
 from mdflow.networks import create
 from mdflow.networks.dis import SMALLEST
 from mdflow.networks.network import FlowNetwork

@@ -11,8 +11,8 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from mdflow.inference.core.built_in import built_in_plan
 from mdflow.inference.core.plan import packed
+from mdflow.inference.core.preset import built_in_plan
 from mdflow.inference.presets import DEFAULT, PRESETS
 from scripts.make_weights.refiner.preset import preset_flow
 

@@ -17,15 +17,14 @@ from mdflow.data import open_dataset
 from mdflow.data.sample import Sample
 from mdflow.evaluation.examine import Examination, Examiner
 from mdflow.inference.at_speed import AtSpeed
-from mdflow.inference.presets import shipped_network
+from mdflow.inference.matching import shipped_network
 from mdflow.inference.refiner.plans import WEIGHTS
-from mdflow.inference.refiner.stored import with_plan
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.memory import keep_pages
 from mdflow.training.loop import train
 from mdflow.training.optimiser import make_optimiser
 from mdflow.training.runs.folder import open_run
-from scripts.make_weights.refiner.files import read_start, write_trained
+from scripts.make_weights.refiner.files import read_start, with_plan, write_trained
 from scripts.make_weights.refiner.lessons import ADDED
 from scripts.make_weights.refiner.noisy_pairs import dots_in_eddies, with_grain
 from scripts.make_weights.refiner.occluders import Labelled
@@ -64,9 +63,9 @@ def main() -> None:
     """Write the weights."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", type=Path)
-    parser.add_argument("--start", type=Path, default=WEIGHTS, help="of train_review.py (default: the shipped weights)")
+    parser.add_argument("--start", type=Path, default=WEIGHTS, help="weights of train_refiner.py (default: shipped)")
     parser.add_argument("--pairs", type=int, default=400)
-    parser.add_argument("--scenes", type=Path, help="the folder in which train_review.py kept its pairs")
+    parser.add_argument("--scenes", type=Path, help="the folder in which train_refiner.py kept its pairs")
     parser.add_argument("--steps", type=int, default=400)
     arguments = parser.parse_args()
     network, (plan, start) = shipped_network(SPEED, "ladderflow"), read_start(SPEED, arguments.start)
@@ -81,7 +80,7 @@ def main() -> None:
         train(learner, step, stream, examine, config, steps, folder, "noise", optimiser=optimiser)
     end = network_of(learner.preset())._refiners[SPEED]
     weights = {place: first + TRUST * (end[place] - first) for place, first in start.items()}
-    write_trained(SPEED, arguments.folder, plan, weights)
+    write_trained(SPEED, arguments.folder, weights)
 
 
 if __name__ == "__main__":

@@ -71,7 +71,7 @@ def main(words: Sequence[str] | None = None) -> None:
         lessons = list(lessons_of(pairs, speed, arguments.seed))
         for weights in trained_steps(plan, lessons, arguments.steps, arguments.seed, kept, start, learned):
             write_whole(begun, save(weights))
-        write_trained(speed, arguments.folder, plan, averaged(load_file(begun), start))
+        write_trained(speed, arguments.folder, averaged(load_file(begun), start))
         begun.unlink()
         del lessons
         print(f"Wrote {path}.", flush=True)

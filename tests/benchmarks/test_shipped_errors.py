@@ -6,7 +6,7 @@ import pytest
 
 from benchmarks import shipped_errors
 from benchmarks.shipped_errors import PAGE, ROOT, SPEEDS, hashes, main, measure, networks, page, read_records
-from mdflow.kernels.review import has_review
+from mdflow.kernels.core_library import has_core
 
 AGAIN = "run python -m benchmarks.shipped_errors {} --on data/room_test pairs/*"
 ROOM = ROOT / "data" / "room_test"
@@ -28,7 +28,7 @@ def test_the_tables_are_made_from_the_records():
     assert page() == PAGE.read_text(encoding="utf-8"), "run python -m benchmarks.shipped_errors"
 
 
-@pytest.mark.skipif(not has_review(), reason="needs the refiner")
+@pytest.mark.skipif(not has_core(), reason="needs the refiner")
 @pytest.mark.parametrize("name", ["fastest", "fast", "balanced", "ladderflow"])
 def test_the_code_still_gives_the_recorded_error(name):
     assert measure(name, ROOM) == pytest.approx(read_records()[name]["epe"]["room_test"], rel=0.03), AGAIN.format(name)

@@ -13,7 +13,7 @@ from mdflow.commands.rows import chosen_rows, data_name
 from mdflow.data.io import write_flow, write_image
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
-from mdflow.kernels.review import has_review
+from mdflow.kernels.core_library import has_core
 from teachers import WEIGHTS
 
 
@@ -68,7 +68,7 @@ def test_a_baseline_and_a_preset_side_by_side_have_the_figures_that_each_has_alo
     assert "dis --refine: dis, then a variational refinement." in said and "  dis --refine  " in said
 
 
-@pytest.mark.skipif(not has_review(), reason="needs a compiler")
+@pytest.mark.skipif(not has_core(), reason="needs a compiler")
 @pytest.mark.parametrize(
     ("flags", "rows"),
     [

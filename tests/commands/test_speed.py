@@ -8,9 +8,9 @@ from mdflow.commands import main
 from mdflow.data.io import read_flow, read_image, write_image
 from mdflow.inference.outputs.writing import how_long
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.resolve import PRESETS
+from mdflow.inference.presets import PRESETS
 from mdflow.inference.setup import PRESET_NETWORK
-from mdflow.kernels.review import has_review
+from mdflow.kernels.core_library import has_core
 from teachers import WEIGHTS, load
 
 
@@ -67,7 +67,7 @@ def test_how_long_in_words(seconds, pairs, said):
     assert said in how_long(seconds, pairs)
 
 
-@pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
+@pytest.mark.skipif(not has_core(), reason="needs a compiler and AVX2")
 @pytest.mark.parametrize(("flags", "review"), [([], True), (["--refine"], True), (["--no-review"], False)])
 def test_the_review_can_be_left_out(frames, tmp_path, capsys, flags, review):
     assert main(["predict", frames, "--speed", "fast", *flags, "-o", str(tmp_path / "out")]) == 0
@@ -79,7 +79,7 @@ def test_the_review_can_be_left_out(frames, tmp_path, capsys, flags, review):
 def test_weights_that_are_given_at_fast_are_fastflownets(frames, tmp_path):
     flags = ["--checkpoint", str(WEIGHTS / "fastflownet.safetensors")]
     assert main(["predict", frames, "--speed", "fast", *flags, "-o", str(tmp_path / "out")]) == 0
-    predict = Predictor(load("fastflownet", fine_iterations=0), "small", speed="fast", review=has_review())
+    predict = Predictor(load("fastflownet", fine_iterations=0), "small", speed="fast", review=has_core())
     expected = predict(*(read_image(f"{frames}/{number}.png") for number in (0, 1)))
     assert np.array_equal(read_flow(tmp_path / "out" / "flow" / "0.flo")[0], expected)
     assert main(["evaluate", "--speed", "fast", *flags, "--data", frames]) == 0

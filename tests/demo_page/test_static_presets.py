@@ -18,8 +18,9 @@ from mdflow.data.io import read_flow, write_image
 from mdflow.demo_page.static_page import write_page
 from mdflow.inference.core.choice import exported_plan
 from mdflow.inference.core.plan import packed
+from mdflow.inference.matching import shipped_network
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.presets import PRESETS, shipped_network
+from mdflow.inference.presets import PRESETS
 from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.migrations.adapted import RESULT, speed_file
 from mdflow.networks import create

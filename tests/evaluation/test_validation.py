@@ -20,9 +20,9 @@ from mdflow.evaluation.reference import VIEWS, flow_in_view, inside_frame, relia
 from mdflow.evaluation.validation import digest_of
 from mdflow.inference.at_speed import AtSpeed
 from mdflow.inference.refiner.plans import PLANS, weights_of
-from mdflow.inference.refiner.stored import with_plan
 from mdflow.networks import create
 from mdflow.networks.sizes import SIZES, size_of
+from scripts.make_weights.refiner.files import with_plan
 from teachers import load
 
 

@@ -14,10 +14,11 @@ from mdflow import Predictor
 from mdflow.commands import main
 from mdflow.errors import InputError
 from mdflow.inference.core.plan import packed
-from mdflow.inference.core.preset import SHRINK, given_plan, preset_plan
-from mdflow.inference.matching import behind_ladderflow
-from mdflow.inference.presets import PRESETS, shipped_network
+from mdflow.inference.core.preset import given_plan, preset_plan
+from mdflow.inference.matching import behind_ladderflow, shipped_network
+from mdflow.inference.presets import PRESETS, SHRINK
 from mdflow.inference.refiner.plans import (
+    CAMERA,
     EARLIER,
     NETWORK,
     PLANAR,
@@ -33,20 +34,20 @@ from mdflow.inference.refiner.plans import (
 )
 from mdflow.inference.resolve import resolve
 from mdflow.kernels import core_library
-from mdflow.kernels.core_library import open_context
-from mdflow.kernels.review import CAMERA, FEATURES, SECOND, has_review
-from mdflow.kernels.settling import CLUES, VERDICTS
+from mdflow.kernels.core_library import has_core, open_context
+from mdflow.kernels.variational import CLUES, VERDICTS
 from mdflow.migrations.adapted import RESULT, speed_file
 from mdflow.networks.checkpoint import save_network
 from mdflow.opencv import DenseFlow
 from mdflow.ops.confidence import confidence_of
 from mdflow.ops.directions import forward_backward
 from scripts.make_weights import pack_presets
+from scripts.make_weights.refiner.kernels import FEATURES, SECOND
 from scripts.make_weights.refiner.pipeline import Review, reviewed, sketch
 from scripts.make_weights.refiner.preset import preset_flow
 from teachers import load
 
-pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
+pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
 speeds = pytest.mark.parametrize("speed", PRESETS)
 PAIR = [cv2.imread(str(pack_presets.RECORDED / name), cv2.IMREAD_COLOR_RGB) for name in ("1.ppm", "2.ppm")]
 STALE = "run python -m scripts.make_weights.pack_presets"

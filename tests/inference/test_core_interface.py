@@ -14,7 +14,7 @@ SIZE, MOTION = (192, 256), (5, 3)
 
 @pytest.fixture(scope="module")
 def flow_of():
-    if not core_library.available():
+    if not core_library.has_core():
         pytest.skip("needs a compiler")
     context = core_library.binding.Context(core_library.library(), "balanced", WEIGHTS, 1)
     return lambda frames: context.compute(list(frames), False)[0]

@@ -20,12 +20,11 @@ from mdflow.inference.core.choice import exported_plan
 from mdflow.inference.core.plan import packed
 from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.predictor import image_tensor
-from mdflow.kernels.core_library import library, open_context
-from mdflow.kernels.review import has_review
+from mdflow.kernels.core_library import has_core, library, open_context
 from mdflow.networks.checkpoint import save_network
 from teachers import load
 
-pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
+pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
 RECORDED = Path(__file__).parents[2] / "core" / "tests" / "recorded"
 PAIR = [read_image(RECORDED / name) for name in ("1.ppm", "2.ppm")]
 # In pixels. A head amplifies rounding: 1e-5 is usual, but the sanitizers' build with -O1 has had 6e-4.
@@ -146,7 +145,7 @@ def test_a_changed_network_runs_in_pytorch_and_says_so(change, speed, monkeypatc
     predictor.network.note = "an attribute that nothing reads"
     assert predictor.describe().endswith("in the C library")
     CHANGES[change](predictor.network, monkeypatch)
-    for plan in ("fastflownet.weights_of", "preset.network_step"):
+    for plan in ("fastflownet.weights_of", "preset.ladderflow_step"):
         monkeypatch.setattr(f"mdflow.inference.core.{plan}", None)
     monkeypatch.setattr("mdflow.networks.ladderflow.climb", None)
     assert "in PyTorch, since" in predictor.describe() and np.isfinite(predictor(*PAIR)).all()

@@ -9,16 +9,17 @@ import torch
 from mdflow import Predictor
 from mdflow.commands import predict
 from mdflow.deployment.core_file import ShippedPreset
-from mdflow.inference.presets import shipped_network
+from mdflow.inference.matching import shipped_network
 from mdflow.inference.refiner.plans import PLANS, weights_of
-from mdflow.inference.refiner.stored import RELEASED, with_plan
+from mdflow.inference.setup import PRESET_LADDERFLOW
+from mdflow.kernels.core_library import has_core
 from mdflow.kernels.native import without_kernels
-from mdflow.kernels.review import has_review
 from mdflow.networks.checkpoint import save_network
 from mdflow.ops.padding import FITS
+from scripts.make_weights.refiner.files import with_plan
 from teachers import load
 
-pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
+pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
 
 FAST, BALANCED = "run/speeds/fast.safetensors", "run/speeds/balanced.safetensors"
 PLAIN, OLD = "run/network.safetensors", "old/network.safetensors"
@@ -160,5 +161,5 @@ def test_without_the_core_a_preset_keeps_its_network_and_takes_the_plain_refinem
 @pytest.mark.parametrize("speed", list(PLANS))
 def test_a_preset_with_ladderflow_has_the_one_that_its_refiner_was_trained_behind(speed):
     own = shipped_network(speed, "ladderflow").update.weight
-    assert torch.equal(own, load("ladderflow", RELEASED / "ladderflow.safetensors").update.weight)
+    assert torch.equal(own, load("ladderflow", PRESET_LADDERFLOW).update.weight)
     assert not torch.equal(own, load("ladderflow").update.weight)

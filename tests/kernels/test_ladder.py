@@ -5,7 +5,6 @@ import torch
 import torch.nn.functional as F
 
 from mdflow.errors import InputError
-from mdflow.kernels.ladder import LARGEST, in_integers
 from mdflow.kernels.native import panel, without_kernels
 from mdflow.networks import create
 from teachers import load
@@ -58,10 +57,3 @@ def test_blank_frames_threads_and_wrong_sizes(on_threads):
     assert torch.equal(*found)
     with pytest.raises(InputError, match="multiples of 8"):
         network.sketch(*moving(30, 32))
-
-
-@pytest.mark.parametrize("filtered", [False, True])
-def test_the_largest_sum_nearly_fills_its_bits(filtered):
-    whole, _ = in_integers(100 * torch.randn(32, 96, 3, 3), filtered)
-    sums = LARGEST * whole.long().abs().sum((2, 4))
-    assert 0.99 * 2**31 < sums.min() <= sums.max() < 2**31

@@ -2,11 +2,10 @@
 
 import numpy as np
 import pytest
-import torch
 
 from mdflow.errors import InputError
 from mdflow.kernels.native import native_library
-from mdflow.kernels.refinement import EDGE, FLAT, SMOOTHNESS, SOFTNESS, refine_flow
+from mdflow.kernels.variational import EDGE, FLAT, SMOOTHNESS, SOFTNESS, refine_flow
 
 needs_kernels = pytest.mark.skipif(native_library() is None, reason="needs a compiler and AVX2")
 
@@ -21,7 +20,7 @@ def scene(height, width, motion=(1.3, -0.6), seed=0):
         for dx, dy in ((0, 0), motion)
     ]
     flow = np.stack([np.full((height, width), part / 2) for part in motion]) + 0.1 * rng.standard_normal((2, 1, 1))
-    return [torch.from_numpy(each.astype(np.float32)) for each in (*images, flow)]
+    return [each.astype(np.float32) for each in (*images, flow)]
 
 
 def shift(image, dy, dx):
@@ -85,13 +84,13 @@ def plain(gray1, gray2, flow, points, sweeps):
 def test_kernel_is_the_plain_way_to_rounding(size):
     maps = scene(*size)
     expected = plain(*maps, 2, 4)
-    assert np.abs(refine_flow(*maps, 2, 4).numpy() - expected).max() < 2e-3
+    assert np.abs(refine_flow(*maps, 2, 4) - expected).max() < 2e-3
 
 
 @needs_kernels
 def test_kernel_by_other_registers(other_registers):
     maps = scene(33, 47)
-    assert np.abs(refine_flow(*maps, 2, 4).numpy() - plain(*maps, 2, 4)).max() < 2e-3
+    assert np.abs(refine_flow(*maps, 2, 4) - plain(*maps, 2, 4)).max() < 2e-3
 
 
 @needs_kernels
@@ -100,27 +99,27 @@ def test_any_number_of_threads_gives_the_same(on_threads):
     with on_threads(1):
         alone = refine_flow(*maps, 2, 3)
     with on_threads(4):
-        assert torch.equal(refine_flow(*maps, 2, 3), alone)
+        assert np.array_equal(refine_flow(*maps, 2, 3), alone)
 
 
 @needs_kernels
 @pytest.mark.parametrize("motion", [(3, 3), (-3, -3), (40, 0), (0, -25), (1e9, -1e9)])
 def test_what_points_out_of_the_frame_reads_nothing_beyond_it(motion):
     gray1, gray2, _ = scene(20, 30)
-    flow = torch.tensor(motion).float()[:, None, None].expand(2, 20, 30)
-    memory = torch.full((5, 20, 30), torch.nan)  # a read before or behind image 2 spoils the result
+    flow = np.tile(np.float32(motion)[:, None, None], (20, 30))
+    memory = np.full((5, 20, 30), np.nan, np.float32)  # a read before or behind image 2 spoils the result
     memory[2] = gray2
-    found = refine_flow(gray1, memory[2], flow, 1, 1).numpy()
+    found = refine_flow(gray1, memory[2], flow, 1, 1)
     assert found == pytest.approx(plain(gray1, gray2, flow, 1, 1), rel=1e-4, abs=2e-3)
 
 
 @needs_kernels
-@pytest.mark.parametrize("length", [-1e30, torch.inf, torch.nan])
+@pytest.mark.parametrize("length", [-1e30, np.inf, np.nan])
 def test_a_flow_without_an_end_spoils_no_distant_row(length):
     gray1, gray2, flow = scene(20, 30)
     expected = refine_flow(gray1, gray2, flow, 1, 1)
     flow[:, :5] = length
-    assert torch.equal(refine_flow(gray1, gray2, flow, 1, 1)[:, 12:], expected[:, 12:])
+    assert np.array_equal(refine_flow(gray1, gray2, flow, 1, 1)[:, 12:], expected[:, 12:])
 
 
 def test_shapes_that_do_not_fit_are_refused():

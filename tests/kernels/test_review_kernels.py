@@ -6,12 +6,12 @@ import pytest
 import torch
 
 from mdflow.errors import InputError
-from mdflow.inference.refiner.plans import corners, own, sides
-from mdflow.kernels.review import CAMERA, FEATURES, Candidate, has_review
-from scripts.make_weights.refiner.kernels import MARGIN, Pair
+from mdflow.inference.refiner.plans import CAMERA, Candidate, corners, own, sides
+from mdflow.kernels.core_library import has_core
+from scripts.make_weights.refiner.kernels import FEATURES, MARGIN, Pair
 from scripts.make_weights.refiner.train import Scorer
 
-pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
+pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler and AVX2")
 CANDIDATES = own(CAMERA) + sides(1) + corners(3) + sides(40)
 
 
@@ -60,13 +60,13 @@ def test_looks_are_colour_and_softened_differences():
     steps = np.dstack([at(1, 0) - at(-1, 0), at(0, 1) - at(0, -1), gray - near, (gray + near) / 2 - far])
     plain = np.dstack([gray, 128 + 1.5 * (image[..., :3] - gray[..., None]), 128 + 127 * steps / (abs(steps) + 8)])
     plain = np.pad(plain, ((MARGIN, MARGIN), (MARGIN, MARGIN), (0, 0)), mode="edge")
-    assert np.abs(Pair(image, image).looks[0].numpy() - plain).max() < 1.3
+    assert np.abs(Pair(image, image).looks[0] - plain).max() < 1.3
 
 
 def test_misfits_are_sums_over_the_patch_and_over_the_cell(registers):
     pair, fields, back = scene(30, 51)
     fields[1] = np.float32([1.5, -1])[:, None, None]
-    one, two = (looks.numpy().astype(int)[MARGIN - 1 :, MARGIN - 1 :] for looks in pair.looks)
+    one, two = (looks.astype(int)[MARGIN - 1 :, MARGIN - 1 :] for looks in pair.looks)
     evidence = seen(pair, fields, back)[1]
     powers = np.arange(20)
     for x in range(0, 46, 2):

@@ -8,12 +8,12 @@ import torch
 from mdflow.errors import InputError
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import Settle
-from mdflow.kernels.review import has_review
-from mdflow.kernels.settling import CLUES, Overlay
+from mdflow.kernels.core_library import has_core
+from mdflow.kernels.variational import CLUES, Overlay
 from scripts.make_weights.refiner.pipeline import Review
 from scripts.make_weights.refiner.variational import Settler, relaxed
 
-pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
+pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler and AVX2")
 
 
 def overlay(flow):

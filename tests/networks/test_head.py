@@ -16,8 +16,8 @@ from torch.utils._python_dispatch import TorchDispatchMode
 from mdflow import Predictor
 from mdflow.deployment.profile import measure_cost
 from mdflow.errors import InputError
+from mdflow.kernels.core_library import has_core
 from mdflow.kernels.native import without_kernels
-from mdflow.kernels.review import has_review
 from mdflow.networks import create
 from mdflow.networks.checkpoint import digest, load_network, save_network
 from mdflow.networks.fastflownet import FastFlowNet
@@ -26,7 +26,7 @@ from mdflow.networks.head_frames import KernelFrames, TensorFrames
 from mdflow.networks.sizes import at_size
 from teachers import load
 
-needs_core = pytest.mark.skipif(not has_review(), reason="needs a compiler")
+needs_core = pytest.mark.skipif(not has_core(), reason="needs a compiler")
 HALF = {"shrink": 2, "fine_iterations": 0}
 
 

@@ -7,23 +7,24 @@ import torch
 from safetensors.numpy import load_file, save_file
 
 from mdflow import Predictor
+from mdflow.inference.matching import shipped_network
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import PLANS, Settle, Vote, weights_of
-from mdflow.inference.refiner.stored import PLAN, plan_in, released
-from mdflow.kernels.review import FEATURES, has_review
-from mdflow.kernels.settling import CLUES
+from mdflow.kernels.core_library import has_core
+from mdflow.kernels.variational import CLUES
 from mdflow.ops.arrays import sampled, stays_inside
 from mdflow.ops.directions import warp
 from scripts.make_weights import train_on_noise, train_refiner
 from scripts.make_weights.refiner import missed_objects as intruders
 from scripts.make_weights.refiner import plain_scenes
-from scripts.make_weights.refiner.files import read_start
+from scripts.make_weights.refiner.files import read_start, with_plan
+from scripts.make_weights.refiner.kernels import FEATURES
 from scripts.make_weights.refiner.lessons import mended, with_bends
 from scripts.make_weights.refiner.pipeline import Review
 from scripts.make_weights.refiner.train import Lesson, Scorer, _most_similar
 from scripts.make_weights.refiner.variational import Settler
 
-pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
+pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler and AVX2")
 
 
 @pytest.mark.parametrize("seed", range(3))
@@ -118,20 +119,19 @@ def test_a_plain_scene_moves_as_its_label_says(draw, seed, monkeypatch):
 @pytest.mark.parametrize(
     ("script", "flags"), [(train_refiner, ["--speed", "balanced", "--keep", "11"]), (train_on_noise, [])]
 )
-def test_weights_of_a_release_are_trained_on_with_their_own_plan(script, flags, tmp_path, monkeypatch):
-    start = {place: one for place, one in released("balanced").items() if place != PLAN}
+def test_the_shipped_weights_are_trained_on(script, flags, tmp_path, monkeypatch):
+    start = weights_of("balanced")
     save_file(start, tmp_path / "balanced.safetensors")
     words = [str(tmp_path / "out"), "--start", str(tmp_path), "--pairs", "1", "--steps", "4", *flags]
     monkeypatch.setattr("sys.argv", ["script", *words])
     script.main()
-    plan, weights = read_start("balanced", tmp_path / "out")
-    assert plan == plan_in(start, "balanced") != PLANS["balanced"]
+    _, weights = read_start("balanced", tmp_path / "out")
     assert 0 < np.abs(weights["11"] - start["11"]).mean() < 0.01
 
-    installed = load_file(tmp_path / "out/balanced.safetensors")
-    monkeypatch.setattr("mdflow.inference.refiner.stored.weights_of", lambda _: installed)
+    network = shipped_network("balanced", "ladderflow")
+    network._refiners = {"balanced": with_plan(PLANS["balanced"], weights)}
     image = cv2.resize(np.random.default_rng(0).integers(0, 256, (32, 32, 3), np.uint8), (128, 128))
-    assert np.abs(Predictor(speed="balanced")(image, np.roll(image, 3, 1)) - (3, 0)).mean() < 0.1
+    assert np.abs(Predictor(network, speed="balanced")(image, np.roll(image, 3, 1)) - (3, 0)).mean() < 0.1
 
 
 def test_a_step_starts_from_an_equal_one_or_else_the_latest_of_its_shape():

@@ -10,7 +10,7 @@ import torch
 import mdflow
 from mdflow.commands import main
 from mdflow.errors import InputError
-from mdflow.kernels.review import has_review
+from mdflow.kernels.core_library import has_core
 from mdflow.ops.arrays import length
 from teachers import WEIGHTS, load
 
@@ -50,7 +50,7 @@ def test_a_given_size_holds_for_all_frames_and_a_given_fit_shrinks_them_once(pai
     assert share_missed(mdflow.Predictor(load("fastflownet", "roads"), "half"), pair, 1) < 0.4
 
 
-@pytest.mark.skipif(not has_review(), reason="needs the C library")
+@pytest.mark.skipif(not has_core(), reason="needs the C library")
 @pytest.mark.parametrize("size", [(176, 300), (360, 640), (375, 1242), (720, 1280), (1080, 1920), (1600, 1700)])
 def test_one_exported_file_gives_pytorchs_flow_at_every_size(size, pair, exported):
     images = [cv2.resize(image, size[::-1]) for image in (pair.image1, pair.image2)]

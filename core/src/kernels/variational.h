@@ -63,7 +63,7 @@ class Rows {
 };
 
 struct Energy {
-    float smoothness, softness, edge, flat, beyond;  // see mdflow/kernels/refinement.py
+    float smoothness, softness, edge, flat, beyond;  // see mdflow/kernels/variational.py
 };
 
 struct Images {

@@ -65,7 +65,7 @@ class Distilled {
     Vector<Vector<Map>> pyramids[2];  // of each pass, the largest images first
     Map fine[2];                      // empty without fine iterations
 
-    // With a seen_side, as _size_for in mdflow/networks/fastflownet.py.
+    // With a seen_side, as scale_for in mdflow/networks/fastflownet.py.
     int shrunk_by() const { return options.seen_side && std::min(height, width) > options.seen_side ? 2 : plan[0].cell; }
 
     int binned_by() const

@@ -66,7 +66,7 @@ inline Grid network_flow(const Step &step, const Picture &one, const Picture &tw
     return upsampled(climb, step.network->upsampling.data());
 }
 
-// By halves, as mdflow.inference.predictor.shrunk_to.
+// By halves, as mdflow.inference.images.shrunk_to.
 inline Picture shrunk_to(const Picture &picture, int height, int width)
 {
     const auto by_half = [](const Picture &one) { return resized(one, parts_of(one.height, 2), parts_of(one.width, 2)); };

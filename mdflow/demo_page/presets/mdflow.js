@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 5036b3f29c07dcb478e0a07df3735b5be5c984c6c964674b40838bd80cf81416
+// Sources: aa366d5ea67c52178c64fe214c27d11c8cd9ccb66d9a2e652414a01fb0a8ccfa

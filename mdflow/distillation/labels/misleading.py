@@ -8,8 +8,8 @@ import cv2
 import numpy as np
 
 from mdflow.distillation.labels.labels import LabelledPair, Origin
-from mdflow.inference.core.built_in import built_in_plan, matching_plan
 from mdflow.inference.core.contexts import Contexts
+from mdflow.inference.core.preset import built_in_plan
 from mdflow.inference.presets import DEFAULT
 from mdflow.ops.arrays import length
 
@@ -33,7 +33,7 @@ class FromPreset:
             (preset,) = self.whole(built_in_plan(DEFAULT), images, ["flow"])
             taken = differs(preset, labels.flow)
             if taken.any():
-                taken &= differs(preset, *self.matching(matching_plan(DEFAULT), images, ["flow"]))
+                taken &= differs(preset, *self.matching(built_in_plan(DEFAULT, last=False), images, ["flow"]))
             if taken.mean() >= LEAST:
                 pair = pair.with_labels((start, end), labels.replaced(taken, preset, Origin.PRESET))
         return pair

@@ -21,7 +21,7 @@ from mdflow.distillation.drives.travel import Survey, with_ego_motion
 from mdflow.distillation.labels.labels import LabelledPair, Stage
 from mdflow.distillation.labels.mask import masked
 from mdflow.distillation.labels.misleading import FromPreset
-from mdflow.inference.resolve import has_core
+from mdflow.kernels.core_library import has_core
 from mdflow.networks.raft import RAFT
 
 

@@ -2,14 +2,14 @@
 
 from typing import Any
 
-from mdflow.inference.core.built_in import built_in_plan
 from mdflow.inference.core.fastflownet import fastflownet_plan
 from mdflow.inference.core.plan import Plan
-from mdflow.inference.core.preset import SHRINK, preset_plan
+from mdflow.inference.core.preset import built_in_plan, preset_plan
+from mdflow.inference.presets import SHRINK
 from mdflow.inference.refiner.stored import plan_of
 from mdflow.inference.setup import Setup
 from mdflow.kernels import core_library
-from mdflow.kernels.ladder import HIDDEN
+from mdflow.kernels.ladderflow import HIDDEN
 from mdflow.networks.fastflownet import FINEST, FastFlowNet
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.unchanged import changed_part
@@ -26,7 +26,7 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
 
     `fit`: how the frames at hand meet the network, if there are any.
     """
-    if setup.built_in and setup.refiner and core_library.available():
+    if setup.built_in and setup.refiner and core_library.has_core():
         return built_in_plan(setup.refiner, setup.camera_step)
     if setup.compile or setup.precision != "float32":
         return f"{'compilation' if setup.compile else setup.precision} was asked for"
@@ -44,12 +44,12 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
             "the frames are not simply padded": not is_padded,
         }
     reason = next((reason for reason, holds in reasons.items() if holds), None)
-    return reason or (plan if core_library.available() else "the C library is not compiled, or is switched off")
+    return reason or (plan if core_library.has_core() else "the C library is not compiled, or is switched off")
 
 
 def exported_preset(network: Any, setup: Setup) -> Plan | str:
     """The plan of a setup's preset, whose network is open; or else what no core can compute."""
-    if setup.built_in:
+    if setup.built_in and setup.speed:
         return built_in_plan(setup.speed, setup.camera_step)
     return exported_plan(network, setup.speed, setup.fit, setup.camera_step)
 

@@ -1,18 +1,24 @@
 """The core's contexts for a plan, with the weights that its network has at the time of each call."""
 
-from collections.abc import Sequence
-from contextlib import nullcontext
+import ctypes
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, nullcontext
 from typing import Any
 
+import cv2
 import numpy as np
-import torch
 from torch import Tensor
 
-from mdflow.inference.core.given import FirstFlow, calling
 from mdflow.inference.core.plan import Plan, packed
 from mdflow.inference.host import float32_by_default, processor_by_default
+from mdflow.inference.refiner.cells import Grid
 from mdflow.kernels import core_library
 from mdflow.kernels.kept import same
+
+FirstFlow = Callable[[np.ndarray, np.ndarray], Grid]  # of two images (H,W,3) uint8 RGB
+
+BYTES, FLOATS = ctypes.POINTER(ctypes.c_uint8), ctypes.POINTER(ctypes.c_float)
+GivenFlow = ctypes.CFUNCTYPE(ctypes.c_int, BYTES, BYTES, ctypes.c_int, ctypes.c_int, FLOATS)  # as in core/src/model.h
 
 
 class Contexts:
@@ -38,7 +44,7 @@ class Contexts:
 
         A plan that has no network of its own calls the given one.
         """
-        threads = min(torch.get_num_threads(), core_library.binding.MAX_THREADS)
+        threads = core_library.count_threads()
         idle = self._idle_contexts(plan, threads)
         try:
             context = idle.pop()
@@ -56,3 +62,30 @@ class Contexts:
         if settings != kept[0] or not all(map(same, plan.tensors, kept[1])):
             kept = self._kept = settings, [one.detach().clone() for one in plan.tensors], [], plan
         return kept[2]
+
+
+@contextmanager
+def calling(context: Any, network: FirstFlow) -> Iterator[None]:
+    """Within, a context of the core calls the network. What the network raises is raised from the block."""
+    raised: list[BaseException] = []
+
+    def give(one: Any, two: Any, height: int, width: int, room: Any) -> int:
+        try:
+            pictures = (np.ctypeslib.as_array(pixels, (height, width, 4)) for pixels in (one, two))
+            flows, cell = network(*(cv2.cvtColor(picture, cv2.COLOR_RGBA2RGB) for picture in pictures))
+            np.ctypeslib.as_array(room, (2, -(-height // cell), -(-width // cell)))[:] = flows
+        except BaseException as error:  # ctypes would print it and go on, after Ctrl+C too
+            raised.append(error)
+            return 0
+        return cell
+
+    context.library.set_given_flow(context.handle, function := GivenFlow(give))
+    try:
+        yield
+    except ValueError:
+        if raised:
+            raise raised.pop() from None
+        raise
+    finally:
+        context.library.set_given_flow(context.handle, None)
+        del function

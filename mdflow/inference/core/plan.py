@@ -3,31 +3,46 @@
 import struct
 import zlib
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import NamedTuple
+from enum import IntEnum
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
-from torch import Tensor
+
+if TYPE_CHECKING:  # a .mdflow file runs without PyTorch
+    from torch import Tensor
 
 MAGIC = b"MDFLOW\r\n"
-CAMERA_STEP, WITH_CAMERA_STEP = 9, 5  # a kind of step in presets and heads, and the first version that has it
-LAST_STEP, WITH_LAST_STEP = 13, 7  # likewise
+HEADER = len(MAGIC) + 12  # bytes
+# The versions of the format that added a setting to a kind of step.
+WITH_PLANES, WITH_BINNING, WITH_SEEN_SIDE = 2, 4, 6
+
+
+class Kind(IntEnum):
+    """The kinds of steps, as the core numbers them."""
+
+    INITIAL, SEARCH, VOTE, SETTLE, SOLVE, REVERSE, MEET, FASTFLOWNET, STILL = range(9)
+    CAMERA_STEP, PYRAMID, GIVEN, SHRUNK, LAST_STEP = range(9, 14)
+
+
+LAST_KINDS = {1: Kind.MEET, 3: Kind.STILL, 5: Kind.CAMERA_STEP, 6: Kind.PYRAMID, 7: Kind.LAST_STEP}  # by version
 
 
 class PackedStep(NamedTuple):
     """A step as the core reads it."""
 
-    kind: int
+    kind: Kind
     cell: int
-    weights: np.ndarray | None
+    weights: np.ndarray | None = None
     settings: bytes = b""
+    added: Mapping[int, int] = {}  # further settings, by the version of the format that added each
+    version: int = 1  # the first one that can hold the values of its settings
 
 
 class Plan(NamedTuple):
     """A preset or a FastFlowNet. A Predictor makes one for each pair, so its steps are packed only on demand."""
 
-    version: int  # the first version of the format that can hold it
-    steps: Callable[[int], Iterable[PackedStep]]  # for a file of the given version
-    tensors: Sequence[Tensor]  # the network's own, which a program may change between two pairs
+    steps: Callable[[], Iterable[PackedStep]]
+    tensors: Sequence["Tensor"]  # the network's own, which a program may change between two pairs
     settings: object  # all else that the steps depend on
 
 
@@ -36,16 +51,22 @@ def packed(plans: Mapping[str, Plan]) -> bytes:
 
     It has the oldest version that can hold them, so that a library which is already deployed reads it.
     """
-    version = max((plan.version for plan in plans.values()), default=1)
+    steps = {name: list(plan.steps()) for name, plan in plans.items()}
+    version = max(version_of(step) for own in steps.values() for step in own)
     arrays, parts = dict[bytes, int](), [wholes(len(plans))]
-    for name, plan in plans.items():
-        steps = list(plan.steps(version))
-        parts += struct.pack("16s", name.encode()), wholes(len(steps))
-        for kind, cell, weights, settings in steps:
-            place = -1 if weights is None else arrays.setdefault(stored(weights), len(arrays))
-            parts += wholes(kind, cell, place), settings
+    for name, own in steps.items():
+        parts += struct.pack("16s", name.encode()), wholes(len(own))
+        for step in own:
+            place = -1 if step.weights is None else arrays.setdefault(stored(step.weights), len(arrays))
+            added = [value for since, value in step.added.items() if since <= version]
+            parts += wholes(step.kind, step.cell, place), step.settings, wholes(*added)
     body = b"".join([wholes(len(arrays)), *arrays, *parts])
-    return MAGIC + struct.pack("<3I", version, len(MAGIC) + 12 + len(body), zlib.adler32(body)) + body
+    return MAGIC + struct.pack("<3I", version, HEADER + len(body), zlib.adler32(body)) + body
+
+
+def version_of(step: PackedStep) -> int:
+    """The first version of the format that can hold a step."""
+    return max(step.version, min(version for version, last in LAST_KINDS.items() if step.kind <= last))
 
 
 def stored(weights: np.ndarray) -> bytes:
@@ -54,11 +75,6 @@ def stored(weights: np.ndarray) -> bytes:
         halves = weights.astype("<f2")
     floats = halves if np.array_equal(halves, weights) else weights.astype("<f4")
     return wholes(8 * floats.itemsize, floats.size) + floats.tobytes() + bytes(-floats.nbytes % 4)
-
-
-def in_a_row(tensors: Iterable[Tensor]) -> np.ndarray:
-    """The values of all tensors as one array of float32."""
-    return np.concatenate([one.detach().float().cpu().numpy().ravel() for one in tensors])
 
 
 def wholes(*numbers: int) -> bytes:

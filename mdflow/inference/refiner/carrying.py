@@ -1,4 +1,4 @@
-"""In a film the flow of the pair before is a second guess: carried along its own motion, as if all went on evenly."""
+"""The warm start in a video: the flow of the pair before, carried along its own motion, is a second guess."""
 
 from collections.abc import Callable
 
@@ -11,7 +11,7 @@ LARGEST = 8.0  # gray levels: what is hidden or has an edge beside it counts no 
 
 
 class Following:
-    """A predictor for the pairs of a film in their order: each flow helps to find the next.
+    """A predictor for the pairs of a video in their order: each flow helps to find the next.
 
     Pairs follow each other where the first frame of one is the very array that was the second of the one before.
     """

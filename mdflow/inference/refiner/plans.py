@@ -1,8 +1,10 @@
-"""The steps that the review (pipeline.py) takes at each speed, and the weights of those that learn.
+"""The refiner's steps in each preset, and the weights of those that learn. core/src/pipeline/refiner.h takes them.
 
+Stored plans name the steps by their classes: a `Vote` is a candidate fusion, and a `Settle` a learned variational step.
 Weights belong to their plan: after a change, `make refiner` makes new ones.
 """
 
+import struct
 from functools import cache
 from pathlib import Path
 from typing import NamedTuple
@@ -10,16 +12,24 @@ from typing import NamedTuple
 import numpy as np
 from safetensors.numpy import load_file
 
-from mdflow.kernels.refinement import SOFTNESS
-from mdflow.kernels.review import CAMERA, FLOW, MATCHES, Candidate
+from mdflow.kernels.variational import SOFTNESS
 
-EARLIER, NETWORK = CAMERA + 1, CAMERA + 2  # more fields: the flow before the last step, and as the network gave it
-PLANAR = CAMERA + 3  # and the motion of the local plane
+# The fields that candidates are taken from: the flow so far, PatchMatch's matches, the camera's motion, the flow before
+# the latest step, the network's flow, and the motion of the local plane.
+FLOW, MATCHES, CAMERA, EARLIER, NETWORK, PLANAR = range(6)
 WEIGHTS = Path(__file__).parents[1] / "weights"
 
 
+class Candidate(NamedTuple):
+    """The motion that one of the fields has so many cells to the right and down."""
+
+    field: int
+    right: int = 0
+    down: int = 0
+
+
 class Search(NamedTuple):
-    """Matches for cells of so many pixels a side, from those so far: in each sweep so many trials a cell."""
+    """PatchMatch for cells of so many pixels a side, from those so far: in each sweep so many trials a cell."""
 
     cell: int
     sweeps: int
@@ -27,9 +37,9 @@ class Search(NamedTuple):
 
 
 class Vote(NamedTuple):
-    """Cells of so many pixels a side choose among candidates, by a scorer whose first layer is `hidden` wide.
+    """Candidate fusion on cells of so many pixels a side, by a scorer whose first layer is `hidden` wide.
 
-    calm: to save time, a cell has no vote where its neighbours all move like it within so many pixels.
+    calm: to save time, a cell keeps its flow where its neighbours all move like it within so many pixels.
     """
 
     cell: int
@@ -39,7 +49,7 @@ class Vote(NamedTuple):
 
 
 class Solve(NamedTuple):
-    """The variational refinement on cells of so many pixels a side, with the arguments of `refine_flow`."""
+    """The plain variational step on cells of so many pixels a side, with the arguments of `refine_flow`."""
 
     cell: int
     points: int = 1
@@ -48,7 +58,7 @@ class Solve(NamedTuple):
 
 
 class Settle(NamedTuple):
-    """A solve in so many sweeps whose weights a network gives: `hidden` wide, with `depth` layers between its ends."""
+    """A learned variational step in so many sweeps. Its network is `hidden` wide, with `depth` inner layers."""
 
     cell: int
     hidden: int = 16
@@ -57,17 +67,17 @@ class Settle(NamedTuple):
 
 
 class PlanarSettle(Settle):
-    """One that smooths towards the motion of the local plane, not towards a constant flow and the camera's."""
+    """A learned variational step that smooths towards the motion of the local plane, in place of the camera's."""
 
 
 class Reverse(NamedTuple):
-    """From here on the way back takes every step too. It starts from LadderFlow's flow on such cells."""
+    """From here on the backward flow takes every step too. It starts from LadderFlow's flow on such cells."""
 
     cell: int
 
 
 class Meet(NamedTuple):
-    """Each way gets the other's flow on such cells in place of its matches; at the `last` meeting the way back ends."""
+    """Each direction takes the other's flow on such cells as its matches. The `last` meeting ends the backward one."""
 
     cell: int
     last: bool = False
@@ -98,6 +108,14 @@ class LastStep(NamedTuple):
 Step = Search | Vote | Solve | Settle | Reverse | Meet | CameraStep | Pyramid | LastStep
 
 
+def settings_of(step: Step) -> bytes:
+    """A step's fields behind its cell, as a .mdflow file has them."""
+    if isinstance(step, Vote):
+        numbers = [number for candidate in step.candidates for number in candidate]
+        return struct.pack(f"<ifi{len(numbers)}i", step.hidden, step.calm, len(step.candidates), *numbers)
+    return struct.pack("<iif" if isinstance(step, Solve) else f"<{len(step) - 1}i", *step[1:])
+
+
 def own(last: int, *more: int) -> tuple[Candidate, ...]:
     """What the fields up to this one, and `more`, have at the cell itself."""
     return tuple(map(Candidate, [*range(last + 1), *more]))
@@ -118,7 +136,7 @@ COARSE: tuple[Step, ...] = (
     Search(8, 2, 8),
     Vote(8, own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES), 24),
     Settle(8, 32, 4, 14),
-    # With the network's flow, a vote can undo what the steps before it did to a good one.
+    # With the network's flow, a fusion can undo what the steps before it did to a good one.
     Vote(8, own(CAMERA, PLANAR, NETWORK) + corners(1) + sides(3) + corners(8), 24),
     PlanarSettle(8, 32, 4, 14),
     PlanarSettle(4, 16, 4, 16),
@@ -170,5 +188,5 @@ def weights_file(speed: str, folder: Path = WEIGHTS) -> Path:
 
 @cache
 def weights_of(speed: str) -> dict[str, np.ndarray]:
-    """The weights of each vote and settling of a plan, by its place in it."""
+    """The weights of each learned step of a preset's plan, by the step's place in it."""
     return load_file(weights_file(speed))

@@ -9,6 +9,8 @@ import cv2
 import numpy as np
 
 from mdflow.inference.refiner.carrying import better_of, carried
+from mdflow.kernels.core_library import has_core
+from mdflow.kernels.variational import refine_flow
 
 SMALLEST = 16  # pixels a side: smaller images are left as they are
 SWEEPS = 10
@@ -21,7 +23,7 @@ def refine(
     """The flow (H,W,2) of two images (H,W,3), RGB as uint8 or as float32 in [0,1], refined.
 
     `points`: how often the equations are made anew from the flow so far, at full size; 2 are a little better and take a
-    third longer. `before`: in a film, the flow to image 1 from the frame before; where it goes on so, it helps.
+    third longer. `before`: in a video, the flow to image 1 from the frame before; where it goes on so, it helps.
     """
     before = None if before is None else before.transpose(2, 0, 1)
     planes = refine_planes(gray_levels(image1), gray_levels(image2), flow.transpose(2, 0, 1), points, before)
@@ -68,21 +70,9 @@ def resized(maps: np.ndarray, size: tuple[int, int]) -> np.ndarray:
 
 
 def solve(gray1: np.ndarray, gray2: np.ndarray, flow: np.ndarray, points: int) -> np.ndarray:
-    """One size's flow (2,h,w) refined: by this project's kernel, or where there is none by OpenCV."""
-    try:
-        import torch
-
-        from mdflow.kernels.refinement import has_refinement, refine_flow
-    except ImportError:  # an exported network runs without PyTorch
-        return solve_by_opencv(gray1, gray2, flow, points)
-    maps = [torch.from_numpy(np.ascontiguousarray(each)) for each in (gray1, gray2, flow)]
-    if not has_refinement(*maps):
-        return solve_by_opencv(gray1, gray2, flow, points)
-    return refine_flow(*maps, points, SWEEPS).numpy()
-
-
-def solve_by_opencv(gray1: np.ndarray, gray2: np.ndarray, flow: np.ndarray, points: int) -> np.ndarray:
-    """As `solve`, by OpenCV's variational refinement: twice as long for two thirds of the gain."""
+    """A flow (2,h,w) refined. Without the core OpenCV does it, twice as slowly for two thirds of the gain."""
+    if has_core():
+        return refine_flow(gray1, gray2, flow, points, SWEEPS)
     refinement = cv2.VariationalRefinement_create()
     refinement.setFixedPointIterations(points)
     refinement.setAlpha(10)

@@ -6,13 +6,13 @@ import cv2
 import numpy as np
 import torch
 
-from mdflow.inference.core.preset import adviser
+from mdflow.inference.core.preset import backward_network
 from mdflow.inference.refiner.carrying import carried
 
 
 def sketch_back(images: Sequence[np.ndarray]) -> np.ndarray:
     """LadderFlow's flow from the second of two images (H,W,4) to the first, on cells of 2×2 pixels."""
-    network, (height, width) = adviser(), images[0].shape[:2]
+    network, (height, width) = backward_network(), images[0].shape[:2]
     rims = 0, -height % network.stride, 0, -width % network.stride
     padded = [cv2.copyMakeBorder(cv2.cvtColor(one, cv2.COLOR_RGBA2RGB), *rims, cv2.BORDER_REPLICATE) for one in images]
     first, second = (torch.from_numpy(one).permute(2, 0, 1)[None].float().div_(255) for one in padded)

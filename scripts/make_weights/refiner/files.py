@@ -1,5 +1,6 @@
 """The refiner's weights as its trainings read, share and write them."""
 
+import json
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
@@ -7,23 +8,24 @@ import numpy as np
 from safetensors.numpy import load_file, save
 
 from mdflow.inference.refiner.plans import PLANS, Step, weights_file
-from mdflow.inference.refiner.stored import PLAN, Weights, plan_in, released, shapes_in, with_plan
+from mdflow.inference.refiner.stored import PLAN, Weights
 from mdflow.system.storage import write_whole
 
 
 def read_start(speed: str, folder: Path) -> tuple[tuple[Step, ...], dict[str, np.ndarray]]:
-    """The plan and the weights of a preset's file in a folder, as the training scripts of any version wrote it.
-
-    One without a plan is of today's, unless it has the places and shapes of the released one.
-    """
-    stored = load_file(weights_file(speed, folder))
-    has_own = PLAN in stored or shapes_in(stored) == shapes_in(released(speed))
-    return plan_in(stored, speed) if has_own else PLANS[speed], {place: stored[place] for place in shapes_in(stored)}
+    """A preset's plan, and its weights in a folder."""
+    return PLANS[speed], load_file(weights_file(speed, folder))
 
 
-def write_trained(speed: str, folder: Path, plan: Sequence[Step], weights: Weights) -> None:
-    """Write what `read_start` reads; a plan that is not today's goes with its weights."""
-    write_whole(weights_file(speed, folder), save(dict(weights) if plan is PLANS[speed] else with_plan(plan, weights)))
+def write_trained(speed: str, folder: Path, weights: Weights) -> None:
+    """Write what `read_start` reads."""
+    write_whole(weights_file(speed, folder), save(dict(weights)))
+
+
+def with_plan(plan: Sequence[Step], weights: Weights) -> dict[str, np.ndarray]:
+    """The weights and their plan, as a network's own refiner has them."""
+    text = json.dumps([[type(step).__name__, *step] for step in plan], separators=(",", ":"))
+    return {**weights, PLAN: np.frombuffer(text.encode(), np.uint8).copy()}
 
 
 def shared_steps(

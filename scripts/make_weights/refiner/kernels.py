@@ -3,16 +3,39 @@
 Flows here are float32 arrays (2,rows,columns) on *cells* of 2×2 pixels, with lengths in cells.
 """
 
+import ctypes
 from collections.abc import Sequence
+from functools import cache
+from pathlib import Path
+from typing import Any
 
 import numpy as np
-import torch
 
 from mdflow.errors import InputError
-from mdflow.kernels.core_library import call
-from mdflow.kernels.review import CAMERA, FEATURES, LARGEST, MOST, SECOND, Candidate, checked
+from mdflow.inference.refiner.plans import CAMERA, Candidate
+from mdflow.kernels import building, core_library, loading
+from mdflow.kernels.core_library import checked
+from mdflow.kernels.variational import LARGEST
 
+SOURCE = Path(__file__).with_suffix(".cpp")
 MARGIN = 4  # as in descriptor.h
+FEATURES, SECOND, MOST = 22, 8, 64  # as in core/src/model.h
+
+
+@cache
+def library(*flags: str) -> ctypes.CDLL:
+    """kernels.cpp for a processor with these flags, compiled once and kept."""
+    compiler = building.compiler_command()
+    if compiler is None:
+        raise InputError("Training the refiner needs a C++ compiler; install g++, or name one in $CXX.")
+    sources = [SOURCE, building.CORE / "src" / "heap.cpp", building.CORE / "src" / "team.cpp"]
+    name = building.core_name([*compiler, *flags, SOURCE.read_text(encoding="utf-8")])
+    return loading.kept(name, building.core_command(compiler, flags), list(map(str, sources)))
+
+
+def call(step: str, maps: Sequence[Any], sizes: Sequence[int], *numbers: float) -> None:
+    """Call a function of kernels.cpp."""
+    core_library.call(step, maps, sizes, *numbers, within=library(*loading.core_flags()))
 
 
 class Pair:
@@ -23,9 +46,9 @@ class Pair:
         if not 0 < height * width <= LARGEST:
             raise InputError(f"Expected images of 1 to {LARGEST} pixels, got {height}x{width}; resize them.")
         self.cells = -(-height // 2), -(-width // 2)
-        self.looks = [torch.empty(height + 2 * MARGIN, width + 2 * MARGIN, 8, dtype=torch.uint8) for _ in range(2)]
+        self.looks = [np.empty((height + 2 * MARGIN, width + 2 * MARGIN, 8), np.uint8) for _ in range(2)]
         for image, looks in zip((image1, image2), self.looks, strict=True):
-            pixels = checked("an image", image, (height, width, 4), torch.uint8)
+            pixels = checked("an image", image, (height, width, 4), np.uint8)
             call("describe", [pixels, looks], self.size)
 
     def search(self, flow: np.ndarray, guesses: np.ndarray, sweeps: int, trials: int) -> np.ndarray:
@@ -34,9 +57,9 @@ class Pair:
         It starts from a flow and from `guesses` of the result; in each sweep a cell makes so many trials at random.
         """
         starts = checked("a flow", flow, (2, *self.cells)), checked("guesses", guesses, (2, 2, *self.cells))
-        result = torch.empty_like(starts[1])
+        result = np.empty_like(starts[1])
         call("search", [*self.looks, *starts, result], [*self.size, sweeps, trials])
-        return result.numpy()
+        return result
 
     def vote(
         self, fields: np.ndarray, back: np.ndarray, candidates: Sequence[Candidate], calm: float, weights: np.ndarray
@@ -50,10 +73,10 @@ class Pair:
         hidden, rest = divmod(weights.size - 2 * SECOND, 2 * FEATURES + SECOND + len(candidates))
         if rest or hidden not in range(8, MOST + 1, 8):
             raise InputError(f"{weights.size} weights are no scorer of {len(candidates)} candidates; train one.")
-        result = torch.empty(2, *self.cells, dtype=torch.float32)
+        result = np.empty((2, *self.cells), np.float32)
         maps = [*given, checked("weights", weights, (weights.size,)), result]
         call("vote", maps, [*self.size, len(fields), len(candidates), hidden], float(calm))
-        return result.numpy()
+        return result
 
     def evidence(
         self, fields: np.ndarray, back: np.ndarray, candidates: Sequence[Candidate], calm: float, chosen: np.ndarray
@@ -63,17 +86,17 @@ class Pair:
         Both are NaN for a cell that has no vote.
         """
         given = self._ballots(fields, back, candidates)
-        mask = checked("a mask", chosen, self.cells, torch.bool).flatten()
-        places = torch.where(mask, mask.cumsum(0) - 1, -1).int()
-        result = torch.full((int(mask.sum()), len(candidates), 2 + FEATURES), torch.nan, dtype=torch.float32)
+        mask = checked("a mask", chosen, self.cells, bool).flatten()
+        places = np.where(mask, mask.cumsum() - 1, -1).astype(np.int32)
+        result = np.full((int(mask.sum()), len(candidates), 2 + FEATURES), np.nan, np.float32)
         call("vote_evidence", [*given, places, result], [*self.size, len(fields), len(candidates)], float(calm))
-        return result.numpy()[..., :2], result.numpy()[..., 2:]
+        return result[..., :2], result[..., 2:]
 
-    def _ballots(self, fields: np.ndarray, back: np.ndarray, candidates: Sequence[Candidate]) -> list[torch.Tensor]:
+    def _ballots(self, fields: np.ndarray, back: np.ndarray, candidates: Sequence[Candidate]) -> list[np.ndarray]:
         flows = checked("fields", fields, (max(len(fields), CAMERA + 1), 2, *self.cells))
         if not 0 < len(candidates) <= MOST or not all(0 <= one.field < len(fields) for one in candidates):
             raise InputError(f"The kernel needs 1 to {MOST} candidates of {len(fields)} fields, got {candidates}.")
-        table = torch.tensor(candidates, dtype=torch.int16).int()
+        table = np.array(candidates, np.int16).astype(np.int32)
         return [*self.looks, flows, checked("matches", back, (2, *self.cells)), table]
 
 
@@ -81,7 +104,7 @@ def planar_flow(flow: np.ndarray, back: np.ndarray) -> np.ndarray:
     """Around each cell, the motion of the plane that a flow follows where the matches of image 2 confirm it."""
     cells = flow.shape[-2:]
     given = checked("a flow", flow, (2, *cells)), checked("matches", back, (2, *cells))
-    result = torch.empty_like(given[0])
+    result = np.empty_like(given[0])
     if flow.size:
         call("planar", [*given, result], cells)
-    return result.numpy()
+    return result

@@ -12,6 +12,7 @@ from mdflow.inference.refiner.cells import Grid
 from mdflow.kernels.core_library import call
 from mdflow.networks.last_step import CANDIDATES, FINER, INPUTS, LastStep
 from mdflow.ops.geometry import enlarge
+from scripts.make_weights.refiner import kernels
 from scripts.make_weights.refiner.pipeline import Review, shrunk
 
 POWER = 0.7  # of an error, so that small ones count too
@@ -30,7 +31,7 @@ def evidence_of(review: Review, first: Grid) -> tuple[Tensor, Tensor]:
     """What the step sees (INPUTS,h,w) on the cells of the network's `first` flow, and the camera's flow (2,h,w)."""
     refined = Grid(review.on(first.cell // FINER, review.flow), first.cell // FINER)
     result = torch.empty(INPUTS + 2, *first.flows.shape[1:])
-    call("last_evidence", [*kernel_inputs(review, refined, first), result], [*review.size, first.cell])
+    kernels.call("last_evidence", [*kernel_inputs(review, refined, first), result], [*review.size, first.cell])
     return result[:INPUTS], result[INPUTS:]
 
 

@@ -7,9 +7,8 @@ import cv2
 import numpy as np
 
 from mdflow.data.augment.distractors import waves
-from mdflow.inference.matching import behind_ladderflow
+from mdflow.inference.matching import behind_ladderflow, shipped_network
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.presets import shipped_network
 from mdflow.inference.refiner.cells import Grid
 from scripts.make_weights.refiner.lighting import evenly_lit
 from scripts.make_weights.refiner.missed_objects import with_intruder

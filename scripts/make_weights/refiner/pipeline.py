@@ -22,6 +22,7 @@ from mdflow.inference.predictor import Predictor
 from mdflow.inference.refiner.carrying import better_of, carried
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import (
+    CAMERA,
     PLANAR,
     CameraStep,
     LastStep,
@@ -39,9 +40,7 @@ from mdflow.inference.refiner.plans import (
 from mdflow.inference.refiner.refinement import SMALLEST, gray_levels
 from mdflow.inference.refiner.stored import plan_of
 from mdflow.inference.resolve import name_of
-from mdflow.kernels.refinement import refine_flow
-from mdflow.kernels.review import CAMERA
-from mdflow.kernels.settling import Overlay, rimmed
+from mdflow.kernels.variational import Overlay, refine_flow, rimmed
 from mdflow.ops import camera_step as _camera_step
 from scripts.make_weights.refiner.ambiguities import follow_outlines, hold_overlays
 from scripts.make_weights.refiner.backward import inverse, sketch_back
@@ -86,7 +85,7 @@ class Review:
         for place, step in list(enumerate(plan))[first:]:
             if isinstance(step, Reverse) and count_halvings(plan, self.size):
                 images = self.images[::-1]
-                self.back = Review(*images, pyramid_flow(images, partial(_by_adviser, step.cell), plan, weights))
+                self.back = Review(*images, pyramid_flow(images, partial(_backward_start, step.cell), plan, weights))
             else:
                 self.take(step, weights.get(str(place)))
 
@@ -165,10 +164,8 @@ class Review:
         flow = self.on(step.cell, self.flow)
         if min(flow.shape[1:]) < SMALLEST:
             return flow
-        gray1, gray2 = map(torch.from_numpy, self.grays(step.cell))
-        return refine_flow(
-            gray1, gray2, torch.from_numpy(flow), step.points, step.sweeps, step.softness, FLAT, BEYOND
-        ).numpy()
+        gray1, gray2 = self.grays(step.cell)
+        return refine_flow(gray1, gray2, flow, step.points, step.sweeps, step.softness, FLAT, BEYOND)
 
     def _with_camera_motion(self, cell: int) -> Grid:
         """The flow after a camera step that compares the frames on such cells; a finer flow keeps its own cells."""
@@ -287,7 +284,7 @@ def sketch(predictor: Predictor, image1: np.ndarray, image2: np.ndarray) -> Grid
     return predictor.first_flow(*lit)
 
 
-def _by_adviser(cell: int, image1: np.ndarray, image2: np.ndarray) -> Grid:
+def _backward_start(cell: int, image1: np.ndarray, image2: np.ndarray) -> Grid:
     """The flow from image 1 to image 2 on such cells, as a Reverse finds it for the way back."""
     pixels = Review(image2, image1, Grid(np.empty(0), cell)).pixels(cell)
     return Grid(sketch_back(pixels), cell)

@@ -6,10 +6,12 @@ import cv2
 import numpy as np
 import torch
 
-from mdflow.inference.core.built_in import SCALES, refiner_of, shipped_weights
+from mdflow.inference.core.preset import last_step_weights, refiner_of, shipped
 from mdflow.inference.images import image_tensor
+from mdflow.inference.presets import PRESETS, SHRINK
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import Pyramid
+from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import HEAD, on_cells, trend_of
 from mdflow.networks.network import FlowNetwork
@@ -22,7 +24,7 @@ CELL, STRIDE = 8, 32  # pixels of the images that a FastFlowNet with shrink=2 is
 
 def shrunk_flow(network: FlowNetwork, speed: str, image1: np.ndarray, image2: np.ndarray) -> Grid:
     """The flow that a preset starts from, by a FastFlowNet with shrink=2."""
-    (shrink, least_side, *_), images = SCALES[speed], [image1, image2]
+    shrink, least_side, images = SHRINK[PRESETS[speed].fit], PRESETS[speed].least_side, [image1, image2]
     while shrink > 1 and min(image1.shape[:2]) < least_side * shrink:
         shrink //= 2
     images = [cv2.resize(image, None, fx=2, fy=2) for image in images] if shrink == 1 else images
@@ -38,7 +40,7 @@ def shrunk_flow(network: FlowNetwork, speed: str, image1: np.ndarray, image2: np
 
 def before_last_step(network: FlowNetwork, speed: str, images: Sequence[np.ndarray]) -> tuple[Review, Grid]:
     """A preset's review of two images up to its last step, and the network's flow on that step's cells."""
-    (plan, weights), lit, seen = refiner_of(speed), evenly_lit(*images), []
+    (plan, weights), lit, seen = refiner_of(speed, last=False), evenly_lit(*images), []
 
     def first_flow(image1: np.ndarray, image2: np.ndarray) -> Grid:
         seen.append(shrunk_flow(network, speed, image1, image2))
@@ -48,7 +50,7 @@ def before_last_step(network: FlowNetwork, speed: str, images: Sequence[np.ndarr
     halvings = count_halvings(plan, size)
     review = Review(*lit, pyramid_flow(lit, first_flow, plan, weights) if halvings else first_flow(*lit))
     review.follow(plan[:-1], weights)
-    cell = max(SCALES[speed].cell, CELL << count_halvings([Pyramid()], size))
+    cell = max(PRESETS[speed].last_cell, CELL << count_halvings([Pyramid()], size))
     return review, Grid(review.on(cell, Grid(seen[0].flows, seen[0].cell << halvings)), cell)
 
 
@@ -69,8 +71,7 @@ def behind_head(network: FastFlowNet, images: Sequence[np.ndarray]) -> tuple[Rev
 
 def preset_flow(speed: str, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
     """The flow (2,H,W) of a preset with the shipped weights."""
-    network, last_steps = shipped_weights()
-    review, first = before_last_step(network, speed, (image1, image2))
-    review.flow = after_last_step(review, first, last_steps[speed])
+    review, first = before_last_step(shipped(PRESET_NETWORK), speed, (image1, image2))
+    review.flow = after_last_step(review, first, last_step_weights(speed))
     review.take(refiner_of(speed)[0][-1])
     return review.result(given=(image1, image2))

@@ -10,9 +10,9 @@ from tqdm import tqdm
 
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import PlanarSettle, Settle, Step, Vote
-from mdflow.kernels.review import FEATURES, SECOND
-from mdflow.kernels.settling import EVIDENCE
+from mdflow.kernels.variational import EVIDENCE
 from mdflow.training.muon import Orthogonal
+from scripts.make_weights.refiner.kernels import FEATURES, SECOND
 from scripts.make_weights.refiner.pipeline import Review, shrunk
 from scripts.make_weights.refiner.variational import Settler
 

@@ -3,7 +3,7 @@
 from torch import Tensor
 
 from mdflow.inference.refiner.plans import Settle
-from mdflow.kernels.settling import CLUES
+from mdflow.kernels.variational import CLUES
 from mdflow.networks.solver import relaxed
 from mdflow.networks.variational import LOUD, START, VariationalStep, linear, with_neighbours
 

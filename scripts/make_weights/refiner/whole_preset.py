@@ -14,14 +14,14 @@ from mdflow.config import SupervisedConfig
 from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
 from mdflow.inference.at_speed import AtSpeed
-from mdflow.inference.core.preset import SHRINK
 from mdflow.inference.predictor import Predictor, image_tensor, shrunk_to
+from mdflow.inference.presets import PRESETS, SHRINK
 from mdflow.inference.refiner.plans import Settle, Vote
-from mdflow.inference.refiner.stored import plan_of, with_plan
-from mdflow.inference.resolve import PRESETS
+from mdflow.inference.refiner.stored import plan_of
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.losses import supervised_loss
+from scripts.make_weights.refiner.files import with_plan
 from scripts.make_weights.refiner.lighting import evenly_lit
 from scripts.make_weights.refiner.pipeline import Review, sketch
 from scripts.make_weights.refiner.train import (

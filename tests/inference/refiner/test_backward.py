@@ -5,7 +5,7 @@ import numpy as np
 import pytest
 import torch
 
-from mdflow.inference.core.preset import adviser
+from mdflow.inference.core.preset import shipped
 from mdflow.inference.refiner.plans import PLANS, Settle, Vote, weights_of
 from scripts.make_weights.refiner.backward import inverse, sketch_back
 
@@ -21,7 +21,7 @@ def test_the_inverse_leads_back_and_leaves_what_is_uncovered_to_the_other_flow()
 
 
 def test_the_sketch_goes_back_in_cells_and_draws_no_random_number():
-    adviser.cache_clear()
+    shipped.cache_clear()
     state = torch.get_rng_state()
     flow = sketch_back([cv2.cvtColor(image, cv2.COLOR_RGB2RGBA) for image in (ONE, TWO)])
     assert flow.shape == (2, 50, 76)

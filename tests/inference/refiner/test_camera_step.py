@@ -17,10 +17,10 @@ from mdflow.inference.core.choice import exported_plan
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import PLANS, CameraStep
-from mdflow.inference.refiner.stored import plan_in, released
-from mdflow.kernels.core_library import library
+from mdflow.inference.refiner.stored import parsed
+from mdflow.kernels.core_library import has_core, library
 from mdflow.kernels.native import without_kernels
-from mdflow.kernels.review import has_review
+from mdflow.migrations.refiners import unstored_plan
 from mdflow.networks.checkpoint import load_network, save_network
 from mdflow.networks.head_frames import KernelFrames, TensorFrames
 from mdflow.networks.sizes import on_binned_video
@@ -29,7 +29,7 @@ from scripts.make_weights.refiner.pipeline import Review
 from scripts.make_weights.refiner.preset import preset_flow
 from teachers import load
 
-needs_core = pytest.mark.skipif(not has_review(), reason="needs a compiler")
+needs_core = pytest.mark.skipif(not has_core(), reason="needs a compiler")
 HEIGHT, WIDTH, HORIZON, PAN = 384, 960, 200, 6
 SKY = np.s_[: HORIZON - 24, : WIDTH - 24]
 LIMITS_OF_RELEASE = (0.3, 0.8), (0.05, 0.25), (0.06, 0.12), (0.125, 0.375)
@@ -357,4 +357,4 @@ def test_track_and_interpolate_have_the_switch(compressed, tmp_path, monkeypatch
 
 
 def test_the_refiners_of_the_first_release_go_without_it():
-    assert not any(isinstance(step, CameraStep) for speed in PLANS for step in plan_in(released(speed), speed))
+    assert not any(isinstance(step, CameraStep) for speed in PLANS for step in parsed(unstored_plan(speed)))

@@ -6,15 +6,15 @@ import pytest
 import torch
 
 from mdflow import Predictor
-from mdflow.inference.presets import shipped_network
-from mdflow.kernels.review import has_review
+from mdflow.inference.matching import shipped_network
+from mdflow.kernels.core_library import has_core
 from scripts.make_weights.refiner.ambiguities import follow_outlines, hold_overlays
 from scripts.make_weights.refiner.grids import halved
 from scripts.make_weights.refiner.lighting import evenly_lit
 from scripts.make_weights.refiner.preset import preset_flow
 from scripts.make_weights.refiner.special_cases import unless_worse
 
-pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
+pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
 SIZE, INNER = (160, 224), np.s_[16:-16, 16:-16]
 ROWS, COLUMNS = np.indices(SIZE)
 

@@ -7,14 +7,14 @@ import torch
 from mdflow.errors import InputError
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import PlanarSettle, Search
-from mdflow.kernels.review import has_review
-from mdflow.kernels.settling import EVIDENCE
+from mdflow.kernels.core_library import has_core
+from mdflow.kernels.variational import EVIDENCE
 from scripts.make_weights.refiner.kernels import planar_flow
 from scripts.make_weights.refiner.pipeline import Review
 from scripts.make_weights.refiner.train import Lesson, settling_loss, settling_patches
 from scripts.make_weights.refiner.variational import Settler
 
-pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
+pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
 ROWS, COLUMNS = np.indices((41, 62), np.float32)
 
 

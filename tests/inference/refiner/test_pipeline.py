@@ -11,13 +11,13 @@ from mdflow.errors import InputError
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.refiner.cells import Grid, grid_of
 from mdflow.inference.refiner.plans import PLANS
+from mdflow.kernels.core_library import has_core
 from mdflow.kernels.native import without_kernels
-from mdflow.kernels.review import has_review
 from mdflow.ops.padding import FITS
 from scripts.make_weights.refiner.pipeline import camera_motion, reviewed
 from teachers import load
 
-pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
+pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler and AVX2")
 speeds = pytest.mark.parametrize("speed", PLANS)
 
 

@@ -6,15 +6,17 @@ import pytest
 
 from mdflow import Predictor
 from mdflow.inference.core.choice import exported_plan
+from mdflow.inference.core.plan import packed
 from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.refiner.plans import PLANS, Pyramid
-from mdflow.inference.refiner.stored import plan_of, with_plan
-from mdflow.kernels.review import has_review
+from mdflow.inference.refiner.stored import plan_of
+from mdflow.kernels.core_library import has_core
+from scripts.make_weights.refiner.files import with_plan
 from scripts.make_weights.refiner.pipeline import count_halvings, sketch
 from scripts.make_weights.refiner.preset import preset_flow
 from teachers import load
 
-pytestmark = pytest.mark.skipif(not has_review(), reason="needs a compiler")
+pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
 
 
 def texture(height, width, seed):
@@ -48,7 +50,7 @@ def test_a_fast_thing_is_kept_at_4k_and_a_stored_plan_goes_without_the_pyramid(s
     predictor, (plan, weights) = behind_ladderflow(speed), plan_of(speed)
     assert all(error(one(*pair)[inside], way) < 1 for one in (predictor, Predictor(speed=speed)))
     predictor.network._refiners = {speed: with_plan([one for one in plan if not isinstance(one, Pyramid)], weights)}
-    assert exported_plan(predictor.network, speed, "half").version == 5
+    assert packed({speed: exported_plan(predictor.network, speed, "half")})[8] == 5
     assert error(predictor(*pair)[inside], way) > 5
 
 

@@ -6,10 +6,10 @@ import pytest
 
 from mdflow import Predictor
 from mdflow.inference.refiner.plans import PLANS
-from mdflow.kernels.review import has_review
+from mdflow.kernels.core_library import has_core
 from scripts.make_weights.refiner.special_cases import kept_where_exact, with_still_ground
 
-reviewed = pytest.mark.skipif(not has_review(), reason="needs a compiler and AVX2")
+reviewed = pytest.mark.skipif(not has_core(), reason="needs a compiler and AVX2")
 SIZE = (160, 224)
 
 
