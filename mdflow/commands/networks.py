@@ -36,8 +36,10 @@ def run(arguments: argparse.Namespace) -> None:
         require_known(name)
     names = [named(name, KNOWN) for name in arguments.names] or KNOWN
     if arguments.check:
+        from mdflow.deployment.deployable import check_deployable
+
         for name in names:
-            print(deployment_of(name))
+            print(f"{name}: {check_deployable(untrained(name))}")
         return
     size = tuple(arguments.size)
     giga = f"multiply-adds at {size[0]}x{size[1]}"
@@ -52,25 +54,6 @@ def run(arguments: argparse.Namespace) -> None:
     for name in names:
         for variant, weights in published_weights.WEIGHTS.get(name, {}).items():
             print(f"{name}=published:{variant} downloads {weights.origin}; {weights.licence}.")
-
-
-def deployment_of(name: str) -> str:
-    """What stands in the way of exporting and quantising a network or release, in sentences."""
-    from mdflow.deployment.deployable import check_deployable
-
-    found = check_deployable(untrained(name))
-    lines = [f"{name}: {found.obstacle or 'it can be exported.'}"]
-    if found.integers:
-        lines.append(
-            f"  {len(found.integers)} convolutions, {found.share:.1f} % of the multiply-adds, can be quantised."
-        )
-    else:
-        lines.append("  It has no convolution that can be quantised.")
-    if found.floats:
-        lines.append(
-            f"  Kept in float: {', '.join(found.floats)}, and all layers without weights except the local correlation."
-        )
-    return "\n".join(lines)
 
 
 def cost_line(name: str, size: tuple[int, int]) -> list[str]:

@@ -127,12 +127,9 @@ def open_weights(name: str, checkpoint: str | None, options: list[str]) -> "Flow
 
 def open_setup(setup: Setup) -> "FlowNetwork | ExportedNetwork":
     if _is_for_core(setup.weights):
-        from mdflow.deployment.core_binning import binning_in
         from mdflow.deployment.core_file import CoreFile
 
-        file = CoreFile(path := Path(str(setup.weights)), setup.speed, setup.background, setup.camera_step)
-        file._binning = binning_in(path.read_bytes())
-        return file
+        return CoreFile(Path(str(setup.weights)), setup.speed, setup.background, setup.camera_step)
     return OnnxPredictor(str(setup.weights)) if is_exported(setup.weights) else network_of_setup(setup)
 
 

@@ -13,10 +13,9 @@ from collections.abc import Mapping
 from importlib.resources import files
 from pathlib import Path
 
-from mdflow.deployment.core_binning import binning_in
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.errors import InputError
-from mdflow.inference.core.plan import Plan, packed
+from mdflow.inference.core.plan import Plan, binning_in, packed
 from mdflow.migrations.outputs import page_files
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.ownership import Layout

@@ -9,6 +9,7 @@ import numpy as np
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError
+from mdflow.inference.core.plan import binning_in
 from mdflow.kernels import core_library
 from mdflow.kernels.building import PRESETS
 from mdflow.ops.directions import BothDirections, JudgedDirections
@@ -21,6 +22,7 @@ class CoreFile(ExportedNetwork):
         if core_library.library() is None:
             raise InputError(f"'{path}' needs the C library; install g++, or give the .safetensors file in its place.")
         self.context = core_library.open_context(path, core_library.count_threads(), background, speed, camera_step)
+        self._binning = 1 if path == PRESETS else binning_in(path.read_bytes())
 
     def _flow(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None) -> np.ndarray:
         return self._compute([image1, image2], ["flow"], before)[0]

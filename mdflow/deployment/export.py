@@ -7,16 +7,14 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
-from unittest.mock import patch
 
 import numpy as np
 import torch
-import torch.fx.config
 from torch import Tensor, nn
 from torch.export import Dim, ExportedProgram
 
 from mdflow.data.sample import Sample
-from mdflow.deployment import steps as _steps
+from mdflow.deployment import steps
 from mdflow.deployment.frame import CORE_INPUTS, CORE_OUTPUT, LONGEST_SIDE, put_in_frame
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError, missing
@@ -110,8 +108,10 @@ def traced(network: FlowNetwork, size: Size, dynamic: bool):  # onnx is optional
     # Multiples of the stride by declaration: the sizes of all levels then follow without a case.
     free = {2: stride * Dim("rows", min=2), 3: stride * Dim("columns", min=2)}
     whole = LastFlow(network.cpu()).eval()
+    # With free sizes, the entries of the cache of shapes take longer to check than they save.
+    caching = torch._dynamo.config.patch(fake_tensor_cache_enabled=not dynamic)
     try:
-        with torch.no_grad(), without_asides(), _lean_tracing(dynamic):
+        with _EXPORTING, torch.no_grad(), without_asides(), caching:
             if dynamic and longest_side_of(network):
                 return _by_steps(cast(LadderFlow, network))
             images = _blank(rows * stride, columns * stride)
@@ -130,11 +130,11 @@ def _blank(height: int, width: int) -> tuple[Tensor, ...]:
 def _by_steps(network: LadderFlow) -> "ModelProto":
     """`traced` of LadderFlow for any size."""
     # At this size no level has a side of 1 or equals the next, which the exporter would take for a rule.
-    images, step = _blank(72 * network.stride, 136 * network.stride), _steps.Step(network)
-    model = _exported(_steps.captured(LastFlow(_steps.without_steps(network)), images), CORE_INPUTS, [CORE_OUTPUT])
-    programs = {f"Step{width}": _steps.captured(step, step.example(width)) for width in _steps.WIDTHS}
-    steps = {name: _exported(program, _steps.INPUTS, _steps.OUTPUTS) for name, program in programs.items()}
-    return _steps.with_steps(model, steps)
+    images, step = _blank(72 * network.stride, 136 * network.stride), steps.Step(network)
+    model = _exported(steps.captured(LastFlow(steps.without_steps(network)), images), CORE_INPUTS, [CORE_OUTPUT])
+    programs = {f"Step{width}": steps.captured(step, step.example(width)) for width in steps.WIDTHS}
+    parts = {name: _exported(program, steps.INPUTS, steps.OUTPUTS) for name, program in programs.items()}
+    return steps.with_steps(model, parts)
 
 
 def _with_traced_head(network: FlowNetwork, **options: Any) -> "ModelProto":
@@ -143,7 +143,7 @@ def _with_traced_head(network: FlowNetwork, **options: Any) -> "ModelProto":
 
     calls: list[dict[str, Any]] = []
     model = _exported(LastFlow(without_head(network, calls)).eval(), CORE_INPUTS, [CORE_OUTPUT], **options)
-    return _steps.with_steps(model, {"Head": traced_head(network, calls[-1], OPSET, FOLDED)}) if calls else model
+    return steps.with_steps(model, {"Head": traced_head(network, calls[-1], OPSET, FOLDED)}) if calls else model
 
 
 def _exported(
@@ -175,27 +175,6 @@ def without_asides() -> Iterator[None]:
     finally:
         for logger, level in zip(loggers, before, strict=True):
             logger.setLevel(level)
-
-
-@contextmanager
-def _lean_tracing(dynamic: bool) -> Iterator[None]:
-    """Within, this thread's exporter records no source lines, which a file does not keep.
-
-    With `dynamic` sizes it also goes without its cache of shapes, whose entries take longer to check than they save.
-    """
-    exporter = threading.current_thread()
-
-    class InThisThread:
-        def __bool__(self) -> bool:
-            return threading.current_thread() is exporter or bool(usual)
-
-    with _EXPORTING:
-        usual = getattr(torch.fx.config, "do_not_emit_stack_traces", False)
-        with (
-            patch("torch.fx.config.do_not_emit_stack_traces", InThisThread(), create=True),
-            torch._dynamo.config.patch(fake_tensor_cache_enabled=not dynamic),
-        ):
-            yield
 
 
 def obstacle(error: BaseException, network: FlowNetwork) -> str:

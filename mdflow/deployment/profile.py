@@ -1,8 +1,8 @@
 """What a network costs: its parameters, multiply-adds and memory, counted without computing anything."""
 
 import weakref
-from collections.abc import Callable, Iterable
-from contextlib import AbstractContextManager, nullcontext
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager, nullcontext
 from typing import Any, NamedTuple
 
 import torch
@@ -37,28 +37,24 @@ def measure_cost(name: str, options: dict[str, object], size: Size) -> Cost:
 
     Raises InputError for an unknown name or option, and for a size off the network's stride.
     """
-    with _counting(name):
-        network = countable(name, options)
+    with countable(name, options, size) as (network, run):
         parameters = sum(parameter.numel() for parameter in network.parameters())
-        if not parameters:
-            return Cost(0, 0, network.stride)
+        return Cost(parameters, count_multiply_adds(run) if parameters else 0, network.stride)
+
+
+@contextmanager
+def countable(name: str, options: dict[str, object], size: Size) -> Iterator[tuple[FlowNetwork, Callable[[], object]]]:
+    """The network with those of the options COUNTED that it has, and a function that runs it on one pair.
+
+    Our networks have shapes and no values here; a user's own code may need the values.
+    """
+    with nullcontext() if is_code(name) else FakeTensorMode():
+        if is_code(name):
+            network = untrained(name, **options).eval()
+        else:
+            network = create(name, **options | {key: COUNTED[key] for key in COUNTED if key in options_of(name)}).eval()
         images = torch.empty(2, 1, 3, *size)
-        multiply_adds = count_multiply_adds(lambda: network(*images, last_only=True))
-    return Cost(parameters, multiply_adds, network.stride)
-
-
-def _counting(name: str) -> AbstractContextManager[object]:
-    """Within, our networks have shapes and no values; other code may need the values."""
-    return nullcontext() if is_code(name) else FakeTensorMode()
-
-
-def countable(name: str, options: dict[str, object]) -> FlowNetwork:
-    """The network in evaluation mode, with those of the options COUNTED that it has."""
-    if is_code(name):
-        return untrained(name, **options).eval()
-    known = options_of(name)
-    most = {option: value for option, value in COUNTED.items() if option in known}
-    return create(name, **{**options, **most}).eval()
+        yield network, torch.no_grad()(lambda: network(*images, last_only=True))
 
 
 def count_multiply_adds(compute: Callable[[], object]) -> int:
@@ -67,17 +63,16 @@ def count_multiply_adds(compute: Callable[[], object]) -> int:
     A correlation is one multiply-add for each channel of each displacement. Not counted is what is cheap
     beside these: activations, norms, warping, RAFT's lookups.
     """
-    return sum(count_by_module(compute).get("Global", {}).values())
+    return count_by_module(compute).get("Global", 0)
 
 
-def count_by_module(compute: Callable[[], object]) -> dict[str, dict[str, int]]:
-    """The same by module (class name and path; "Global" is all) and by kind of operation."""
+def count_by_module(compute: Callable[[], object]) -> dict[str, int]:
+    """The same for each module, by its class name and path; "Global" is all."""
     # The plain local correlation takes the mean of a product over the channels; no other mean comes near its size.
     counter = FlopCounterMode(display=False, custom_mapping={torch.ops.aten.mean: count_mean})
     with torch.no_grad(), backend("plain"), without_kernels(), counter:
         compute()
-    counts = counter.get_flop_counts()
-    return {name: {str(kind): count // 2 for kind, count in kinds.items()} for name, kinds in counts.items()}
+    return {name: sum(kinds.values()) // 2 for name, kinds in counter.get_flop_counts().items()}
 
 
 def block_costs(name: str, options: dict[str, object], size: Size) -> tuple[dict[str, int], int]:
@@ -86,39 +81,35 @@ def block_costs(name: str, options: dict[str, object], size: Size) -> tuple[dict
     A block is a child of the network; what the network computes outside of them is "elsewhere". The memory is that of
     PyTorch without gradients, weights and images left out, RAFT's with the costs of all pairs.
     """
-    with _counting(name):
-        network = countable(name, options)
-        images = torch.empty(2, 1, 3, *size)
-        memory = PeakMemory()
-        with torch.no_grad(), memory:
-            network(*images, last_only=True)
-        counts = count_by_module(lambda: network(*images, last_only=True))
+    with countable(name, options, size) as (network, run):
+        with PeakMemory() as memory:
+            run()
+        counts = count_by_module(run)
     root = type(network).__name__
-    totals = {key: sum(kinds.values()) for key, kinds in counts.items()}
-    blocks = {child: totals.get(f"{root}.{child}", 0) for child, _ in network.named_children()}
+    blocks = {child: counts.get(f"{root}.{child}", 0) for child, _ in network.named_children()}
     blocks = {child: count for child, count in blocks.items() if count}
-    return blocks | {"elsewhere": totals.get("Global", 0) - sum(blocks.values())}, memory.peak
+    return blocks | {"elsewhere": counts.get("Global", 0) - sum(blocks.values())}, memory.peak
 
 
 def shares_of_modules(network: FlowNetwork, names: Iterable[str]) -> dict[str, float]:
     """The percent of all multiply-adds that each named module of the network computes, counted at a small size."""
     images = torch.zeros(2, 1, 3, *(2 * max(network.stride, 32),) * 2)
     counts = count_by_module(lambda: network(*images, last_only=True))
-    everything = max(sum(counts.get("Global", {}).values()), 1)
+    everything = max(counts.get("Global", 0), 1)
     root = type(network).__name__
-    return {name: 100 * sum(counts.get(f"{root}.{name}", {}).values()) / everything for name in names}
+    return {name: 100 * counts.get(f"{root}.{name}", 0) / everything for name in names}
 
 
 def count_operations(name: str, options: dict[str, object], size: Size) -> int:
     """The tensor operations for one pair, each of which a GPU has to launch. A cost volume is one, and a view none."""
-    with _counting(name):
-        network, images, counter = countable(name, options), torch.empty(2, 1, 3, *size), _Operations()
+    counter = _Operations()
+    with countable(name, options, size) as (network, run):
         for layer in network.modules():
             if isinstance(layer, LocalCorrelation):
                 layer.register_forward_pre_hook(counter.begin_one)
                 layer.register_forward_hook(counter.end_one)
-        with torch.no_grad(), without_kernels(), counter:
-            network(*images, last_only=True)
+        with without_kernels(), counter:
+            run()
     return counter.count
 
 

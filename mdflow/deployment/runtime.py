@@ -58,10 +58,16 @@ class ExportedNetwork(ABC):
         if not hasattr(image1, "permute"):  # a tensor's
             frames = rgb_arrays(image1, image2)
             return JudgedDirections.of(checked(self(*frames), self(*frames[::-1])), *frames)
-        from mdflow.inference.predictor import image_tensor  # here, for it needs PyTorch
+        import torch
 
-        both = _as_tensors(self.both(_from_tensor(image1), _from_tensor(image2)))
-        return JudgedDirections.of(both, image_tensor(image1).cpu(), image_tensor(image2).cpu())
+        from mdflow.inference.images import image_tensor, rgb_batch
+
+        pair = [image_tensor(image).cpu() for image in (image1, image2)]
+        if len(pair[0]) != 1 or len(pair[1]) != 1:
+            raise InputError(f"The file takes one pair at a time, so tensors (1,3,H,W); got {tuple(image1.shape)}.")
+        found = self.both(*(rgb_batch(image)[0] for image in pair))
+        planes = (torch.from_numpy(np.atleast_3d(one)).permute(2, 0, 1)[None].float() for one in found[:4])
+        return JudgedDirections.of(BothDirections(*planes), *pair)
 
 
 class OnnxPredictor(ExportedNetwork):
@@ -92,8 +98,8 @@ class OnnxPredictor(ExportedNetwork):
         height, width = image1.shape[:2]
         self._check_levels(height, width)
         margins = self._margins(height, width)
-        around = ((0, 0), (0, 0), *margins)
-        planes = [np.pad(_planes(image), around, mode="edge") for image in (image1, image2)]
+        planes = [np.ascontiguousarray(image.transpose(2, 0, 1)[None]) for image in (image1, image2)]
+        planes = [np.pad(plane, ((0, 0), (0, 0), *margins), mode="edge") for plane in planes]
         if self.takes_floats:
             planes = [plane.astype(np.float32) / WHITE["uint8"] for plane in planes]
         (flow,) = self.session.run(None, dict(zip(INPUTS, planes, strict=True)))
@@ -152,26 +158,3 @@ def confined_cores() -> int:
     """
     usable = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else 0
     return usable if usable != os.cpu_count() else 0
-
-
-def _planes(image: np.ndarray) -> np.ndarray:
-    """(H,W,3) as the file wants it, (1,3,H,W)."""
-    return np.ascontiguousarray(image.transpose(2, 0, 1)[None])
-
-
-def _from_tensor(image: "Tensor") -> np.ndarray:
-    """A (1,3,H,W) tensor, uint8 or float in [0,1], as an (H,W,3) uint8 array."""
-    if image.dim() != 4 or len(image) != 1:
-        raise InputError(f"The file takes one pair at a time, so tensors (1,3,H,W); got {tuple(image.shape)}.")
-    from mdflow.inference.predictor import image_tensor  # here, for it needs PyTorch
-
-    image = (255 * image_tensor(image)).round().clamp(0, 255).byte()
-    return image[0].permute(1, 2, 0).cpu().numpy()
-
-
-def _as_tensors(both: BothDirections) -> BothDirections:
-    """Flows (H,W,2) and masks (H,W) as tensors (1,2,H,W) and (1,1,H,W)."""
-    import torch
-
-    flows = (torch.from_numpy(flow).permute(2, 0, 1)[None] for flow in both[:2])
-    return BothDirections(*flows, *(torch.from_numpy(mask)[None, None].float() for mask in both[2:]))

@@ -14,7 +14,7 @@ from mdflow.deployment.traced_head import ForOnnx
 from mdflow.networks.layers import subtract_mean
 from mdflow.networks.pooling import binned
 from mdflow.networks.zero import ZeroFlow
-from mdflow.ops.geometry import enlarge
+from mdflow.ops.geometry import FOR_ONNX, enlarge
 
 
 class Centring(ZeroFlow):
@@ -37,11 +37,10 @@ def test_the_mean_of_a_large_binned_frame_is_exact_even_without_the_private_rule
 
 def test_other_threads_do_not_see_what_an_export_changes():
     def seen():
-        flags = torch.compiler.is_exporting(), bool(torch.fx.config.do_not_emit_stack_traces)
-        return *flags, torch.autocast, torch.Tensor.unflatten
+        return torch.compiler.is_exporting(), FOR_ONNX.get(), torch.autocast, torch.Tensor.unflatten
 
     before = seen()
-    with export._lean_tracing(dynamic=True), ForOnnx(), ThreadPoolExecutor(1) as other:
+    with ForOnnx(), ThreadPoolExecutor(1) as other:
         assert other.submit(seen).result() == before != seen()
 
 

@@ -69,6 +69,22 @@ def version_of(step: PackedStep) -> int:
     return max(step.version, min(version for version, last in LAST_KINDS.items() if step.kind <= last))
 
 
+def binning_in(content: bytes) -> int:
+    """The binning of a file's first plan, which the core does not tell; 1 for a damaged file, which it refuses."""
+    if len(content) < HEADER + 4:
+        return 1
+    version, _, checksum, arrays = struct.unpack_from("<4I", content, len(MAGIC))
+    if version < WITH_BINNING or checksum != zlib.adler32(content[HEADER:]):
+        return 1
+    place = HEADER + 4
+    for _ in range(arrays):
+        bits, count = struct.unpack_from("<2i", content, place)
+        place += 8 + -(-bits * count // 32) * 4
+    # The number of plans, a name and the number of steps; then a step's kind, cell, weights and eight options.
+    kind, *settings = struct.unpack_from("<11i", content, place + 24)
+    return int(settings[-1]) if kind == Kind.FASTFLOWNET else 1
+
+
 def stored(weights: np.ndarray) -> bytes:
     """An array of the file, in 16 bits if that loses nothing."""
     with np.errstate(over="ignore"):
