@@ -31,21 +31,16 @@ WELL_TRAINED = 0.8  # times DIS's error on rendered scenes: below it the full le
 
 def predictor_of(network: FlowNetwork) -> Predictor:
     """The predictor of a network, or of the preset that it wraps."""
-    return Predictor(network.network, speed=network.speed) if isinstance(network, AtSpeed) else Predictor(network)
+    return network.predictor() if isinstance(network, AtSpeed) else Predictor(network)
 
 
 def digest_of(network: FlowNetwork) -> bytes:
     """A hash of all that decides a network's or a preset's flow."""
-    speed = None
     if isinstance(network, AtSpeed):
-        if network.network is None:
-            return network.speed.encode()
-        network, speed = network.network, network.speed
-    digest = hashlib.sha256(f"{network.description()}{speed}".encode())
+        return network.speed.encode()
+    digest = hashlib.sha256(str(network.description()).encode())
     for weights in network.state_dict().values():
         digest.update(zlib.crc32(weights.float().cpu().numpy().tobytes()).to_bytes(4))  # SHA-256 of all is slow
-    for steps in network._refiners.values():
-        digest.update(b"".join(step.tobytes() for step in steps.values()))
     return digest.digest()
 
 

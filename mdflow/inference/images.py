@@ -9,7 +9,8 @@ from mdflow.data.limits import check_pixels
 from mdflow.errors import InputError
 from mdflow.inference.refiner.refinement import gray_levels
 from mdflow.networks.calling import HIGHEST, LOWEST, remedy_for
-from mdflow.ops.padding import Size
+from mdflow.ops.geometry import interpolated
+from mdflow.ops.padding import Fit, Size, resize
 
 Image = np.ndarray | Tensor
 
@@ -59,6 +60,26 @@ def shrunk_to(image: np.ndarray, size: Size) -> np.ndarray:
     if len(half) > 1.5 * size[0]:  # or fine patterns would turn into coarse ones
         half = cv2.GaussianBlur(half, (3, 3), 0, borderType=cv2.BORDER_REPLICATE)
     return cv2.resize(half, size[::-1])
+
+
+class Stretch(Fit):
+    """The fit "resize" as MDFlow's evaluation has it: frames and flow are resized bilinearly, without antialiasing."""
+
+    def apply(self, image: Tensor) -> Tensor:
+        """Image (B,3,H,W) at the size `inner`."""
+        return interpolated(image, self.inner, antialias=False)
+
+    def undo(self, flow: Tensor) -> Tensor:
+        """The network's flow (B,2,h,w) on the original frames, in their pixels."""
+        scale = flow.new_tensor([self.original[1] / self.inner[1], self.original[0] / self.inner[0]])
+        return interpolated((flow * scale.view(1, 2, 1, 1)).contiguous(), self.original, antialias=False)
+
+
+def stretch(original: Size, stride: int, size: Size | None = None) -> Fit:
+    """As `resize`, whose antialiasing stays only from a factor of two on: beyond it pixels would be skipped."""
+    fit = resize(original, stride, size)
+    factor = max(max(sides) / min(sides) for sides in zip(original, fit.inner, strict=True))
+    return Stretch(original, fit.inner) if 1 < factor < 2 else fit
 
 
 def size_of(image: Image) -> Size:

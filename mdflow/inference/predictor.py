@@ -30,13 +30,13 @@ from mdflow.inference.images import (
     rgb_batch,
     shrunk_to,
     size_of,
+    stretch,
 )
 from mdflow.inference.refiner.cells import Grid, grid_of
 from mdflow.inference.refiner.refinement import refine_planes
 from mdflow.inference.refiner.stored import plan_of
 from mdflow.inference.resolve import name_of, resolve
 from mdflow.inference.setup import SHRUNK_TO, Setup
-from mdflow.inference.stretching import stretch
 from mdflow.kernels.core_library import binding, has_core
 from mdflow.networks.head import without_camera_step
 from mdflow.networks.modes import evaluating

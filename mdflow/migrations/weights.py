@@ -1,10 +1,15 @@
-"""The options of networks whose files do not name them.
+"""What earlier files of weights leave out: options of their network, and the limits of a head.
 
 Files of weights name every option of their network, so that no change of a default changes their flow. Those written
 up to commit 2b92996 name only the options that were given; published checkpoints name none. For the rest they mean the
 values below, for good. An option that is added to a network gets an entry here too: the value that changes nothing. A
 new network needs none until then.
 """
+
+from collections.abc import Mapping
+
+import torch
+from torch import Tensor
 
 RAFT = {
     "iterations": 12,
@@ -74,3 +79,8 @@ UNNAMED: dict[str, dict[str, object]] = {
 def all_options(name: str, named: dict[str, object]) -> dict[str, object]:
     """Every option of the network in a file that names some of them."""
     return {**UNNAMED.get(name, {}), **named}
+
+
+def with_limits(state: Mapping[str, Tensor], prefix: str) -> dict[str, Tensor]:
+    """A state dict with a head under a prefix. The first heads had no `still_limits`, and get limits of zero."""
+    return {f"{prefix}still_limits": torch.zeros(4, 2), **state}

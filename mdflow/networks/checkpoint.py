@@ -15,10 +15,10 @@ from safetensors.torch import load, save
 from torch import Tensor
 
 from mdflow.errors import InputError
-from mdflow.migrations.weights import all_options
+from mdflow.migrations.weights import all_options, with_limits
 from mdflow.networks import create
 from mdflow.networks.fastflownet import FastFlowNet
-from mdflow.networks.head import HEAD, Head, empty_head, with_limits
+from mdflow.networks.head import HEAD, Head, empty_head
 from mdflow.networks.network import NOTE, FlowNetwork
 from mdflow.networks.own import OWN, holder_of_weights, is_code, refuse_own
 from mdflow.networks.quantized import quantized_like

@@ -17,6 +17,7 @@ from safetensors.numpy import load_file
 from torch import Tensor, nn
 
 from mdflow.kernels.variational import CLUES
+from mdflow.migrations.weights import with_limits
 from mdflow.networks import last_step
 from mdflow.networks.head_frames import KernelFrames, TensorFrames, frames_for
 from mdflow.networks.last_step import LastStep
@@ -201,11 +202,6 @@ def without_camera_step(network: Module) -> Module:
         name: None if part is None else without_camera_step(part) for name, part in network._modules.items()
     }
     return other
-
-
-def with_limits(state: Mapping[str, Tensor], prefix: str) -> dict[str, Tensor]:
-    """A state dict that has a head's keys under a prefix, with limits of zero if it has none."""
-    return {f"{prefix}still_limits": torch.zeros(len(NO_LIMITS), 2), **state}
 
 
 def empty_head() -> Head:

@@ -67,7 +67,7 @@ def rows_of(networks: Mapping[str, Learned], validation: ByReference) -> dict[st
         {DIS: (create("dis"), "pad")} if all(min(one.image1.shape[:2]) >= SMALLEST for one in validation.pairs) else {}
     )
     if not isinstance(validation, ByClassicalReference):
-        rows[FAST] = AtSpeed(None, "fast"), "pad"
+        rows[FAST] = AtSpeed("fast"), "pad"
     for role, one in networks.items():
         first, last = ("start", "trained") if role == "network" else (f"{role} at the start", role)
         flag = "" if one.fit == "pad" else f", --fit {one.fit}"

@@ -16,7 +16,6 @@ from mdflow.config import OptimiserConfig, RunConfig
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample
 from mdflow.evaluation.examine import Examination, Examiner
-from mdflow.inference.at_speed import AtSpeed
 from mdflow.inference.matching import shipped_network
 from mdflow.inference.refiner.plans import WEIGHTS
 from mdflow.networks.network import FlowNetwork
@@ -30,7 +29,7 @@ from scripts.make_weights.refiner.noisy_pairs import dots_in_eddies, with_grain
 from scripts.make_weights.refiner.occluders import Labelled
 from scripts.make_weights.refiner.pairs import pairs_of
 from scripts.make_weights.refiner.plain_scenes import drifting_spots
-from scripts.make_weights.refiner.whole_preset import Learner, losses, network_of
+from scripts.make_weights.refiner.whole_preset import Learner, WithNetwork, losses
 
 SPEED = "balanced"
 DOTS, GRAIN = 0.05, 0.08  # the share of all pairs, and of the rendered ones
@@ -73,12 +72,12 @@ def main() -> None:
     steps = arguments.steps
     config = RunConfig(out=arguments.folder, steps=steps, score_every=steps, device="cpu", optimiser=OPTIMISER)
     scenes = list(pairs_of(arguments.pairs, None, config.seed, arguments.scenes))
-    learner = Learner(AtSpeed(network, SPEED), partial(pair_of, scenes), first_place=1)
+    learner = Learner(WithNetwork(network, SPEED), partial(pair_of, scenes), first_place=1)
     step, stream = lambda batch, _: losses(learner, batch), partial(learner.batches, config.batch_size)
     optimiser = make_optimiser(learner.steps, OPTIMISER)
     with open_run(config, resume=True) as folder:
         train(learner, step, stream, examine, config, steps, folder, "noise", optimiser=optimiser)
-    end = network_of(learner.preset())._refiners[SPEED]
+    end = learner.preset().network._refiners[SPEED]
     weights = {place: first + TRUST * (end[place] - first) for place, first in start.items()}
     write_trained(SPEED, arguments.folder, weights)
 

@@ -43,7 +43,7 @@ def hidden_weights(tmp_path, monkeypatch):
     for module, name in (
         ("mdflow.networks.checkpoint", "safe_open"),
         ("mdflow.networks.head", "load_file"),
-        ("mdflow.inference.refiner.stored", "load_file"),
+        ("mdflow.inference.core.preset", "load_file"),
         ("mdflow.inference.refiner.plans", "load_file"),
     ):
         monkeypatch.setattr(f"{module}.{name}", guarded(getattr(import_module(module), name)))

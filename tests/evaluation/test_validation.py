@@ -19,10 +19,8 @@ from mdflow.evaluation.by_reference import ByReference, Measured
 from mdflow.evaluation.reference import VIEWS, flow_in_view, inside_frame, reliable, with_median
 from mdflow.evaluation.validation import digest_of
 from mdflow.inference.at_speed import AtSpeed
-from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.networks import create
 from mdflow.networks.sizes import SIZES, size_of
-from scripts.make_weights.refiner.files import with_plan
 from teachers import load
 
 
@@ -214,12 +212,5 @@ def test_each_view_gives_the_flow_of_the_frames_as_they_are(view):
     assert np.median(flow, (0, 1)) == pytest.approx([-4, 3], abs=0.1)
 
 
-def test_presets_that_share_a_network_are_told_apart_by_speed_and_refiner():
-    network = load("ladderflow")
-    shipped = digest_of(AtSpeed(network, "fast"))
-    assert digest_of(AtSpeed(network, "fast")) == shipped
-    assert digest_of(AtSpeed(network, "balanced")) != shipped
-    network._refiners = {
-        "fast": with_plan(PLANS["fast"], {place: step / 2 for place, step in weights_of("fast").items()})
-    }
-    assert digest_of(AtSpeed(network, "fast")) != shipped
+def test_presets_are_told_apart_by_their_names():
+    assert digest_of(AtSpeed("fast")) == digest_of(AtSpeed("fast")) != digest_of(AtSpeed("balanced"))

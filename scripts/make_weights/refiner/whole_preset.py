@@ -46,27 +46,30 @@ NETWORK_WEIGHT = 0.1  # of its loss: all gradients are clipped together
 Samples = dict[str, Sequence[Tensor]]
 
 
-def network_of(preset: AtSpeed) -> FlowNetwork:
-    """The network that a preset was given. A built-in preset has none that could be trained here."""
-    assert preset.network is not None
-    return preset.network
+class WithNetwork(AtSpeed):
+    """A preset behind a given network, which may have a refiner of its own."""
+
+    def __init__(self, network: FlowNetwork, speed: str) -> None:
+        super().__init__(speed)
+        self.network, self.name = network, network.name
+
+    def predictor(self) -> Predictor:
+        return Predictor(self.network, speed=self.speed)
 
 
-class Learner(AtSpeed):
+class Learner(WithNetwork):
     """A trainable copy of a preset, which learns from the pairs that `pair_of` gives by their numbers.
 
     Each step of the refiner learns from its own error, on what the steps before it make of a pair at that time.
     """
 
-    network: FlowNetwork
-
-    def __init__(self, start: AtSpeed, pair_of: Callable[[int], Sample], first_place: int = 0) -> None:
+    def __init__(self, start: WithNetwork, pair_of: Callable[[int], Sample], first_place: int = 0) -> None:
         """With a `first_place` the steps before it stay as they are, and so does the network."""
-        super().__init__(copy.deepcopy(network_of(start)).requires_grad_(not first_place), start.speed)
+        super().__init__(copy.deepcopy(start.network).requires_grad_(not first_place), start.speed)
         self.pair_of, self.first_place, self.steps = pair_of, first_place, nn.ModuleDict()
         ladder = cast(LadderFlow, self.network)
         self.coarse_steps, ladder.coarse_steps = ladder.coarse_steps, 1  # one decoder takes them all, so one teaches it
-        self.first = [self.samples_of(network_of(start), number) for number in range(FIRST)]
+        self.first = [self.samples_of(start.network, number) for number in range(FIRST)]
         plan, weights = plan_of(self.speed, self.network)
         for place in sorted(self.first[0].keys() - {NETWORK}, key=int):
             step, typical = plan[int(place)], torch.cat([samples[place][0] for samples in self.first]).float()
@@ -79,14 +82,14 @@ class Learner(AtSpeed):
             module.unpack(weights[place])
             self.steps[place] = module
 
-    def preset(self) -> AtSpeed:
+    def preset(self) -> WithNetwork:
         """The weights of now, as a `Predictor` takes them; the network's in 16 bits, as the shipped ones."""
         network = copy.deepcopy(self.network).half().float().eval()
         cast(LadderFlow, network).coarse_steps = self.coarse_steps
         learned = {place: step.packed() for place, step in self.steps.items() if isinstance(step, Scorer | Settler)}
         plan, weights = plan_of(self.speed, network)
         network._refiners = {self.speed: with_plan(plan, {**weights, **learned})}
-        return AtSpeed(network, self.speed)
+        return WithNetwork(network, self.speed)
 
     def samples_of(self, network: FlowNetwork, number: int) -> Samples:
         """Run the preset of this network on a pair, and keep some of what each of its parts is given."""
@@ -110,7 +113,7 @@ class Learner(AtSpeed):
         kept = deque(self.first, KEPT)
         for number in count(start):
             if (number - start) % RENEWED == 0:
-                network = network_of(self.preset())
+                network = self.preset().network
             kept.append(self.samples_of(network, FIRST + number))
             rng = np.random.default_rng(number)
             drawn = {NETWORK: kept[-1].get(NETWORK, ())}

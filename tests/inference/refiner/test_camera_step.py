@@ -14,6 +14,7 @@ import torch.nn.functional as F
 from mdflow import DenseFlow, Predictor, interpolate, read_flow, track, write_image
 from mdflow.commands import main
 from mdflow.inference.core.choice import exported_plan
+from mdflow.inference.core.plan import packed
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import PLANS, CameraStep
@@ -286,7 +287,7 @@ def test_a_new_head_has_no_hole_and_a_stored_one_keeps_its_flow(compressed, tmp_
         for way in (nullcontext, without_kernels):
             with way():
                 assert error(flow, predictor(*map(image_tensor, compressed))[0].permute(1, 2, 0).numpy()) < 0.002
-        assert exported_plan(opened).version == version
+        assert packed({"own": exported_plan(opened)})[8] == version
         errors.append(error(flow, constant(PAN), SKY))
     assert errors[0] < 0.3 and errors[1] > 2
 
