@@ -41,7 +41,8 @@ def swept(equations: Tensor, beyond: Tensor, half_row: int) -> Tensor:
 
     Each half sweep is four operations. A cell's solution is linear in its neighbours, so the factors are computed once.
     Copies of the other colour are joined with gaps, which shift each against the one before: cut into rows of n, they
-    are the neighbours below, to the right, to the left and above.
+    are the neighbours below, to the right, to the left and above. The first cell's tie upwards and the last
+    one's downwards must be 0, as they are in any frame.
     """
     factors, count = [factors_of(one) for one in equations.unbind()], equations.shape[2]
     zeros = torch.zeros_like(equations[0, :2])

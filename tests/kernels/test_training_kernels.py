@@ -52,7 +52,9 @@ def test_only_a_training_step_takes_the_warp():
 
 @pytest.mark.parametrize(("count", "half_row", "halves"), [(45, 4, 8), (3, 1, 3), (64, 0, 2)])
 def test_sweeps(count, half_row, halves):
-    ways = (lambda *maps, kind=kind: kind(*maps, half_row) for kind in (KernelSweeps.apply, swept))
+    inside = torch.ones(2, 9, count)
+    inside[0, 8, 0] = inside[1, 6, -1] = 0  # the two ties that would lead from the first row to the last
+    ways = (lambda one, far, way=way: way(one * inside, far, half_row) for way in (KernelSweeps.apply, swept))
     assert_alike(*ways, 0.5 * torch.rand(2, 9, count), 1 + torch.rand(halves))
 
 

@@ -17,10 +17,10 @@ def pretend(monkeypatch, capability, driver="nvidia-smi"):
 
 
 @pytest.mark.parametrize(("capability", "build"), [(None, "whl/cu130"), ((7, 0), "whl/cu126"), ((6, 1), "whl/cu126")])
-def test_the_run_says_once_what_to_install(monkeypatch, caplog, capability, build):
+def test_the_run_says_once_what_to_install(monkeypatch, capsys, capability, build):
     pretend(monkeypatch, capability)
     assert pick_device("auto").type == pick_device("auto").type == "cpu"
-    assert caplog.text.count(build) == 1
+    assert capsys.readouterr().err.count(build) == 1
     with pytest.raises(InputError, match=build):
         pick_device("cuda")
 
@@ -34,18 +34,19 @@ def test_the_advised_build_exists(monkeypatch, installed, advised):
 
 
 @pytest.mark.parametrize(("capability", "device"), [(None, "cpu"), ((7, 5), "cuda"), ((12, 1), "cuda")])
-def test_nothing_is_said_without_a_gpu_or_of_one_that_works(monkeypatch, caplog, capability, device):
+def test_nothing_is_said_without_a_gpu_or_of_one_that_works(monkeypatch, capsys, capability, device):
     pretend(monkeypatch, capability, driver=None)
-    assert pick_device("auto").type == device and not caplog.text
+    assert pick_device("auto").type == device and not capsys.readouterr().err
 
 
 @pytest.mark.parametrize(
     ("cuda", "visible", "is_told"), [("13.0", "", False), ("12.6", "0", False), ("13.0", "0", True)]
 )
-def test_an_older_driver_is_told_the_build_for_it(monkeypatch, caplog, cuda, visible, is_told):
+def test_an_older_driver_is_told_the_build_for_it(monkeypatch, capsys, cuda, visible, is_told):
     pretend(monkeypatch, None)
     monkeypatch.setattr(torch.backends.cuda, "is_built", lambda: True)
     monkeypatch.setattr(torch.version, "cuda", cuda)
     monkeypatch.setenv("CUDA_VISIBLE_DEVICES", visible)
     assert pick_device("auto").type == "cpu"
-    assert ("driver 580" in caplog.text and "whl/cu126" in caplog.text) == is_told
+    told = capsys.readouterr().err
+    assert ("driver 580" in told and "whl/cu126" in told) == is_told

@@ -89,6 +89,11 @@ class Collages:
         ends = cv2.transform(self.places, first) + flow
         return images, cv2.transform(ends, cv2.invertAffineTransform(second)) - self.places, known
 
+    @property
+    def outlines(self) -> np.ndarray:
+        """The masks (OUTLINES,SIDE,SIDE) of the pasted things."""
+        return outlines_of(self.seed)
+
     def paste(
         self,
         images: list[np.ndarray],
@@ -102,7 +107,7 @@ class Collages:
         middle, radius = rng.random(2) * self.sides, min(self.sides) * np.exp(rng.uniform(np.log(0.06), np.log(0.35)))
         colours = cv2.getRectSubPix(texture, (SIDE, SIDE), (rng.uniform(0.2, 0.8, 2) * self.sides).tolist())
         tint = np.column_stack([rng.permutation(np.eye(3)) * rng.uniform(0.2, 1.3), rng.normal(20, 35, 3)])
-        colours, outline = cv2.transform(colours, tint), outlines_of(self.seed)[rng.integers(OUTLINES)]
+        colours, outline = cv2.transform(colours, tint), self.outlines[rng.integers(OUTLINES)]
         way = random_direction(rng) * pace * rng.gamma(2, 0.5)
         wobble = min(0.25 * float(np.hypot(*way)) / radius, 0.14) * rng.random()
         change = np.eye(2) * np.exp(rng.normal(0, wobble)) + rng.normal(0, wobble, (2, 2))
