@@ -35,7 +35,6 @@ from mdflow.inference.refiner.plans import (
     Solve,
     Step,
     Vote,
-    weights_of,
 )
 from mdflow.inference.refiner.refinement import SMALLEST, gray_levels
 from mdflow.inference.refiner.stored import plan_of
@@ -309,16 +308,6 @@ def reviewed(
         review.recall(before)
     review.follow(*plan_of(speed, network, camera_step))
     return review.result(background, (image1, image2))
-
-
-def reviewed_both_ways(image1: np.ndarray, image2: np.ndarray, forth: Grid, back: Grid) -> list[np.ndarray]:
-    """The flows there and back after the plan of "best", from a sketch of each: in two thirds of the time of two."""
-    one, two = evenly_lit(image1, image2)
-    review, other = Review(one, two, forth), Review(two, one, back)
-    review.back = other
-    plan = [Meet(step.cell) if isinstance(step, Meet) else step for step in plan_of("best")[0]]
-    review.follow(plan, weights_of("best"), first=1)  # behind its Reverse
-    return [review.result(given=(image1, image2)), other.result(given=(image2, image1))]
 
 
 def camera_motion(flow: np.ndarray) -> np.ndarray:

@@ -237,15 +237,3 @@ def trained_steps(
             del patches
         done = place
         yield dict(weights)
-
-
-def train_review(
-    plan: Sequence[Step],
-    lessons: Sequence[Lesson],
-    steps: int,
-    seed: int = 0,
-    borrowed: Mapping[Step, np.ndarray] | None = None,
-) -> dict[str, np.ndarray]:
-    """The last of `trained_steps`, from weights by chance; a step that is `borrowed` keeps those."""
-    kept = {str(place): borrowed[step] for place, step in enumerate(plan) if borrowed and step in borrowed}
-    return [kept, *trained_steps(plan, lessons, steps, seed, kept, {})][-1]
