@@ -12,7 +12,7 @@ from mdflow.errors import InputError
 from mdflow.inference.presets import DEFAULT, PRESETS, Preset
 from mdflow.inference.setup import Setup
 from mdflow.kernels import core_library
-from mdflow.kernels.review import has_review
+from mdflow.kernels.core_library import has_core
 from mdflow.migrations.adapted import file_at, is_run
 from mdflow.system.values import named
 
@@ -59,9 +59,9 @@ def resolve(
     weights = file_at(Path(checkpoint), speed) if checkpoint and speed and network is None else checkpoint
     name = network_in(weights, PLAIN_NETWORK) if network is None else name_of(network)
     wants_refiner = review is None and refine is None and name in chosen.options
-    if review and not has_review():
+    if review and not has_core():
         raise InputError("The refiner needs mdflow's kernels (a wheel, or g++ or Clang); leave it out here.")
-    refiner = (speed or "best") if review or (wants_refiner and (for_core or has_review())) else None
+    refiner = (speed or "best") if review or (wants_refiner and (for_core or has_core())) else None
     usual, adapted = {} if is_own else chosen.options.get(name, {}), refiners_in(weights)
     usual_fit = chosen.fit if speed and (is_own or name == "ladderflow") else chosen.other_fit
     setup = Setup(

@@ -15,7 +15,7 @@ from mdflow.distillation.labels.labels import BothWays, LabelledPair
 from mdflow.distillation.labels.scale import FITS, labelling_shrink
 from mdflow.inference.matching import behind_ladderflow, by_matching
 from mdflow.inference.predictor import Predictor
-from mdflow.kernels.review import has_review
+from mdflow.kernels.core_library import has_core
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import for_shrunk_frames
 
@@ -32,7 +32,7 @@ class RefinedFlow:
     """
 
     def __init__(self, network: FlowNetwork, refiner: bool) -> None:
-        self.refiner, network = refiner and has_review(), copy.deepcopy(network)
+        self.refiner, network = refiner and has_core(), copy.deepcopy(network)
         if self.refiner:
             (network := for_shrunk_frames(network)).coarsen()
             self.predictors = {by: by_matching(network, fit) for by, fit in FITS.items()}
