@@ -10,6 +10,7 @@ import os
 import sys
 from collections.abc import Sequence
 from functools import partial
+from types import ModuleType
 from typing import Any, NoReturn
 
 from mdflow.errors import InputError, hint
@@ -88,6 +89,17 @@ def integer_flag(text: str) -> int:
     return value
 
 
+def parser_of(verb: str, module: ModuleType) -> Parser:
+    """A verb's flags. Its module's docstring is its help: a summary, and titled paragraphs that follow the flags."""
+    summary, *topics = (module.__doc__ or "").split("\n\n")
+    parser = Parser(prog=f"mdflow {verb}", description=summary)
+    module.add_arguments(parser)
+    parser.add_argument("--debug", action="store_true", help="show the traceback of an error")
+    for topic in topics:
+        parser.add_argument_group(*topic.split(":\n", 1))
+    return parser
+
+
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run one verb; the exit status: 0, 2 for input that cannot be used, 143 or 130 if stopped (SIGTERM, Ctrl+C)."""
     arguments = [text_at_home(text) for text in (sys.argv[1:] if arguments is None else arguments)]
@@ -99,10 +111,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     try:
         # A verb's module is imported only when it is used: `mdflow --help` answers without loading torch.
         module = importlib.import_module(f"mdflow.commands.{verb}")
-        verb_parser = Parser(prog=f"mdflow {verb}", description=module.__doc__)
-        module.add_arguments(verb_parser)
-        verb_parser.add_argument("--debug", action="store_true", help="show the traceback of an error")
-        parsed = verb_parser.parse_args(arguments[1:])
+        parsed = parser_of(verb, module).parse_args(arguments[1:])
         keep_pages()
         keep_objects()
         with terminate_as_interrupt():

@@ -1,4 +1,9 @@
-"""Select the parts of videos that are useful for training: shots without blank, static or repeated frames."""
+"""Select the parts of videos that are useful for training: shots without blank, static or repeated frames.
+
+What it writes:
+    For each clip, NAME.png shows in green what is kept, and NAME.json says why the rest is not. Motion is measured at a
+    width of 320 pixels. Slow dissolves, subtitles and unmarked interlacing go unnoticed.
+"""
 
 import argparse
 import math

@@ -1,4 +1,15 @@
-"""Serve a web page that shows flow, occlusion and confidence of your own video or images."""
+"""Serve a web page that shows flow, occlusion and confidence of your own video or images.
+
+The served page:
+    It offers the presets and DIS, or else each --speed and --network that you give, and takes uploaded .safetensors
+    weights. Images are taken in the order of their names. By default the first 60 frames are computed, shrunk to a
+    longer side of 512 pixels, and the vectors are in these pixels. The server contacts no other machine, and removes
+    its files when it ends.
+
+The static page:
+    It shrinks frames above 1280 pixels, or above 4096 for a .mdflow file with a binning. A --network that is no .mdflow
+    file runs by ONNX Runtime, which adds 20 MB and needs the extra `export`.
+"""
 
 import argparse
 import os
@@ -27,7 +38,7 @@ from mdflow.system.text import quoted
 from mdflow.training.loop import pick_device
 
 NETWORKS = ("dis",)
-SPEEDS = ("balanced", "fast", "best")
+SPEEDS = ("balanced", "fast", "fastest", "best")
 _STATIC_SPEEDS = ("fast", "fastest", "balanced", "best")
 _ADAPTED_SPEEDS = ("fast", "balanced")  # with all four presets a page is above 3 MB
 HOST = "127.0.0.1"

@@ -1,4 +1,53 @@
-"""Train a teacher and a student network on each other's flow, on unlabelled video (stages 2 and 3 of MDFlow)."""
+"""Train a small network on your own video, without labels (stages 2 and 3 of MDFlow).
+
+What the run finds:
+    Before a fixed camera, small moving things count more, and the head also learns from small pasted objects. In noisy
+    video, such as darkness or heavy rain, the encoder and the head learn faster. Black bars count for neither fact. In
+    place of a repeated frame, training takes the next pair that moves. Each printed fact names the setting that
+    overrides it.
+
+Drives:
+    The run looks for upright frames with a road ahead or behind, for a quarter of the time in which the camera moves; a
+    side window does not count. The shipped RAFT says where ground, vehicles and bonnet are, so a run without shipped
+    weights does not look. A clip's speed is easily learned by heart, so the result is averaged with the weights for
+    roads, unless it halves the validation error.
+
+Large frames:
+    The binning is chosen on three held-out pairs, and not at all if you give a binning, a shrink or --labels. A binned
+    result is meant for frames of its video's size; for smaller ones give it --option binning=1. Of a frame above half a
+    million pixels only a part is labelled, preferably where something moves.
+
+Validation:
+    Pseudo-labels are refused if they err by more than 1.5 times the learning network's own, or if they come from a
+    student that is hardly better than zero flow. Trained weights are kept if their error is below 0.95 of the old
+    ones', and for a trained FastFlowNet also 0.05 px lower. Otherwise the two are averaged, and an average with 1.02 of
+    the old error or more is taken back. The column `validation` leaves out the reference's unreliable pixels, and
+    cannot be compared between runs. --set never_worse=false keeps every turn.
+
+Settings:
+    optimiser.learning_rate is scaled down for trained weights, unless it has the prefix student_turn. or teacher_turn.
+    A value that has no effect gives a warning. The head is trained only behind a FastFlowNet that has been trained
+    before. --set teacher_steps=0 trains only the student. --set student_steps=0 --set teacher_turn.labels=teacher
+    leaves the student out, and --set teacher.options.head=false the head.
+
+The run folder:
+    panels/ shows the flow of three fixed pairs as training goes on, and checkpoints/best_* has the weights with the
+    best label-free score. TensorBoard's groups `teacher` and `student` have the mask's kept share and the validation
+    error.
+
+Disk:
+    Labelled pairs lie in the run folder until their turn ends, and take up to 42 bytes a pixel. A CPU keeps 128 of them
+    and a GPU up to 1,456, but never more than fit into half of the free space.
+
+Resuming:
+    A resumed run follows the config.yaml and plan.yaml in its folder. A longer run keeps its earlier result unless
+    validation prefers the new one, and a replaced result stays in checkpoints/.
+
+When training goes wrong:
+    A step whose loss or gradient is not finite is skipped, and its batch is kept in bad_batches/. After 20 in a row the
+    run stops, with the last good weights in checkpoints/. A run also stops if more than 1 % of the pairs are
+    unreadable. On SIGTERM or Ctrl+C it saves, and exits with 143.
+"""
 
 import argparse
 from pathlib import Path

@@ -1,4 +1,32 @@
-"""Evaluate networks on labelled datasets by the benchmarks' own rules, or on any video by label-free scores."""
+"""Evaluate networks on labelled datasets by the benchmarks' own rules, or on any video by label-free scores.
+
+Rows:
+    Each --speed is a row, and each --network is a row without refinement. Beside a single --speed, a learned network
+    gets one more row, within that preset. --fit and --refine apply to all rows, and --option, --stage and --checkpoint
+    to the networks. In the file of --json, `name` is a row's name, `method` what ran, and `network` what you typed.
+
+Fits:
+    pad repeats the border, as RAFT does for Sintel, and own first enlarges frames smaller than four strides.
+    pad-bottom, the default for KITTI, adds the missing rows below. resize stretches to the nearest multiples of the
+    stride, or to --size. half, small (0.4), quarter and eighth shrink the frames.
+
+Published figures:
+    For MDFlow's, give --fit resize with --size 448x1024 on Sintel and 512x1024 on KITTI. For torchvision's, give
+    --option iterations=32 on Sintel and 24 on KITTI. Of torchvision and ptlflow, mdflow takes weights that have not
+    learned these benchmarks, unless --checkpoint names others. On Spring the error is the distance to the nearest of a
+    pixel's four true vectors, of which a packed copy keeps only one.
+
+Without labels:
+    `score` is the mean census distance between frame 1 and the warped frame 2, where a pixel that fails the
+    forward-backward check counts as 28. Lower is better, but it ranks only checkpoints of one network on the same
+    frames. `visible` is the share of pixels that pass the check, and `census` the distance over those. `consistency` is
+    the length of the sum of forward and backward flow. `hidden px` estimates the error of pixels that leave the frame,
+    from frames with an eighth cut off each side, and can compare different networks.
+
+The picture:
+    Each labelled set shows the pairs with the median and the largest EPE. Errors go from black over red to white on one
+    scale, and gray has no ground truth.
+"""
 
 import argparse
 import json

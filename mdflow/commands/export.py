@@ -1,4 +1,21 @@
-"""Export a network to ONNX, or a FastFlowNet or a preset to a .mdflow file for the C library."""
+"""Export a network to ONNX, or a FastFlowNet or a preset to a .mdflow file for the C library.
+
+For the C library:
+    A .mdflow file takes a preset, or a FastFlowNet in float with at most 8 coarse_passes, 32 fine_iterations and no
+    finest_iterations. A FastFlowNet ignores the initial flow and the background. The confidence was calibrated on a
+    preset, and is too cautious for a FastFlowNet with its head.
+
+Any size:
+    --dynamic needs a torch newer than 2.11. Add --option coarse_passes=1 if such a FastFlowNet has to find fast pans.
+    LadderFlow's file takes sides of up to 4096 pixels times its shrink, which its metadata give as longest_side. RAFT's
+    memory grows with the square of the pixels, so give it a --size for large frames.
+
+Other runtimes:
+    For 16-bit floats, convert the file by convert_float_to_float16(model, keep_io_types=True) of
+    onnxruntime.transformers.float16. The float files have only operators that TensorRT 10.15 lists, but none has been
+    run there. What --refine does in predict is OpenCV's VariationalRefinement with setAlpha(10) and
+    setFixedPointIterations(5).
+"""
 
 import argparse
 import sys

@@ -1,4 +1,22 @@
-"""Raise a video's frame rate by frames in between; its sound is kept, and nothing is blended across a cut."""
+"""Raise a video's frame rate by frames in between; its sound is kept, and nothing is blended across a cut.
+
+Picture:
+    The new video is H.264 at CRF 18, but HEVC of more than 8 bits stays HEVC. Video of more than 8 bits gets 10, with
+    its HDR10 metadata. Frames are interpolated in their own YUV values, and RGB becomes BT.709. H.264, HEVC and video
+    of more than 8 bits keep their chroma subsampling; other input gets 4:2:0, or 4:4:4 if a side is odd.
+
+Time:
+    The length stays the same, to one frame. Uneven frame times are followed, and the picture is held through a pause of
+    more than 0.5 s. Each field of frames that are flagged as interlaced becomes a frame. Amid motion, a picture that is
+    shown twice, or for up to 0.17 s, counts once. Film that was brought from 24 to 30 frames a second by repeats keeps
+    its uneven speed, so run FFmpeg's decimate on it first.
+
+Sound and the rest:
+    All sound tracks stay. They are copied where the new container takes them, and otherwise become AAC, or AC-3, FLAC
+    or PCM where only those keep the channels. Subtitles, fonts, chapters and tags are copied where the container takes
+    them as they are. Transparency, further video streams, covers, data tracks, timecodes, closed captions, ICC
+    profiles, and the metadata of Dolby Vision, HDR10+, 3D and 360° are left out.
+"""
 
 import argparse
 from fractions import Fraction

@@ -1,4 +1,8 @@
-"""Write a dataset or videos to one memory-mapped file, for use with --data."""
+"""Write a dataset or videos to one memory-mapped file, for use with --data.
+
+What it writes:
+    The file has 3 bytes for each pixel of a frame, and 8 for each of a flow. The same command continues after a stop.
+"""
 
 import argparse
 import time

@@ -1,4 +1,39 @@
-"""Compute the flow of an image pair, a folder of frames or a video; several clips get a folder each."""
+"""Compute the flow of an image pair, a folder of frames or a video; several clips get a folder each.
+
+Other weights:
+    The file of --network NAME=FILE or --checkpoint is a run's .safetensors, a released .pth, or an exported .onnx or
+    .mdflow. An exported file runs as it was exported, and the others without the refiner, unless you add --speed or
+    --review. With a folder that `mdflow adapt` of 0.6 or earlier wrote, a preset takes its network and refiner from
+    that folder's speeds/.
+
+Presets:
+    A preset runs in the C library, whatever --device and --precision say. With --option, --fit, --size or --compile its
+    network runs in PyTorch. So it does with --no-refine or --no-review, which leave out the refiner and the last step.
+    In a video each flow starts the next pair, except with --both or --confidence. The refiner sees frames in 8 bits and
+    brightens dim ones, and it can make the flow of a much stronger network worse.
+
+Many clips:
+    clips.jsonl records what is done. A clip whose content has changed is done again, and other weights or settings need
+    --overwrite.
+
+Pipes:
+    A pipe may carry containers, raw H.264 and HEVC, Motion JPEG or pictures in a row, but not rawvideo or MP4 with its
+    index at the end. The formats exr and tif do not work with a pipe.
+
+Skipped frames:
+    Unreadable frames are skipped and named, up to a tenth of all, and so is a pair at which the frame size changes.
+    Such a frame, or one that is missing from a folder's numbers, keeps its place in time. Flow files and tables leave
+    out its pair, flow.tif has planes of NaN, --format jpg repeats the next pair's flow, and colour.mp4 holds the
+    picture before. More than a thousand missing numbers count as the start of another video.
+
+Velocities:
+    Where frame times are uneven, give the usual --interval. Each pair's velocity is then computed from its own
+    duration, and vectors.csv gets a last column t with the pair's time, as it does from a pipe.
+
+Stops:
+    After Ctrl+C or SIGTERM, the videos play up to the last pair, and the exit status is 130 or 143. Repeat the command,
+    and for a pipe add --overwrite. The hidden file .mdflow-predict lists the files that --overwrite may remove.
+"""
 
 import argparse
 import os

@@ -37,25 +37,25 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--checkpoint",
         metavar="FILE",
-        help="weights of the network: a file, or 'published' to download its authors'; with a preset also a folder of "
-        "mdflow adapt (default: the shipped ones)",
+        help="weights, such as a result of mdflow distill, or 'published' to download the network's authors' "
+        "(default: the shipped ones)",
     )
     add_option_argument(parser)
     parser.add_argument(
         "--fit",
         choices=FITS,
-        help="how frames are fitted to the network's stride, see docs/evaluation.md (default pad)",
+        help="how frames are fitted to the network's stride, see mdflow evaluate --help (default pad)",
     )
     parser.add_argument("--size", type=parse_size, metavar="HxW", help="size for --fit resize, such as 448x1024")
     parser.add_argument(
         "--refine",
         action=argparse.BooleanOptionalAction,
-        help="add a plain variational refinement behind the network",
+        help="add a classical variational step behind a --network; it does not change a preset",
     )
     parser.add_argument(
         "--review",
         action=argparse.BooleanOptionalAction,
-        help="add the refiner, which sharpens edges and searches for what the network missed; every preset has it",
+        help="add the presets' learned refiner behind a --network, which sharpens edges and finds missed motion",
     )
     parser.add_argument(
         "--background",

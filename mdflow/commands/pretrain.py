@@ -1,4 +1,24 @@
-"""Train a network on unlabelled video with photometric and smoothness losses (stage 1 of MDFlow)."""
+"""Train a network on unlabelled video with photometric and smoothness losses (stage 1 of MDFlow).
+
+Recipes:
+    scratch takes optimisers that get further than AdamW in minutes, which are SOAP for FastFlowNet and LadderFlow and
+    Muon for the others. finetune takes small steps, and keeps the flow near that of the starting weights. paper takes
+    AdamW and ARFlow's self-supervision.
+
+The start:
+    An untrained network would fail the forward-backward check everywhere, so that check begins halfway through. Until
+    then downsampled frames are compared too, without which the flow can stay at zero for hundreds of steps.
+
+One decoder:
+    In minutes only the finest of FastFlowNet's five decoders would learn, so from random weights all levels share one,
+    and the run chooses the input scale after its last step. --set one_decoder=false trains all five and chooses no
+    scale; then give --set teacher_turn.one_decoder=false to distill too.
+
+When training goes wrong:
+    A step whose loss or gradient is not finite is skipped, and its batch is kept in bad_batches/. After 20 in a row the
+    run stops, with the last good weights in checkpoints/. A run also stops if more than 1 % of the pairs are
+    unreadable. On SIGTERM or Ctrl+C it saves, and exits with 143.
+"""
 
 import argparse
 

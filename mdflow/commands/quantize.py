@@ -1,4 +1,13 @@
-"""Quantise a network to 8-bit integers: calibration, quantisation-aware training, ONNX export."""
+"""Quantise a network to 8-bit integers: calibration, quantisation-aware training, ONNX export.
+
+Stages:
+    Running a stage again removes the results of the later ones. --floats 0 gives the fastest file but costs accuracy,
+    so follow it with qat. For a file that takes any size, give qat.safetensors to `mdflow export --int8 --dynamic`.
+
+What to expect:
+    Integers save time only on a processor with VNNI. RAFT loses more accuracy than FastFlowNet, because rounding adds
+    up over its iterations.
+"""
 
 import argparse
 import copy
@@ -33,7 +42,7 @@ from mdflow.training.start import open_training_data
 
 PAIRS = 16
 COMPARED = 3  # pairs, between the integers' file and their simulation
-FLOATS = 22.0  # percent; more costs time, less costs slow motion (docs/deployment.md, measured)
+FLOATS = 22.0  # percent; more costs time, less costs slow motion
 SIZE = (448, 1024)
 QUANTIZED = Layout("quantize", quantize_files)
 

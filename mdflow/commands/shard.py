@@ -1,6 +1,13 @@
 """Write frame pairs to tar shards, for collections larger than a disk; training can read them over HTTP.
 
-Images alone: labels are not stored (mdflow pack keeps them).
+What it writes:
+    Each tar file has KEY.image1.jpg and KEY.image2.jpg, and an index beside it. Labels are not stored; `mdflow pack`
+    keeps them. Shards from other tools get their index when they are first opened. --overwrite needs room for the old
+    and the new shards.
+
+Over HTTP:
+    The server must support range requests. The index is fetched from the shard's URL with .npy added to its path, so a
+    signed URL must be valid for both.
 """
 
 import argparse

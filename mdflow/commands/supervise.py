@@ -1,4 +1,14 @@
-"""Train a network with ground truth, by its published recipe or on synthetic scenes."""
+"""Train a network with ground truth, by its published recipe or on synthetic scenes.
+
+Published recipes:
+    The configs in configs/supervised expect their data sets in data/, and --data and data.held_out name other places.
+    They differ from their originals in the colour augmentation, in an eraser of up to three boxes instead of RAFT's
+    two, and in HD1K's frames, which are not shrunk before cropping. LightFlow needs the crops of its recipe, because it
+    normalises over the batch.
+
+Your own ground truth:
+    It is compared with the frames first, and refused if it has the opposite direction, other axes or another scale.
+"""
 
 import argparse
 

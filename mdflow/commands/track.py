@@ -1,4 +1,25 @@
-"""Follow points through a video; writes their positions as tracks.csv, and their trails as tracks.mp4."""
+"""Follow points through a video; writes their positions as tracks.csv, and their trails as tracks.mp4.
+
+Your own table:
+    It has the columns x and y, pairs such as nose_x and nose_y, or two columns without a header. A column frame or t
+    counts from 0, a folder's missing frames included. A body part, or a value of a column name, track or point, that is
+    given in several frames makes one track, and track_names.csv lists the names.
+
+ImageJ and TrackMate:
+    Of ImageJ, X and Y or XM and YM are read, with Frame or Slice from 1, or else the slice in Label. Centres of areas
+    lose 0.5 px, since ImageJ counts from a pixel's corner. In a hyperstack, measure the stack position too. Of
+    TrackMate, POSITION_X, POSITION_Y and FRAME are read.
+
+napari and DeepLabCut:
+    napari's last two axes are row and column, and the one before is the frame. Of DeepLabCut, every body part with a
+    likelihood of 0.6 or more is read, and img042.png is frame 42 of a video. Its points up to 3 px outside the frame
+    are moved to the edge, and farther ones are left out.
+
+Units and text:
+    Positions are pixels, unless the header names a unit, as in "x [um]". They are then converted by the TIFF file's
+    calibration or by --unit. tracks.csv always has pixels. The text may be Unicode or as Excel saves it, with a decimal
+    comma and signs between thousands.
+"""
 
 import argparse
 from contextlib import suppress

@@ -43,7 +43,7 @@ def settle(
     new, old = compared(learner, before)
     is_unclear = ratio_of(new, old) >= GAIN or max(old - new, 0) < turn.least_gain
     if is_unclear or (knows_roads and ratio_of(new, old) >= ROAD_GAIN):
-        reason = "validation found no clear gain" if is_unclear else "it holds better at other speeds than those"
+        reason = "validation found no clear gain" if is_unclear else "training tends to memorise the speed"
         what = f"keeps the mean of the old and the new weights, since {reason}"
         set_holding(chosen := copy.deepcopy(before), turn.held_still)  # the head's limits have no meaningful mean
         chosen.load_state_dict(mixed_weights(chosen.state_dict(), learner.state_dict(), 0.5))
