@@ -24,7 +24,7 @@ demo: $(READY)  ## Train from random weights on the sample camera for six minute
 	  --network fastflownet=runs/demo/second/teacher.safetensors --network dis \
 	  --brief "zero flow" "after pretrain" "after distill" DIS --picture runs/demo/errors.png --overwrite
 
-HEADLINE = OMP_NUM_THREADS=1 $(BIN)/mdflow distill --teacher fastflownet --student raft --minutes 5 --overwrite
+HEADLINE = OMP_NUM_THREADS=1 $(BIN)/mdflow distill --minutes 5 --overwrite
 headline: $(READY)  ## Train for five minutes each on the sample camera and the sample dashcam, and measure the README's table
 	$(HEADLINE) --data data/room.mp4 -o runs/headline/room
 	$(HEADLINE) --data data/drive.mp4 -o runs/headline/drive

@@ -1,55 +1,32 @@
-"""What `distill` gains on a camera's own video: the EPE on other frames of it, before and after.
+"""What `distill` gains on each camera's own video, beside DIS and the default preset.
 
-    python -m benchmarks.cameras CAMERA... -o OUT [--rows ROW...] [--seeds 0 1] [--minutes 10]
+    python -m benchmarks.cameras CAMERA... -o OUT [--seed 0] [--minutes 5] [--record]
 
-A camera is a folder with unlabelled video in clips/ or learn/, and pairs with ground truth in test/. Each row is a
-command with its defaults; one whose report is in OUT already is only measured.
+A camera is a folder with unlabelled video in clips/ or learn/, and other pairs with ground truth in test/ or
+test_NAME/. Each is trained with the defaults, unless its report is in OUT already.
 """
 
 import argparse
 import subprocess
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 
-import numpy as np
-
-from benchmarks.shares import error, from_frames, pairs_at
-from mdflow import Predictor
+from benchmarks import head, results
 from mdflow.reports.tables import text_table
-from teachers import load
-
-STUDENTS = "raft", "pwcnet", "lightflow"
-ROWS = {
-    **{student: f"distill --teacher fastflownet --student {student} --data" for student in STUDENTS},
-    "own_labels": "distill --teacher fastflownet --student fastflownet --set student_steps=0 "
-    "--set teacher_turn.labels=teacher --data",
-    "ladderflow": "distill --teacher ladderflow --data",
-}
 
 
-def predictors(row: str, run: Path | None) -> Iterator[tuple[str, Predictor]]:
-    """What a user takes from the run of a row, by name; without a run the same with the shipped weights."""
-    name = "ladderflow" if row == "ladderflow" else "fastflownet"
-    file = run and run / "teacher.safetensors"
-    yield name, Predictor(load(name, file))
-    if row in STUDENTS:
-        yield row, Predictor(load(row, run and run / "student.safetensors"))
-    if row == "ladderflow":
-        yield "balanced", Predictor(speed="balanced", checkpoint=file)
-
-
-def trained(row: str, camera: Path, seed: int, minutes: float, out: Path) -> Path:
+def trained(camera: Path, seed: int, minutes: float, out: Path) -> Path:
     """The folder of a finished run."""
     video = camera / ("learn" if (camera / "learn").is_dir() else "clips")
-    words = [*ROWS[row].split(), video, "--minutes", minutes, "--seed", seed]
-    return finished_run(words, out / f"{row}_{camera.name}_seed{seed}")
+    words = "distill", "--data", video, "--minutes", minutes, "--seed", seed
+    return finished_run(words, out / f"{camera.name}_seed{seed}")
 
 
-def finished_run(words: Sequence[object], run: Path, module: str = "mdflow") -> Path:
+def finished_run(words: Sequence[object], run: Path) -> Path:
     """Run or resume a command of mdflow into a folder, unless its report is there; that folder."""
     if not (run / "report.html").exists():
-        subprocess.run([sys.executable, "-m", module, *map(str, words), "-o", str(run), "--resume"], check=True)
+        subprocess.run([sys.executable, "-m", "mdflow", *map(str, words), "-o", str(run), "--resume"], check=True)
     return run
 
 
@@ -58,23 +35,19 @@ def main(words: Sequence[str] | None = None) -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("cameras", nargs="+", type=Path, metavar="CAMERA")
     parser.add_argument("-o", "--out", type=Path, required=True)
-    parser.add_argument("--rows", nargs="+", choices=ROWS, default=["raft", "ladderflow"])
-    parser.add_argument("--seeds", nargs="+", type=int, default=[0, 1])
-    parser.add_argument("--minutes", type=float, default=10)
+    parser.add_argument("--seed", type=int, default=0)
+    parser.add_argument("--minutes", type=float, default=5)
+    parser.add_argument("--record", action="store_true", help="keep the figures for benchmarks.results")
     arguments = parser.parse_args(words)
-    found: dict[tuple[str, str, str], list[tuple[float, float]]] = {}
-    for row in arguments.rows:
-        for camera in arguments.cameras:
-            pairs = pairs_at(str(camera / "test"))
-            before = {name: error(from_frames(one), pairs) for name, one in predictors(row, None)}
-            for seed in arguments.seeds:
-                for name, one in predictors(row, trained(row, camera, seed, arguments.minutes, arguments.out)):
-                    found.setdefault((row, name, str(seed)), []).append((before[name], error(from_frames(one), pairs)))
-    lines = []
-    for key, errors in found.items():
-        cells = [f"{old:.3f} to {new:.3f}, {new / old - 1:+.0%}" for old, new in errors]
-        lines.append([*key, *cells, f"{np.mean([new / old - 1 for old, new in errors]):+.1%}"])
-    print(text_table(["row", "flow by", "seed", *(camera.name for camera in arguments.cameras), "mean"], lines, 2))
+    found = {}
+    for camera in arguments.cameras:
+        run = trained(camera, arguments.seed, arguments.minutes, arguments.out)
+        for test in sorted(camera.glob("test*")):
+            found[camera.name + test.name.removeprefix("test")] = head.figures_of(run, str(test), runs=1)
+    titles, *rows = results.cameras(found)
+    print(text_table(titles, rows, 1))
+    if arguments.record:
+        results.record("cameras", found)
 
 
 if __name__ == "__main__":

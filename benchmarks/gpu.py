@@ -1,4 +1,4 @@
-"""All that is meant to be fast on a GPU, by turns in one process: the figures that docs/networks.md still lacks.
+"""All that is meant to be fast on a GPU, by turns in one process.
 
 python -m benchmarks.gpu [--runs 20] [--batch 8]
 

@@ -1,12 +1,11 @@
-"""What the size, the shipped head and the training each gave a distillation, beside DIS and the presets.
+"""What the size, the shipped head and the training each gave a distillation, beside DIS and the default preset.
 
-    python -m benchmarks.head RUN=TEST... [--runs 3] [--sizes] [--record TABLE]
+    python -m benchmarks.head RUN=TEST... [--runs 3] [--sizes] [--record]
 
 RUN is the folder of a finished `distill`. TEST has other pairs of its camera with ground truth, or is a video, which is
 then only timed. All methods take turns on each pair, on as many threads as OMP_NUM_THREADS says. A time is the median
-and the range of the turns, as a multiple of DIS's; its milliseconds are that median times DIS's. The presets and a
-FastFlowNet with its head run in the C library, called through `Predictor`. `--record` stores each run under the name of
-its camera: that of TEST, or for CAMERA/test that of CAMERA.
+and the range of the turns, as a multiple of DIS's; its milliseconds are that median times DIS's. The preset and a
+FastFlowNet with its head run in the C library, called through `Predictor`.
 """
 
 import argparse
@@ -55,11 +54,13 @@ def measured(flow_of: FlowOf, pair: Sample) -> tuple[float, float]:
 
 def figures_of(run: Path, test: str, runs: int, sizes: bool = False) -> results.Figures:
     """The `size` that a run chose, the `test` with its `frame` (H,W), each method's `epe` and `time`, and `dis_ms`."""
+    keep_pages()
+    cv2.setNumThreads(torch.get_num_threads())
     pairs, trained = spread(open_dataset(test), PAIRS), load("fastflownet", run / "teacher.safetensors")
     size = size_of(trained) | {"binning": binning_of(trained)}
     ways = {
         "DIS": as_users_call(load("dis"), "pad", pairs[0]),
-        **{speed: Predictor(speed=speed) for speed in ("fastest", "fast", "balanced")},
+        "balanced": Predictor(speed="balanced"),
         "shipped": Predictor(load("fastflownet")),
         "at the chosen size": Predictor(load("fastflownet", **size | {"head": False})),
         "with the head": Predictor(load("fastflownet", **size)),
@@ -80,34 +81,21 @@ def figures_of(run: Path, test: str, runs: int, sizes: bool = False) -> results.
     }
 
 
-def camera_of(test: str) -> str:
-    """The name under which the figures on a set of test pairs are recorded."""
-    path = Path(test).absolute()
-    return path.parent.name if path.name == "test" else path.name
-
-
 def main(words: Sequence[str] | None = None) -> None:
     """Print a table for each run."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("runs_and_tests", nargs="+", metavar="RUN=TEST")
     parser.add_argument("--runs", type=int, default=3, help="turns on each pair")
     parser.add_argument("--sizes", action="store_true", help="also the shipped weights and head at the other sizes")
-    parser.add_argument(
-        "--record", choices=("headline", "cameras"), help="store the runs in this table of results.yaml"
-    )
+    parser.add_argument("--record", action="store_true", help="keep the figures for the README's table")
     arguments = parser.parse_args(words)
     given = [one.partition("=")[::2] for one in arguments.runs_and_tests]
-    cameras = [camera_of(test) for _, test in given]
-    if arguments.record and (twice := sorted({name for name in cameras if cameras.count(name) > 1})):
-        parser.error(f"a table has one run for each camera, but there are several for: {', '.join(twice)}")
     if missing := [run for run, _ in given if not Path(run, "teacher.safetensors").exists()]:
         parser.error(f"expected the folders of finished runs, but there is no teacher.safetensors in: {missing}")
-    keep_pages()
-    cv2.setNumThreads(torch.get_num_threads())
     print(machine())
     found = {}
-    for camera, (run, test) in zip(cameras, given, strict=True):
-        found[camera] = own = figures_of(Path(run), test, arguments.runs, arguments.sizes)
+    for run, test in given:
+        found[Path(run).name] = own = figures_of(Path(run), test, arguments.runs, arguments.sizes)
         print(f"\n'{run}' chose {as_flags(own['size'])}. The frames have {results.frame_size(own)} pixels.")
         rows = [
             [
@@ -120,7 +108,7 @@ def main(words: Sequence[str] | None = None) -> None:
         ]
         print(text_table(["flow by", "EPE", "ms", "time, DIS = 1"], rows, 1), flush=True)
     if arguments.record:
-        results.record(arguments.record, found)
+        results.record("headline", found)
 
 
 if __name__ == "__main__":

@@ -2,9 +2,8 @@
 
     python -m benchmarks.results
 
-The file has each table's figures, with the commit and the machine that they were measured on. `benchmarks.head
---record` stores the headline and the cameras there, and `benchmarks.drives --record` the drives and the students. The
-others are what the page's commands print.
+The file has each table's figures, with the commit and the machine that they were measured on. The flag `--record` of
+a benchmark stores them there. Those of `demo` are what `make demo` prints.
 """
 
 import argparse
@@ -12,7 +11,6 @@ import re
 import subprocess
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
-from statistics import geometric_mean
 from typing import Any
 
 import yaml
@@ -29,45 +27,33 @@ PAGES = ROOT / "README.md", ROOT / "docs" / "results.md", ROOT / "benchmarks" / 
 MARKED = re.compile(r"(<!-- benchmarks.results: (\w+) -->\n\n)(?:\|.*\n)+(?:\nMeasured at .*\n)?")
 HEADLINE = {  # by the names of benchmarks.head
     "DIS": "OpenCV's DIS (medium)",
-    "fastest": "the preset `fastest`",
-    "balanced": "the preset `balanced`",
-    "with the head": "FastFlowNet before training",
-    "roads": "FastFlowNet with the shipped weights `roads`",
-    "trained": "**FastFlowNet after five minutes on that video**",
+    "balanced": "`predict`, the default",
+    "trained": "five minutes of `distill`",
 }
 SAMPLES = {"room_test": "sample camera", "drive_test": "sample dashcam"}  # by the folder of their test pairs
-CAMERAS = {  # by the name of the camera's folder
-    "room_test": "sample camera",
-    "light_rain": "sample camera in light rain",
-    "heavy_rain": "sample camera in heavy rain",
-    "night": "sample camera at night",
-    "snow": "snowfall",
-    "icl": "office (ICL-NUIM, rendered)",
-    "tartanair": "flight (TartanAir, rendered)",
-    "fixed": "fixed (simulated), moving things",
-    "sintel": "varied film (Sintel, rendered)",
+DRIVES = {  # by the names of benchmarks.cameras
+    "bridge": "lane: bridge",
+    "night-road": "lane: night",
+    "reflections": "lane: reflections",
+    "two-lane": "lane: forest",
+    "viaduct": "lane: viaduct",
+    "wet": "lane: wet",
+    "highway": "lane: highway",
+    "kitti": "KITTI odometry",
+    "kitti_2015": "KITTI-2015",
+}
+CAMERAS = DRIVES | {
     "tum": "hand-held (TUM)",
-    "sky": "sky, 1080p (simulated pan)",
-    "facade": "facade, 1080p",
-    "tum_1080p": "TUM enlarged to 1080p",
-    "tum_4k": "TUM enlarged to 4K",
-}
-LANES = "bridge", "night-road", "reflections", "two-lane", "viaduct", "wet"  # real drives whose truth is a fitted plane
-DRIVES = {  # the other sets of benchmarks.drives
-    "highway": "highway",
-    "highway_backwards": "highway, backwards",
-    "highway_doubled": "highway, at doubled speed",
-    "highway_standing": "highway, standing",
-    "kitti_drive": "KITTI odometry (laser)",
-    "kitti_drive_2015": "KITTI-2015 (laser)",
-    "drive": "simulated drive, 720p",
-    "sample": "sample dashcam",
-}
-STUDENTS = {  # by the rows of benchmarks.drives
-    "raft": "`--student raft`",
-    "plain": "the default, `raft_small`",
-    "no_student": "the teacher's own flow",
-    "two_rounds": "`raft`, two rounds in 20 minutes",
+    "snow": "snowfall",
+    "facade": "pan, 1080p",
+    "icl": "office (ICL-NUIM) †",
+    "tartanair": "flight (TartanAir) †",
+    "sintel_clean": "film (Sintel clean) †",
+    "sintel_final": "film (Sintel final) †",
+    "heavy_rain": "heavy rain †",
+    "night": "night †",
+    "fixed": "small things, fixed camera †",
+    "fixed_night": "the same at night †",
 }
 STAGES = {  # by plan
     "stage1": "1. FastFlowNet, unsupervised",
@@ -84,10 +70,7 @@ def read_records() -> Figures:
 
 
 def record(name: str, figures: Figures) -> None:
-    """Replace a table's figures by those of this commit and machine. The cameras keep the rows that are not given."""
-    if name == "cameras":
-        old = read_records()[name]
-        figures = {camera: {"commit": old["commit"]} | run for camera, run in old["figures"].items()} | figures
+    """Replace a table's figures by those of this commit and machine."""
     commit = subprocess.check_output(["git", "rev-parse", "--short", "HEAD"], cwd=ROOT, encoding="utf-8").strip()
     records = read_records() | {name: {"commit": commit, "machine": machine(), "figures": figures}}
     text = yaml.safe_dump(records, sort_keys=False, default_flow_style=None, width=120)
@@ -119,51 +102,18 @@ def headline(figures: Figures) -> Rows:
 
 
 def cameras(figures: Figures) -> Rows:
-    """The errors on each camera, FastFlowNet's before and after training, and the time of its result and of DIS."""
-    presets = {speed: f"`{speed}`" for speed in ("fastest", "fast", "balanced")}
-    methods = {"DIS": "DIS", **presets, "with the head": "before", "trained": "after"}
-    yield ["camera", *methods.values(), "input scale", "ms, result/DIS"]
+    """The errors on each camera, and the time of its result. The weights for roads are meant for drives alone."""
+    yield ["camera", "DIS", "default", "`roads`", "trained", "its time"]
     for name, run in figures.items():
-        errors = (f"{run['epe'][method]:.2f}" for method in methods)
-        scale = f"1/{run['size']['binning'] * run['size']['shrink']}".removesuffix("/1")
-        title = CAMERAS.get(name, name) + (f", at `{run['commit']}`" if "commit" in run else "")
-        yield [title, *errors, scale, f"{milliseconds(run, 'trained')}/{milliseconds(run, 'DIS')}"]
-
-
-def drives(figures: Figures) -> Rows:
-    """The errors on each drive. Those in a real lane are also given as shares of the preset's, with their mean."""
-    yield ["drive", "`balanced`", "`roads`", "after training"]
-    shares = {name: [figures[name][key] / figures[name]["balanced"] for key in ("roads", "raft")] for name in LANES}
-    for name, (start, result) in shares.items():
-        own = figures[name]
-        yield [name, f"{own['balanced']:.2f}", f"{own['roads']:.2f} ({start:.2f})", f"{own['raft']:.2f} ({result:.2f})"]
-    yield [
-        "**these six, geometric mean**",
-        "",
-        *(f"**({geometric_mean(one):.2f})**" for one in zip(*shares.values(), strict=True)),
-    ]
-    for name, title in DRIVES.items():
-        yield [title, *(f"{error:.2f}" for error in figures[name].values())]
-
-
-def students(figures: Figures) -> Rows:
-    """The teacher's error after each way to run `distill`."""
-    yield ["run", *(DRIVES.get(name, name) for name in figures)]
-    for row, title in STUDENTS.items():
-        yield [title, *(f"{own[row]:.2f}" if row in own else "not run" for own in figures.values())]
+        dis, preset, roads, result = (f"{run['epe'][one]:.2f}" for one in ("DIS", "balanced", "roads", "trained"))
+        time = f"{run['time']['trained'][0]:.1f}"
+        yield [CAMERAS.get(name, name), dis, preset, roads if name in DRIVES else "", result, time]
 
 
 def demo(figures: Figures) -> Rows:
     """The errors that `make demo` prints."""
     yield ["", *figures]
     yield ["EPE", *(f"{error:.2f}" for error in figures.values())]
-
-
-def label_free(figures: Figures) -> Rows:
-    """The errors without shipped weights, beside DIS's."""
-    yield ["", *figures]
-    for method in "DIS", "trained":
-        yield [method, *(f"{errors[method]:.2f}" for errors in figures.values())]
 
 
 def parts(figures: Figures) -> Rows:
@@ -183,9 +133,7 @@ def stages(figures: Figures) -> Rows:
         yield [title, f"{row['minutes']:.0f}", by_seed, ratio]
 
 
-TABLES: dict[str, Callable[[Figures], Rows]] = {
-    one.__name__: one for one in (headline, drives, students, cameras, demo, label_free, parts, stages)
-}
+TABLES: dict[str, Callable[[Figures], Rows]] = {one.__name__: one for one in (headline, cameras, demo, parts, stages)}
 
 
 def table(name: str) -> str:

@@ -1,280 +1,346 @@
 # The manual's results. After a change, run: python -m benchmarks.results
 headline:
-  commit: '43350944'
+  commit: c1168afa
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
-    room_test:
+    room:
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
       test: room_test
       frame: [384, 512]
-      epe: {DIS: 0.7719, fastest: 0.4816, fast: 0.4645, balanced: 0.3649, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.3931,
-        roads: 0.5058, trained: 0.3929}
+      epe: {DIS: 0.7719, balanced: 0.3639, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.372, roads: 0.5058,
+        trained: 0.3768}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.34, 0.286, 0.523]
-        fast: [0.765, 0.536, 0.843]
-        balanced: [1.832, 1.202, 2.124]
-        shipped: [13.566, 8.996, 32.614]
-        at the chosen size: [3.886, 2.509, 4.481]
-        with the head: [1.688, 1.104, 2.145]
-        roads: [2.893, 1.956, 4.176]
-        trained: [1.77, 1.062, 3.085]
-      dis_ms: 22.3
-    drive_test:
+        balanced: [1.855, 1.45, 2.27]
+        shipped: [12.807, 9.636, 30.16]
+        at the chosen size: [3.819, 2.707, 6.829]
+        with the head: [1.773, 1.266, 3.274]
+        roads: [2.783, 2.099, 4.146]
+        trained: [1.747, 1.525, 2.949]
+      dis_ms: 29.0
+    drive:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: drive_test
       frame: [360, 640]
-      epe: {DIS: 6.5767, fastest: 7.2158, fast: 3.5517, balanced: 2.5725, shipped: 6.5514, at the chosen size: 7.2232, with the head: 7.0185,
-        roads: 1.8728, trained: 1.7637}
+      epe: {DIS: 6.5767, balanced: 2.5724, shipped: 6.5514, at the chosen size: 7.2232, with the head: 7.0086, roads: 1.8728,
+        trained: 1.7723}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.349, 0.297, 0.439]
-        fast: [0.763, 0.626, 0.958]
-        balanced: [1.997, 1.679, 2.17]
-        shipped: [13.358, 11.713, 14.952]
-        at the chosen size: [1.617, 1.325, 9.918]
-        with the head: [1.007, 0.876, 1.145]
-        roads: [2.94, 2.641, 3.981]
-        trained: [1.024, 0.871, 1.316]
-      dis_ms: 22.5
+        balanced: [2.073, 1.551, 2.965]
+        shipped: [14.595, 9.389, 23.684]
+        at the chosen size: [1.561, 0.908, 3.209]
+        with the head: [1.084, 0.758, 2.156]
+        roads: [3.056, 2.189, 5.353]
+        trained: [1.051, 0.641, 1.89]
+      dis_ms: 24.6
 cameras:
-  commit: 8a5b1646
+  commit: 3bafa746
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
-    light_rain:
-      commit: 505593b
+    bridge:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
-      frame: [384, 512]
-      epe: {DIS: 1.785, fastest: 0.6299, fast: 0.7988, balanced: 0.6336, shipped: 0.9443, at the chosen size: 0.997, with the head: 0.6872,
-        trained: 0.595}
+      frame: [720, 1280]
+      epe: {DIS: 13.8358, balanced: 3.8869, shipped: 14.8114, at the chosen size: 12.5516, with the head: 13.33, roads: 2.5215,
+        trained: 2.9508}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.273, 0.272, 0.281]
-        fast: [0.75, 0.746, 0.754]
-        balanced: [1.919, 1.816, 2.062]
-        shipped: [12.062, 11.91, 12.209]
-        at the chosen size: [1.376, 1.356, 1.425]
-        with the head: [1.032, 1.021, 1.039]
-        trained: [1.017, 1.005, 1.037]
-      dis_ms: 23.8
-    heavy_rain:
-      commit: 505593b
+        balanced: [1.95, 1.746, 2.854]
+        shipped: [11.551, 9.155, 22.133]
+        at the chosen size: [1.043, 0.836, 1.155]
+        with the head: [0.897, 0.694, 0.941]
+        roads: [0.817, 0.622, 0.894]
+        trained: [0.943, 0.76, 1.082]
+      dis_ms: 134.0
+    night-road:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
-      frame: [384, 512]
-      epe: {DIS: 3.8876, fastest: 1.8565, fast: 2.4692, balanced: 1.7164, shipped: 2.7826, at the chosen size: 3.0575, with the head: 2.7317,
-        trained: 0.9101}
+      frame: [720, 1280]
+      epe: {DIS: 13.6401, balanced: 3.1332, shipped: 13.8971, at the chosen size: 13.7905, with the head: 14.0012, roads: 3.5943,
+        trained: 2.5465}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.268, 0.266, 0.281]
-        fast: [0.751, 0.741, 0.919]
-        balanced: [2.144, 2.074, 2.313]
-        shipped: [12.313, 11.891, 12.443]
-        at the chosen size: [1.396, 1.343, 1.703]
-        with the head: [1.05, 1.031, 1.054]
-        trained: [1.034, 1.007, 1.296]
-      dis_ms: 23.6
-    night:
-      commit: 505593b
+        balanced: [2.121, 1.59, 2.322]
+        shipped: [13.783, 10.308, 15.809]
+        at the chosen size: [1.194, 0.924, 1.426]
+        with the head: [0.981, 0.609, 1.175]
+        roads: [0.978, 0.572, 1.119]
+        trained: [0.893, 0.617, 1.114]
+      dis_ms: 139.0
+    reflections:
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
-      frame: [384, 512]
-      epe: {DIS: 1.3889, fastest: 0.7532, fast: 0.8633, balanced: 0.7013, shipped: 1.2017, at the chosen size: 1.0884, with the head: 0.8488,
-        trained: 0.7302}
+      frame: [360, 640]
+      epe: {DIS: 14.5827, balanced: 10.9076, shipped: 14.6001, at the chosen size: 14.4699, with the head: 14.6172, roads: 9.9008,
+        trained: 3.5642}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.278, 0.207, 0.32]
-        fast: [0.767, 0.568, 0.81]
-        balanced: [1.909, 1.409, 2.091]
-        shipped: [12.434, 9.276, 12.788]
-        at the chosen size: [1.414, 1.026, 1.428]
-        with the head: [1.081, 0.798, 1.251]
-        trained: [1.048, 0.799, 1.058]
-      dis_ms: 23.1
+        balanced: [2.053, 1.753, 2.206]
+        shipped: [13.599, 12.696, 17.217]
+        at the chosen size: [1.835, 1.628, 2.959]
+        with the head: [1.123, 0.979, 1.931]
+        roads: [3.151, 2.448, 5.368]
+        trained: [0.989, 0.835, 1.355]
+      dis_ms: 25.6
+    two-lane:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [360, 640]
+      epe: {DIS: 16.7769, balanced: 2.3179, shipped: 17.1217, at the chosen size: 16.6263, with the head: 17.1442, roads: 1.5933,
+        trained: 2.3579}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        balanced: [2.076, 1.894, 2.613]
+        shipped: [15.036, 11.222, 19.063]
+        at the chosen size: [1.743, 1.124, 2.36]
+        with the head: [1.065, 0.729, 1.565]
+        roads: [2.895, 2.223, 4.663]
+        trained: [0.953, 0.613, 1.72]
+      dis_ms: 27.1
+    viaduct:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [360, 540]
+      epe: {DIS: 21.8541, balanced: 3.8972, shipped: 21.6854, at the chosen size: 21.507, with the head: 21.9974, roads: 1.7853,
+        trained: 2.7143}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        balanced: [2.185, 1.651, 2.391]
+        shipped: [15.695, 13.885, 16.039]
+        at the chosen size: [1.753, 1.398, 2.193]
+        with the head: [1.192, 0.979, 1.752]
+        roads: [3.182, 2.957, 3.774]
+        trained: [1.318, 1.038, 1.544]
+      dis_ms: 20.8
+    wet:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [360, 640]
+      epe: {DIS: 6.4456, balanced: 1.9952, shipped: 6.664, at the chosen size: 6.2449, with the head: 6.7077, roads: 1.2047,
+        trained: 1.9316}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        balanced: [2.028, 1.67, 2.592]
+        shipped: [13.92, 9.204, 17.146]
+        at the chosen size: [1.807, 1.597, 2.596]
+        with the head: [1.198, 0.979, 1.801]
+        roads: [3.118, 2.273, 3.736]
+        trained: [1.039, 0.847, 1.989]
+      dis_ms: 28.8
+    highway:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [540, 960]
+      epe: {DIS: 16.0568, balanced: 2.2244, shipped: 15.9759, at the chosen size: 14.6602, with the head: 15.4328, roads: 2.3721,
+        trained: 2.3642}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        balanced: [2.102, 1.957, 2.505]
+        shipped: [13.342, 11.947, 18.695]
+        at the chosen size: [1.374, 0.888, 2.03]
+        with the head: [1.111, 0.635, 1.428]
+        roads: [0.946, 0.672, 1.703]
+        trained: [0.882, 0.556, 1.458]
+      dis_ms: 61.7
+    kitti:
+      size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [370, 1226]
+      epe: {DIS: 16.0771, balanced: 3.1315, shipped: 4.591, at the chosen size: 5.0143, with the head: 5.0456, roads: 3.7368,
+        trained: 2.7726}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        balanced: [2.316, 1.63, 2.672]
+        shipped: [12.249, 9.303, 22.602]
+        at the chosen size: [3.164, 1.903, 5.723]
+        with the head: [1.715, 1.128, 3.499]
+        roads: [2.874, 2.325, 4.686]
+        trained: [2.75, 1.724, 5.451]
+      dis_ms: 81.7
+    kitti_2015:
+      size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
+      test: test_2015
+      frame: [375, 1242]
+      epe: {DIS: 8.26, balanced: 2.7681, shipped: 2.6449, at the chosen size: 2.8923, with the head: 2.8804, roads: 2.212,
+        trained: 2.2161}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        balanced: [1.897, 1.707, 2.225]
+        shipped: [12.163, 8.878, 14.106]
+        at the chosen size: [3.292, 2.342, 4.633]
+        with the head: [1.712, 1.18, 2.619]
+        roads: [2.759, 1.602, 3.942]
+        trained: [2.557, 1.628, 4.067]
+      dis_ms: 57.5
+    tum:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [480, 640]
+      epe: {DIS: 0.764, balanced: 0.3465, shipped: 0.6193, at the chosen size: 0.5404, with the head: 0.3549, roads: 0.4609,
+        trained: 0.3553}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        balanced: [1.724, 1.644, 2.216]
+        shipped: [12.68, 11.767, 13.062]
+        at the chosen size: [1.223, 1.172, 1.856]
+        with the head: [0.975, 0.606, 1.354]
+        roads: [1.008, 0.624, 1.301]
+        trained: [1.016, 0.642, 1.179]
+      dis_ms: 46.7
     snow:
-      commit: 505593b
       size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
       frame: [416, 560]
-      epe: {DIS: 1.0692, fastest: 0.4223, fast: 0.5359, balanced: 0.4548, shipped: 0.537, at the chosen size: 0.7395, with the head: 0.5334,
-        trained: 0.3647}
+      epe: {DIS: 1.0692, balanced: 0.4695, shipped: 0.537, at the chosen size: 0.7395, with the head: 0.5319, roads: 0.7142,
+        trained: 0.3656}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.284, 0.28, 0.293]
-        fast: [0.776, 0.761, 1.014]
-        balanced: [1.982, 1.931, 1.996]
-        shipped: [13.505, 13.43, 13.694]
-        at the chosen size: [1.386, 1.339, 1.394]
-        with the head: [1.087, 1.059, 1.234]
-        trained: [1.06, 1.033, 1.079]
-      dis_ms: 27.3
-    icl:
-      commit: 505593b
-      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      test: test
-      frame: [480, 640]
-      epe: {DIS: 1.2117, fastest: 0.4315, fast: 0.5452, balanced: 0.5709, shipped: 0.8601, at the chosen size: 0.4823, with the head: 0.286,
-        trained: 0.2419}
-      time:
-        DIS: [1.0, 1.0, 1.0]
-        fastest: [0.268, 0.23, 0.269]
-        fast: [0.741, 0.642, 0.847]
-        balanced: [1.833, 1.59, 1.953]
-        shipped: [13.366, 11.62, 13.476]
-        at the chosen size: [1.253, 1.064, 1.469]
-        with the head: [1.045, 0.915, 1.072]
-        trained: [1.037, 0.91, 1.054]
-      dis_ms: 35.2
-    tartanair:
-      commit: 505593b
-      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      test: test
-      frame: [480, 640]
-      epe: {DIS: 9.6501, fastest: 5.2669, fast: 5.1365, balanced: 9.0499, shipped: 11.2117, at the chosen size: 5.1781, with the head: 4.5624,
-        trained: 3.2039}
-      time:
-        DIS: [1.0, 1.0, 1.0]
-        fastest: [0.293, 0.267, 0.339]
-        fast: [0.79, 0.765, 0.833]
-        balanced: [2.145, 1.96, 2.386]
-        shipped: [13.049, 12.351, 13.278]
-        at the chosen size: [1.225, 1.142, 1.297]
-        with the head: [1.031, 0.958, 1.211]
-        trained: [1.022, 0.943, 1.141]
-      dis_ms: 36.0
-    fixed:
-      commit: 505593b
-      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      test: test
-      frame: [448, 640]
-      epe: {DIS: 0.6731, fastest: 1.3312, fast: 0.8302, balanced: 0.6595, shipped: 0.7503, at the chosen size: 1.8989, with the head: 0.2834,
-        trained: 0.2717}
-      time:
-        DIS: [1.0, 1.0, 1.0]
-        fastest: [0.248, 0.218, 0.251]
-        fast: [0.706, 0.627, 0.717]
-        balanced: [1.839, 1.609, 1.98]
-        shipped: [12.036, 10.567, 12.307]
-        at the chosen size: [1.21, 1.174, 1.255]
-        with the head: [1.009, 0.884, 1.025]
-        trained: [0.985, 0.873, 1.114]
-      dis_ms: 33.7
-    sintel:
-      commit: 32191b4
-      size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
-      epe: {DIS: 17.779, fastest: 13.7998, fast: 12.919, balanced: 11.2104, shipped: 15.0005, at the chosen size: 15.033,
-        with the head: 14.6637, trained: 14.6637}
-      time:
-        DIS: [1.0, 1.0, 1.0]
-        fastest: [0.265, 0.247, 0.292]
-        fast: [0.742, 0.71, 0.752]
-        balanced: [2.108, 1.982, 2.207]
-        shipped: [10.021, 9.435, 11.609]
-        at the chosen size: [2.705, 2.555, 2.933]
-        with the head: [1.498, 1.406, 1.659]
-        trained: [1.48, 1.402, 1.61]
-      dis_ms: 98
-    tum:
-      commit: 505593b
-      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
-      test: test
-      frame: [480, 640]
-      epe: {DIS: 0.764, fastest: 0.4046, fast: 0.4419, balanced: 0.3709, shipped: 0.6193, at the chosen size: 0.5404, with the head: 0.3706,
-        trained: 0.3725}
-      time:
-        DIS: [1.0, 1.0, 1.0]
-        fastest: [0.259, 0.244, 0.271]
-        fast: [0.736, 0.703, 0.756]
-        balanced: [1.8, 1.721, 1.904]
-        shipped: [12.652, 11.855, 13.154]
-        at the chosen size: [1.19, 1.12, 1.212]
-        with the head: [1.008, 0.944, 1.128]
-        trained: [0.991, 0.932, 1.088]
-      dis_ms: 36.9
-    sky:
-      size: {shrink: 2, fine_iterations: 0, head: true, binning: 2}
-      test: test
-      frame: [1080, 1920]
-      epe: {DIS: 3.8221, fastest: 0.2724, fast: 0.2898, balanced: 0.238, shipped: 7.2603, at the chosen size: 2.1448, with the head: 0.2167,
-        roads: 0.7686, trained: 0.1903}
-      time:
-        DIS: [1.0, 1.0, 1.0]
-        fastest: [0.218, 0.214, 0.223]
-        fast: [0.611, 0.599, 0.628]
-        balanced: [1.483, 1.432, 1.508]
-        shipped: [11.695, 11.21, 16.47]
-        at the chosen size: [0.623, 0.592, 0.636]
-        with the head: [0.242, 0.234, 0.25]
-        roads: [0.229, 0.222, 0.238]
-        trained: [0.241, 0.234, 0.248]
-      dis_ms: 135.3
+        balanced: [2.0, 1.902, 2.238]
+        shipped: [13.764, 11.922, 17.575]
+        at the chosen size: [1.634, 1.386, 2.89]
+        with the head: [1.104, 1.017, 1.78]
+        roads: [1.07, 0.995, 1.712]
+        trained: [1.092, 0.991, 1.738]
+      dis_ms: 25.2
     facade:
       size: {shrink: 4, fine_iterations: 0, head: true, binning: 2}
       test: test
       frame: [1920, 1080]
-      epe: {DIS: 1.8937, fastest: 0.2466, fast: 0.2227, balanced: 0.1944, shipped: 1.4802, at the chosen size: 4.0424, with the head: 0.3396,
-        roads: 4.735, trained: 0.2881}
+      epe: {DIS: 1.8937, balanced: 0.1817, shipped: 1.4802, at the chosen size: 4.0424, with the head: 0.3072, roads: 4.735,
+        trained: 0.2563}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.223, 0.22, 0.225]
-        fast: [0.596, 0.591, 0.605]
-        balanced: [1.416, 1.4, 1.422]
-        shipped: [11.354, 11.266, 21.347]
-        at the chosen size: [0.508, 0.504, 0.515]
-        with the head: [0.16, 0.159, 0.162]
-        roads: [0.233, 0.231, 0.236]
-        trained: [0.159, 0.157, 0.162]
-      dis_ms: 139.3
-    tum_4k:
-      commit: 505593b
-      size: {shrink: 4, fine_iterations: 0, head: true, binning: 4}
+        balanced: [1.515, 1.395, 1.659]
+        shipped: [11.971, 9.399, 16.879]
+        at the chosen size: [0.525, 0.342, 0.608]
+        with the head: [0.177, 0.145, 0.21]
+        roads: [0.241, 0.214, 0.305]
+        trained: [0.173, 0.139, 0.204]
+      dis_ms: 360.2
+    icl:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
       test: test
-      frame: [2160, 3840]
-      epe: {DIS: 8.283, fastest: 3.6993, fast: 4.5976, balanced: 8.3818, shipped: 53.1485, at the chosen size: 4.2978, with the head: 2.5421,
-        trained: 2.4704}
+      frame: [480, 640]
+      epe: {DIS: 1.2117, balanced: 0.5435, shipped: 0.8601, at the chosen size: 0.4823, with the head: 0.2527, roads: 0.5432,
+        trained: 0.2315}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.223, 0.209, 0.233]
-        fast: [0.712, 0.668, 0.762]
-        balanced: [2.242, 2.017, 2.492]
-        shipped: [3.785, 3.458, 3.995]
-        at the chosen size: [0.31, 0.284, 0.334]
-        with the head: [0.078, 0.072, 0.082]
-        trained: [0.08, 0.074, 0.085]
-      dis_ms: 1058.2
-    room_test:
+        balanced: [1.766, 1.192, 1.969]
+        shipped: [11.894, 10.207, 13.702]
+        at the chosen size: [1.322, 0.726, 2.013]
+        with the head: [0.996, 0.572, 1.501]
+        roads: [0.911, 0.637, 1.477]
+        trained: [1.033, 0.64, 1.47]
+      dis_ms: 43.8
+    tartanair:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [480, 640]
+      epe: {DIS: 9.6501, balanced: 5.3053, shipped: 11.2117, at the chosen size: 5.1781, with the head: 4.6221, roads: 5.8718,
+        trained: 2.9898}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        balanced: [2.035, 1.447, 2.69]
+        shipped: [12.513, 10.898, 13.748]
+        at the chosen size: [1.298, 1.09, 1.604]
+        with the head: [0.976, 0.849, 1.363]
+        roads: [0.979, 0.757, 1.399]
+        trained: [1.062, 0.933, 1.522]
+      dis_ms: 33.9
+    sintel_clean:
       size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
-      test: room_test
-      frame: [384, 512]
-      epe: {DIS: 0.7719, fastest: 0.4728, fast: 0.4674, balanced: 0.3842, shipped: 0.5318, at the chosen size: 0.575, with the head: 0.3931,
-        roads: 0.5058, trained: 0.3901}
+      test: test_clean
+      frame: [436, 1024]
+      epe: {DIS: 8.3427, balanced: 2.8392, shipped: 7.6408, at the chosen size: 7.7162, with the head: 7.3983, roads: 4.0045,
+        trained: 6.713}
       time:
         DIS: [1.0, 1.0, 1.0]
-        fastest: [0.284, 0.278, 0.291]
-        fast: [0.653, 0.642, 0.663]
-        balanced: [1.596, 1.574, 1.647]
-        shipped: [11.145, 10.975, 11.381]
-        at the chosen size: [2.867, 2.775, 2.919]
-        with the head: [1.48, 1.447, 1.505]
-        roads: [2.24, 2.185, 2.28]
-        trained: [1.488, 1.44, 1.501]
-      dis_ms: 12.5
+        balanced: [2.099, 1.998, 2.241]
+        shipped: [12.055, 11.56, 12.952]
+        at the chosen size: [3.348, 3.056, 3.555]
+        with the head: [1.869, 1.807, 2.152]
+        roads: [0.898, 0.864, 0.929]
+        trained: [1.726, 1.703, 1.911]
+      dis_ms: 48.7
+    sintel_final:
+      size: {shrink: 1, fine_iterations: 0, head: true, binning: 1}
+      test: test_final
+      frame: [436, 1024]
+      epe: {DIS: 22.4971, balanced: 17.6692, shipped: 18.6804, at the chosen size: 18.6914, with the head: 18.3238, roads: 22.5967,
+        trained: 19.9423}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        balanced: [2.03, 1.375, 2.566]
+        shipped: [10.474, 9.678, 11.505]
+        at the chosen size: [2.712, 2.408, 3.434]
+        with the head: [1.488, 1.327, 1.829]
+        roads: [0.83, 0.777, 0.864]
+        trained: [1.806, 1.501, 2.135]
+      dis_ms: 72.5
+    heavy_rain:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [384, 512]
+      epe: {DIS: 2.3276, balanced: 1.0098, shipped: 1.7978, at the chosen size: 1.4749, with the head: 1.0582, roads: 2.5868,
+        trained: 0.7205}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        balanced: [1.953, 1.832, 2.297]
+        shipped: [12.985, 10.551, 17.183]
+        at the chosen size: [1.657, 1.401, 2.395]
+        with the head: [1.014, 0.862, 1.568]
+        roads: [2.762, 2.238, 3.734]
+        trained: [1.15, 0.989, 1.84]
+      dis_ms: 32.0
+    night:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [384, 512]
+      epe: {DIS: 1.4521, balanced: 0.6968, shipped: 1.1275, at the chosen size: 1.0139, with the head: 0.7896, roads: 1.6893,
+        trained: 0.6626}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        balanced: [1.736, 1.559, 1.917]
+        shipped: [11.584, 10.84, 12.754]
+        at the chosen size: [1.445, 1.345, 2.06]
+        with the head: [1.067, 0.854, 1.246]
+        roads: [2.711, 2.472, 2.928]
+        trained: [1.066, 0.917, 1.101]
+      dis_ms: 34.0
+    fixed:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [448, 640]
+      epe: {DIS: 0.6731, balanced: 0.6499, shipped: 0.7503, at the chosen size: 1.8989, with the head: 0.2838, roads: 0.5558,
+        trained: 0.2738}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        balanced: [1.88, 1.446, 2.315]
+        shipped: [12.177, 9.969, 14.552]
+        at the chosen size: [1.393, 1.161, 2.126]
+        with the head: [1.114, 0.823, 1.733]
+        roads: [1.0, 0.749, 1.428]
+        trained: [1.113, 0.769, 1.899]
+      dis_ms: 35.9
+    fixed_night:
+      size: {shrink: 2, fine_iterations: 0, head: true, binning: 1}
+      test: test
+      frame: [448, 640]
+      epe: {DIS: 1.2424, balanced: 1.8569, shipped: 1.5028, at the chosen size: 1.9169, with the head: 1.248, roads: 1.4039,
+        trained: 2.0403}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        balanced: [1.818, 1.09, 2.32]
+        shipped: [11.866, 8.298, 18.025]
+        at the chosen size: [1.359, 0.691, 2.35]
+        with the head: [1.08, 0.62, 1.374]
+        roads: [1.001, 0.517, 1.763]
+        trained: [0.964, 0.583, 1.557]
+      dis_ms: 42.2
 demo:
   commit: ecdee25
   machine: AMD EPYC, 2 cores
   figures: {zero flow: 7.923, after pretrain: 0.789, after distill: 0.426, DIS: 0.772}
-label_free:
-  commit: c61bece
-  machine: Intel Xeon at 2 GHz, 2 cores
-  figures:
-    sample: {DIS: 0.77, trained: 0.49}
-    TUM: {DIS: 0.76, trained: 0.47}
-    ICL-NUIM: {DIS: 1.21, trained: 0.35}
-    TartanAir: {DIS: 9.65, trained: 5.08}
-    KITTI-2015: {DIS: 8.26, trained: 4.78}
-    KITTI 2012: {DIS: 4.48, trained: 4.53}
-    Sintel: {DIS: 17.78, trained: 18.89}
 parts:
   commit: c61bece
   machine: Intel Xeon at 2 GHz, 1 core
@@ -354,31 +420,3 @@ stages:
           3000: 5.208, 3380: 4.981, 3633: 4.752, 3910: 4.63, 4226: 4.548, 4500: 4.629, 4852: 4.691, 5126: 4.636, 5500: 4.733,
           5736: 4.789, 6000: 4.66, 6371: 4.688, 6624: 4.63, 6963: 4.62, 7284: 4.476, 7500: 4.377, 7845: 4.42, 8116: 4.33,
           8443: 4.454, 8500: 4.42}
-drives:
-  commit: 9e98113e
-  machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
-  figures:
-    bridge: {balanced: 17.013, roads: 2.522, raft: 2.174}
-    drive: {balanced: 17.028, roads: 3.26, raft: 2.461}
-    highway: {balanced: 18.582, roads: 2.372, raft: 1.939}
-    highway_backwards: {balanced: 14.094, roads: 1.174, raft: 1.094}
-    highway_doubled: {balanced: 43.324, roads: 6.76, raft: 5.881}
-    highway_standing: {balanced: 0.04, roads: 0.013, raft: 0.028}
-    kitti_drive: {balanced: 4.219, roads: 3.737, raft: 2.488}
-    kitti_drive_2015: {balanced: 2.242, roads: 2.212, raft: 2.027}
-    night-road: {balanced: 14.211, roads: 3.594, raft: 2.213}
-    reflections: {balanced: 14.63, roads: 9.901, raft: 2.041}
-    sample: {balanced: 6.957, roads: 1.873, raft: 1.748}
-    two-lane: {balanced: 17.308, roads: 1.593, raft: 3.133}
-    viaduct: {balanced: 23.335, roads: 1.785, raft: 3.203}
-    wet: {balanced: 6.922, roads: 1.205, raft: 1.855}
-students:
-  commit: 9e98113e
-  machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
-  figures:
-    bridge: {raft: 2.174, no_student: 2.331}
-    night-road: {raft: 2.213, no_student: 1.924}
-    reflections: {raft: 2.041, no_student: 14.627}
-    two-lane: {raft: 3.133, no_student: 4.109}
-    viaduct: {raft: 3.203, no_student: 3.904}
-    wet: {raft: 1.855, plain: 1.353, no_student: 2.084, two_rounds: 2.778}

@@ -1,4 +1,4 @@
-"""Measure shipped weights into shipped_errors.yaml, and make the tables of docs/evaluation.md from that file.
+"""Measure shipped weights into shipped_errors.yaml, and make the tables of two pages from that file.
 
     python -m benchmarks.shipped_errors fastflownet balanced --on data/room_test pairs/*
 
@@ -23,7 +23,8 @@ from mdflow.commands.predictor import name_and_checkpoint
 from teachers import KNOWN, load
 
 ROOT = Path(__file__).parents[1]
-RECORDS, PAGE = Path(__file__).with_suffix(".yaml"), ROOT / "docs" / "evaluation.md"
+RECORDS = Path(__file__).with_suffix(".yaml")
+PAGES = ROOT / "docs" / "results.md", ROOT / "benchmarks" / "README.md"
 TITLES = {
     "kitti2015": r"KITTI-2015 \*",
     "sintel_clean": "Sintel clean",
@@ -95,15 +96,15 @@ def table(names: Sequence[str]) -> str:
     return "".join(f"| {' | '.join(row)} |\n" for row in rows)
 
 
-def page() -> str:
-    """The manual's page with the tables of the records."""
+def page(file: Path) -> str:
+    """A page with the tables of the records."""
     tables = {"presets": table([*PEERS, *SPEEDS]), "networks": table(networks())}
     marked = r"(<!-- benchmarks.shipped_errors: (\w+) -->\n\n)(\|.*\n)+"
-    return re.sub(marked, lambda found: found[1] + tables[found[2]], PAGE.read_text(encoding="utf-8"))
+    return re.sub(marked, lambda found: found[1] + tables[found[2]], file.read_text(encoding="utf-8"))
 
 
 def main(words: Sequence[str] | None = None) -> None:
-    """Measure, and write both files."""
+    """Measure, and write the records and the pages."""
     known = [*SPEEDS, *networks(), *PEERS]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="NAME", help=", ".join(known))
@@ -118,7 +119,8 @@ def main(words: Sequence[str] | None = None) -> None:
     except InputError as problem:
         parser.exit(2, f"{problem}\n")
     finally:
-        PAGE.write_text(page(), encoding="utf-8")
+        for file in PAGES:
+            file.write_text(page(file), encoding="utf-8")
 
 
 if __name__ == "__main__":

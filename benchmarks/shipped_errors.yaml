@@ -163,18 +163,18 @@ raft:
     room_test: 0.5543
     sintel_alley_1: 0.2642
     sintel_clean: 4.9893
-    sintel_final: 20.7616
+    sintel_final: 20.7615
   sha256:
     teachers/weights/raft.safetensors: fe2210d502561fc86dcd4acb32d913ea553ea15a85bfebb416dd0940b35004fc
 raft_small:
   epe:
-    chairs: 1.95
+    chairs: 1.9508
     eth3d: 0.8178
-    kitti2015: 2.92
+    kitti2015: 2.9221
     kitti_stereo: 1.3547
-    middlebury: 0.16
+    middlebury: 0.1586
     middlebury2014: 4.687
-    oxford: 10.7055
+    oxford: 10.7052
     piv: 0.2026
     room_test: 0.5041
     sintel_alley_1: 0.1518
@@ -184,18 +184,18 @@ raft_small:
     teachers/weights/raft_small.safetensors: a67e9051a977b3caf17e27f54c0ab78ab710e69c5714adbe2611ef0a4bca4322
 raft_small=raft-small.pth:
   epe:
-    chairs: 1.49
-    eth3d: 0.75
-    kitti2015: 2.84
-    kitti_stereo: 1.64
-    middlebury: 0.36
-    middlebury2014: 5.51
-    oxford: 4.46
-    piv: 0.92
+    chairs: 1.4857
+    eth3d: 0.7487
+    kitti2015: 2.8383
+    kitti_stereo: 1.6355
+    middlebury: 0.3645
+    middlebury2014: 5.5133
+    oxford: 4.4589
+    piv: 0.918
     room_test: 0.4754
-    sintel_alley_1: 0.24
-    sintel_clean: 1.91
-    sintel_final: 12.87
+    sintel_alley_1: 0.2422
+    sintel_clean: 1.915
+    sintel_final: 12.8683
   sha256: {}
 zero:
   epe:

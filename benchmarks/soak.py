@@ -1,6 +1,6 @@
 """Kill and resume a distillation for hours: do memory and open files stay flat, do its weights come out the same?
 
-python -m benchmarks.soak -o FOLDER [--hours 3] [--seed 0] [--data SOURCE ...] [--picture docs/soak.png]
+python -m benchmarks.soak -o FOLDER [--hours 3] [--seed 0] [--data SOURCE ...] [--picture soak.png]
 
 A process lives at most half an hour, most of them less than ten minutes, then it is killed (SIGKILL) and another one
 resumes. Every half minute a line of JSON goes to FOLDER/soak.jsonl: memory of the process and of its loader workers,

@@ -32,7 +32,8 @@ Give a setting by `--set`. These commands also read settings from a YAML file:
 
     mdflow pretrain --config mine.yaml --set augment.crop=192x256 --set data.sources=[clips,more/clips]
 
-Flags override the file, and `--set` overrides both. A file [names its recipe](training.md#recipes) as `recipe: paper`.
+Flags override the file, and `--set` overrides both.
+A file [names its recipe](training.md#change-a-run) as `recipe: paper`.
 A run folder's `config.yaml` holds all settings.
 Values may be written as `192x256`, `2e3`, `5%` or `~/clips`. If a file has a key twice, the last value counts.
 A group such as `--set 'network.options={iterations: 6}'` is merged with the file's, and `network.options={}` clears it.
@@ -42,11 +43,11 @@ This page is made from `mdflow/config.py` and `mdflow/distillation/turn.py` by `
 """
 RECIPE_FOLDER = """## Recipes
 
-Every `pretrain` and `distill` follows a [recipe](training.md#recipes), whose [values](../configs/recipes) replace the
-general defaults. This page shows `pretrain` with `scratch` and `fastflownet`, and `distill` with `offline`.
+Every `pretrain` and `distill` follows a [recipe](training.md#change-a-run), whose [values](../configs/recipes) replace
+the general defaults. This page shows `pretrain` with `scratch` and `fastflownet`, and `distill` with `offline`.
 
-[The device](training.md#what-follows-from-the-device) decides `batch_size`, `data.workers` and `pairs`.
-`distill --dry-run` prints [the values of each turn](training.md#the-plan).
+The device decides `batch_size`, `data.workers` and `pairs`.
+`distill --dry-run` prints the values of each turn.
 """
 _TURN = """## A turn
 

@@ -1,6 +1,5 @@
 """The pages of the manual: their links lead somewhere, and the commands that they show can be typed."""
 
-import argparse
 import importlib
 import re
 import shlex
@@ -8,12 +7,13 @@ from pathlib import Path
 
 import pytest
 
-from mdflow.commands import VERBS
+from mdflow.commands import VERBS, parser_of
 
 ROOT = Path(__file__).parents[1]
 PAGES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").glob("*.md")), *sorted(ROOT.glob("teachers/weights/*.md"))]
 PAGES += [ROOT / "data" / "README.md", ROOT / "benchmarks" / "README.md", ROOT / "mdflow/networks/weights/README.md"]
 LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
+FLAG = re.compile(r"--[a-z][a-z0-9-]*")
 
 
 def anchors(page: Path) -> set[str]:
@@ -43,10 +43,18 @@ def test_links_lead_somewhere(page):
 def test_commands_can_be_typed(page):
     for _, verb, *words in commands(page):
         assert verb in VERBS
-        parser = argparse.ArgumentParser(exit_on_error=False)
-        importlib.import_module(f"mdflow.commands.{verb}").add_arguments(parser)
-        _, unknown = parser.parse_known_args(words)
+        _, unknown = parser_of(verb, importlib.import_module(f"mdflow.commands.{verb}")).parse_known_args(words)
         assert not unknown, (verb, unknown)
+
+
+@pytest.mark.parametrize("verb", VERBS)
+def test_the_help_has_all_of_the_docstring_and_names_only_flags_that_exist(verb):
+    helps = {one: parser_of(one, importlib.import_module(f"mdflow.commands.{one}")).format_help() for one in VERBS}
+    docstring = importlib.import_module(f"mdflow.commands.{verb}").__doc__
+    for paragraph in docstring.split("\n\n"):
+        assert "".join(paragraph.split()) in "".join(helps[verb].split())
+    usages = " ".join(text.partition("\n\n")[0] for text in helps.values())
+    assert set(FLAG.findall(docstring)) <= {*FLAG.findall(usages), "--out"}
 
 
 def test_pages_that_the_code_names_are_there():
@@ -62,6 +70,16 @@ def test_every_benchmark_is_in_the_index():
     scripts = {path.name for path in (ROOT / "benchmarks").glob("*.py") if "__main__" in path.read_text()}
     assert scripts
     assert not scripts - set(LINK.findall((ROOT / "benchmarks" / "README.md").read_text()))
+
+
+@pytest.mark.parametrize("file", sorted((ROOT / "benchmarks").glob("*.py")), ids=lambda file: file.stem)
+def test_a_benchmark_can_be_imported(file):
+    assert importlib.import_module(f"benchmarks.{file.stem}").__doc__
+
+
+def test_the_manual_is_short():
+    pages = [ROOT / "README.md", *(page for page in (ROOT / "docs").glob("*.md") if page.name != "settings.md")]
+    assert sum(len(page.read_text().split()) for page in pages) <= 11_000
 
 
 def test_every_clip_of_the_shipped_recipes_has_its_source():

@@ -61,9 +61,9 @@ def smaller(recipe: Path) -> dict[str, object]:
 
 
 def test_the_page_names_every_recipe_with_its_family():
-    """A recipe that is gone would otherwise only make fewer tests. The tables write `_things` for `raft_things`."""
-    tables = [line for line in (CONFIGS.parent / "docs" / "recipes.md").read_text().splitlines() if line[:1] == "|"]
-    named = {f"*{name}" if name[0] == "_" else name for name in re.findall(r"`([\w*]+)(?:\.yaml)?`", " ".join(tables))}
+    """A recipe that is gone would otherwise only make fewer tests. The table writes `raft_*` for RAFT's family."""
+    section = (CONFIGS.parent / "docs" / "networks.md").read_text().partition("### Other papers")[2]
+    named = re.findall(r"`([\w*]+)`", " ".join(re.findall(r"([^|]+)\|$", section, re.MULTILINE)))
     found = {name: fnmatch.filter([recipe.stem for recipe in RECIPES], name) for name in named}
     assert [name for name, recipes in found.items() if not recipes] == []
     assert {recipe.stem for recipe in RECIPES} == {one for recipes in found.values() for one in recipes}

@@ -1,4 +1,5 @@
 # FastFlowNet learns its own pseudo-labels and gets a head, for `mdflow distill`. No shipped weights are opened.
+# Do not set teacher.options.head=true, which would load the shipped head.
 minutes: 10
 reference_flow: classical  # DIS validates, and the head starts from random weights
 never_worse: false  # DIS's flow hides much of a gain, so validation only reports

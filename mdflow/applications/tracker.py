@@ -1,7 +1,8 @@
 """Point tracking by chains of flows over several gaps, after MFT (Neoral, Šerých & Matas, WACV 2024).
 
 MFT learns the uncertainty and the occlusion of a flow. Here one cost stands for both: the squared forward-backward
-error, plus how unlike the patches are that the flow joins.
+error, plus how unlike the patches are that the flow joins. Each point takes its most certain chain, and a hidden one
+moves with its neighbours.
 """
 
 from collections import deque

@@ -63,18 +63,18 @@ class Predictor:
 
     Args:
         network: ours, or any `nn.Module` of two images (docs/networks.md); it is put in evaluation mode.
-        fit: how frames meet the network's stride (docs/evaluation.md); by default the preset's way, else "pad".
+        fit: how frames meet the network's stride (mdflow evaluate --help); by default the preset's way, else "pad".
         size: (height, width) for the fit "resize"; by default the nearest multiples of the stride.
         compile: run the network through torch.compile.
         device: where the network is moved to; by default it stays.
-        precision: "float32", or "bfloat16" for the convolutions (docs/networks.md).
+        precision: "float32", or "bfloat16" for the convolutions, which pays only on a GPU or with AMX.
         speed: the preset, "fastest", "fast", "balanced" or "best". It settles what the other arguments leave open.
             Without a network or a checkpoint it is "balanced".
         refine: add a plain variational refinement; 2 does more. In a preset, False or a number replaces the refiner.
-        review: add the refiner (docs/presets.md), or leave it out. A preset has it behind FastFlowNet and LadderFlow.
+        review: add the refiner (docs/predict.md), or leave it out. A preset has it behind FastFlowNet and LadderFlow.
         checkpoint: a file of weights, such as a result of `distill`. With a preset also a folder of `mdflow adapt`.
         background: whether the refiner holds a blank background "still", or leaves it "moving" with the things on it.
-        camera_step: False leaves out the camera step of presets and heads (docs/presets.md); so does `self.network`.
+        camera_step: False leaves out the camera step of presets and heads (docs/predict.md); so does `self.network`.
 
     A preset has its own FastFlowNet, and runs in the C library. With `fit`, `size` or `compile`, or without the
     refiner, that network runs in PyTorch. Weights of the checkpoint that go unused are a warning, and so are frames too

@@ -1,4 +1,4 @@
-"""The presets' table. What each costs and how far off it is: python -m benchmarks.frontier, docs/presets.md."""
+"""The presets' table. What each costs and how far off it is: python -m benchmarks.frontier, docs/results.md."""
 
 from collections.abc import Mapping
 from typing import NamedTuple

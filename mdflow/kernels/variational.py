@@ -9,7 +9,7 @@ import numpy as np
 from mdflow.errors import InputError
 from mdflow.kernels.core_library import call, checked
 
-# Of the plain step. Chosen on the mean error of all labelled sets at hand, relative to that of DIS (docs/presets.md).
+# Of the plain step. Chosen on the mean error of all labelled sets at hand, relative to that of DIS.
 SMOOTHNESS = 1.2  # of a step of the flow from pixel to pixel, against a gradient that changes along the flow
 SOFTNESS = 0.02  # pixels: smaller steps of the flow count by their square, larger ones by their length
 EDGE = 10.0  # gray levels: where the image has a larger step, so may the flow

@@ -141,7 +141,7 @@ def normalize_features(features1: Tensor, features2: Tensor) -> tuple[Tensor, Te
 
     So the mean over channels of their product is nearly a cosine: even of untrained features the best match is then
     the right one at most pixels, where by the statistics of whole maps (UFlow, Jonschkowski et al., ECCV 2020, section
-    4.1) the brightest pixel wins, and a FastFlowNet from nothing leaves zero flow late (docs/networks.md). A pixel
+    4.1) the brightest pixel wins, and a FastFlowNet from nothing leaves zero flow late. A pixel
     that is far below the typical length, of a blank surface, stays short (FLAT). InputError if the shapes differ.
     """
     require_one_shape(features1, features2)

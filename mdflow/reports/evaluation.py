@@ -49,7 +49,7 @@ def protocol(measured: list[Measured], labelled: bool, label_free: bool) -> str:
     for one in measured:
         sets_by_fit.setdefault(one.fit, []).append(one.set_name)
     fits = "; ".join(f"{fit}: {', '.join(dict.fromkeys(names))}" for fit, names in sets_by_fit.items())
-    lines = [f"How frames are fitted to the stride (docs/evaluation.md): {fits}."]
+    lines = [f"How frames are fitted to the stride (see mdflow evaluate --help): {fits}."]
     lines += dict.fromkeys(f"{one.name}: {one.method}." for one in measured if one.method != one.name)
     if labelled:
         lines += [

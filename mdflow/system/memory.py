@@ -20,7 +20,7 @@ def keep_pages() -> bool:
 
     Feature maps have tens of megabytes, and by default each is mapped from the system and given back, with a fault for
     every page that is touched: 4 to 30 % of the time of a network on a CPU; in pages of 2 MB a training step takes an
-    eighth less again (docs/networks.md). The process stays as large as it ever was; so this is for whoever owns the
+    eighth less again. The process stays as large as it ever was; so this is for whoever owns the
     process, as commands do, not for a library that is imported.
     """
     if sys.platform != "linux":

@@ -10,7 +10,7 @@ def wait_asleep() -> None:
 
     GNU's OpenMP lets them look for milliseconds. Where something else runs too, a loader's worker or a browser, they so
     hold up the very thread that they wait for: on two cores beside another process a network takes two to ten times as
-    long (docs/networks.md). What the environment says of this already is left as it is.
+    long. What the environment says of this already is left as it is.
     """
     if "OMP_WAIT_POLICY" not in os.environ:
         os.environ.setdefault("GOMP_SPINCOUNT", SPINS)

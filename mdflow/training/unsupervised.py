@@ -140,7 +140,7 @@ def sizes_compared(config: UnsupervisedConfig, progress: float) -> tuple[int, ..
 
     A term sees as far as its window: what moves by more teaches nothing at full size, but does at a quarter of
     it. Without, a network from nothing stays at zero flow until chance moves it; once it moves, a reduced pixel that
-    two motions share only blurs their boundary (docs/training.md, both measured).
+    two motions share only blurs their boundary.
     """
     return (1, *config.reduced) if progress < config.reduced_until else (1,)
 

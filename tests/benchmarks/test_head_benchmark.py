@@ -10,7 +10,8 @@ from mdflow.networks.checkpoint import save_network
 from teachers import load
 
 
-def test_an_untrained_result_has_the_error_of_the_shipped_head(tmp_path):
+def test_an_untrained_result_has_the_error_of_the_shipped_head(tmp_path, monkeypatch):
+    monkeypatch.setattr(head, "keep_pages", lambda: None)
     written(tmp_path / "test", panning(2, step=3, noise=4, size=(128, 192)))
     mdflow.write_flow(tmp_path / "test/0000.flo", np.full((128, 192, 2), (-3, 0), np.float32))
     save_network(tmp_path / "teacher.safetensors", load("fastflownet", shrink=2, fine_iterations=0, head=True))
@@ -29,36 +30,18 @@ def test_the_headline_gives_each_samples_error_milliseconds_and_frame_size():
     assert rows[-1][1:] == ["1.23 px in 20 ms", "1.23 px in 30 ms"]
 
 
-def test_finished_runs_of_any_name_are_recorded_by_their_cameras(tmp_path, monkeypatch, capsys):
-    run = results.read_records()["headline"]["figures"]["room_test"]
-    run["epe"] |= {"fastest": 7.77}
-    (tmp_path / "teacher.safetensors").touch()
-    recorded = {}
-    monkeypatch.setattr(head, "figures_of", lambda *_: run)
-    monkeypatch.setattr(head, "keep_pages", lambda: None)
-    monkeypatch.setattr(results, "record", recorded.__setitem__)
-    head.main([f"{tmp_path}=sets/icl/test", f"{tmp_path}=sets/mine", "--record", "cameras"])
-    titles, *rows = results.cameras(recorded["cameras"])
-    assert [row[0] for row in rows] == [results.CAMERAS["icl"], "mine"]
-    assert rows[0][titles.index("`fastest`")] == "7.77" and rows[0][-1].endswith(f"/{run['dis_ms']:.0f}")
-    with pytest.raises(SystemExit):
-        head.main([f"{tmp_path}=one/kitti/test", f"{tmp_path}=other/kitti/test", "--record", "cameras"])
-    assert "several for: kitti" in capsys.readouterr().err
-
-
 @pytest.mark.parametrize("video", ["clips", "learn"])
-def test_a_cameras_video_is_found(tmp_path, monkeypatch, video):
-    (tmp_path / video).mkdir()
-    monkeypatch.setattr(cameras, "finished_run", lambda words, _: words)
-    assert tmp_path / video in cameras.trained("raft", tmp_path, 0, 5, tmp_path)
-
-
-def test_a_camera_that_is_not_measured_again_keeps_its_row_and_names_its_commit(tmp_path, monkeypatch):
-    old = results.read_records()["cameras"]
-    (file := tmp_path / "results.yaml").write_text(results.RECORDS.read_text(encoding="utf-8"), encoding="utf-8")
-    monkeypatch.setattr(results, "RECORDS", file)
-    monkeypatch.setattr(results.subprocess, "check_output", lambda *_, **__: "new\n")
-    results.record("cameras", {"icl": {key: one for key, one in old["figures"]["icl"].items() if key != "commit"}})
-    titles = [row[0] for row in results.cameras(results.read_records()["cameras"]["figures"])][1:]
-    assert len(titles) == len(old["figures"])
-    assert [title for title in titles if ", at `" not in title] == [results.CAMERAS["icl"]]
+def test_a_camera_is_trained_once_with_the_defaults_and_has_a_row_for_each_set(tmp_path, monkeypatch, video):
+    run, commands, recorded = results.read_records()["headline"]["figures"]["room"], [], {}
+    run["epe"] |= {"roads": 7.77, "trained": 1.11}
+    for folder in f"kitti/{video}", "kitti/test", "kitti/test_2015", f"mine/{video}", "mine/test":
+        (tmp_path / folder).mkdir(parents=True)
+    monkeypatch.setattr(cameras, "finished_run", lambda words, _: commands.append(words))
+    monkeypatch.setattr(head, "figures_of", lambda *_, **__: run)
+    monkeypatch.setattr(results, "record", recorded.__setitem__)
+    cameras.main([str(tmp_path / "kitti"), str(tmp_path / "mine"), "-o", str(tmp_path), "--record"])
+    assert commands == [
+        ("distill", "--data", tmp_path / name / video, "--minutes", 5, "--seed", 0) for name in ("kitti", "mine")
+    ]
+    rows = [(row[0], *row[3:5]) for row in results.cameras(recorded["cameras"])][1:]
+    assert rows == [("KITTI odometry", "7.77", "1.11"), ("KITTI-2015", "7.77", "1.11"), ("mine", "", "1.11")]

@@ -1,11 +1,12 @@
 """The manual's errors are those of the weights and the code that ship."""
 
 import shutil
+from pathlib import Path
 
 import pytest
 
 from benchmarks import shipped_errors
-from benchmarks.shipped_errors import PAGE, ROOT, SPEEDS, hashes, main, measure, networks, page, read_records
+from benchmarks.shipped_errors import PAGES, ROOT, SPEEDS, hashes, main, measure, networks, page, read_records
 from mdflow.kernels.core_library import has_core
 
 AGAIN = "run python -m benchmarks.shipped_errors {} --on data/room_test pairs/*"
@@ -14,9 +15,9 @@ ROOM = ROOT / "data" / "room_test"
 
 @pytest.fixture
 def copies(tmp_path, monkeypatch):
-    for name in ("RECORDS", "PAGE"):
-        shutil.copy(getattr(shipped_errors, name), tmp_path / name)
-        monkeypatch.setattr(shipped_errors, name, tmp_path / name)
+    records, *pages = (Path(shutil.copy(file, tmp_path)) for file in (shipped_errors.RECORDS, *PAGES))
+    monkeypatch.setattr(shipped_errors, "RECORDS", records)
+    monkeypatch.setattr(shipped_errors, "PAGES", pages)
 
 
 @pytest.mark.parametrize("name", [*SPEEDS, *networks()])
@@ -25,7 +26,8 @@ def test_the_errors_are_of_the_shipped_files(name):
 
 
 def test_the_tables_are_made_from_the_records():
-    assert page() == PAGE.read_text(encoding="utf-8"), "run python -m benchmarks.shipped_errors"
+    for file in PAGES:
+        assert page(file) == file.read_text(encoding="utf-8"), "run python -m benchmarks.shipped_errors"
 
 
 @pytest.mark.skipif(not has_core(), reason="needs the refiner")
@@ -41,7 +43,7 @@ def test_errors_on_other_sets_stay_until_the_weights_change(copies, monkeypatch)
     monkeypatch.setattr(shipped_errors, "hashes", lambda name: {"file": "new"})
     main(["zero"])
     assert list(read_records()["zero"]["epe"]) == ["room_test"]
-    assert "| Sintel clean | 3 | – |" in shipped_errors.PAGE.read_text(encoding="utf-8")
+    assert "| Sintel clean | 3 | – |" in shipped_errors.PAGES[0].read_text(encoding="utf-8")
 
 
 @pytest.mark.parametrize(("folder", "words"), [("mine", "not in the table"), ("piv", "8 pairs, not 3")])

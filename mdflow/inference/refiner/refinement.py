@@ -2,7 +2,7 @@
 
 A network's flow is right to a pixel or a part of one and blurred at edges, since it is made at a quarter of the size. A
 few steps of a variational method from there, at half and at full size, cost a part of what OpenCV's DIS flow does
-(docs/presets.md) and take away a tenth to a half of the error, most where motion is small.
+and take away a tenth to a half of the error, most where motion is small.
 """
 
 import cv2
