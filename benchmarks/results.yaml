@@ -1,6 +1,6 @@
 # The manual's results. After a change, run: python -m benchmarks.results
 headline:
-  commit: c1168afa
+  commit: '9f225430'
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
     room:
@@ -34,7 +34,7 @@ headline:
         trained: [1.051, 0.641, 1.89]
       dis_ms: 24.6
 cameras:
-  commit: 3bafa746
+  commit: '9f225430'
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
     bridge:
