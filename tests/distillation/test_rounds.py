@@ -178,4 +178,4 @@ def test_a_gain_of_too_few_pixels_is_averaged_however_large_its_share(least, kep
 @pytest.mark.parametrize(("on_roads", "end", "kept"), [([TEACHER], 3, 3.5), ([TEACHER], 1.5, 1.5), ([], 3, 3)])
 def test_the_weights_for_roads_are_averaged_with_the_result_unless_it_halves_the_score(on_roads, end, kept):
     errors, _, remarks = run(4, 4, [end], student_steps=0, on_roads=on_roads)
-    assert errors[0] == pytest.approx(kept) and ("at other speeds" in remarks) == (kept != end)
+    assert errors[0] == pytest.approx(kept) and ("memorise the speed" in remarks) == (kept != end)
