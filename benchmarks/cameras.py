@@ -39,6 +39,9 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("--minutes", type=float, default=5)
     parser.add_argument("--record", action="store_true", help="keep the figures for benchmarks.results")
     arguments = parser.parse_args(words)
+    names = [camera.name for camera in arguments.cameras]
+    if twice := sorted({name for name in names if names.count(name) > 1}):
+        parser.error(f"runs and rows take their camera's name, but there are several for: {', '.join(twice)}")
     found = {}
     for camera in arguments.cameras:
         run = trained(camera, arguments.seed, arguments.minutes, arguments.out)

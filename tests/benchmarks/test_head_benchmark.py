@@ -34,6 +34,7 @@ def test_the_headline_gives_each_samples_error_milliseconds_and_frame_size():
 def test_a_camera_is_trained_once_with_the_defaults_and_has_a_row_for_each_set(tmp_path, monkeypatch, video):
     run, commands, recorded = results.read_records()["headline"]["figures"]["room"], [], {}
     run["epe"] |= {"roads": 7.77, "trained": 1.11}
+    run["time"]["trained"] = [0.7, 0.1, 0.9]
     for folder in f"kitti/{video}", "kitti/test", "kitti/test_2015", f"mine/{video}", "mine/test":
         (tmp_path / folder).mkdir(parents=True)
     monkeypatch.setattr(cameras, "finished_run", lambda words, _: commands.append(words))
@@ -45,3 +46,10 @@ def test_a_camera_is_trained_once_with_the_defaults_and_has_a_row_for_each_set(t
     ]
     rows = [(row[0], *row[3:5]) for row in results.cameras(recorded["cameras"])][1:]
     assert rows == [("KITTI odometry", "7.77", "1.11"), ("KITTI-2015", "7.77", "1.11"), ("mine", "", "1.11")]
+    assert [row[-1] for row in results.cameras(recorded["cameras"])] == ["its time", "0.7", "0.7", "0.7"]
+
+
+def test_two_cameras_of_one_name_are_refused(tmp_path, capsys):
+    with pytest.raises(SystemExit):
+        cameras.main(["one/kitti", "other/kitti", "-o", str(tmp_path)])
+    assert "several for: kitti" in capsys.readouterr().err
