@@ -233,7 +233,7 @@ student.name=raft offline=false:
     .multi_frame: 0.0
     .optimiser.constant: 0.6
     .optimiser.ema: 0.999
-    .optimiser.learning_rate: 0.0004
+    .optimiser.learning_rate: 4.0e-05
     .optimiser.orthogonal: false
     .optimiser.weight_decay: 1.0e-05
     .supervised.exponent: 1.0
@@ -247,7 +247,7 @@ student.name=raft offline=false:
     noisy: false
     pair_every: 16
     plain: 0.0
-    rate_share: 1.0
+    rate_share: 0.1
     size.fine_iterations: null
     size.head: null
     size.shrink: null

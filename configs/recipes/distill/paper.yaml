@@ -7,4 +7,6 @@ turns:  # as in offline.yaml
     trained: {share: 0.4, warm_up_steps: 4, frozen_norm: true}
   roles:
     teacher: {new: {photometric: true}, trained: {photometric: true}}
-  networks: {}
+  networks:
+    fastflownet:
+      trained: {cpu: {rate_share: 0.1}}  # on a CPU's small batches, the whole rate raises its error
