@@ -10,7 +10,7 @@ CPP = $(shell find mdflow/kernels scripts/make_weights core/include core/src cor
 RUN_TESTS = $(BIN)/python -m compileall -q mdflow teachers benchmarks && OMP_NUM_THREADS=1 GOMP_SPINCOUNT=1000 \
   $(BIN)/python -m pytest --dist worksteal $(TEST_FLAGS)
 
-.PHONY: help demo headline rain test test-all test-fast coverage lint types format settings refiner sanitize package machines oldest browser hooks clean
+.PHONY: help demo headline three-stages rain test test-all test-fast coverage lint types format settings refiner sanitize package machines oldest browser hooks clean
 
 help:  ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -30,6 +30,11 @@ headline: $(READY)  ## Train for five minutes each on the sample camera and the 
 	$(HEADLINE) --data data/drive.mp4 -o runs/headline/drive
 	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.head runs/headline/room=data/room_test \
 	  runs/headline/drive=data/drive_test $(FLAGS)
+
+# A stopped run goes on. Sets of one name are pooled, as in PAIRS="Sintel=clean Sintel=final KITTI=kitti2015".
+three-stages: $(READY)  ## Run MDFlow's three stages and their rivals on VIDEO=FOLDER for hours, and measure them on PAIRS="NAME=SET ..."
+	$(if $(and $(VIDEO),$(PAIRS)),,$(error Give VIDEO=FOLDER, with video to learn from, and PAIRS="NAME=SET ...", with ground truth))
+	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.three_stages "$(VIDEO)" --on $(PAIRS) -o runs/three_stages $(FLAGS)
 
 WEATHER ?= light_rain
 rain: $(READY)  ## Train for five minutes on the sample camera in WEATHER=light_rain, heavy_rain or night, and measure the result

@@ -23,10 +23,10 @@ def trained(camera: Path, seed: int, minutes: float, out: Path) -> Path:
     return finished_run(words, out / f"{camera.name}_seed{seed}")
 
 
-def finished_run(words: Sequence[object], run: Path) -> Path:
-    """Run or resume a command of mdflow into a folder, unless its report is there; that folder."""
+def finished_run(words: Sequence[object], run: Path, program: Sequence[str] = ("-m", "mdflow")) -> Path:
+    """Run or resume a command of mdflow, or a script, into a folder, unless its report is there; that folder."""
     if not (run / "report.html").exists():
-        subprocess.run([sys.executable, "-m", "mdflow", *map(str, words), "-o", str(run), "--resume"], check=True)
+        subprocess.run([sys.executable, *program, *map(str, words), "-o", str(run), "--resume"], check=True)
     return run
 
 

@@ -55,13 +55,17 @@ CAMERAS = DRIVES | {
     "fixed": "small things, fixed camera †",
     "fixed_night": "the same at night †",
 }
-STAGES = {  # by plan
+STAGES = {  # by the rows of benchmarks.three_stages
     "stage1": "1. FastFlowNet, unsupervised",
-    "student": "2. RAFT, on stage 1's labels",
-    "student_labels": "3. FastFlowNet, on RAFT's labels",
-    "distillation": "own labels, equal steps",
-    "long_distillation": "own labels, equal minutes",
+    "doubled": "stage 1 for twice the steps",
+    "stage2": "2. RAFT, on stage 1's labels",
+    "stage3": "3. FastFlowNet, on RAFT's labels",
+    "own_labels": "rival: its own labels",
+    "unsupervised": "rival: the unsupervised loss",
+    "paper": "stage 3 by `paper`, a tenth of the steps",
+    "DIS": "DIS",
 }
+RIVALS = "own_labels", "unsupervised", "paper"  # they go on from stage 1, as stage 3 does
 
 
 def read_records() -> Figures:
@@ -116,24 +120,16 @@ def demo(figures: Figures) -> Rows:
     yield ["EPE", *(f"{error:.2f}" for error in figures.values())]
 
 
-def parts(figures: Figures) -> Rows:
-    """What each part of the method gains."""
-    yield ["plan", "EPE (range of the seeds)", "ratio (95 % interval)", "the same on KITTI's 22 pairs"]
-    for plan, row in figures.items():
-        yield [f"`{plan}`", *(with_range(row[key]) for key in ("epe", "ratio", "ratio_on_kitti"))]
-
-
 def stages(figures: Figures) -> Rows:
-    """Where each curve ends. The student is compared with stage 1, and the others with `distillation`."""
-    yield ["run", "minutes", "EPE by seed", "ratio (95 % interval)"]
-    for plan, title in STAGES.items():
-        row, other = figures[plan], "stage 1" if plan == "student" else "equal steps"
-        by_seed = ", ".join(f"{run['epe'][max(run['epe'])]:.2f}" for run in row["runs"])
-        ratio = f"{with_range(row['ratio'])} of {other}" if "ratio" in row else ""
-        yield [title, f"{row['minutes']:.0f}", by_seed, ratio]
+    """Where each run ends. A ratio below 1 is a gain."""
+    yield ["run", "hours", *figures["stage1"]["epe"], "ratio to stage 1", "stage 3's ratio to it"]
+    for name, row in figures.items():
+        hours = f"{row['hours']:.2f}" if "hours" in row else ""
+        ratios = [with_range(row[key]) if key in row else "" for key in ("ratio", "ratio_of_stage3")]
+        yield [STAGES[name], hours, *(f"{one:.2f}" for one in row["epe"].values()), *ratios]
 
 
-TABLES: dict[str, Callable[[Figures], Rows]] = {one.__name__: one for one in (headline, cameras, demo, parts, stages)}
+TABLES: dict[str, Callable[[Figures], Rows]] = {one.__name__: one for one in (headline, cameras, demo, stages)}
 
 
 def table(name: str) -> str:
@@ -151,17 +147,19 @@ def page(file: Path) -> str:
 
 
 def curves(figures: Figures) -> Figure:
-    """The error of each run of STAGES over the minutes since stage 1 began."""
-    axes = (figure := Figure((7.5, 3.8), layout="constrained")).subplots()
-    before = {"stage1": (), "student_labels": ("stage1", "student")}
-    for colour, (plan, title) in enumerate(STAGES.items()):
-        began = sum(figures[one]["minutes"] for one in before.get(plan, ("stage1",)))
-        for number, errors in enumerate(run["epe"] for run in figures[plan]["runs"]):
-            minutes = [began + figures[plan]["minutes"] * step / max(errors) for step in errors]
-            axes.plot(minutes, list(errors.values()), f"C{colour}.-", linewidth=1, label=None if number else title)
-    axes.set(xlabel="minutes of one core", ylabel="EPE in pixels", xlim=0)
-    axes.grid(alpha=0.3)
-    axes.legend()
+    """Each run's ratio to stage 1 over its steps, with a panel for each stage."""
+    panels = {"stage 1": ("stage1", "doubled"), "stage 2": ("stage2",), "stage 3": ("stage3", *RIVALS)}
+    figure = Figure((9, 3.8), layout="constrained")
+    for axes, (title, rows) in zip(figure.subplots(1, 3, sharey=True), panels.items(), strict=True):
+        for row in (row for row in rows if row in figures):
+            colour, label = f"C{list(STAGES).index(row)}.-", STAGES[row].replace("`", "")
+            for number, curve in enumerate(filter(None, figures[row]["curves"])):  # a short run has no snapshot
+                axes.plot(list(curve), list(curve.values()), colour, linewidth=1, label=None if number else label)
+        axes.axhline(1, color="gray", linewidth=1)
+        axes.set(title=title, xlabel="steps", xlim=0)
+        axes.grid(alpha=0.3)
+    figure.axes[0].set(ylabel="EPE as a ratio to stage 1")
+    figure.legend(loc="outside lower center", ncols=4, fontsize="small")
     return figure
 
 

@@ -1,6 +1,6 @@
 # The manual's results. After a change, run: python -m benchmarks.results
 headline:
-  commit: '9f225430'
+  commit: 9f225430
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
     room:
@@ -34,7 +34,7 @@ headline:
         trained: [1.051, 0.641, 1.89]
       dis_ms: 24.6
 cameras:
-  commit: '9f225430'
+  commit: 9f225430
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 1 threads
   figures:
     bridge:
@@ -341,82 +341,55 @@ demo:
   commit: ecdee25
   machine: AMD EPYC, 2 cores
   figures: {zero flow: 7.923, after pretrain: 0.789, after distill: 0.426, DIS: 0.772}
-parts:
-  commit: c61bece
-  machine: Intel Xeon at 2 GHz, 1 core
-  figures:
-    stage1:
-      epe: [3.05]
-      ratio: [1.2, 1.13, 1.27]
-      ratio_on_kitti: [1.33, 1.18, 1.51]
-    distillation:
-      epe: [2.54, 2.51, 2.58]
-      ratio: [1]
-      ratio_on_kitti: [1]
-    pretraining:
-      epe: [2.54, 2.52, 2.58]
-      ratio: [1.0, 0.94, 1.06]
-      ratio_on_kitti: [1.0, 0.86, 1.17]
-    no_mask:
-      epe: [2.54, 2.48, 2.59]
-      ratio: [1.0, 0.97, 1.03]
-      ratio_on_kitti: [1.05, 0.97, 1.13]
-    no_augmentation:
-      epe: [2.62, 2.56, 2.71]
-      ratio: [1.03, 0.93, 1.15]
-      ratio_on_kitti: [1.1, 1.03, 1.18]
-    no_unsupervised:
-      epe: [2.53, 2.51, 2.55]
-      ratio: [1.0, 0.95, 1.04]
-      ratio_on_kitti: [0.97, 0.9, 1.05]
-    raft_labels:
-      epe: [2.44, 2.43, 2.45]
-      ratio: [0.96, 0.92, 1.01]
-      ratio_on_kitti: [0.85, 0.74, 0.97]
 stages:
-  commit: 8ee5e94
-  machine: AMD EPYC, 1 core
+  commit: f2e6169a
+  machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 2 threads
   figures:
     stage1:
-      minutes: 3.7
-      runs:
-      - seed: 0
-        epe: {437: 7.698, 656: 7.332, 900: 6.419}
-    student:
-      minutes: 24.5
-      ratio: [0.942, 0.827, 1.074]
-      runs:
-      - seed: 0
-        epe: {324: 8.737, 603: 8.064, 917: 7.197, 1247: 6.571, 1500: 6.142, 1815: 5.96, 2142: 6.13, 2400: 5.906}
-      - seed: 1
-        epe: {335: 9.371, 606: 7.669, 919: 6.718, 1229: 6.581, 1500: 6.204, 1804: 6.12, 2108: 5.924, 2400: 6.017}
-      - seed: 2
-        epe: {336: 9.027, 632: 8.122, 924: 7.227, 1210: 6.798, 1500: 6.819, 1807: 6.419, 2108: 6.219, 2400: 6.221}
-    student_labels:
-      minutes: 8.1
-      ratio: [0.936, 0.854, 1.025]
-      runs:
-      - seed: 1
-        epe: {317: 6.207, 602: 6.095, 904: 5.591, 1309: 5.241, 1500: 5.099, 1800: 4.818}
-      - seed: 2
-        epe: {300: 6.253, 696: 5.698, 937: 5.472, 1241: 5.181, 1500: 5.104, 1800: 4.757}
-      - seed: 3
-        epe: {339: 5.925, 621: 6.099, 1000: 5.613, 1200: 5.626, 1500: 5.37, 1800: 5.114}
-    distillation:
-      minutes: 7.4
-      runs:
-      - seed: 1
-        epe: {314: 6.274, 614: 5.905, 962: 5.601, 1242: 5.464, 1500: 5.31, 1800: 5.097}
-      - seed: 2
-        epe: {376: 6.067, 638: 5.931, 914: 5.862, 1229: 5.48, 1500: 5.363, 1800: 5.243}
-      - seed: 3
-        epe: {336: 6.182, 605: 5.873, 1000: 5.755, 1262: 5.636, 1500: 5.429, 1800: 5.351}
-    long_distillation:
-      minutes: 35.5
-      ratio: [0.867, 0.791, 0.951]
-      runs:
-      - seed: 1
-        epe: {315: 6.351, 639: 6.179, 945: 5.909, 1249: 5.642, 1500: 5.56, 1810: 5.36, 2128: 5.296, 2500: 5.452, 2730: 5.377,
-          3000: 5.208, 3380: 4.981, 3633: 4.752, 3910: 4.63, 4226: 4.548, 4500: 4.629, 4852: 4.691, 5126: 4.636, 5500: 4.733,
-          5736: 4.789, 6000: 4.66, 6371: 4.688, 6624: 4.63, 6963: 4.62, 7284: 4.476, 7500: 4.377, 7845: 4.42, 8116: 4.33,
-          8443: 4.454, 8500: 4.42}
+      epe: {Sintel: 18.1, KITTI: 6.26}
+      ratio: [1.0, 1.0, 1.0]
+      hours: 0.18
+      curves:
+      - {7000: 1.0}
+    doubled:
+      epe: {Sintel: 17.51, KITTI: 6.38}
+      ratio: [0.99, 0.94, 1.03]
+      hours: 0.42
+      curves:
+      - {14000: 0.99}
+    stage2:
+      epe: {Sintel: 17.26, KITTI: 4.62}
+      ratio: [0.86, 0.8, 0.93]
+      hours: 2.07
+      curves:
+      - {16000: 0.86}
+    stage3:
+      epe: {Sintel: 17.22, KITTI: 3.92}
+      ratio: [0.78, 0.7, 0.86]
+      hours: 0.26
+      curves:
+      - {4000: 0.78}
+    own_labels:
+      epe: {Sintel: 16.79, KITTI: 4.55}
+      ratio: [0.82, 0.71, 0.96]
+      ratio_of_stage3: [0.94, 0.82, 1.08]
+      hours: 0.3
+      curves:
+      - {4000: 0.82}
+    unsupervised:
+      epe: {Sintel: 18.23, KITTI: 6.09}
+      ratio: [0.98, 0.61, 1.6]
+      ratio_of_stage3: [0.79, 0.48, 1.3]
+      hours: 0.17
+      curves:
+      - {4000: 0.98}
+    paper:
+      epe: {Sintel: 18.99, KITTI: 4.53}
+      ratio: [0.83, 0.77, 0.91]
+      ratio_of_stage3: [0.93, 0.88, 0.99]
+      hours: 0.08
+      curves:
+      - {400: 0.83}
+    DIS:
+      epe: {Sintel: 17.78, KITTI: 8.68}
+      ratio: [1.06, 0.94, 1.19]

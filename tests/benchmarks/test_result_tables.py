@@ -34,7 +34,8 @@ def test_the_picture_was_drawn_from_the_recorded_figures():
         assert yaml.safe_load(picture.info["Description"]) == results.read_records()["stages"]["figures"], AGAIN
 
 
-def test_stage_3_is_charged_the_students_minutes():
-    figures = {plan: {"minutes": 10, "runs": [{"epe": {1: 3.0, 2: 2.0}}]} for plan in results.STAGES}
-    ends = {line.get_label(): line.get_xdata()[-1] for line in results.curves(figures).axes[0].lines}
-    assert [ends[results.STAGES[plan]] for plan in ("stage1", "distillation", "student_labels")] == [10, 20, 30]
+def test_the_picture_has_each_seed_in_the_panel_of_its_stage():
+    curves = {"stage1": [{5: 1.0}], "stage3": [{1: 0.9, 2: 0.8}, {2: 0.7}], "own_labels": [{2: 0.95}]}
+    panels = results.curves({row: {"curves": own} for row, own in curves.items()}).axes
+    ends = [[line.get_ydata()[-1] for line in axes.lines if line.get_marker() == "."] for axes in panels]
+    assert ends == [[1.0], [], [0.8, 0.7, 0.95]]
