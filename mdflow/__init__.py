@@ -32,7 +32,7 @@ __all__ = [
     "write_flow",
     "write_image",
 ]
-__version__ = "0.6.0"
+__version__ = "0.7.0"
 _HOMES = {
     "DenseFlow": "mdflow.opencv",
     "InputError": "mdflow.errors",

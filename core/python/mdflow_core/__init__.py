@@ -20,7 +20,7 @@ import numpy as np
 from .binding import OUTPUTS, Context
 
 __all__ = ["BothWays", "DenseFlow"]
-__version__ = "0.6.0"
+__version__ = "0.7.0"
 
 _LARGEST_FILE = 64 << 20  # bytes, as the library has it
 # What cv2.DISOpticalFlow has getters and setters for, as its preset MEDIUM has it.

@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: aa366d5ea67c52178c64fe214c27d11c8cd9ccb66d9a2e652414a01fb0a8ccfa
+// Sources: f74f63e30669245ca3628f0f39061ebabc598724a9f718e22b229df2122ad1c0
