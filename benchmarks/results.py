@@ -66,6 +66,8 @@ STAGES = {  # by the rows of benchmarks.three_stages
     "DIS": "DIS",
 }
 RIVALS = "own_labels", "unsupervised", "paper"  # they go on from stage 1, as stage 3 does
+# The run that has to end before another can begin.
+AFTER = dict.fromkeys(("stage2", "own_labels", "unsupervised"), "stage1") | dict.fromkeys(("stage3", "paper"), "stage2")
 
 
 def read_records() -> Figures:
@@ -146,20 +148,24 @@ def page(file: Path) -> str:
     return MARKED.sub(lambda found: found[1] + table(found[2]), file.read_text(encoding="utf-8"))
 
 
+def hours_until(row: str, figures: Figures) -> float:
+    """The hours of a run and of the runs that it needs."""
+    return float(figures[row]["hours"] + (hours_until(AFTER[row], figures) if row in AFTER else 0))
+
+
 def curves(figures: Figures) -> Figure:
-    """Each run's ratio to stage 1 over its steps, with a panel for each stage."""
-    panels = {"stage 1": ("stage1", "doubled"), "stage 2": ("stage2",), "stage 3": ("stage3", *RIVALS)}
-    figure = Figure((9, 3.8), layout="constrained")
-    for axes, (title, rows) in zip(figure.subplots(1, 3, sharey=True), panels.items(), strict=True):
-        for row in (row for row in rows if row in figures):
-            colour, label = f"C{list(STAGES).index(row)}.-", STAGES[row].replace("`", "")
-            for number, curve in enumerate(filter(None, figures[row]["curves"])):  # a short run has no snapshot
-                axes.plot(list(curve), list(curve.values()), colour, linewidth=1, label=None if number else label)
-        axes.axhline(1, color="gray", linewidth=1)
-        axes.set(title=title, xlabel="steps", xlim=0)
-        axes.grid(alpha=0.3)
-    figure.axes[0].set(ylabel="EPE as a ratio to stage 1")
-    figure.legend(loc="outside lower center", ncols=4, fontsize="small")
+    """The ratio to stage 1 at the end of each run, over all the hours that it needs, joined to the run before it."""
+    figure = Figure((8, 3.8), layout="constrained")
+    axes = figure.subplots()
+    for row in (row for row in figures if row != "DIS"):
+        hours, (ratio, low, high) = hours_until(row, figures), figures[row]["ratio"]
+        colour, label = f"C{list(STAGES).index(row)}", STAGES[row].replace("`", "")
+        axes.errorbar(hours, ratio, [[ratio - low], [high - ratio]], fmt="o", color=colour, elinewidth=0.8, label=label)
+        if before := AFTER.get(row):
+            axes.plot([hours_until(before, figures), hours], [figures[before]["ratio"][0], ratio], "--", color=colour)
+    axes.set(xlabel="hours of one core, with the earlier stages", ylabel="EPE as a ratio to stage 1", xlim=0)
+    axes.grid(alpha=0.3)
+    axes.legend(fontsize="small")
     return figure
 
 

@@ -342,54 +342,40 @@ demo:
   machine: AMD EPYC, 2 cores
   figures: {zero flow: 7.923, after pretrain: 0.789, after distill: 0.426, DIS: 0.772}
 stages:
-  commit: f2e6169a
+  commit: bc1c70c5
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 2 threads
   figures:
     stage1:
       epe: {Sintel: 18.1, KITTI: 6.26}
       ratio: [1.0, 1.0, 1.0]
       hours: 0.18
-      curves:
-      - {7000: 1.0}
     doubled:
       epe: {Sintel: 17.51, KITTI: 6.38}
       ratio: [0.99, 0.94, 1.03]
       hours: 0.42
-      curves:
-      - {14000: 0.99}
     stage2:
       epe: {Sintel: 17.26, KITTI: 4.62}
       ratio: [0.86, 0.8, 0.93]
       hours: 2.07
-      curves:
-      - {16000: 0.86}
     stage3:
       epe: {Sintel: 17.22, KITTI: 3.92}
       ratio: [0.78, 0.7, 0.86]
       hours: 0.26
-      curves:
-      - {4000: 0.78}
     own_labels:
       epe: {Sintel: 16.79, KITTI: 4.55}
       ratio: [0.82, 0.71, 0.96]
       ratio_of_stage3: [0.94, 0.82, 1.08]
       hours: 0.3
-      curves:
-      - {4000: 0.82}
     unsupervised:
       epe: {Sintel: 18.23, KITTI: 6.09}
       ratio: [0.98, 0.61, 1.6]
       ratio_of_stage3: [0.79, 0.48, 1.3]
       hours: 0.17
-      curves:
-      - {4000: 0.98}
     paper:
       epe: {Sintel: 18.99, KITTI: 4.53}
       ratio: [0.83, 0.77, 0.91]
       ratio_of_stage3: [0.93, 0.88, 0.99]
       hours: 0.08
-      curves:
-      - {400: 0.83}
     DIS:
       epe: {Sintel: 17.78, KITTI: 8.68}
       ratio: [1.06, 0.94, 1.19]

@@ -3,7 +3,7 @@
     python -m benchmarks.three_stages VIDEO --on NAME=SET... -o OUT [--rows ROW...] [--seeds 1 2 3] [--record]
 
 The scripts run the two files in configs/three_stages. A stopped run goes on when the command is repeated, and a
-finished one is only measured. The rows are:
+finished one is only measured. `tensorboard --logdir OUT` shows how each run learns. The rows are:
 
     stage1        FastFlowNet from random weights, by the unsupervised loss
     doubled       the same for twice the steps, which shows whether stage 1 has stopped improving
@@ -32,7 +32,6 @@ from tensorboard.backend.event_processing.event_file_loader import EventFileLoad
 from benchmarks import results
 from benchmarks.cameras import finished_run
 from benchmarks.shares import error, from_frames, pairs_at
-from benchmarks.snapshots import steps_of, taking_snapshots, weights_at
 from mdflow import Predictor
 from mdflow.data.sample import Sample
 from mdflow.networks.checkpoint import read_network
@@ -40,10 +39,8 @@ from mdflow.reports.tables import text_table
 from teachers import load
 
 CONFIGS = results.ROOT / "configs" / "three_stages"
-STAGES = {"network": "pretrain", "student": "round1_student", "teacher": "round1_teacher"}  # by the role that learns
 ROLES = {"stage1": "network", "doubled": "network", "unsupervised": "network", "stage2": "student"}
 ONCE = "stage1", "doubled", "stage2"  # with seed 0
-POINTS = 4  # of a curve
 BREAK = 120  # seconds; a run that writes nothing for longer has been stopped
 
 
@@ -65,19 +62,11 @@ class Run:
         gaps = np.diff(sorted(event.wall_time for file in files for event in EventFileLoader(str(file)).Load()))
         return float(gaps[gaps < BREAK].sum() / 3600)
 
-    def errors(self, pairs: Sequence[Sample], step: int | None = None) -> list[float]:
-        """The EPE of each pair, by the result or by its snapshot at a `step`."""
+    def errors(self, pairs: Sequence[Sample]) -> list[float]:
+        """The result's EPE of each pair."""
         network = load(read_network(self.weights)[0], self.weights)
-        if step:
-            network.load_state_dict(weights_at(self.folder, STAGES[self.role], step))
         # Both networks have learned on halved frames, but only FastFlowNet halves them itself.
         return errors_of(Predictor(network, "half" if self.role == "student" else "pad"), pairs)
-
-    def curve(self, pairs: Sequence[Sample], others: np.ndarray) -> dict[int, float]:
-        """The ratio of its errors to the `others` at a few steps, the last one among them."""
-        steps = steps_of(self.folder, STAGES[self.role])[::-1]
-        few = steps[:: max(round(len(steps) / POINTS), 1)][::-1]
-        return {step: round(float(stats.gmean(self.errors(pairs, step) / others)), 3) for step in few}
 
 
 def errors_of(predictor: Predictor, pairs: Sequence[Sample]) -> list[float]:
@@ -110,8 +99,8 @@ def command_of(row: str, video: str, out: Path) -> list[object]:
 def trained(row: str, seed: int, video: str, out: Path) -> Run:
     """A row's finished run."""
     script, *words = command_of(row, video, out)
-    with taking_snapshots(folder := out / (row if row in ONCE else f"{row}_seed{seed}")):
-        finished_run([*words, "--data", video, "--seed", seed], folder, [str(script)])
+    folder = out / (row if row in ONCE else f"{row}_seed{seed}")
+    finished_run([*words, "--data", video, "--seed", seed], folder, [str(script)])
     return Run(folder, ROLES.get(row, "teacher"))
 
 
@@ -166,8 +155,6 @@ def main(words: Sequence[str] | None = None) -> None:
     titles, *lines = results.stages(figures)
     print(text_table(titles, lines), f"{len(pairs)} pairs.", sep="\n")
     if arguments.record:
-        for row, own in runs.items():
-            figures[row]["curves"] = [run.curve(pairs, errors["stage1"][0]) for run in own]
         results.record("stages", figures)
 
 

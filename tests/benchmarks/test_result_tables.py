@@ -34,8 +34,8 @@ def test_the_picture_was_drawn_from_the_recorded_figures():
         assert yaml.safe_load(picture.info["Description"]) == results.read_records()["stages"]["figures"], AGAIN
 
 
-def test_the_picture_has_each_seed_in_the_panel_of_its_stage():
-    curves = {"stage1": [{5: 1.0}], "stage3": [{1: 0.9, 2: 0.8}, {2: 0.7}], "own_labels": [{2: 0.95}]}
-    panels = results.curves({row: {"curves": own} for row, own in curves.items()}).axes
-    ends = [[line.get_ydata()[-1] for line in axes.lines if line.get_marker() == "."] for axes in panels]
-    assert ends == [[1.0], [], [0.8, 0.7, 0.95]]
+def test_the_picture_counts_the_hours_of_the_stages_that_a_run_needs():
+    runs = {"stage1": (1, 1.0), "doubled": (2, 0.99), "stage2": (10, 0.9), "stage3": (3, 0.7), "own_labels": (4, 0.8)}
+    figures = {row: {"hours": hours, "ratio": [ratio, 0.5, 1.5]} for row, (hours, ratio) in runs.items()}
+    points = [tuple(bar[0].get_xydata()[0]) for bar in results.curves(figures).axes[0].containers]
+    assert points == [(1, 1.0), (2, 0.99), (11, 0.9), (14, 0.7), (5, 0.8)]

@@ -7,7 +7,7 @@ from noisy import panning, written
 from planning import planned
 from torch.utils.tensorboard import SummaryWriter
 
-from benchmarks import results, snapshots, three_stages
+from benchmarks import results, three_stages
 from mdflow.commands import main
 from mdflow.data.sample import Sample
 from mdflow.training.request import Request
@@ -68,7 +68,6 @@ def test_a_repeated_command_trains_only_what_is_missing(tmp_path, monkeypatch):
     monkeypatch.setattr(three_stages, "pairs_at", lambda _: [Sample("", *frames[at : at + 2], truth) for at in (0, 2)])
     monkeypatch.setattr(three_stages, "CONFIGS", configs)
     monkeypatch.setattr("benchmarks.cameras.subprocess", type("InProcess", (), {"run": run}))
-    monkeypatch.setattr(snapshots, "EVERY", 1)
     monkeypatch.setattr(results, "record", records.__setitem__)
     video, words = str(written(tmp_path / "clip", frames)), ["-o", str(out), "--on", "pan=set", "--seeds", "1"]
     three_stages.main([video, *words, "--rows", "stage3"])
@@ -77,8 +76,8 @@ def test_a_repeated_command_trains_only_what_is_missing(tmp_path, monkeypatch):
     assert begun[3:] == ["doubled", "own_labels_seed1", "unsupervised_seed1", "paper_seed1"]
 
     figures = records["stages"]
-    assert list(figures) == list(results.STAGES) and list(figures["doubled"]["curves"][0]) == [2]
-    assert figures["stage3"]["curves"] == [{1: pytest.approx(figures["stage3"]["ratio"][0], abs=0.002)}]
+    assert list(figures) == list(results.STAGES) and len(results.curves(figures).axes[0].containers) == 7
+    assert yaml.safe_load((out / "doubled" / "config.yaml").read_bytes())["steps"] == 2
     plans = {row: yaml.safe_load((out / f"{row}_seed1" / "plan.yaml").read_bytes()) for row in ("stage3", "own_labels")}
     (third,), (rival,) = (plan["turns"] for plan in plans.values())
     assert third["labels"] == "student" and rival == third | {"labels": "teacher"}
