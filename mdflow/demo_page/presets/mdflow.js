@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: f74f63e30669245ca3628f0f39061ebabc598724a9f718e22b229df2122ad1c0
+// Sources: fc98b5fa5cbf5481312eac78731340dea28e85f25142d968a989894413212736
