@@ -55,16 +55,23 @@ def windowed(pair: Sample, window: tuple[int, int]) -> Sample:
     if stays_whole(sides.prod(), window):
         return pair
     height = min(pixels // min(window[1], sides[1]), sides[0])
-    size, cells = np.array([height, min(pixels // height, sides[1])]), np.maximum(sides // CELL, 1)
+    size = np.array([height, min(pixels // height, sides[1])])
+    chances, seed = chances_of(pair)
+    cell = np.random.default_rng(seed).choice(chances.size, p=chances.ravel())
+    corner = (CELL * np.array(divmod(cell, chances.shape[1])) - size // 2).clip(0, sides - size)
+    return part_of(pair, *corner, *size)
+
+
+def chances_of(pair: Sample) -> tuple[np.ndarray, int]:
+    """Each cell's chance to be the middle of a pair's window, and a seed that the frames decide."""
+    cells = np.maximum(np.array(pair.image1.shape[:2]) // CELL, 1)
     grays = [cv2.cvtColor(image, cv2.COLOR_RGB2GRAY) for image in (pair.image1, pair.image2)]
     change = cv2.resize(cv2.absdiff(*grays), cells[::-1].tolist(), interpolation=cv2.INTER_AREA)
     odds = (change - np.median(change) - 1).clip(0.01).ravel() ** 2
     overlay = overlay_of(*map(detailed, grays)).astype(np.float32)
     covered = cv2.resize(overlay, cells[::-1].tolist(), interpolation=cv2.INTER_AREA).ravel() > 0
-    odds[covered] = odds[covered].clip(max=OVERLAY / max(covered.sum(), 1))
-    cell = np.random.default_rng(zlib.crc32(change.tobytes())).choice(odds.size, p=odds / odds.sum())
-    corner = (CELL * np.array(divmod(cell, cells[1])) - size // 2).clip(0, sides - size)
-    return part_of(pair, *corner, *size)
+    odds[covered] = odds[covered].clip(max=OVERLAY / max(int(covered.sum()), 1))
+    return (odds / odds.sum()).reshape(cells), zlib.crc32(change.tobytes())
 
 
 def part_of(pair: Sample, top: int, left: int, height: int, width: int) -> Sample:

@@ -55,7 +55,10 @@ def distance_to_match(frame: np.ndarray, other: np.ndarray, x: int, y: int, radi
     row, column = np.unravel_index(then.argmin(), then.shape)
     right, down = int(column) - SEARCH, int(row) - SEARCH
     alike = cv2.matchTemplate(patch(other, x + right, y + down, radius), thing, cv2.TM_CCOEFF_NORMED).item()
-    return float(np.hypot(right, down)) if then[row, column] < in_place / 2 and alike > ALIKE else 0.0
+    distance = float(np.hypot(right, down))
+    # A speck of one digit is much like the next digit a few pixels away. A thing that moves so little fits better.
+    fit = in_place / (4 if distance <= radius == SPECK else 2)
+    return distance if then[row, column] < fit and alike > ALIKE else 0.0
 
 
 def patch(frame: np.ndarray, x: int, y: int, radius: int = RADIUS) -> np.ndarray:

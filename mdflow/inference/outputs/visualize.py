@@ -128,7 +128,8 @@ def _write(strip: np.ndarray, text: str) -> None:
     drawn, text = np.ascontiguousarray(strip), text.encode("ascii", "replace").decode()
     height, width = strip.shape[:2]
     place, font, scale = (2, round(0.7 * height)), cv2.FONT_HERSHEY_SIMPLEX, height / 42
-    (taken, _), _ = cv2.getTextSize(text, font, scale, 1)
-    scale *= min(1, (width - 4) / max(taken, 1))
+    # The font's sizes are whole pixels, so the text's width does not follow the scale exactly.
+    while (taken := cv2.getTextSize(text, font, scale, 1)[0][0]) > max(width - 4, 1) and scale > 0.01:
+        scale *= min(max(width - 4, 1) / taken, 0.95)
     cv2.putText(drawn, text, place, font, scale, (0, 0, 0), max(1, round(scale)), cv2.LINE_AA)
     strip[:] = drawn

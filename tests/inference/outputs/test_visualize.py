@@ -91,5 +91,5 @@ def test_panel_without_pictures_is_refused():
 def test_a_caption_fits_above_its_picture(width):
     text = "flow 1 to 2, full colour 12.5 px"
     drawn = panel([[np.full((100, width, 3), 255, np.uint8)]], [[text]])
-    caption = (drawn[: len(drawn) - 100] < 128).any((0, 2)).nonzero()[0]
+    caption = (drawn[: len(drawn) - 100] < 255).any((0, 2)).nonzero()[0]  # letters of two pixels are gray
     assert 0.3 * min(width, 400) < caption[-1] < width - 1

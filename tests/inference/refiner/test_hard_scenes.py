@@ -1,5 +1,7 @@
 """Changes of light, and motion that only a whole region or a single pixel tells: in the reference and in the core."""
 
+from pathlib import Path
+
 import cv2
 import numpy as np
 import pytest
@@ -68,9 +70,8 @@ def cartoon(right, down, widened=0):
 
 
 def subtitles():
-    pair, letters = panned(texture(contrast=25), 14, 2), np.zeros(SIZE, np.uint8)
-    cv2.putText(letters, "Leave at dawn", (20, 130), cv2.FONT_HERSHEY_SIMPLEX, 0.8, 255, 2)
-    letters = letters > 127
+    pair = panned(texture(contrast=25), 14, 2)
+    letters = cv2.imread(Path(__file__).with_name("letters.png"), 0) > 0  # OpenCV's versions draw text differently
     for image in pair:
         image[cv2.dilate(letters.view(np.uint8), np.ones((3, 3), np.uint8)) > 0] = 0
         image[letters] = 255
