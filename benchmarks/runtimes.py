@@ -9,7 +9,6 @@ processor's. It needs the extra export, OpenVINO and OpenCV 5.
 import argparse
 import io
 import sys
-import warnings
 from collections.abc import Callable, Iterator
 from functools import partial
 
@@ -96,7 +95,7 @@ def by_openvino(model: onnx.ModelProto, precision: str = "f32") -> Run:
 
 
 def by_pytorch(module: torch.nn.Module, stride: int) -> Run:
-    """A network or its trace, on images that are padded as an ONNX file pads them."""
+    """A network or its exported program, on images that are padded as an ONNX file pads them."""
 
     @torch.no_grad()
     def run(images: Images) -> np.ndarray:
@@ -106,12 +105,11 @@ def by_pytorch(module: torch.nn.Module, stride: int) -> Run:
     return run
 
 
-def trace(network: FlowNetwork, size: Size) -> torch.jit.ScriptModule:
-    """The network traced on noise, saved and loaded again."""
+def exported_program(network: FlowNetwork, size: Size) -> torch.nn.Module:
+    """The network as torch.export records it on noise, saved and loaded again."""
     example, file = tuple(pad(size, network.stride).apply(torch.rand(1, 3, *size)) for _ in range(2)), io.BytesIO()
-    with warnings.catch_warnings(action="ignore"):
-        torch.jit.save(torch.jit.trace(network, example, strict=False, check_trace=False), file)
-        return torch.jit.load(io.BytesIO(file.getvalue()))
+    torch.export.save(torch.export.export(network, example), file)
+    return torch.export.load(io.BytesIO(file.getvalue())).module()
 
 
 FLOAT32: dict[str, Callable[..., Run]] = {
@@ -158,7 +156,7 @@ def rows(network: FlowNetwork, size: Size, runs: int, everything: bool = False) 
     ways = {name: partial(way, scene.image1, scene.image2) for name, way in on_frames(network).items()}
     ways |= {name: partial(way(model), images) for name, way in FLOAT32.items()}
     if everything:
-        ways["TorchScript"] = partial(by_pytorch(trace(network, size), network.stride), images)
+        ways["torch.export"] = partial(by_pytorch(exported_program(network, size), network.stride), images)
     print(f"The flow is {distance(expected, 0):.1f} px long, and the ONNX file has {len(model.graph.node)} nodes.")
     times = {name: np.array([one.processor for one in its]) for name, its in take_measured_turns(ways, runs).items()}
     for name, way in ways.items():
@@ -177,7 +175,7 @@ def main() -> None:
     parser.add_argument("--option", action="append", default=[])
     parser.add_argument("--size", type=parse_size, nargs="+", default=[(480, 640)])
     parser.add_argument("--runs", type=int, default=9)
-    parser.add_argument("--all", action="store_true", help="also TorchScript, and the distances in 16 bits")
+    parser.add_argument("--all", action="store_true", help="also torch.export, and the distances in 16 bits")
     arguments = parser.parse_args()
     keep_objects()
     torch.set_num_threads(1)

@@ -8,6 +8,7 @@ import numpy as np
 import pytest
 import torch
 import torch.nn.functional as F
+from torch.jit._trace import trace  # the ONNX export of the head for any size runs on this tracer
 
 import mdflow
 import teachers
@@ -22,7 +23,7 @@ from mdflow.ops.losses import robust
 from mdflow.training.unsupervised import reduced
 
 RECORDERS = {
-    "trace": torch.jit.trace,
+    "trace": trace,
     "fx": lambda function, _: torch.fx.symbolic_trace(function),
     "vmap": lambda function, _: lambda maps: torch.vmap(function)(maps[None])[0],
     "compile": lambda function, _: torch.compile(function, fullgraph=True, backend="eager"),
@@ -38,13 +39,11 @@ FUNCTIONS = {
 @pytest.mark.parametrize("name", FUNCTIONS)
 def test_a_recorded_function_follows_its_input(name: str, recorder: str) -> None:
     example, maps = torch.randn(2, 1, 1, 16, 24, generator=torch.Generator().manual_seed(0))
-    if (name, recorder) == ("quantile", "compile") and torch.__version__ < "2.13":
-        pytest.skip("PyTorch 2.11 cannot compile its own nanquantile into one graph")
     torch.testing.assert_close(RECORDERS[recorder](FUNCTIONS[name], example)(maps), FUNCTIONS[name](maps))
 
 
 def test_a_trace_of_reduced_takes_another_size() -> None:
-    traced, maps = torch.jit.trace(FUNCTIONS["reduced"], torch.zeros(1, 1, 8, 8)), torch.rand(1, 1, 16, 24)
+    traced, maps = trace(FUNCTIONS["reduced"], torch.zeros(1, 1, 8, 8)), torch.rand(1, 1, 16, 24)
     torch.testing.assert_close(traced(maps), F.avg_pool2d(maps, 4))
 
 

@@ -78,7 +78,7 @@ def check_tensorrt():
 
 @pytest.fixture
 def check_runtimes(runtimes, pan, check_tensorrt):
-    """Assert that a network's model and its trace give its flow in each runtime that is installed."""
+    """Assert that a network's model and its exported program give its flow in each runtime that is installed."""
     ways = runtimes.FLOAT32 | {"converted": runtimes.converted_to_float16, "rounded": runtimes.rounded_to_float16}
     if cv2.getVersionMajor() < 5:
         del ways["cv2.dnn"]
@@ -87,10 +87,10 @@ def check_runtimes(runtimes, pan, check_tensorrt):
 
     @torch.no_grad()
     def check(network, model, size):
-        images, traced = pan(*size), runtimes.trace(network, size)
-        assert "mdflow::" not in str(traced.inlined_graph)
+        images, program = pan(*size), runtimes.exported_program(network, size)
+        assert "torch.ops.mdflow" not in program.code
         runs = {name: way(model) for name, way in ways.items()}
-        runs["TorchScript"] = runtimes.by_pytorch(traced, network.stride)
+        runs["torch.export"] = runtimes.by_pytorch(program, network.stride)
         expected = runtimes.by_pytorch(network, network.stride)(images)
         length = runtimes.distance(expected, 0)
         for name, run in runs.items():

@@ -268,7 +268,6 @@ class Small(FlowNetwork):
         return [resize_flow(fine, (4 * height, 4 * width))]
 
 
-@pytest.mark.skipif(torch.__version__ < "2.12", reason="torch 2.11 cannot trace the cost volume for any size")
 def test_a_file_for_any_size_gives_the_flow_of_pytorch_at_every_size(tmp_path):
     network = Small().eval()
     write_model(to_onnx(network, (32, 40), dynamic=True, kind="float"), tmp_path / "m.onnx")
@@ -277,7 +276,6 @@ def test_a_file_for_any_size_gives_the_flow_of_pytorch_at_every_size(tmp_path):
         assert found.largest < 1e-4 < found.largest_flow
 
 
-@pytest.mark.skipif(torch.__version__ < "2.12", reason="torch 2.11 cannot trace the cost volume for any size")
 def test_the_integers_of_a_file_for_any_size_are_those_of_the_simulation_at_every_size(tmp_path):
     quantized = quantize(Small().eval(), {}, [])
     write_model(to_integer_onnx(quantized, (32, 40), dynamic=True, kind="float"), tmp_path / "m.onnx")

@@ -3,6 +3,7 @@
 import numpy as np
 import pytest
 import torch
+from torch.jit._trace import trace  # torch.jit.trace, which PyTorch 2.16 keeps only for its ONNX exporter
 
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.deployment.runtime import OnnxPredictor
@@ -34,7 +35,6 @@ def test_ladderflow_gives_its_flow_in_every_runtime(check_runtimes, ladderflow_t
     check_runtimes(ladderflow_to_export, to_onnx(ladderflow_to_export, (72, 104)), (72, 104))
 
 
-@pytest.mark.skipif(torch.__version__ < "2.12", reason="torch 2.11 cannot trace the cost volume for any size")
 def test_ladderflow_for_any_size_has_the_levels_of_each(runtimes, pan, check_tensorrt, tmp_path):
     network = load("ladderflow")
     model = to_onnx(network, (64, 96), dynamic=True)
@@ -58,7 +58,7 @@ def test_a_trace_of_large_frames_has_the_coarse_pass():
         return image
 
     with pytest.warns(torch.jit.TracerWarning):
-        torch.jit.trace(count, torch.zeros(768, 1280), check_trace=False)
+        trace(count, torch.zeros(768, 1280), check_trace=False)
     assert passes == [1]
 
 
@@ -67,6 +67,6 @@ def test_a_trace_of_large_frames_has_the_coarse_pass():
 def test_a_traced_fastflownet_names_no_device(options):
     torch.manual_seed(0)
     network, pair = load("fastflownet", **options), tuple(torch.rand(2, 1, 3, 64, 128))
-    traced = torch.jit.trace(network, pair, strict=False, check_trace=False)
-    assert "Device = prim::Constant" not in str(traced.inlined_graph)
+    traced = trace(network, pair, strict=False, check_trace=False)
+    assert "Device = prim::Constant" not in str(traced.inlined_graph) and "mdflow::" not in str(traced.inlined_graph)
     assert torch.allclose(traced(*pair)[-1], network(*pair)[-1], atol=1e-3)

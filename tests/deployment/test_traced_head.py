@@ -1,6 +1,5 @@
 """The head in a file for any size. A pooled frame stands in for the decoders, whose export takes minutes."""
 
-import pytest
 import torch
 
 from mdflow.deployment.export import to_onnx
@@ -18,7 +17,6 @@ class HeadAlone(FastFlowNet):
         return [enlarge(2 * self.refinement(*features1, *features2, flow, trend_of(flow, 8), 8, whole=True)[-1], 2)]
 
 
-@pytest.mark.skipif(torch.__version__ < "2.12", reason="--dynamic needs a newer torch")
 def test_the_head_takes_sizes_that_it_was_not_traced_at(runtimes, pan, check_tensorrt):
     network = HeadAlone(shrink=2, head=True).eval()
     model, own = to_onnx(network, (64, 64), dynamic=True), runtimes.by_pytorch(network, network.stride)
