@@ -1,5 +1,6 @@
-# `make demo` and `make test` are all a fresh machine needs: Python 3.11 to 3.14 and a package index.
-PYTHON ?= python3
+# `make demo` and `make test` are all a fresh machine needs: the Python of .python-version, and a package index.
+PYTHON_VERSION := $(shell cat .python-version)
+PYTHON ?= python$(PYTHON_VERSION)
 VENV ?= .venv
 BIN = $(VENV)/bin
 READY = $(VENV)/.ready
@@ -111,12 +112,12 @@ clean:  ## Remove the environments and the results of demo, headline and rain
 
 # Which build of torch the pinned version is, with CUDA or for the CPU alone, the package index decides. With CUDA it is
 # gigabytes, so pip shows its progress. An environment whose Python does not suit, or has no pip, is made anew.
-SUITS = -c 'import sys; sys.exit(not (3, 11) <= sys.version_info[:2] <= (3, 14))'
+SUITS = -c 'import sys; sys.exit("%d.%d" % sys.version_info[:2] != "$(PYTHON_VERSION)")'
 CONSTRAINTS ?= constraints.txt
-$(READY): setup.cfg pyproject.toml $(CONSTRAINTS)
+$(READY): .python-version setup.cfg pyproject.toml $(CONSTRAINTS)
 	@if ! { $(BIN)/python $(SUITS) && $(BIN)/pip --version; } >/dev/null 2>&1; then \
-	  $(PYTHON) $(SUITS) || { echo "mdflow needs Python 3.11 to 3.14, and $(PYTHON) is $$($(PYTHON) -V 2>/dev/null || echo missing)." \
-	    "Name another one, as in: make $(MAKECMDGOALS) PYTHON=python3.12" >&2; exit 1; }; \
+	  $(PYTHON) $(SUITS) || { echo "mdflow needs Python $(PYTHON_VERSION), and $(PYTHON) is $$($(PYTHON) -V 2>/dev/null || echo missing)." \
+	    "Install it, or give its path: make $(MAKECMDGOALS) PYTHON=PATH" >&2; exit 1; }; \
 	  $(PYTHON) -m venv $(if $(wildcard $(VENV)/pyvenv.cfg),--clear) $(VENV); \
 	fi
 	$(BIN)/pip install --constraint $(CONSTRAINTS) --editable '.[test]'

@@ -41,7 +41,7 @@ def write_clip(video: Video, file: Path, width: int, frames: int) -> None:
     with av.open(str(file), "w") as clip:
         stream = clip.add_stream("libx264", 30, {"crf": "21", "preset": "superfast", "g": "30"})
         assert isinstance(stream, av.VideoStream)
-        stream.height, stream.width = enlarged(video[0], width).shape[:2]
+        stream.cctx.height, stream.cctx.width = enlarged(video[0], width).shape[:2]
         for number in range(min(frames, len(video))):
             clip.mux(stream.encode(av.VideoFrame.from_ndarray(filmed(video[number], width), "rgb24")))
         clip.mux(stream.encode())

@@ -55,13 +55,13 @@ class Way:
     turns: list[Turn] = field(default_factory=list)
     errors: dict[str, float] = field(default_factory=dict)
 
-    def times_of(self, other: "Way") -> Turn:
+    def times_of(self, other: Way) -> Turn:
         """How many times as long as the other it took, by both clocks: the median of the rounds."""
         rounds = zip(self.turns, other.turns, strict=True)
         ratios = [[own / base for own, base in zip(*pair, strict=True)] for pair in rounds]
         return Turn(*map(statistics.median, zip(*ratios, strict=True)))
 
-    def shares_of(self, other: "Way") -> dict[str, float]:
+    def shares_of(self, other: Way) -> dict[str, float]:
         """Its error on each set as a share of the other's."""
         return {name: error / other.errors[name] for name, error in self.errors.items()}
 

@@ -17,6 +17,7 @@ import av
 import cv2
 import numpy as np
 import torch
+from av.filter import Graph
 
 import mdflow
 from mdflow.applications.inputs import open_predictor
@@ -34,7 +35,7 @@ def excerpt(path: Path, count: int) -> list[av.VideoFrame]:
 
 def minterpolate(frames: list[av.VideoFrame]) -> tuple[list[av.VideoFrame], float]:
     """The frames halfway between these, but for the last, and the seconds that each took."""
-    graph, first, second = av.filter.Graph(), frames[0], Fraction(1)
+    graph, first, second = Graph(), frames[0], Fraction(1)
     source = graph.add_buffer(width=first.width, height=first.height, format=first.format, time_base=second)
     graph.link_nodes(source, graph.add("minterpolate", "fps=2:mi_mode=mci:scd=none"), graph.add("buffersink"))
     graph.configure()
@@ -59,7 +60,7 @@ def measure(path: Path, count: int, speed: str) -> list[float]:
     ours = [mdflow.interpolate(*pair, speed=speed) for pair in pairs]
     seconds = (time.process_time() - began) / len(pairs)
     blends = [cv2.addWeighted(image1, 0.5, image2, 0.5, 0) for image1, image2 in pairs]
-    psnr = [float(np.mean(list(map(cv2.PSNR, made, images[1::2])))) for made in (blends, theirs, ours)]
+    psnr = [float(np.mean(list(map(cv2.PSNR, made, images[1::2], strict=False)))) for made in (blends, theirs, ours)]
     cuts = sum(Interpolator(*pair, open_predictor(speed, None)).is_cut for pair in pairs) / len(pairs)
     return [*psnr, their_seconds, seconds, cuts]
 

@@ -124,7 +124,7 @@ def members(session: int) -> list[int]:
     for folder in Path("/proc").glob("[0-9]*"):
         try:
             fields = (folder / "stat").read_text().rpartition(")")[2].split()
-        except (FileNotFoundError, ProcessLookupError):  # it has ended meanwhile
+        except FileNotFoundError, ProcessLookupError:  # it has ended meanwhile
             continue
         if int(fields[3]) == session and fields[0] != "Z":
             found.append(int(folder.name))
@@ -135,7 +135,7 @@ def status(process: int, name: str) -> float:
     """A size from /proc/PID/status, MB; 0 of a process that has ended."""
     try:
         text = Path(f"/proc/{process}/status").read_text()
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return 0.0
     return int(text.partition(f"{name}:")[2].split()[0]) / 1024
 
@@ -144,7 +144,7 @@ def open_files(process: int) -> int:
     """How many file descriptors a process has; 0 if it has ended."""
     try:
         return len(list(Path(f"/proc/{process}/fd").iterdir()))
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return 0
 
 

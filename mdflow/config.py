@@ -56,7 +56,7 @@ def _whole_recipe(recipe: dict[str, Any]) -> dict[str, Any]:
         entries = table["defaults"], *table["roles"].values(), *table["networks"].values()
         rows = [row for entry in (*entries, table.get("untrained_student", {})) for row in entry.values()]
         is_whole = isinstance(recipe["name"], str) and all(map(is_row, [*rows, table.get("outmatched", {})]))
-    except (KeyError, TypeError, AttributeError):
+    except KeyError, TypeError, AttributeError:
         is_whole = False
     if not is_whole:
         raise PydanticCustomError("recipe", "It is no recipe; leave out recipe_values to take the installed recipes")

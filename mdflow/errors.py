@@ -12,12 +12,12 @@ class InputError(ValueError):
     """
 
 
-def missing(what: str, extra: str) -> InputError:
+def missing(what: str, extra: str, *flags: str) -> InputError:
     """What to raise where a package of one of setup.cfg's extras is not installed: what needs it, and how to get it.
 
     The name mdflow belongs to somebody else's package on PyPI.
     """
-    return InputError(f"{what}; pip install 'mdflow-torch[{extra}]'.")
+    return InputError(f"{what}; {' '.join(['pip install', *flags])} 'mdflow-torch[{extra}]'.")
 
 
 def hint(given: str, known: Collection[str]) -> str:

@@ -79,7 +79,7 @@ def works(verb: str, flags: str) -> bool:
     return not process.returncode
 
 
-def visit(server: "subprocess.Popen[str]") -> str:
+def visit(server: subprocess.Popen[str]) -> str:
     """Fetch the page of `mdflow demo` once it is served, and stop the server; what it has printed until then."""
     said = ""
     for line in server.stdout or ():

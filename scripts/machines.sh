@@ -52,7 +52,7 @@ machine() {
         arm64) MDFLOW_EXPECT=neon crossed arm64 Linux aarch64 aarch64-linux-gnu-% "qemu-aarch64;-L;/usr/aarch64-linux-gnu" ;;
         windows) crossed windows Windows AMD64 x86_64-w64-mingw32-%-posix wine ;;
         wasm)
-            MDFLOW_EXPECT=simd128 tested wasm -DCMAKE_CROSSCOMPILING_EMULATOR="node;--no-experimental-fetch" \
+            MDFLOW_EXPECT=simd128 tested wasm -DCMAKE_CROSSCOMPILING_EMULATOR=node \
                 -DCMAKE_TOOLCHAIN_FILE="$(em-config EMSCRIPTEN_ROOT)/cmake/Modules/Platform/Emscripten.cmake" ;;
         threads | fuzz) bash core/tests/sanitized.sh "$1" "$build/$1" ;;
         *) echo "Unknown machine '$1'; choose from native, scalar, arm64, windows, wasm, threads, fuzz." >&2; exit 2 ;;

@@ -7,9 +7,10 @@ cd "$(dirname "$0")/.."
 unset PYTHONDONTWRITEBYTECODE  # pip compiles nothing here, and PyTorch is imported several times
 export OMP_NUM_THREADS=1
 venv="${PARITY_VENV:-.venv-parity}"
-[ -x "$venv/bin/pip" ] || "${PYTHON:-python3}" -m venv "$venv"
-"$venv/bin/pip" install --quiet --no-compile torch==2.14.1 torchvision==0.29.1 ptlflow==0.4.2 pytest wheel \
-  --editable '.[torchvision,ptlflow]'
+[ -x "$venv/bin/pip" ] || "${PYTHON:-python$(<.python-version)}" -m venv "$venv"
+# ptlflow 0.4.2 declares Python 3.13 as its last, but is pure Python.
+"$venv/bin/pip" install --quiet --no-compile --ignore-requires-python torch==2.16.0 torchvision==0.29.2 ptlflow==0.4.2 \
+  pytest wheel --editable '.[torchvision,ptlflow]'
 if ! "$venv/bin/python" -c 'import spatial_correlation_sampler' 2>/dev/null; then
   source="$(mktemp -d)"
   trap 'rm -rf "$source"' EXIT

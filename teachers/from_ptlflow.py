@@ -49,7 +49,8 @@ def class_of(name: str) -> Any:
     try:
         import ptlflow
     except (ImportError, RuntimeError) as error:  # the latter from a torchvision for another PyTorch
-        raise missing(f"'{name}' needs ptlflow ({reason(error)})", "ptlflow") from error
+        # ptlflow 0.4.2 declares Python 3.13 as its last, but is pure Python.
+        raise missing(f"'{name}' needs ptlflow ({reason(error)})", "ptlflow", "--ignore-requires-python") from error
     model, known = name.partition(":")[2], ptlflow.get_model_names()
     if model not in known:
         near = [one for one in known if one.startswith(model)]

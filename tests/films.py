@@ -42,19 +42,19 @@ def encode(path: Path, frames, times=None, codec="libx264", rate=25, flag=None, 
     """
     with av.open(str(path), "w") as container:
         stream = container.add_stream(codec, rate=rate)
-        stream.height, stream.width = frames[0].shape[:2]
-        odd = stream.height % 2 or stream.width % 2
-        stream.pix_fmt = pixels or ("yuv444p" if odd else "yuvj420p" if codec == "mjpeg" else "yuv420p")
-        stream.options = options
+        stream.cctx.height, stream.cctx.width = frames[0].shape[:2]
+        odd = stream.cctx.height % 2 or stream.cctx.width % 2
+        stream.cctx.pix_fmt = pixels or ("yuv444p" if odd else "yuvj420p" if codec == "mjpeg" else "yuv420p")
+        stream.cctx.options = options
         if flag:
             stream.set_display_rotation(**flag)
         # The encoder may be freed in a forked worker later, where it would wait for threads that are not there.
-        stream.codec_context.thread_count = 1
-        stream.codec_context.time_base = Fraction(1, 1000) if times is not None else Fraction(1, rate)
+        stream.cctx.thread_count = 1
+        stream.cctx.time_base = Fraction(1, 1000) if times is not None else Fraction(1, rate)
         for number, image in enumerate(frames):
             frame = av.VideoFrame.from_ndarray(image, format="rgb24" if image.ndim == 3 else "gray16le")
             frame.pts = number if times is None else int(times[number])
-            frame.time_base = stream.codec_context.time_base
+            frame.time_base = stream.cctx.time_base
             container.mux(stream.encode(frame))
         container.mux(stream.encode())
     return path

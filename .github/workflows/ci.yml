@@ -10,7 +10,9 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-python@v5
-        with: {python-version: "3.11"}
+        with: {python-version-file: .python-version}
+      - uses: actions/setup-node@v4
+        with: {node-version-file: .node-version}
       - run: .ci/run
   oldest-versions:
     runs-on: ubuntu-latest
@@ -18,7 +20,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-python@v5
-        with: {python-version: "3.11"}
+        with: {python-version-file: .python-version}
       - run: make oldest
   coverage:
     runs-on: ubuntu-latest
@@ -26,7 +28,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-python@v5
-        with: {python-version: "3.11"}
+        with: {python-version-file: .python-version}
       - run: make coverage
   other-systems:
     strategy:
@@ -39,7 +41,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-python@v5
-        with: {python-version: "3.11"}
+        with: {python-version-file: .python-version}
       - run: python -m pip install --constraint constraints.txt --editable '.[test]'
       - run: python -m mdflow predict data/room.mp4 -o runs/flow --to 5
       - run: python -m mdflow shard data/room.mp4 -o runs/shards
@@ -63,7 +65,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-python@v5
-        with: {python-version: "3.11"}
+        with: {python-version-file: .python-version}
       - run: python -m pip install cibuildwheel
       - run: python -m cibuildwheel core --output-dir wheels
       - uses: actions/upload-artifact@v4

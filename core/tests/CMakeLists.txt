@@ -8,7 +8,9 @@ foreach(name flows interface memory host)
   add_executable(test_${name} ${name}.cpp)
   target_compile_features(test_${name} PRIVATE cxx_std_17)
   target_link_libraries(test_${name} PRIVATE mdflow)
-  target_link_options(test_${name} PRIVATE $<$<BOOL:${MINGW}>:-static> $<$<BOOL:${EMSCRIPTEN}>:-sNODERAWFS -sEXIT_RUNTIME>
+  # SINGLE_FILE: Debian 12's Emscripten would load the .wasm file by fetch(), which in Node reads no files.
+  target_link_options(test_${name} PRIVATE $<$<BOOL:${MINGW}>:-static>
+                                           $<$<BOOL:${EMSCRIPTEN}>:-sNODERAWFS -sEXIT_RUNTIME -sSINGLE_FILE>
                                            $<$<STREQUAL:${name},memory>:LINKER:--wrap=malloc>)
   add_test(NAME ${name} COMMAND test_${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 endforeach()

@@ -90,7 +90,7 @@ def write_video(
     say, gap = notes.setdefault, float(1 / frame_rate(seconds))
     number, _ = first = next(frames)
     original = source.video.frame(number) if source else _decoded(*first, None, say)
-    pixels = Pixels.like(_decoded(*first, source, say), source.stream.codec_context.name if source else "")
+    pixels = Pixels.like(_decoded(*first, source, say), source.stream.cctx.name if source else "")
     decoded = ((float(seconds[one[0]]), _decoded(*one, source, say)) for one in chain([first], frames))
     timed = progressive(decoded, pixels, gap, say)
     timed = with_pauses(timed if keep_repeats else without_repeats(timed, say), gap, say)
@@ -131,14 +131,14 @@ def _add_video(
 ) -> av.VideoStream:
     """H.264; but HEVC of ten bits stays that, as phones and televisions play no H.264 of ten bits."""
     options = {"crf": "18", "preset": "veryfast"}
-    if source and source.stream.codec_context.name == "hevc" and pixels.bits > 8:
+    if source and source.stream.cctx.name == "hevc" and pixels.bits > 8:
         options["x265-params"] = ":".join(["log-level=none", *_hdr10(frame, "master-display", "max-cll")])
         stream = output.add_stream("libx265", rate, options, codec_tag="hvc1")
     else:
         options["x264-params"] = ":".join(_hdr10(frame, "mastering-display", "cll"))
         stream = output.add_stream("libx264", rate, options)
     assert isinstance(stream, av.VideoStream)
-    codec, sideways = stream.codec_context, is_sideways(frame)
+    codec, sideways = stream.cctx, is_sideways(frame)
     codec.width, codec.height = (frame.height, frame.width) if sideways else (frame.width, frame.height)
     codec.pix_fmt, codec.colorspace, codec.color_range = pixels.format, pixels.matrix, pixels.range
     codec.color_primaries, codec.color_trc = pixels.primaries, pixels.transfer

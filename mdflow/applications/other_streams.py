@@ -74,7 +74,7 @@ def _name(stream: Stream) -> str:
     kind = "cover" if stream.disposition & Disposition.attached_pic else KINDS.get(stream.type, stream.type)
     if stream.type == "data" and "timecode" in stream.metadata:
         kind = "timecode"
-    codec = stream.codec_context.codec.canonical_name if stream.codec_context else None
+    codec = stream.cctx.codec.canonical_name if stream.cctx else None
     details = ", ".join(
         one for one in (codec, stream.language, stream.metadata.get("filename")) if one and one != "und"
     )

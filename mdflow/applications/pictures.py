@@ -11,6 +11,7 @@ from itertools import chain, pairwise
 import av
 import cv2
 import numpy as np
+from av.filter import Graph
 from av.video.plane import VideoPlane
 from av.video.reformatter import ColorRange, Interpolation
 
@@ -19,7 +20,7 @@ from mdflow.data.decoding.alpha import without_alpha
 from mdflow.data.decoding.upright import as_flagged, has_alpha, is_sideways
 
 BT709, UNSPECIFIED, BT470, BT601 = 1, 2, 5, 6  # ITU-T H.273; the last two are one matrix
-EXACT = Interpolation.BILINEAR | 0x40000  # FFmpeg's SWS_ACCURATE_RND, which PyAV 17 does not name
+EXACT = Interpolation.BILINEAR | Interpolation.ACCURATE_RND
 TO_RGB = np.array([[1.164, 0, 1.793, -248.1], [1.164, -0.213, -0.533, 76.9], [1.164, 2.112, 0, -289.0]])  # BT.709
 
 
@@ -35,7 +36,7 @@ class Pixels:
     transfer: int
 
     @classmethod
-    def like(cls, frame: av.VideoFrame, codec: str = "") -> "Pixels":
+    def like(cls, frame: av.VideoFrame, codec: str = "") -> Pixels:
         """Those of a frame; but 4:2:0, which all players show, unless the input needs a better player too."""
         bits = 10 if bits_of(frame) > 8 else 8
         chroma = chroma_of(frame) if bits > 8 or codec in ("h264", "hevc") else "420"
@@ -134,7 +135,7 @@ def _motion(image1: np.ndarray, image2: np.ndarray) -> float:
 
 def _fields(before: av.VideoFrame, frame: av.VideoFrame, after: av.VideoFrame) -> list[av.VideoFrame]:
     """A frame's two fields in the order of time; where nothing moves, each has the other's lines too."""
-    graph = av.filter.Graph()
+    graph = Graph()
     graph.threads = 1
     source = graph.add_buffer(width=frame.width, height=frame.height, format=frame.format, time_base=Fraction(1))
     graph.link_nodes(source, graph.add("bwdif", "mode=send_field"), graph.add("buffersink")).configure()

@@ -21,7 +21,7 @@ class Queries(NamedTuple):
         """How many tracks there are."""
         return int(self.tracks.max(initial=-1)) + 1
 
-    def earliest(self) -> "Queries":
+    def earliest(self) -> Queries:
         """The first query of each track."""
         by_time = np.argsort(self.frames)
         firsts = by_time[np.unique(self.tracks[by_time], return_index=True)[1]]

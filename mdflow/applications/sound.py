@@ -35,7 +35,7 @@ class Sound:
         self.damaged: set[int] = set()
         self.formats: Counter[tuple[int, int, str]] = Counter()
         self.start, self.has_gaps, length = 0.0, False, 0.0
-        for frame in self._frames() if stream.codec_context else ():
+        for frame in self._frames() if stream.cctx else ():
             time = frame.time or 0.0
             if not self.formats:
                 self.start = time
@@ -51,7 +51,7 @@ class Sound:
             return new, self._copied(new, delay), ""
         codec, stored = _choose_encoder(kind, rate, layout)
         new = _add_encoder(output, codec, rate, layout)
-        how = f"was encoded again as {codec}, {stored}, {new.codec_context.sample_rate} Hz"
+        how = f"was encoded again as {codec}, {stored}, {new.cctx.sample_rate} Hz"
         if len(self.formats) > 1:
             how += ", since its format changes"
         if stored != layout:
@@ -108,7 +108,7 @@ class Sound:
 
     def _layout_of_copy(self, kind: str, delay: float) -> str:
         """What a trial reads back. Containers have limits: MP4 takes no MP3 of 11 kHz, Matroska no PCM's layout."""
-        if self.stream.codec_context.codec.canonical_name.startswith(COPIED[kind]):
+        if self.stream.cctx.codec.canonical_name.startswith(COPIED[kind]):
             with suppress(av.FFmpegError, ValueError):
                 with av.open(file := BytesIO(), "w", kind) as trial:
                     trial.mux(list(islice(self._copied(trial.add_stream_from_template(self.stream), delay), 8)))
@@ -117,10 +117,10 @@ class Sound:
 
     def _encoded(self, new: av.AudioStream, delay: float) -> Iterator[av.Packet]:
         """Gaps become silence, and what overlaps is cut."""
-        written, rate, channels = 0, new.codec_context.sample_rate, new.codec_context.channels
+        written, rate, channels = 0, new.cctx.sample_rate, new.cctx.channels
         for frame in self._resampled(new):
             samples = frame.to_ndarray().reshape(frame.samples, -1)
-            if self.order and self.stream.codec_context.name.startswith("pcm_"):  # other decoders sort them
+            if self.order and self.stream.cctx.name.startswith("pcm_"):  # other decoders sort them
                 samples = samples.take(self.order, axis=1)
             gap = round(((frame.time or 0) + delay) * rate) - written
             if written and abs(gap) < IN_STEP * rate:
@@ -133,14 +133,14 @@ class Sound:
 
     def _resampled(self, new: av.AudioStream) -> Iterator[av.AudioFrame]:
         for _, frames in groupby(self._frames(), lambda one: (one.format.name, one.layout.name, one.sample_rate)):
-            resampler = av.AudioResampler("flt", new.codec_context.layout, new.codec_context.sample_rate)
+            resampler = av.AudioResampler("flt", new.cctx.layout, new.cctx.sample_rate)
             for frame in chain(frames, [None]):
                 yield from resampler.resample(frame)
 
 
 def _limit_padding(new: av.AudioStream, seconds: float) -> None:
-    """Let players skip at most these seconds of a copied track: PyAV 19 takes over all that the old file trimmed."""
-    codec: Any = new.codec_context
+    """Let players skip at most these seconds of a copied track: PyAV takes over all that the old file trimmed."""
+    codec: Any = new.cctx
     if hasattr(codec, "initial_padding"):
         codec.initial_padding = min(codec.initial_padding, max(round(seconds * codec.sample_rate), 0))
 
@@ -154,7 +154,7 @@ def _choose_encoder(kind: str, rate: int, layout: str) -> tuple[str, str]:
         with suppress(av.FFmpegError, ValueError):
             with av.open(file := BytesIO(), "w", kind) as trial:
                 new = _add_encoder(trial, codec, rate, layout)
-                trial.mux([*_encode(new, np.zeros((4096, new.codec_context.channels), np.float32), 0), *new.encode()])
+                trial.mux([*_encode(new, np.zeros((4096, new.cctx.channels), np.float32), 0), *new.encode()])
             found = codec, _layout_in(file)
             if found[1] == layout:
                 break
@@ -166,15 +166,15 @@ def _choose_encoder(kind: str, rate: int, layout: str) -> tuple[str, str]:
 def _add_encoder(output: OutputContainer, codec: str, rate: int, layout: str) -> av.AudioStream:
     new = output.add_stream(codec, 44100 if rate == 44100 else 48000)
     assert isinstance(new, av.AudioStream)
-    new.codec_context.layout = av.AudioLayout(layout)
+    new.cctx.layout = av.AudioLayout(layout)
     if codec == "flac":
-        new.codec_context.format = av.AudioFormat("s32")
+        new.cctx.format = av.AudioFormat("s32")
     return new
 
 
 def _encode(stream: av.AudioStream, samples: np.ndarray, first: int) -> list[av.Packet]:
-    frame = av.AudioFrame.from_ndarray(samples.reshape(1, -1), "flt", stream.codec_context.layout.name)
-    rate = stream.codec_context.sample_rate
+    frame = av.AudioFrame.from_ndarray(samples.reshape(1, -1), "flt", stream.cctx.layout.name)
+    rate = stream.cctx.sample_rate
     frame.pts, frame.sample_rate, frame.time_base = first, rate, Fraction(1, rate)
     return stream.encode(frame)
 
@@ -189,14 +189,14 @@ def _sort_channels(stream: av.AudioStream) -> list[int]:
 
     QuickTime has such PCM. PyAV frees its layout twice and crashes, unless that is read once and then replaced.
     """
-    layout = stream.codec_context.layout
+    layout = stream.cctx.layout
     names = [channel.name for channel in layout.channels]
     if len(set(names) & set(CHANNELS)) == len(names) > 0:
         ordered = sorted(names, key=CHANNELS.index)
-        stream.codec_context.layout = av.AudioLayout("+".join(ordered))
+        stream.cctx.layout = av.AudioLayout("+".join(ordered))
         return [] if ordered == names else [names.index(name) for name in ordered]
     if names:
-        stream.codec_context.layout = av.AudioLayout(f"{len(names)} channels")
+        stream.cctx.layout = av.AudioLayout(f"{len(names)} channels")
     return []
 
 
@@ -204,7 +204,7 @@ def _layout_in(file: BytesIO) -> str:
     file.seek(0)
     with av.open(file, "r") as container:
         for stream in container.streams.audio:
-            if stream.codec_context:
+            if stream.cctx:
                 _sort_channels(stream)
                 return next(map(_layout, container.decode(stream)), "")
     return ""

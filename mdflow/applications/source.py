@@ -58,5 +58,4 @@ def side_data(frame: av.VideoFrame) -> dict[str, bytes]:
         data = SideDataContainer(frame)  # type: ignore[call-arg]
     except ValueError:  # a kind that this version of PyAV does not know
         return {}
-    # Iterating over the container gives its values up to PyAV 18.1.0, and its keys from 18.1.1 on.
     return {kind.name: bytes(data[kind]) for kind in Type if kind in data}

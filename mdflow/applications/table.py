@@ -95,7 +95,7 @@ def _pairs(header: list[str]) -> list[Pair]:
         # pandas numbers columns of the same name: x, x.1
         xs, ys = ([at for at, key in enumerate(keys) if re.fullmatch(rf"{axis}(\.\d+)?", key)] for axis in axes)
         if xs and ys:
-            return list(map(Pair, xs, ys))
+            return list(map(Pair, xs, ys, strict=False))
     named: dict[str, dict[str, int]] = defaultdict(dict)
     for column, name in enumerate(UNIT.sub("", name) for name in header):
         if match := re.fullmatch(NAMED_AXIS[0], name, re.I) or re.fullmatch(NAMED_AXIS[1], name, re.I):

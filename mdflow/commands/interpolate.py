@@ -53,7 +53,7 @@ def _number(text: str) -> Fraction:
     above, _, below = text.partition("/")
     try:
         return Fraction(float(above) / float(below or 1))
-    except (ValueError, ArithmeticError):
+    except ValueError, ArithmeticError:
         raise argparse.ArgumentTypeError(f"'{text}' is not a number such as 2, 59.94 or 60000/1001") from None
 
 

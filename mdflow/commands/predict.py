@@ -184,7 +184,7 @@ def _check(arguments: argparse.Namespace) -> None:
         raise InputError(f"--format {arguments.format} needs the whole video; write it to a file instead of a pipe.")
 
 
-def weights_of(predictor: "Predictor | ExportedNetwork", arguments: argparse.Namespace) -> list[str]:
+def weights_of(predictor: Predictor | ExportedNetwork, arguments: argparse.Namespace) -> list[str]:
     """Hashes of the files that the flags name, or else of the network's weights."""
     named = [arguments.onnx, arguments.checkpoint, (arguments.network or "").partition("=")[2]]
     hashes = [content_of(Path(file)) for file in named if file and Path(file).is_file()]
@@ -207,7 +207,7 @@ def choose_pairs(footage: Footage, arguments: argparse.Namespace) -> None:
         )
 
 
-def choose_predictor(arguments: argparse.Namespace) -> "Predictor | ExportedNetwork":
+def choose_predictor(arguments: argparse.Namespace) -> Predictor | ExportedNetwork:
     """What --network or --onnx names."""
     if arguments.onnx:
         if arguments.network or arguments.checkpoint or arguments.stage:

@@ -112,7 +112,7 @@ def _is_for_core(checkpoint: str | None) -> bool:
     return Path(checkpoint or "").suffix.lower() == ".mdflow"
 
 
-def open_network(name: str, checkpoint: str | None, options: list[str]) -> "FlowNetwork | ExportedNetwork":
+def open_network(name: str, checkpoint: str | None, options: list[str]) -> FlowNetwork | ExportedNetwork:
     """The network with the weights of a file, the shipped ones, or (checkpoint "untrained") fresh ones of the seed 0.
 
     A checkpoint .onnx is a predictor already: the network and its fit are in the file.
@@ -120,12 +120,12 @@ def open_network(name: str, checkpoint: str | None, options: list[str]) -> "Flow
     return open_setup(resolve(None, name, checkpoint, dict(map(parse_option, options))))
 
 
-def open_weights(name: str, checkpoint: str | None, options: list[str]) -> "FlowNetwork":
+def open_weights(name: str, checkpoint: str | None, options: list[str]) -> FlowNetwork:
     """As open_network, for verbs that make something of the weights; InputError for an ONNX file."""
     return network_of_setup(resolve(None, name, checkpoint, dict(map(parse_option, options))))
 
 
-def open_setup(setup: Setup) -> "FlowNetwork | ExportedNetwork":
+def open_setup(setup: Setup) -> FlowNetwork | ExportedNetwork:
     if _is_for_core(setup.weights):
         from mdflow.deployment.core_file import CoreFile
 
@@ -133,7 +133,7 @@ def open_setup(setup: Setup) -> "FlowNetwork | ExportedNetwork":
     return OnnxPredictor(str(setup.weights)) if is_exported(setup.weights) else network_of_setup(setup)
 
 
-def network_of_setup(setup: Setup) -> "FlowNetwork":
+def network_of_setup(setup: Setup) -> FlowNetwork:
     """The network of a setup, whose warnings are printed."""
     if is_exported(setup.weights):
         raise InputError(
@@ -183,8 +183,8 @@ def stage_file(folder: str | None, stage: str | None) -> str | None:
 
 
 def predictor_of(
-    setup: Setup, network: "FlowNetwork | ExportedNetwork", device: str, fit: str | None = None
-) -> "Predictor | ExportedNetwork":
+    setup: Setup, network: FlowNetwork | ExportedNetwork, device: str, fit: str | None = None
+) -> Predictor | ExportedNetwork:
     """The predictor of a setup whose network is open; `fit` is the one that is usual for the data."""
     if isinstance(network, ExportedNetwork):
         network.refine = setup.refine

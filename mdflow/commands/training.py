@@ -7,7 +7,7 @@ from typing import Any
 from mdflow.commands.flags import parse_size
 from mdflow.config import UNTRAINED, DistillConfig, RunConfig
 from mdflow.distillation.recipe import row_of
-from mdflow.training.runs.folder import Run, run_config
+from mdflow.training.runs.folder import run_config
 
 
 def add_training_arguments(parser: argparse.ArgumentParser, kind: type[RunConfig], start: str = UNTRAINED) -> None:
@@ -63,7 +63,7 @@ def add_learning_arguments(parser: argparse.ArgumentParser, kind: type[RunConfig
     parser.add_argument("--overwrite", action="store_true", help="replace an existing run")
 
 
-def build_config(kind: type[Run], arguments: argparse.Namespace, **flags: Any) -> Run:
+def build_config[Run: RunConfig](kind: type[Run], arguments: argparse.Namespace, **flags: Any) -> Run:
     """The verb's config from its file, flags and --set; of a resumed run over that run's own settings."""
     return run_config(kind, arguments.resume, arguments.config, arguments.set, **flags_of(arguments) | flags)
 

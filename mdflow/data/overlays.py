@@ -23,7 +23,7 @@ def overlay_of(one: np.ndarray, two: np.ndarray) -> np.ndarray:
     change, gap = standing_out(two - one), 2 * round(GAP * max(one.shape) / 2) + 1
     near = cv2.dilate((change > BOLD).astype(np.uint8), np.ones((gap, gap), np.uint8))
     count, labels, boxes, _ = cv2.connectedComponentsWithStats(near)
-    sums = np.bincount(labels[near > 0], change[near > 0])
+    sums = np.bincount(labels[near > 0].astype(np.intp), change[near > 0])
     in_margin, elsewhere, is_moving = [], [], False
     for label in sorted(range(1, count), key=lambda label: -sums[label])[:REGIONS]:
         left, top, width, height = boxes[label, :4].tolist()

@@ -54,7 +54,7 @@ class Division:
     screened: bool = True
     binning: int = 1
 
-    def within(self, pixels: int) -> "Division":
+    def within(self, pixels: int) -> Division:
         """The division with a part of each validating pair, if that is needed to have so many pixels in all."""
         each = pixels // len(self.pairs)
         return replace(self, pairs=PairList(bounded(pair, each) for pair in self.pairs))
@@ -196,7 +196,7 @@ class ForTraining:
         self.binning, self.changes, self.repeats = division.binning, Changes(), set[int]()
 
     @classmethod
-    def whole(cls, video: Dataset) -> "ForTraining":
+    def whole(cls, video: Dataset) -> ForTraining:
         """The video without a held-out part or a binning."""
         return cls(video, Division(PairList(), frozenset(), range(len(video)), len(video)))
 

@@ -127,7 +127,7 @@ def _blank(height: int, width: int) -> tuple[Tensor, ...]:
     return tuple(torch.zeros(1, 3, height, width) for _ in CORE_INPUTS)
 
 
-def _by_steps(network: LadderFlow) -> "ModelProto":
+def _by_steps(network: LadderFlow) -> ModelProto:
     """`traced` of LadderFlow for any size."""
     # At this size no level has a side of 1 or equals the next, which the exporter would take for a rule.
     images, step = _blank(72 * network.stride, 136 * network.stride), steps.Step(network)
@@ -137,7 +137,7 @@ def _by_steps(network: LadderFlow) -> "ModelProto":
     return steps.with_steps(model, parts)
 
 
-def _with_traced_head(network: FlowNetwork, **options: Any) -> "ModelProto":
+def _with_traced_head(network: FlowNetwork, **options: Any) -> ModelProto:
     """`traced` of a FastFlowNet with a head for any size, with options of torch.onnx.export."""
     from mdflow.deployment.traced_head import traced_head, without_head  # it needs the extra
 
@@ -148,7 +148,7 @@ def _with_traced_head(network: FlowNetwork, **options: Any) -> "ModelProto":
 
 def _exported(
     module: nn.Module | ExportedProgram, inputs: Sequence[str], outputs: Sequence[str], **options: Any
-) -> "ModelProto":
+) -> ModelProto:
     """A module's optimised graph, with further options of torch.onnx.export."""
     from mdflow.deployment.optimizer import TRANSLATIONS, optimize  # it needs the extra
 

@@ -52,7 +52,7 @@ WHOLE = """
 """
 
 
-def put_in_frame(core, stride: int, size: "Size | None", kind: str):  # onnx is optional: no types
+def put_in_frame(core, stride: int, size: Size | None, kind: str):  # onnx is optional: no types
     """The model `core`, from CORE_INPUTS to CORE_OUTPUT, between scaling, padding and cropping back; in place.
 
     size: (height, width) of the images, None for any. kind: of their values, a key of WHITE.

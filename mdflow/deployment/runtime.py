@@ -53,7 +53,7 @@ class ExportedNetwork(ABC):
         flow = self._flow(image1, image2, before)
         return refine(image1, image2, flow, self.refine, before) if self.refine else flow
 
-    def both(self, image1: "np.ndarray | Tensor", image2: "np.ndarray | Tensor") -> JudgedDirections:
+    def both(self, image1: np.ndarray | Tensor, image2: np.ndarray | Tensor) -> JudgedDirections:
         """As mdflow.Predictor.both, by two calls; of arrays without PyTorch, but for the confidence."""
         if not hasattr(image1, "permute"):  # a tensor's
             frames = rgb_arrays(image1, image2)

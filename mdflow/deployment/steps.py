@@ -53,7 +53,7 @@ def without_steps(network: LadderFlow) -> LadderFlow:
     return hollow
 
 
-def with_steps(model: "ModelProto", steps: dict[str, "ModelProto"]) -> "ModelProto":
+def with_steps(model: ModelProto, steps: dict[str, ModelProto]) -> ModelProto:
     """The model with each of these exported parts in place of the nodes of that name."""
     from onnx import helper, inliner
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import numpy as np
 
@@ -22,7 +22,6 @@ from mdflow.training.request import ANEW, stored_settings
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.resuming import DIVISION, MEMORY, PLAN, PLAN_COPY, STEPS
 
-Found = TypeVar("Found")
 NOTE = """# `mdflow distill --config` takes this file, or an edited copy. `split` and `facts` only tell what was found.
 # A turn's learning_rate is the one that applies; its rate_share scales only a typed optimiser.learning_rate.
 # recipe_values gives only what the turns lack, as when a flag names another network.
@@ -115,7 +114,7 @@ def read_turns(file: Path, folder: Path) -> list[dict[str, Any]]:
     return [complete(one) for one in plan["turns"]]
 
 
-def from_stored_plan(run: Path, read: Callable[[Path], Found]) -> Found | None:
+def from_stored_plan[Found](run: Path, read: Callable[[Path], Found]) -> Found | None:
     """What the first rank reads in a run's plan.yaml, or else in its copy; None if the run has neither.
 
     InputError if the file is damaged.

@@ -153,11 +153,11 @@ class Turn(Settings):
         noisy = self.videos.get("noisy", {}) if self.noisy is True else {}
         return flat({} if self.camera == "auto" else self.videos.get(self.camera, {})) | flat(noisy)
 
-    def with_row(self) -> "Turn":
+    def with_row(self) -> Turn:
         """The turn with those values. They leave `videos`, so that they do not undo an edit of the stored plan."""
         return self.given(self.row())
 
-    def with_edits_kept(self, recipe: "Turn") -> "Turn":
+    def with_edits_kept(self, recipe: Turn) -> Turn:
         """A stored turn whose `videos` spare the values in which it differs from the `recipe`'s turn.
 
         A stored turn has taken its rows, so one applies only if `camera` or `noisy` was changed since.
@@ -167,7 +167,7 @@ class Turn(Settings):
         edited = self.differences(recipe).keys()
         return self.given({}, [*edited, "rate_share"] if RATE in edited and self.row() else edited)
 
-    def fitted(self, network: FlowNetwork) -> "Turn":
+    def fitted(self, network: FlowNetwork) -> Turn:
         """The turn with its crop rounded down to the stride that a FastFlowNet has at the turn's size."""
         stride = self.without_head(network).stride if size_of(network) else 1
         return self.changed({CROP: [max(side // stride, 1) * stride for side in self.values()[CROP]]})
@@ -195,19 +195,19 @@ class Turn(Settings):
         """The turn's settings and own values, by the keys that `ROLE_turn` takes."""
         return flat(self.settings) | self.model_dump(mode="json", exclude=FIXED)
 
-    def differences(self, other: "Turn", ignored: Collection[str] = SCHEDULE) -> dict[str, Any]:
+    def differences(self, other: Turn, ignored: Collection[str] = SCHEDULE) -> dict[str, Any]:
         """The values of this turn that another turn does not have, by keys such as "size.shrink"."""
         own, its = ((one.settings, one.model_dump(exclude={*FIXED, *ignored})) for one in (self, other))
         both = zip(map(flat, own), map(flat, its), strict=True)  # apart, since each has a key `labels`
         return {key: value for new, old in both for key, value in new.items() if old.get(key, ...) != value}
 
-    def trimmed(self) -> "Turn":
+    def trimmed(self) -> Turn:
         """The turn without the settings of the photometric loss, if it does not have that loss."""
         unread = () if self.photometric else PHOTOMETRIC
         settings = {key: value for key, value in flat(self.settings).items() if not key.startswith(unread)}
         return self.model_copy(update={"settings": nested(settings)})
 
-    def changed(self, values: Mapping[str, Any]) -> "Turn":
+    def changed(self, values: Mapping[str, Any]) -> Turn:
         """The turn with other values, by keys such as "plain" or "augment.crop"; InputError for a wrong one."""
         own, settings = self.model_dump(), flat(self.settings)
         for key, value in values.items():
@@ -223,18 +223,18 @@ class Turn(Settings):
             return turn.at_rate(checked[RATE] / self.rate_share)
         return turn
 
-    def given(self, values: Mapping[str, Any], beaten: Iterable[str] = ()) -> "Turn":
+    def given(self, values: Mapping[str, Any], beaten: Iterable[str] = ()) -> Turn:
         """The turn `changed` for any kind of video: `videos` loses these keys, and the `beaten` ones."""
         gone, rows = {*values, *beaten}, flat(self.model_dump()["videos"])
         rows = {key: one for key, one in rows.items() if key.partition(".")[2] not in gone}
         return self.model_copy(update={"videos": nested(rows)}).changed(values)
 
-    def at_rate(self, rate: float) -> "Turn":
+    def at_rate(self, rate: float) -> Turn:
         """The turn with its `rate_share` of a learning rate."""
         settings = overlay(self.settings, nested({RATE: float(f"{self.rate_share * rate:g}")}))
         return self.model_copy(update={"settings": settings})
 
-    def steered(self, typed: Mapping[str, Any]) -> "Turn":
+    def steered(self, typed: Mapping[str, Any]) -> Turn:
         """The turn with typed settings: first those for both roles, then those below `ROLE_turn`."""
         prefix, read = f"{self.role}_turn.", flat(self.settings)
         turn = self.given({key: value for key, value in typed.items() if key in read})

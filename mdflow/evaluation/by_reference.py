@@ -109,8 +109,8 @@ class ByReference:
     ) -> tuple[list[Sample], list[np.ndarray]]:
         """For each pair the median of the `voters`, and the mask of its reliable pixels."""
         flows = list(zip(*self.voters(balanced, labels), strict=True))
-        references = list(map(reference.inside_frame, map(reference.with_median, self.pairs, flows)))
-        return references, list(map(reference.reliable, references, visible, flows))
+        references = list(map(reference.inside_frame, map(reference.with_median, self.pairs, flows, strict=False)))
+        return references, list(map(reference.reliable, references, visible, flows, strict=False))
 
     def flows(self, flow_of: FlowOf, part: slice = slice(None)) -> list[np.ndarray]:
         """The flow (H,W,2) of each held-out pair, or of a part of them."""
@@ -120,7 +120,7 @@ class ByReference:
     def views(self) -> list[Sample]:
         """The preset's median over mirrored and shrunk frames. It judges pseudo-labels, which have no part in it."""
         views = ranks.divided_among(partial(reference.over_views, self.preset), self.pairs[self.few])
-        return list(map(reference.only_own, views, self.completed[self.few])) or views
+        return list(map(reference.only_own, views, self.completed[self.few], strict=False)) or views
 
     def label_error(self, network: FlowNetwork) -> float:
         """The estimated EPE of a network's pseudo-labels. It finds poor ones, but does not rank good ones."""

@@ -123,7 +123,7 @@ class Predictor:
         self._start(setup, setup.load() if network is None else network, device)
 
     @classmethod
-    def _of(cls, setup: Setup, network: torch.nn.Module, device: torch.device | str | None = None) -> "Predictor":
+    def _of(cls, setup: Setup, network: torch.nn.Module, device: torch.device | str | None = None) -> Predictor:
         """The predictor of a setup whose network is open."""
         predictor = cls.__new__(cls)
         predictor._start(setup, network, device)
@@ -262,7 +262,7 @@ class Predictor:
         def first_flow(image1: np.ndarray, image2: np.ndarray) -> Grid:
             fit = self._fit_for(size_of(image1))
             with self._predicting(), self._mixed(self._device().type):
-                if encoded and all(map(np.array_equal, encoded[0], (image2, image1))):
+                if encoded and all(map(np.array_equal, encoded[0], (image2, image1), strict=True)):
                     features = encoded[1][::-1]
                 else:
                     features = network.encode_pair(self._fitted(image1, fit), self._fitted(image2, fit))

@@ -25,7 +25,7 @@ PLAIN_NETWORK = "fastflownet"  # where neither a preset nor the weights name one
 
 def resolve(
     speed: str | None = None,
-    network: "str | Module | None" = None,
+    network: str | Module | None = None,
     checkpoint: Path | str | None = None,
     options: Mapping[str, object] | None = None,
     *,
@@ -91,7 +91,7 @@ def speed_for(speed: str | None, checkpoint: Path | str | None, usual: str) -> s
     return speed or (usual if checkpoint is None or is_run(checkpoint) or refiners_in(checkpoint) else None)
 
 
-def name_of(network: "str | Module") -> str:
+def name_of(network: str | Module) -> str:
     """The name by which a preset knows its network."""
     if isinstance(network, str):
         return named(network, LIGHT_NETWORKS)
@@ -99,7 +99,7 @@ def name_of(network: "str | Module") -> str:
     return str(network.name) if ours and hasattr(network, "name") else type(network).__name__
 
 
-def options_of(network: "str | Module", usual: Mapping[str, object], given: Mapping[str, object]) -> dict[str, object]:
+def options_of(network: str | Module, usual: Mapping[str, object], given: Mapping[str, object]) -> dict[str, object]:
     """The given options over the preset's `usual` ones. A module keeps those that it was made with."""
     if isinstance(network, str) or not usual:
         return {**usual, **given}

@@ -38,7 +38,7 @@ class Setup:
     own_network: bool = False  # whether the weights are those of the presets' FastFlowNet
     built_in: bool = False  # a preset just as the core has it
 
-    def load(self) -> "FlowNetwork":
+    def load(self) -> FlowNetwork:
         """The network with its weights."""
         # The one import of `teachers` from a room below it: a preset must be able to open its weights.
         from teachers import load

@@ -102,6 +102,6 @@ def checked(name: str, array: np.ndarray, shape: Sequence[int], kind: type = np.
     return np.ascontiguousarray(array)
 
 
-def in_a_row(tensors: Iterable["Tensor"]) -> np.ndarray:
+def in_a_row(tensors: Iterable[Tensor]) -> np.ndarray:
     """The values of all tensors as one array of float32, as the core reads weights."""
     return np.concatenate([one.detach().float().cpu().numpy().ravel() for one in tensors])

@@ -4,14 +4,12 @@ torch.library.custom_op does the same, but loads the compiler at the first call,
 """
 
 from collections.abc import Callable, Sequence
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 import torch
 
-Kernel = TypeVar("Kernel", bound=Callable[..., Any])
 
-
-def operator(
+def operator[Kernel: Callable[..., Any]](
     new_results: Callable[..., Any], devices: str | Sequence[str] = "cpu", changes: Sequence[str] = ()
 ) -> Callable[[Kernel], Kernel]:
     """Make an annotated function the operator `mdflow::NAME` on these devices.

@@ -3,7 +3,7 @@
 import warnings
 from collections.abc import Callable
 from itertools import chain
-from typing import Any, TypeVar
+from typing import Any
 
 import torch
 from torch import Tensor, nn
@@ -13,11 +13,10 @@ from torch.utils._pytree import tree_map
 from mdflow.networks.modes import MEANT, evaluating
 from mdflow.ops.geometry import is_readable
 
-Flows = TypeVar("Flows")
 LOWEST, HIGHEST = -0.5, 2  # of a float image: resampling may leave [0,1]
 
 
-def called(network: Any, compute: Callable[[Tensor, Tensor], Flows], image1: Tensor, image2: Tensor) -> Flows:
+def called[Flows](network: Any, compute: Callable[[Tensor, Tensor], Flows], image1: Tensor, image2: Tensor) -> Flows:
     """compute(image1, image2) of a FlowNetwork: in evaluation mode if that is frozen, and in float32 if it was cast."""
     if getattr(network, MEANT, False):
         return compute(image1, image2)
@@ -87,7 +86,9 @@ class Computing(nn.Module):
         self.network, self.forward = network, compute
 
 
-def with_float32_weights(network: nn.Module, compute: Callable[[Tensor, Tensor], Flows], *images: Tensor) -> Flows:
+def with_float32_weights[Flows](
+    network: nn.Module, compute: Callable[[Tensor, Tensor], Flows], *images: Tensor
+) -> Flows:
     """The flows of a network that was cast, computed in float32 and given in the images' type; gradients pass.
 
     Half precision cannot hold coordinates: beyond 1024 pixels it has whole ones alone.

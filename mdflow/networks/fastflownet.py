@@ -209,7 +209,7 @@ class FastFlowNet(FlowNetwork):
         """With a `seen_side`, large frames are binned, and so have a larger stride."""
         return max(self.stride, self.scale_for(size).stride)
 
-    def _for_frames(self, image: Tensor) -> "FastFlowNet":
+    def _for_frames(self, image: Tensor) -> FastFlowNet:
         """The network with the input scale for such frames; both share their weights.
 
         A file that is exported for frames of any size sees them whole.

@@ -8,7 +8,7 @@ CPU the core's kernel computes the same in a fraction of the time.
 import copy
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import Any, NamedTuple, TypeVar, cast
+from typing import Any, NamedTuple, cast
 
 import numpy as np
 import torch
@@ -36,8 +36,6 @@ LEAST_DEVIATION = 0.1  # by which an input of a step is divided
 NO_LIMITS = ((-2.0, -1.0),) * 4
 STILL_LIMITS = Fixed([(0.3, 0.8), (0.05, 0.25), (0.06, 0.12), (0.125, 0.375)])  # as in core/src/model.cpp
 NEAR, WIDER = 512, 64  # the weights of the texture within 80 and 160 pixels, where that of the whole frame has 1
-
-Module = TypeVar("Module", bound=nn.Module)
 
 
 class Shape(NamedTuple):
@@ -190,7 +188,7 @@ def on_cells(flow: Tensor, cell: int, wanted: int) -> Tensor:
     return F.avg_pool2d(flow, wanted // cell) / (wanted // cell) if cell < wanted else flow
 
 
-def without_camera_step(network: Module) -> Module:
+def without_camera_step[Module: nn.Module](network: Module) -> Module:
     """A network whose heads leave out the camera step. It shares all weights with the given one, which stays."""
     if isinstance(network, Head):
         vars(head := copy.copy(network))["_camera_step"] = False

@@ -24,7 +24,7 @@ BLUR, HALVES = Fixed(np.einsum("cd,ay,bx->cabdyx", np.eye(3), TAPS, TAPS).reshap
 mean_of_four, gray = Mix(np.eye(3).repeat(4, 1) / 4, 0.5), Mix([GRAY], 0.5)
 
 
-def frames_for(image1: Tensor, image2: Tensor) -> "TensorFrames | KernelFrames":
+def frames_for(image1: Tensor, image2: Tensor) -> TensorFrames | KernelFrames:
     """Two batches (B,3,H,W) in [0,1], in the form for the kernel wherever that can run."""
     is_plain = type(image1) is Tensor and not (is_recorded() or torch.compiler.is_compiling())
     has_kernel = is_plain and image1.is_cpu and image1.dtype == torch.float32 and core_library.has_core()

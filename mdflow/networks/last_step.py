@@ -45,7 +45,7 @@ class LastStep(nn.Module):
 
     def __init__(self) -> None:
         super().__init__()
-        self.down = nn.ModuleList(map(Layer, (INPUTS, *WIDTHS), WIDTHS))
+        self.down = nn.ModuleList(map(Layer, (INPUTS, *WIDTHS), WIDTHS, strict=False))
         self.whole = nn.Sequential(Layer(2 * WIDTHS[-1], WIDTHS[-1]), Layer(WIDTHS[-1], WIDTHS[-1]))
         self.up = nn.ModuleList(Layer(own + coarser, own) for own, coarser in pairwise(WIDTHS))
         self.last = Layer(WIDTHS[0], CANDIDATES, slope=1)

@@ -4,7 +4,6 @@ import logging
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from functools import cache, partial
-from typing import TypeVar
 
 from torch import Tensor, nn
 from torch.nn.modules.batchnorm import _BatchNorm, _NormBase
@@ -13,7 +12,6 @@ FROZEN = "_mdflow_frozen"  # an attribute of the layer itself, so that copies an
 MEANT = "_mdflow_trains"  # an attribute of a network, until its mode is set again: see `for_training`
 FEWEST = 3  # values of a channel: PyTorch refuses to normalise one, and two always become −1 and 1
 
-Network = TypeVar("Network", bound=nn.Module)
 
 log = logging.getLogger(__name__)
 
@@ -25,7 +23,7 @@ def note_frozen(network: nn.Module) -> None:
             vars(layer)[FROZEN] = not layer.training
 
 
-def for_training(network: Network, mode: bool = True) -> Network:
+def for_training[Network: nn.Module](network: Network, mode: bool = True) -> Network:
     """network.train(mode) for mdflow's own training, where the mode holds for a frozen network too."""
     network.train(mode)
     setattr(network, MEANT, mode)

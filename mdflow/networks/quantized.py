@@ -33,7 +33,7 @@ class Grid(NamedTuple):
     zero_point: int
 
     @classmethod
-    def over(cls, low: float, high: float) -> "Grid":
+    def over(cls, low: float, high: float) -> Grid:
         """The grid from low to high, widened to hold 0."""
         low, high = min(low, 0.0), max(high, 0.0)
         scale = max((high - low) / STEPS, 1e-12)

@@ -27,7 +27,7 @@ class Blueprint(NamedTuple):
     attributes: dict[str, Any]  # such as a padding, a slope, and its empty tables of hooks
     inherited: frozenset[str]  # the names of its class's methods and constants, which it does not replace
     shapes: dict[str, torch.Size | None]  # of its weights
-    children: dict[str, "Blueprint"]
+    children: dict[str, Blueprint]
 
 
 def remember_classes(kind: type[nn.Module] = nn.Module) -> None:

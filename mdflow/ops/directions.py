@@ -19,36 +19,36 @@ class BothDirections(NamedTuple):
     For arrays: flows (H,W,2) float32, masks (H,W) bool. For tensors: flows (B,2,H,W), masks (B,1,H,W) float.
     """
 
-    flow12: "np.ndarray | Tensor"
-    flow21: "np.ndarray | Tensor"
-    visible1: "np.ndarray | Tensor"
-    visible2: "np.ndarray | Tensor"
+    flow12: np.ndarray | Tensor
+    flow21: np.ndarray | Tensor
+    visible1: np.ndarray | Tensor
+    visible2: np.ndarray | Tensor
 
 
 class JudgedDirections(BothDirections):
     """Both directions, with how likely each vector is right; the frames are looked at when that is asked for."""
 
-    frames: "tuple[np.ndarray, np.ndarray] | tuple[Tensor, Tensor]"
+    frames: tuple[np.ndarray, np.ndarray] | tuple[Tensor, Tensor]
 
     @classmethod
-    def of(cls, both: BothDirections, image1: "np.ndarray | Tensor", image2: "np.ndarray | Tensor") -> Self:
+    def of(cls, both: BothDirections, image1: np.ndarray | Tensor, image2: np.ndarray | Tensor) -> Self:
         """The same flows and masks, of frames as mdflow.ops.confidence.confidence_of takes them."""
         judged = cls(*both)
         judged.frames = image1, image2
         return judged
 
     @cached_property
-    def confidence1(self) -> "np.ndarray | Tensor":
+    def confidence1(self) -> np.ndarray | Tensor:
         """The chance that flow12 is right within a pixel, in [0,1]: (H,W) for arrays, (B,1,H,W) for tensors."""
         return likely_right(*self.frames, self.flow12, self.flow21)
 
     @cached_property
-    def confidence2(self) -> "np.ndarray | Tensor":
+    def confidence2(self) -> np.ndarray | Tensor:
         """The same of flow21."""
         return likely_right(*self.frames[::-1], self.flow21, self.flow12)
 
 
-def likely_right(*pair: "np.ndarray | Tensor") -> "np.ndarray | Tensor":
+def likely_right(*pair: np.ndarray | Tensor) -> np.ndarray | Tensor:
     """mdflow.ops.confidence.confidence_of; InputError without PyTorch, which the rest of this file does not need."""
     try:
         from mdflow.ops.confidence import confidence_of

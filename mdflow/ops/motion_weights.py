@@ -35,4 +35,4 @@ def motion_weights(flow: np.ndarray) -> np.ndarray:
         for extreme in (cv2.erode, cv2.dilate)
     )
     moving = length(flow - np.clip(flow, low, high)) > MOVING
-    return np.where(moving, np.float32(1 + min(0.5 * moving.size / max(moving.sum(), 1), MOST)), np.float32(1))
+    return np.where(moving, np.float32(1 + min(0.5 * moving.size / max(int(moving.sum()), 1), MOST)), np.float32(1))

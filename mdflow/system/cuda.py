@@ -5,7 +5,6 @@ import re
 import shutil
 
 import torch
-from torch.torch_version import TorchVersion
 
 # The last version that has both builds which are advised here: PyTorch 2.15 has none for CUDA 12.6.
 LAST_WITH_BUILDS = "2.14.1"
@@ -38,6 +37,5 @@ def cuda_problem(device: torch.device) -> str | None:
 
 
 def install_line(cuda: str) -> str:
-    """The command for another build of PyTorch: of the installed version, or of the last one that has this build."""
-    version = min(torch.__version__.partition("+")[0], LAST_WITH_BUILDS, key=TorchVersion)
-    return f"pip install torch=={version}+{cuda} --index-url https://download.pytorch.org/whl/{cuda}"
+    """The command for another build of PyTorch: of the last version that has it."""
+    return f"pip install torch=={LAST_WITH_BUILDS}+{cuda} --index-url https://download.pytorch.org/whl/{cuda}"

@@ -13,7 +13,6 @@ import tempfile
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
-from typing import TypeVar
 
 import cv2
 import torch
@@ -27,8 +26,6 @@ from mdflow.system.stopping import ignore_stop_signal
 MOST = 4  # processes: larger batches gain little in minutes, and each process takes a gigabyte
 LAST_WORDS = 5  # seconds that a failing process gets to end
 
-Result = TypeVar("Result")
-
 
 def usable() -> int:
     """How many processes this machine's cores suit: a power of two, and 1 under torchrun."""
@@ -37,7 +34,7 @@ def usable() -> int:
     return min(1 << (torch.get_num_threads().bit_length() - 1), MOST)
 
 
-def run_on(count: int, work: Callable[[], Result]) -> Result:
+def run_on[Result](count: int, work: Callable[[], Result]) -> Result:
     """Call `work` here and, pickled, in `count` - 1 more processes, as the ranks of one group.
 
     They share this process's threads, and end with it. An InputError of any of them is raised here.
@@ -66,7 +63,7 @@ def run_on(count: int, work: Callable[[], Result]) -> Result:
 
 
 @contextmanager
-def _started(folder: Path, rank: int) -> Iterator["subprocess.Popen[bytes]"]:
+def _started(folder: Path, rank: int) -> Iterator[subprocess.Popen[bytes]]:
     """Another rank's process, with this one's packages; it writes a byte when it is about to join."""
     command = [sys.executable, "-P", "-m", __name__, str(folder), str(rank)]
     environment = os.environ | {"PYTHONPATH": os.pathsep.join(map(os.path.abspath, sys.path))}

@@ -10,7 +10,6 @@ import time
 import uuid
 from collections.abc import Callable, Iterable, Sequence
 from datetime import timedelta
-from typing import TypeVar
 
 import torch
 import torch.distributed as dist
@@ -20,8 +19,6 @@ from mdflow.errors import InputError
 
 PATIENCE = timedelta(minutes=10)  # until a rank that does not answer is taken for dead
 
-Item = TypeVar("Item")
-Value = TypeVar("Value")
 
 groups_before = 0  # how many groups this launch had before the one that this process joined
 alike = False  # whether all ranks are known to round alike, as those of mdflow.system.local_ranks do
@@ -149,7 +146,7 @@ def any_of(flag: bool) -> bool:
     return bool(mean(torch.tensor(float(flag))) > 0)
 
 
-def divided_among(work: Callable[[Item], Value], items: Sequence[Item]) -> list[Value]:
+def divided_among[Item, Value](work: Callable[[Item], Value], items: Sequence[Item]) -> list[Value]:
     """`map` of items that all ranks have: each works on its share, and gets all results."""
     shares = [list(map(work, items[number() :: count()]))] * count()
     if count() > 1:
@@ -157,7 +154,7 @@ def divided_among(work: Callable[[Item], Value], items: Sequence[Item]) -> list[
     return [shares[place % count()][place // count()] for place in range(len(items))]
 
 
-def from_first(value: Value) -> Value:
+def from_first[Value](value: Value) -> Value:
     """What rank 0 has, on every rank: only that one needs to see the run folder."""
     if count() == 1:
         return value

@@ -7,7 +7,7 @@ from functools import cache, lru_cache, reduce
 from itertools import chain
 from operator import getitem
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import yaml
 from pydantic import BaseModel, ConfigDict, ValidationError, model_validator
@@ -52,10 +52,8 @@ MUST = {
     "dict_type": "a group of settings; set those in it one by one, with a dot",
 }
 
-Config = TypeVar("Config", bound=Settings)
 
-
-def build(
+def build[Config: Settings](
     kind: type[Config],
     file: Path | dict[str, Any] | None = None,
     overrides: list[str] | None = None,
@@ -70,7 +68,7 @@ def build(
     return validated(kind, overlay(overlay(kind().model_dump(), base or {}), typed_settings(file, overrides, flags)))
 
 
-def validated(kind: type[Config], values: Any) -> Config:
+def validated[Config: Settings](kind: type[Config], values: Any) -> Config:
     try:
         return kind.model_validate(values)
     except ValidationError as error:

@@ -32,7 +32,7 @@ def is_portable(work: object) -> bool:
     """Whether a new process can take it without running the caller's script."""
     try:
         _Trial(io.BytesIO()).dump(work)
-    except (pickle.PicklingError, AttributeError, TypeError, RuntimeError):
+    except pickle.PicklingError, AttributeError, TypeError, RuntimeError:
         return False
     return True
 
@@ -43,7 +43,7 @@ def can_spawn(work: object) -> bool:
         return False
     try:
         return is_portable(work) or bool(re.search(r"if .*__name__", inspect.getsource(sys.modules["__main__"])))
-    except (OSError, TypeError):  # a notebook has no file
+    except OSError, TypeError:  # a notebook has no file
         return False
 
 

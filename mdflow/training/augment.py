@@ -49,7 +49,7 @@ class Geometry:
         target = transform(torch.linalg.inv(self.to_source2), source2)
         return target - coordinate_grid(*self.crop, flow.device)
 
-    def backwards(self) -> "Geometry":
+    def backwards(self) -> Geometry:
         """The same augmentation for the pair played backwards."""
         return Geometry(self.to_source2, self.to_source1, self.crop)
 

@@ -8,7 +8,7 @@ from tqdm import tqdm
 LINE_EVERY = 30.0  # seconds
 
 
-def progress_bar(stage: str, start: int, steps: int | None, shown: bool) -> "Bar":
+def progress_bar(stage: str, start: int, steps: int | None, shown: bool) -> Bar:
     """The bar of a stage from step `start` on; its `total` may be set later."""
     if not shown or sys.stderr is None or sys.stderr.isatty():
         return Bar(total=steps, initial=start, desc=stage, disable=not shown or sys.stderr is None)

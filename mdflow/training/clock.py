@@ -63,7 +63,7 @@ class Clock:
             self.added = 0
         return self.ends[stage] - self.now()
 
-    def plan(self, stage: str) -> tuple[int, "Pace | None"]:
+    def plan(self, stage: str) -> tuple[int, Pace | None]:
         """The `steps` and `replan` of mdflow.training.loop.train for a stage that was allotted its time."""
         return (self.done[stage], None) if stage in self.done else (UNKNOWN, Pace(self, stage))
 

@@ -18,7 +18,7 @@ from mdflow.system import local_ranks, ranks
 from mdflow.system.memory import shareable_bytes
 from mdflow.system.settings import flat, nested, overlay, typed_settings, warn_once
 from mdflow.training.devices import pick_device
-from mdflow.training.runs.folder import Run, begun, run_config
+from mdflow.training.runs.folder import begun, run_config
 from mdflow.training.start import start_of, starting_network
 from teachers import known_name
 
@@ -58,7 +58,7 @@ class Request:
         by_steps = values.get("minutes") and "steps" in typed_settings(None, self.overrides, self.flags)
         return values | {"minutes": None} if by_steps else values
 
-    def config(self, kind: type[Run], base: dict[str, Any] | None = None) -> Run:
+    def config[Run: RunConfig](self, kind: type[Run], base: dict[str, Any] | None = None) -> Run:
         """What was asked for over `base`, or over the settings of the run that is resumed."""
         return run_config(kind, self.resume, self.file_values(), self.overrides, base, **self.flags)
 
@@ -70,7 +70,7 @@ class Request:
         """What was asked for beside the file, by keys such as "data.frame"."""
         return flat(typed_settings(None, self.overrides, self.flags))
 
-    def with_one_optimiser(self, kind: type[RunConfig]) -> "Request":
+    def with_one_optimiser(self, kind: type[RunConfig]) -> Request:
         """The request in which a setting that chooses an optimiser also switches off those that would go before it.
 
         A resumed run keeps the optimiser that it began with.
@@ -82,7 +82,7 @@ class Request:
         flags = {key.replace(".", "__"): False for key in flags}
         return replace(self, values=overlay(self.file_values(), nested(values)), flags=self.flags | flags)
 
-    def as_begun(self, kind: type[RunConfig]) -> "Request":
+    def as_begun(self, kind: type[RunConfig]) -> Request:
         """A resumed run keeps its turns and its CORRECTED settings; a file's other values for them get a warning."""
         values = flat(self.file_values())
         own = [key for key in values if "_turn." in key or key.startswith(CORRECTED)]

@@ -43,7 +43,7 @@ class Crops:
     origin: Tensor
 
     @classmethod
-    def whole(cls, image1: Tensor, image2: Tensor) -> "Crops":
+    def whole(cls, image1: Tensor, image2: Tensor) -> Crops:
         """Frames that were not cut."""
         return cls(image1, image2, image1, image2, image1.new_zeros(len(image1), 2))
 

@@ -150,7 +150,7 @@ def film(drive: Drive, frames: range, file: Path) -> None:
     with av.open(str(file), "w") as video:
         stream = video.add_stream("libx264", RATE, {"crf": CRF, "threads": "1"})
         assert isinstance(stream, av.VideoStream)
-        stream.height, stream.width = HEIGHT, WIDTH
+        stream.cctx.height, stream.cctx.width = HEIGHT, WIDTH
         for frame in frames:
             video.mux(stream.encode(av.VideoFrame.from_ndarray(drive.photograph(frame), "rgb24")))
         video.mux(stream.encode())

@@ -57,7 +57,7 @@ def film(frames: Sequence[np.ndarray], file: Path, seed: int, weather: Weather =
     with av.open(str(file), "w") as video:
         stream = video.add_stream("libx264", RATE, {"crf": CRF, "threads": "1"})
         assert isinstance(stream, av.VideoStream)
-        stream.height, stream.width = frames[0].shape[:2]
+        stream.cctx.height, stream.cctx.width = frames[0].shape[:2]
         for frame in frames:
             video.mux(stream.encode(av.VideoFrame.from_ndarray(weather(frame, rng), "rgb24")))
         video.mux(stream.encode())

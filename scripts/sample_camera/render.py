@@ -126,7 +126,7 @@ def write_clip(stage: Stage, file: Path) -> None:
     with av.open(str(file), "w") as video:
         stream = video.add_stream("libx264", RATE, {"crf": "18", "tune": "grain", "threads": "1"})
         assert isinstance(stream, av.VideoStream)
-        stream.height, stream.width = stage.size
+        stream.cctx.height, stream.cctx.width = stage.size
         for frame in CLIP:
             video.mux(stream.encode(av.VideoFrame.from_ndarray(stage.photograph(frame), "bgr24")))
         video.mux(stream.encode())

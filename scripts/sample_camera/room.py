@@ -53,11 +53,11 @@ def shell(white: Any) -> None:
 
 def window(white: Any) -> None:
     """Its frame, curtains, a radiator, and a hedge outside."""
-    for y in np.linspace(-0.6, 1.2, 4):
+    for y in np.linspace(-0.6, 1.2, 4).tolist():
         box((-2.5, y, 1.55), (0.07, 0.05, 1.5), white)
     for z, depth in ((0.8, 0.26), (1.8, 0.06), (2.3, 0.08)):
         box((-2.5, 0.3, z), (depth, 1.86, 0.05), white)
-    for y in np.linspace(-0.3, 0.9, 15):
+    for y in np.linspace(-0.3, 0.9, 15).tolist():
         box((-2.43, y, 0.43), (0.08, 0.055, 0.5), white, 0.015)
     along, up = np.meshgrid(np.linspace(0, 0.5, 50), np.linspace(0.06, 2.55, 14), indexing="ij")
     folds = np.dstack([0.03 * np.sin(55 * along + np.sin(up + 9 * along)), along, up])

@@ -96,8 +96,8 @@ def write_with_sound(path: Path, codec: str, colorspace: int, start: int) -> Non
     """Ten green frames of wide pixels in 0.4 s, and a tone that begins halfway."""
     with av.open(str(path), "w") as container:
         video = container.add_stream("libx264", 25, width=64, height=48)
-        video.codec_context.colorspace, video.codec_context.sample_aspect_ratio = colorspace, Fraction(4, 3)
-        video.codec_context.thread_count = 1
+        video.cctx.colorspace, video.cctx.sample_aspect_ratio = colorspace, Fraction(4, 3)
+        video.cctx.thread_count = 1
         sound = container.add_stream(codec, 48000, layout="mono")
         planes = np.repeat(np.uint8([140, 90, 80]), [64 * 48, 32 * 24, 32 * 24]).reshape(-1, 64)
         for number in range(10):

@@ -27,8 +27,13 @@ def write_moving_video(path, count=12, speed=2):
     wide = texture()
     with av.open(str(path), "w") as container:
         stream = container.add_stream("libx264", rate=25)
-        stream.height, stream.width, stream.pix_fmt, stream.options = HEIGHT, WIDTH, "yuv420p", {"qp": "4"}
-        stream.codec_context.thread_count = 1
+        stream.cctx.height, stream.cctx.width, stream.cctx.pix_fmt, stream.cctx.options = (
+            HEIGHT,
+            WIDTH,
+            "yuv420p",
+            {"qp": "4"},
+        )
+        stream.cctx.thread_count = 1
         for number in range(count):
             image = wide[:, speed * number : speed * number + WIDTH].copy()
             image[:BORDER] = 0

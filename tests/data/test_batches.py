@@ -296,5 +296,5 @@ def test_workers_share_the_decoding_and_give_the_same_batches(tmp_path, monkeypa
     monkeypatch.setattr(Video, "_remember", lambda *given: decoded.append(remember(*given)))
     video = Videos(film)
     video.clips[0].video.remembered = 97 * 48 * 64 * 3 // 2  # as many frames as of 720p
-    assert all(map(same, stream(dataset=video, workers=workers, **asked), expected))
+    assert all(map(same, stream(dataset=video, workers=workers, **asked), expected, strict=True))
     assert 0 < len(decoded) < 10 * 2 * len(expected)

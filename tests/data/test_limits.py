@@ -65,7 +65,7 @@ def large(tmp_path_factory):
     (folder / "frames").mkdir()
     with av.open(str(folder / "clip.avi"), "w") as video:
         stream = video.add_stream("mjpeg", 25)
-        stream.width, stream.height, stream.pix_fmt = SIDE, SIDE, "yuvj420p"
+        stream.cctx.width, stream.cctx.height, stream.cctx.pix_fmt = SIDE, SIDE, "yuvj420p"
         for number in range(3):
             (folder / f"frames/{number}.jpg").write_bytes(jpeg_that_claims(SIDE))
             packet = av.Packet(jpeg_that_claims(SIDE))

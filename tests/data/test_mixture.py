@@ -1,6 +1,7 @@
 """Several datasets as one, the order in which they are read, and a few bad samples among many."""
 
 import pickle
+from operator import attrgetter
 
 import numpy as np
 import pytest
@@ -104,7 +105,7 @@ def test_nothing_readable_ends(length):
 
 def test_workers_count_together():
     dataset = Tolerant(Numbers(40, bad=(3, 17, 33)), share=0.2)
-    names = list(DataLoader(dataset, batch_size=None, num_workers=2, collate_fn=lambda sample: sample.name))
+    names = list(DataLoader(dataset, batch_size=None, num_workers=2, collate_fn=attrgetter("name")))
     assert len(names) == 40 and dataset.skipped == 3
     assert pickle.loads(pickle.dumps(dataset)).skipped == 3
 

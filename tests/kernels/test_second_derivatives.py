@@ -34,10 +34,7 @@ KERNELS: dict[str, tuple[Callable[..., Tensor], list[tuple[int, ...]]]] = {
     "sweeps": (lambda terms, beyond: relaxed(terms * INNER, beyond), [(7, 2, 6, 7), (4,)]),
 }
 
-pytestmark = [
-    pytest.mark.skipif(panel() is None, reason="no kernels for this processor, or no compiler"),
-    pytest.mark.skipif(torch.__version__ < "2.13", reason="its grid_sample may have no second derivative"),
-]
+pytestmark = pytest.mark.skipif(panel() is None, reason="no kernels for this processor, or no compiler")
 
 
 def gradient(function: Callable[..., Tensor], inputs: Sequence[Tensor], recorded: bool = False) -> Tensor:

@@ -25,9 +25,9 @@ pytestmark = pytest.mark.skipif(not shutil.which("make") or sys.platform == "win
 
 @pytest.fixture
 def clone(tmp_path: Path) -> Path:
-    for name in ("Makefile", "setup.cfg", "pyproject.toml", "constraints.txt"):
+    for name in ("Makefile", ".python-version", "setup.cfg", "pyproject.toml", "constraints.txt"):
         shutil.copy(ROOT / name, tmp_path)
-    for minor in (9, 12, 15):
+    for minor in (9, 14, 15):
         (python := tmp_path / f"python3.{minor}").write_text(PYTHON.format(minor=minor, real=sys.executable))
         python.chmod(0o755)
     return tmp_path
@@ -41,22 +41,22 @@ def make(clone: Path, minor: int) -> subprocess.CompletedProcess[str]:
 @pytest.mark.parametrize(("minor", "found"), [(9, "Python 3.9.0"), (15, "Python 3.15.0"), (13, "missing")])
 def test_a_python_that_does_not_suit_makes_nothing(clone: Path, minor: int, found: str) -> None:
     done = make(clone, minor)
-    assert done.returncode and f"needs Python 3.11 to 3.14, and ./python3.{minor} is {found}." in done.stderr
+    assert done.returncode and f"needs Python 3.14, and ./python3.{minor} is {found}." in done.stderr
     assert not (clone / ".venv").exists()
 
 
 def test_the_environment_of_an_old_python_is_made_anew(clone: Path) -> None:
     subprocess.run(["./python3.9", "-m", "venv", ".venv"], cwd=clone, check=True)
-    done = make(clone, 12)
-    assert not done.returncode and "pip of Python 3.12.0 install" in done.stdout and "--quiet" not in done.stdout
+    done = make(clone, 14)
+    assert not done.returncode and "pip of Python 3.14.0 install" in done.stdout and "--quiet" not in done.stdout
 
 
 def test_a_good_environment_is_kept(clone: Path) -> None:
-    subprocess.run(["./python3.12", "-m", "venv", ".venv"], cwd=clone, check=True)
+    subprocess.run(["./python3.14", "-m", "venv", ".venv"], cwd=clone, check=True)
     (own := clone / ".venv" / "installed by the user").touch()
-    assert "pip of Python 3.12.0 install" in make(clone, 9).stdout and own.exists()
+    assert "pip of Python 3.14.0 install" in make(clone, 9).stdout and own.exists()
 
 
 def test_a_folder_that_is_no_environment_is_not_emptied(clone: Path) -> None:
     (own := clone / ".venv" / "notes").mkdir(parents=True)
-    assert not make(clone, 12).returncode and own.exists()
+    assert not make(clone, 14).returncode and own.exists()

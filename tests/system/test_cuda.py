@@ -25,7 +25,7 @@ def test_the_run_says_once_what_to_install(monkeypatch, capsys, capability, buil
         pick_device("cuda")
 
 
-@pytest.mark.parametrize(("installed", "advised"), [("2.11.0+cpu", "2.11.0"), ("2.15.0+cu132", "2.14.1")])
+@pytest.mark.parametrize(("installed", "advised"), [("2.14.1+cpu", "2.14.1"), ("2.16.0+cu132", "2.14.1")])
 def test_the_advised_build_exists(monkeypatch, installed, advised):
     pretend(monkeypatch, (7, 0))
     monkeypatch.setattr(torch, "__version__", installed)

@@ -4,8 +4,6 @@ dis = mdflow_core.DenseFlow(speed="fast")
 flow = dis.calc(previous, next, None)
 """
 
-from __future__ import annotations
-
 import ctypes
 import functools
 import os

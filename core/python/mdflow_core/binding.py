@@ -1,7 +1,5 @@
 """mdflow.h by ctypes. The full package loads this file too, with a library of its own; so it imports no sibling."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import threading

@@ -30,7 +30,7 @@ class Example(NamedTuple):
         """The pixels a side of the start's cells."""
         return len(self.image1) // len(self.start)
 
-    def on_cells(self, cell: int | None) -> "Example":
+    def on_cells(self, cell: int | None) -> Example:
         """The example with its start on cells of this size; a resumed run may have stored it for another head."""
         if cell is None or cell == self.cell:
             return self

@@ -56,7 +56,7 @@ def all_folders(folder: Path) -> list[Path]:
     """As `list_folders`, with mdflow's results."""
     try:
         folders = [folder / entry.name for entry in folder_entries(folder) if entry.is_dir()]
-    except (FileNotFoundError, NotADirectoryError, PermissionError):
+    except FileNotFoundError, NotADirectoryError, PermissionError:
         return []
     return sorted((path for path in folders if not of_system(path)), key=natural)
 
@@ -79,7 +79,7 @@ def entries(folder: Path) -> list[Path]:
     return [folder / entry.name for entry in found if not of_system(entry)]
 
 
-def of_system(path: "Path | os.DirEntry[str]") -> bool:
+def of_system(path: Path | os.DirEntry[str]) -> bool:
     """Whether a file or folder is hidden (.DS_Store, ._frame.png) or one that a system leaves for itself."""
     return path.name.startswith(".") or path.name.lower() in OF_SYSTEMS
 

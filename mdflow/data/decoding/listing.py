@@ -118,11 +118,11 @@ def list_frames(path: Path) -> Listing:
     """The frames of a film; InputError when it has none."""
     with open_video(path) as container:
         stream, kind = film(container), container.format.name
-        rows = (describe(packet, stream.codec_context.name) for packet in packets(container) if packet.size)
+        rows = (describe(packet, stream.cctx.name) for packet in packets(container) if packet.size)
         seen = np.fromiter(rows, PACKET)
         unit, rate = float(stream.time_base), float(stream.guessed_rate or 25)
-        reorders, pixels = stream.codec_context.has_b_frames, stream.codec_context.format  # .pix_fmt crashes on none
-        has_size = bool(stream.width)
+        reorders, pixels = stream.cctx.has_b_frames, stream.cctx.format  # .pix_fmt crashes on none
+        has_size = bool(stream.cctx.width)
     if not seen["shown"].any():
         raise InputError(f"{path} holds no frame; it is empty or truncated.")
     if not has_size:
@@ -205,8 +205,8 @@ def decoded_order(path: Path, enough: int | None = None) -> tuple[np.ndarray, se
             if enough and len(found) >= enough:
                 break
         if not found:
-            check_memory(film(container).width, film(container).height, path)
-        too_large = "" if film(container).width else f", or has {TOO_MANY_PIXELS}"
+            check_memory(film(container).cctx.width, film(container).cctx.height, path)
+        too_large = "" if film(container).cctx.width else f", or has {TOO_MANY_PIXELS}"
     if not found:
         raise InputError(f"No frame of {path} decodes: it is damaged, or ends before its first key frame{too_large}.")
     return np.array(list(found)), damaged

@@ -140,7 +140,7 @@ def noted_by_tifffile(description: str) -> list[Axes]:
         noted = json.loads(description)
         shape = [int(size) for size in noted["shape"]]
         names = str(noted.get("axes") or "T")
-    except (ValueError, TypeError, KeyError, AttributeError, RecursionError):
+    except ValueError, TypeError, KeyError, AttributeError, RecursionError:
         return []
     return [list(zip(names.ljust(len(shape), "?"), shape[:end], strict=False)) for end in (-2, -3)]
 
@@ -169,7 +169,7 @@ def ome_planes(description: str, count: int, name: str) -> Planes | None:
             for plane in pixels.findall("{*}Plane[@DeltaT]")
         }
         interval = _seconds(float(pixels.get("TimeIncrement", 0)), pixels.get("TimeIncrementUnit", "s"))
-    except (ElementTree.ParseError, ValueError, KeyError, ZeroDivisionError):
+    except ElementTree.ParseError, ValueError, KeyError, ZeroDivisionError:
         return None
     is_whole = all(is_here(block, own) for block in pixels.findall("{*}TiffData"))
     note = "" if is_whole else "Other files hold more of this recording; they are not read."

@@ -4,7 +4,6 @@ import errno
 import struct
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import av
 from av.stream import Disposition
@@ -23,23 +22,15 @@ BOXES = 100  # kinds of them that a file has at most, or else it is another thin
 PROBING = {"max_pixels": str(MOST_PIXELS * 9 // 8)}
 STILLS = ("mjpeg", "png", "bmp", "gif", "webp", "tiff")
 
-# Older programs write titles in their own code page. PyAV 19 reads any bytes, and no longer has this argument.
-ANY_TAGS: dict[str, Any] = {"metadata_errors": "replace"} if int(av.__version__.split(".")[0]) < 19 else {}
-
-
-def open_input(source: Any, options: dict[str, str]) -> av.container.InputContainer:
-    """A file name or a readable object, opened with these options of FFmpeg, whatever bytes its tags hold."""
-    return av.open(source, "r", options=options, **ANY_TAGS)
-
 
 def open_video(path: Path) -> av.container.InputContainer:
     """The file opened for decoding its film; InputError when there is none, or its frames are beyond the limit."""
     container = open_file(path, PROBING)
-    if not film(container).width:  # which is all that some decoders say of a frame beyond PROBING
+    if not film(container).cctx.width:  # which is all that some decoders say of a frame beyond PROBING
         container.close()
         container = open_file(path, {})
     try:
-        check_pixels(film(container).width, film(container).height, path)
+        check_pixels(film(container).cctx.width, film(container).cctx.height, path)
     except InputError:
         container.close()
         raise
@@ -57,7 +48,7 @@ def open_file(path: Path, options: dict[str, str]) -> av.container.InputContaine
     options = options | {"format_whitelist": CONTAINERS, "protocol_whitelist": "file"}
     try:
         # Absolute: FFmpeg takes what stands before a colon for a protocol.
-        container = open_input(str(path.absolute()), options)
+        container = av.open(str(path.absolute()), "r", options=options)
     except (av.error.FFmpegError, OSError) as error:
         refuse_unopened(path, error)
         if lacks_index(path):
@@ -66,11 +57,11 @@ def open_file(path: Path, options: dict[str, str]) -> av.container.InputContaine
                 "index with a repair tool such as untrunc and another video of the same camera."
             ) from error
         raise InputError(f"{path} cannot be opened as a video: {error.strerror or error}.") from error
-    if not container.streams.video or film(container).codec_context is None:
+    if not container.streams.video or film(container).cctx is None:
         container.close()
         raise InputError(f"{path} has no video stream that can be decoded; save it as .mp4 (H.264).")
     # Threads do not survive a fork: freeing a decoder or converter in a loader's worker would wait for ever.
-    film(container).codec_context.thread_count = 1
+    film(container).cctx.thread_count = 1
     return container
 
 
@@ -97,7 +88,7 @@ def lacks_index(path: Path) -> bool:
 def film(container: av.container.InputContainer) -> av.VideoStream:
     """The first video stream that decodes and is no cover or thumbnail; the first of all when there is none."""
     streams = container.streams.video
-    decodable = [stream for stream in streams if stream.codec_context and stream.codec_context.width]
+    decodable = [stream for stream in streams if stream.cctx and stream.cctx.width]
     films = [stream for stream in decodable if not stream.disposition & BESIDE]
     return next((stream for stream in films if not is_still(stream, films)), streams[0])
 
@@ -107,7 +98,7 @@ def is_still(stream: av.VideoStream, streams: list[av.VideoStream]) -> bool:
     others = [other for other in streams if other is not stream]
     if stream.frames:
         return stream.frames == 1 and any(other.frames != 1 for other in others)
-    return stream.codec_context.name in STILLS and any(other.codec_context.name not in STILLS for other in others)
+    return stream.cctx.name in STILLS and any(other.cctx.name not in STILLS for other in others)
 
 
 def duration(path: Path) -> float | None:

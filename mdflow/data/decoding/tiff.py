@@ -38,14 +38,14 @@ LZW_RATIO = 2560  # 12 bits name a string of up to 3,840 bytes; the others stay 
 class Directories:
     """The directories of a TIFF or BigTIFF file, one after the other."""
 
-    def __init__(self, data: "bytes | memoryview") -> None:
+    def __init__(self, data: bytes | memoryview) -> None:
         self.data = memoryview(data)
         self.order = "<" if self.data[:1] == b"I" else ">"
         big = 43 in (self.data[2], self.data[3])
         self.count, self.word = ("Q", "Q") if big else ("H", "I")  # types of a directory's length, and of offsets
         self.first = struct.calcsize(self.word)  # where the offset of the first directory stands
 
-    def __iter__(self) -> "Iterator[Page]":
+    def __iter__(self) -> Iterator[Page]:
         left, offset = len(self.data), self.unpack(self.word, self.first)[0]
         while offset:
             page, after = self.page(offset)
@@ -62,7 +62,7 @@ class Directories:
         except struct.error as error:
             raise Damage("it is truncated") from error
 
-    def page(self, offset: int) -> "tuple[Page, int]":
+    def page(self, offset: int) -> tuple[Page, int]:
         """The directory at an offset, and where it ends."""
         count = self.unpack(self.count, offset)[0]
         start, length = offset + struct.calcsize(self.count), 4 + 2 * struct.calcsize(self.word)
@@ -173,7 +173,7 @@ def refuse_layout(page: Page) -> None:
         raise Damage("each of its colours lies in a plane of its own", "save it with its colours interleaved")
 
 
-def check_tiff(data: "bytes | memoryview") -> tuple[int, int]:
+def check_tiff(data: bytes | memoryview) -> tuple[int, int]:
     """Width and height of the first picture of a file."""
     first = next(iter(Directories(data)), None)
     if first is None:
@@ -181,6 +181,6 @@ def check_tiff(data: "bytes | memoryview") -> tuple[int, int]:
     return first.check()
 
 
-def pages_of(data: "bytes | memoryview") -> list[Page]:
+def pages_of(data: bytes | memoryview) -> list[Page]:
     """The pictures of a file, without the smaller copies that some programs put beside them."""
     return [page for page in Directories(data) if not page.one(SUBFILE, 0) & SMALLER_COPY]

@@ -100,7 +100,7 @@ class Video:
         if number not in self.frames:
             self._decode(number)
         if number not in self.frames:
-            check_memory(film(self.container).width, film(self.container).height, self.path)
+            check_memory(film(self.container).cctx.width, film(self.container).cctx.height, self.path)
             raise InputError(f"Frame {number} of {self.path} does not decode: the file is damaged there.")
         check_pixels(self.frames[number].width, self.frames[number].height, f"Frame {number} of {self.path}")
         self.frames.move_to_end(number)

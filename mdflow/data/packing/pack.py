@@ -75,7 +75,7 @@ def require_unchanged(dataset: Dataset, path: Path) -> None:
                     raise InputError(f"{path} holds other frames than those of {sample.name}; give another -o.")
 
 
-def begin(store: "lmdb.Environment", description: dict[str, object], path: Path) -> None:
+def begin(store: lmdb.Environment, description: dict[str, object], path: Path) -> None:
     """Record what is being packed; InputError if the file holds something else."""
     with store.begin() as transaction:
         before = transaction.get(DESCRIPTION)
@@ -87,13 +87,13 @@ def begin(store: "lmdb.Environment", description: dict[str, object], path: Path)
         write(store, {DESCRIPTION: json.dumps(description).encode()})
 
 
-def put(store: "lmdb.Environment", index: int, sample: Sample) -> None:
+def put(store: lmdb.Environment, index: int, sample: Sample) -> None:
     """Write a sample: arrays that are new, then the record by which it counts as written."""
     record, contents = arrays_of(sample)
     write(store, contents | {sample_key(index): json.dumps(record).encode()})
 
 
-def write(store: "lmdb.Environment", contents: dict[bytes, bytes]) -> None:
+def write(store: lmdb.Environment, contents: dict[bytes, bytes]) -> None:
     """Put all of it or nothing; what is there already stays as it is, except the description."""
     import lmdb
 

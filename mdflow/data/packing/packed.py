@@ -109,7 +109,7 @@ def _map_size(path: Path, readonly: bool) -> int:
     return max(path.stat().st_size if path.is_file() else 0, 0 if readonly else 1 << 20)
 
 
-def open_store(path: Path, readonly: bool) -> "lmdb.Environment":
+def open_store(path: Path, readonly: bool) -> lmdb.Environment:
     """The LMDB file at a path; InputError when it cannot be opened, or without the extra lmdb."""
     try:
         import lmdb
@@ -133,10 +133,10 @@ def open_store(path: Path, readonly: bool) -> "lmdb.Environment":
     return store
 
 
-OPEN: WeakValueDictionary[Path, "lmdb.Environment"] = WeakValueDictionary()
+OPEN: WeakValueDictionary[Path, lmdb.Environment] = WeakValueDictionary()
 
 
-def shared_store(path: Path) -> "lmdb.Environment":
+def shared_store(path: Path) -> lmdb.Environment:
     """The file, open for reading; a process may have it open once only, so that all who read share it."""
     path = path.resolve()
     store = OPEN.get(path)

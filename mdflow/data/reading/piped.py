@@ -10,7 +10,7 @@ import av
 import numpy as np
 
 from mdflow.data.decoding.levels import choose_levels
-from mdflow.data.decoding.streams import CONTAINERS, PROBING, film, frames_or_gaps, open_input, packets, refuse_unopened
+from mdflow.data.decoding.streams import CONTAINERS, PROBING, film, frames_or_gaps, packets, refuse_unopened
 from mdflow.data.decoding.upright import deep_gray, is_deep_gray, upright
 from mdflow.data.limits import TOO_MANY_PIXELS, check_memory, check_pixels
 from mdflow.data.reading.footage import Footage, Timing
@@ -33,7 +33,7 @@ class PipedFootage(Footage):
         self.input = StandardInput()
         self.container = open_pipe(self.input)
         stream = film(self.container)
-        check_pixels(stream.width, stream.height, SOURCE)
+        check_pixels(stream.cctx.width, stream.cctx.height, SOURCE)
         rate = stream.average_rate or stream.guessed_rate
         super().__init__(SOURCE, [], [], float(rate) if rate else None)
         frames, head, first = self.decoded(), [], []
@@ -42,10 +42,10 @@ class PipedFootage(Footage):
             if len(first := list(filter(None, head))) == 2:
                 break
         if len(first) < 2:
-            check_memory(stream.width, stream.height, "the pipe")
+            check_memory(stream.cctx.width, stream.cctx.height, "the pipe")
             indexed = not first and "mp4" in self.container.format.name
             why = " An MP4 or MOV with its index at the end cannot come through a pipe; give the file." * indexed
-            why += "" if stream.width else f" Its frames may have {TOO_MANY_PIXELS}."
+            why += "" if stream.cctx.width else f" Its frames may have {TOO_MANY_PIXELS}."
             raise InputError(f"{SOURCE} gave {len(first)} frame(s); flow needs two or more.{why}")
         self._first_gap = _between(first[0].time, first[1].time) / (len(head) - 1)
         self.levels = choose_levels([deep_gray(first[0])]) if is_deep_gray(first[0].format.name) else None
@@ -100,7 +100,7 @@ class PipedFootage(Footage):
             if not begins and first not in waiting:
                 continue
             if frame is None:
-                check_memory(film(self.container).width, film(self.container).height, "the pipe")
+                check_memory(film(self.container).cctx.width, film(self.container).cctx.height, "the pipe")
                 self.unreadable.append(f"Frame {number} of the pipe does not decode: the stream is damaged there.")
                 waiting.pop(first, None)
                 continue
@@ -149,11 +149,11 @@ def open_pipe(source: StandardInput) -> av.container.InputContainer:
     # Without this FFmpeg waits for twenty frames before it gives the first, to measure how fast they come.
     options = {"fpsprobesize": "0", "format_whitelist": f"{CONTAINERS},{PICTURES}", "protocol_whitelist": ""}
     try:
-        container = open_input(source, options | PROBING)
+        container = av.open(source, "r", options=options | PROBING)
     except (av.error.FFmpegError, OSError) as error:
         source.pass_on()
         refuse_unopened(SOURCE, error)
         raise InputError(f"{SOURCE} is empty, or holds no video that says its own size. For example: {HOW}") from error
-    if not container.streams.video or film(container).codec_context is None:
+    if not container.streams.video or film(container).cctx is None:
         raise InputError(f"{SOURCE} holds no video that can be decoded. For example: {HOW}")
     return container

@@ -44,7 +44,7 @@ class Motion:
     rotation: tuple[float, ...] = (0, 0, 0)  # a rotation vector
     speed: float = 0
 
-    def reversed(self) -> "Motion":
+    def reversed(self) -> Motion:
         """The motion back to the first frame."""
         return Motion(self.focus, tuple(-one for one in self.rotation), -self.speed)
 

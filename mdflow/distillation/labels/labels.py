@@ -43,12 +43,12 @@ class Labels(NamedTuple):
         """The mask of the labels that a stage has added."""
         return self.valid() & ~self.own()
 
-    def replaced(self, mask: np.ndarray, flow: np.ndarray | float, origin: Origin) -> "Labels":
+    def replaced(self, mask: np.ndarray, flow: np.ndarray | float, origin: Origin) -> Labels:
         """The labels with another flow and origin within a mask (H,W)."""
         mixed = np.where(mask[..., None], flow, self.flow).astype(np.float32)
         return Labels(mixed, np.where(mask, np.uint8(origin), self.origin))
 
-    def without(self, mask: np.ndarray) -> "Labels":
+    def without(self, mask: np.ndarray) -> Labels:
         """The labels without those within a mask (H,W)."""
         return Labels(self.flow, np.where(mask, np.uint8(Origin.NONE), self.origin))
 

@@ -59,7 +59,7 @@ class Contexts:
 
     def _idle_contexts(self, plan: Plan, threads: int) -> list[Any]:
         settings, kept = (core_library.library(), threads, plan.settings, len(plan.tensors)), self._kept
-        if settings != kept[0] or not all(map(same, plan.tensors, kept[1])):
+        if settings != kept[0] or not all(map(same, plan.tensors, kept[1], strict=True)):
             kept = self._kept = settings, [one.detach().clone() for one in plan.tensors], [], plan
         return kept[2]
 

@@ -42,7 +42,7 @@ class Plan(NamedTuple):
     """A preset or a FastFlowNet. A Predictor makes one for each pair, so its steps are packed only on demand."""
 
     steps: Callable[[], Iterable[PackedStep]]
-    tensors: Sequence["Tensor"]  # the network's own, which a program may change between two pairs
+    tensors: Sequence[Tensor]  # the network's own, which a program may change between two pairs
     settings: object  # all else that the steps depend on
 
 

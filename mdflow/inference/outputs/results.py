@@ -63,7 +63,7 @@ class VideoFile:
             self.container = stack.enter_context(av.open(str(partial.absolute()), "w"))
             self.file = stack.pop_all()
         self.stream = self.container.add_stream("libx264", Fraction(rate).limit_denominator(1001))
-        codec = self.stream.codec_context
+        codec = self.stream.cctx
         codec.options, codec.pix_fmt = dict(self._options), "yuv420p"
         # Where a film does not name its matrix players guess one, and a wrong one turns the hues: the directions.
         codec.colorspace = codec.color_primaries = codec.color_trc = _BT709
@@ -73,7 +73,7 @@ class VideoFile:
         """Add one frame; it is scaled if the first one had another size."""
         height, width = picture.shape[:2]
         even = cv2.copyMakeBorder(np.asarray(picture), 0, height % 2, 0, width % 2, cv2.BORDER_REPLICATE)
-        codec = self.stream.codec_context
+        codec = self.stream.cctx
         if not codec.is_open:
             codec.height, codec.width = even.shape[:2]
         frame = av.VideoFrame.from_ndarray(even, format="rgb24")

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from functools import cache, partial
 from pathlib import Path
-from typing import Any, Self, TypeVar, cast
+from typing import Any, Self, cast
 
 import numpy as np
 import torch
@@ -33,8 +33,6 @@ from mdflow.training.runs.events import forget_events
 from mdflow.training.runs.layout import EVENTS_SUFFIX, LOGS, REPORT, RESULTS, RUN
 from mdflow.training.runs.resuming import may_change, note_changes
 from mdflow.training.runs.roles import role_and_offset, role_figures
-
-Run = TypeVar("Run", bound=RunConfig)
 
 DIGEST = 32  # bytes of the SHA-256 that a checkpoint begins with
 
@@ -215,14 +213,14 @@ def logged_before(line: bytes, stage: str, step: int) -> bool:
     try:
         record = json.loads(line)
         about, number = record["stage"], record["step"]
-    except (ValueError, TypeError, KeyError):
+    except ValueError, TypeError, KeyError:
         return False
     if about == stage:
         return number < step
     return about != f"{stage}/held-out" or number <= step
 
 
-def run_config(
+def run_config[Run: RunConfig](
     kind: type[Run],
     resume: bool,
     file: Path | dict[str, Any] | None = None,

@@ -62,7 +62,7 @@ def fingerprints(sources: list[str] | str | None, run: Path) -> list[str | None]
                 with path.open("rb") as file:
                     digest.update(b"%d" % path.stat().st_size + file.read(BYTES))
             found.append(digest.hexdigest())
-        except (OSError, InputError):
+        except OSError, InputError:
             found.append(None)
     return found
 

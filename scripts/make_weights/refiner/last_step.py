@@ -57,7 +57,7 @@ class Example(NamedTuple):
     truth: Tensor
     weight: Tensor
 
-    def mirrored(self) -> "Example":
+    def mirrored(self) -> Example:
         """With its columns reversed. No evidence and no error depends on the sign of a horizontal motion."""
         return Example(*(one.flip(-1) for one in self))
 

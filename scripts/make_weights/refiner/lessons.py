@@ -62,7 +62,7 @@ def lessons_of(pairs: Sequence[Labelled], speed: str, seed: int) -> Iterator[Les
 
     def begun(pair: Labelled, rng: np.random.Generator) -> Lesson:
         truth, known = pair[2:]
-        kind = rng.choice(list(STARTS), p=list(STARTS.values()))
+        kind = str(rng.choice(list(STARTS), p=list(STARTS.values())))
         start = others.get(kind, own)(*pair[:2])
         if kind in ("mended", "truth"):
             start = mended(start, truth, known, rng if kind == "mended" else None)

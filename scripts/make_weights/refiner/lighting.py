@@ -32,7 +32,7 @@ class Ratios(NamedTuple):
     within: float
 
     @classmethod
-    def of(cls, logarithms: np.ndarray) -> "Ratios":
+    def of(cls, logarithms: np.ndarray) -> Ratios:
         """All by medians, so that things that move do not count."""
         rows = _median(logarithms)
         between, within = np.abs(rows - _median(rows)), _median(np.abs(logarithms - rows[:, None]))

@@ -153,7 +153,7 @@ class Review:
         hold_overlays(given, flow)
         return (with_still_ground if background == "still" else with_moving_ground)(given, flow)
 
-    def meet(self, other: "Review", cell: int) -> None:
+    def meet(self, other: Review, cell: int) -> None:
         """Take the flow of the other way as the matches of image 2, and its inverse as those of image 1."""
         back = other.on(cell, other.flow)
         self.matches = Grid(np.stack([inverse(back, self.on(cell, self.flow)), back]), cell)

@@ -35,7 +35,7 @@ class Pair:
     valid1: np.ndarray
     parts: np.ndarray
 
-    def resized(self, height: int, width: int) -> "Pair":
+    def resized(self, height: int, width: int) -> Pair:
         """The pair at another size."""
         old = np.array(self.parts.shape[::-1])
         kind = cv2.INTER_AREA if width < 0.8 * old[0] else cv2.INTER_LINEAR
@@ -44,17 +44,17 @@ class Pair:
         flow, valid, parts = (cv2.resize(each, (width, height), interpolation=cv2.INTER_NEAREST_EXACT) for each in maps)
         return Pair(one, two, flow * ((width, height) / old).astype(np.float32), valid, parts)
 
-    def mirrored(self) -> "Pair":
+    def mirrored(self) -> Pair:
         """Left and right exchanged."""
         pair = Pair(*(one[:, ::-1] for one in vars(self).values()))
         return replace(pair, flow12=pair.flow12 * np.array([-1, 1], np.float32))
 
-    def transposed(self) -> "Pair":
+    def transposed(self) -> Pair:
         """Rows and columns exchanged."""
         pair = Pair(*(one.swapaxes(0, 1) for one in vars(self).values()))
         return replace(pair, flow12=pair.flow12[..., ::-1])
 
-    def scaled(self, pixels: tuple[int, int], rng: np.random.Generator) -> "Pair":
+    def scaled(self, pixels: tuple[int, int], rng: np.random.Generator) -> Pair:
         """The pair with a number of pixels from that range."""
         scale = (np.exp(rng.uniform(*np.log(pixels))) / self.parts.size) ** 0.5
         stretch = rng.uniform(0.93, 1.07)

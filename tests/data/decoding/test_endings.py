@@ -32,7 +32,7 @@ def test_a_folder_gives_every_film_that_opens_by_itself(tmp_path):
         encode(tmp_path / name, frames, codec=codec).rename(tmp_path / rename)
     with av.open(str(tmp_path / "e.gif"), "w") as container:
         stream = container.add_stream("gif", rate=25, options={})
-        stream.height, stream.width, stream.pix_fmt = 48, 64, "rgb8"
+        stream.cctx.height, stream.cctx.width, stream.cctx.pix_fmt = 48, 64, "rgb8"
         for image in frames:
             container.mux(stream.encode(av.VideoFrame.from_ndarray(np.ascontiguousarray(image), format="rgb24")))
         container.mux(stream.encode())

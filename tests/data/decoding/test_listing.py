@@ -19,7 +19,7 @@ def decoded(path):
     """What FFmpeg gives when it decodes the whole file: the numbers that the frames show, None for a damaged one."""
     shown = []
     with av.open(str(path)) as container:
-        container.streams.video[0].codec_context.thread_count = 1  # as threads are, so is what it calls damaged
+        container.streams.video[0].cctx.thread_count = 1  # as threads are, so is what it calls damaged
         for packet in container.demux(video=0):
             packet.is_corrupt = False
             with suppress(av.error.FFmpegError):
@@ -145,7 +145,7 @@ def rewritten(path, new, change, codec=None):
         source = old.streams.video[0]
         stream = container.add_stream_from_template(source)
         if codec:
-            stream.codec_context.codec_tag = codec
+            stream.cctx.codec_tag = codec
         for number, packet in enumerate(packet for packet in old.demux(source) if packet.size):
             changed = av.Packet(change(bytes(packet), number))
             changed.time_base, changed.pts, changed.dts = packet.time_base, packet.pts, packet.dts
@@ -169,7 +169,7 @@ def test_packed_frames_of_an_avi_come_in_order(tmp_path):
     """DivX and Xvid put a B-frame into one chunk with the frame after it; the next chunk then says "nothing new"."""
     path = encode(tmp_path / "a.mp4", FRAMES[:60], codec="mpeg4", g="12", bf="1", b_strategy="0")
     with av.open(str(path)) as container:
-        header = container.streams.video[0].codec_context.extradata
+        header = container.streams.video[0].cctx.extradata
         coded = [(bytes(packet), packet.pts) for packet in container.demux(video=0) if packet.size]
     chunks, number = [], 0
     while number < len(coded):
@@ -180,7 +180,12 @@ def test_packed_frames_of_an_avi_come_in_order(tmp_path):
     chunks[0] = header + b"\0\0\1\xb2DivX503b1393p" + chunks[0]
     with av.open(str(tmp_path / "a.avi"), "w") as container:
         stream = container.add_stream("mpeg4", 25)
-        stream.height, stream.width, stream.pix_fmt, stream.codec_context.codec_tag = 48, 64, "yuv420p", "XVID"
+        stream.cctx.height, stream.cctx.width, stream.cctx.pix_fmt, stream.cctx.codec_tag = (
+            48,
+            64,
+            "yuv420p",
+            "XVID",
+        )
         container.start_encoding()
         for number, data in enumerate(chunks):
             packet = av.Packet(data)

@@ -125,7 +125,7 @@ def test_a_cover_before_the_film_is_passed_over(tmp_path):
     for disposition, name in ((Disposition.attached_pic, "a.mp4"), (0, "b.mp4"), (0, "b.mkv")):
         with av.open(str(film)) as source, av.open(str(tmp_path / name), "w") as container:
             cover = container.add_stream("mjpeg", 1)
-            cover.height, cover.width, cover.pix_fmt = 96, 96, "yuvj420p"
+            cover.cctx.height, cover.cctx.width, cover.cctx.pix_fmt = 96, 96, "yuvj420p"
             cover.disposition = disposition
             stream = container.add_stream_from_template(source.streams.video[0])
             container.mux(cover.encode(av.VideoFrame.from_ndarray(counted(99, 96, 96), format="rgb24")))

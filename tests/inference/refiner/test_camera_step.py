@@ -258,7 +258,7 @@ def compressed(tmp_path_factory):
     """Two frames of that pan, after H.264."""
     with av.open(path := tmp_path_factory.mktemp("pan") / "pan.mp4", "w") as file:
         stream = file.add_stream("libx264", 30, {"crf": "28", "preset": "veryfast", "threads": "1", "bf": "0"})
-        stream.height, stream.width = HEIGHT, WIDTH
+        stream.cctx.height, stream.cctx.width = HEIGHT, WIDTH
         for frame in (*(av.VideoFrame.from_ndarray(one) for one in frames_of(landscape(), count=3)), None):
             file.mux(stream.encode(frame))
     with av.open(path) as file:
