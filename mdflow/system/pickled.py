@@ -8,7 +8,7 @@ from pathlib import Path
 import torch
 
 from mdflow.errors import InputError
-from mdflow.system.unzipped_weights import MAGIC, read_unzipped
+from mdflow.system.unzipped_weights import read_unzipped
 
 
 def read_pickled(content: bytes, path: Path) -> object:
@@ -17,12 +17,9 @@ def read_pickled(content: bytes, path: Path) -> object:
     Only tensors and plain values are built. Raises InputError for a file that asks to run code, is damaged, or
     claims more bytes than it has.
     """
-    not_weights = f"'{path}' is not a weight file, or is damaged; expected what torch.save wrote."
-    if not content.startswith((MAGIC, b"PK")):
-        raise InputError(not_weights)
     refuse_inflated(content, path)
     try:
-        if content.startswith(MAGIC):
+        if not content.startswith(b"PK"):
             return read_unzipped(content)
         return torch.load(io.BytesIO(content), map_location="cpu", weights_only=True)
     except pickle.UnpicklingError as error:
@@ -32,7 +29,7 @@ def read_pickled(content: bytes, path: Path) -> object:
         ) from error
     except Exception as error:
         # Bytes that are no pickle make the unpickler fail in any way, by an IndexError for example.
-        raise InputError(not_weights) from error
+        raise InputError(f"'{path}' is not a weight file, or is damaged; expected what torch.save wrote.") from error
 
 
 def refuse_inflated(content: bytes, path: Path) -> None:

@@ -1,6 +1,6 @@
 """The format of torch.save before PyTorch 1.6, which the published RAFT has and `torch.load` no longer reads safely.
 
-A file is five pickles: MAGIC, a version, facts of the machine, the content, and the keys of the content's storages.
+A file is five pickles: a magic number, a version, facts of the machine, the content, and the keys of its storages.
 Each storage follows in the order of those keys, as a count in eight bytes and its little-endian values.
 """
 
@@ -12,7 +12,6 @@ from typing import Any
 import torch
 from torch import Tensor
 
-MAGIC = pickle.dumps(torch.serialization.MAGIC_NUMBER, protocol=2)
 TYPES = {
     "FloatStorage": torch.float32,
     "DoubleStorage": torch.float64,
@@ -28,9 +27,11 @@ TYPES = {
 
 
 def read_unzipped(content: bytes) -> object:
-    """The content of a file that begins with MAGIC. UnpicklingError if it has more than tensors and plain values."""
+    """The content of such a file. UnpicklingError if it has more than tensors and plain values."""
     file, storages = io.BytesIO(content), dict[str, Tensor]()
-    *_, saved, keys = (TensorsOnly(file, storages, len(content)).load() for _ in range(5))
+    magic, *_, saved, keys = (TensorsOnly(file, storages, len(content)).load() for _ in range(5))
+    if magic != torch.serialization.MAGIC_NUMBER:
+        raise ValueError("torch.save has not written it")
     for key in keys:
         storage = storages.pop(key)
         count = int.from_bytes(file.read(8), "little")
