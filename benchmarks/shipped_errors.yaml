@@ -3,7 +3,7 @@ balanced:
   epe:
     chairs: 1.4337
     eth3d: 0.8164
-    kitti2015: 2.768
+    kitti2015: 2.7681
     kitti_stereo: 1.3269
     middlebury: 0.1297
     middlebury2014: 6.3878
@@ -19,18 +19,18 @@ balanced:
     mdflow/networks/weights/last_step.safetensors: ac5aabc3baad3612c67cd519d6ba91d4ce20d5a48a2d16b1d32c9ebbb8a3b8ca
 best:
   epe:
-    chairs: 1.3314
+    chairs: 1.3319
     eth3d: 0.7304
     kitti2015: 2.8818
     kitti_stereo: 1.3048
     middlebury: 0.1165
-    middlebury2014: 6.4107
+    middlebury2014: 6.4109
     oxford: 2.3026
     piv: 0.1188
     room_test: 0.3534
     sintel_alley_1: 0.1167
-    sintel_clean: 2.6984
-    sintel_final: 17.6031
+    sintel_clean: 2.6983
+    sintel_final: 17.6065
   sha256:
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
     mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
@@ -163,7 +163,7 @@ raft:
     room_test: 0.5543
     sintel_alley_1: 0.2642
     sintel_clean: 4.9893
-    sintel_final: 20.7615
+    sintel_final: 20.7616
   sha256:
     teachers/weights/raft.safetensors: fe2210d502561fc86dcd4acb32d913ea553ea15a85bfebb416dd0940b35004fc
 raft_small:
@@ -174,7 +174,7 @@ raft_small:
     kitti_stereo: 1.3547
     middlebury: 0.1586
     middlebury2014: 4.687
-    oxford: 10.7052
+    oxford: 10.7055
     piv: 0.2026
     room_test: 0.5041
     sintel_alley_1: 0.1518
@@ -185,17 +185,17 @@ raft_small:
 raft_small=raft-small.pth:
   epe:
     chairs: 1.4857
-    eth3d: 0.7487
+    eth3d: 0.7486
     kitti2015: 2.8383
     kitti_stereo: 1.6355
     middlebury: 0.3645
     middlebury2014: 5.5133
-    oxford: 4.4589
+    oxford: 4.4586
     piv: 0.918
     room_test: 0.4754
     sintel_alley_1: 0.2422
     sintel_clean: 1.915
-    sintel_final: 12.8683
+    sintel_final: 12.8682
   sha256: {}
 zero:
   epe:
