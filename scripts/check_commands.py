@@ -33,7 +33,6 @@ PLAIN = {
     "pretrain": f"--data room.mp4 -o pretrained {BRIEFLY}",
     "supervise": f"-o supervised {BRIEFLY}",
     "distill": f"--data room.mp4 -o distilled {BRIEFLY}",
-    "quickstart": "-o quickstart",
 }
 WITH_EXTRAS = {
     "pack": "smooth.mp4 -o clip.lmdb",
@@ -41,11 +40,6 @@ WITH_EXTRAS = {
     "quantize": "--network fastflownet --stage calibration --data frames --pairs 1 -o quantized",
     "demo": "",
 }
-# quickstart has no flag for its steps, and would train for minutes.
-SHORT_QUICKSTART = """import sys
-from mdflow.commands import main, quickstart
-vars(quickstart).update({name: 2 for name in vars(quickstart) if name.endswith("_STEPS")})
-sys.exit(main())"""
 
 
 def main() -> None:
@@ -70,8 +64,7 @@ def untried_commands() -> list[str]:
 
 def works(verb: str, flags: str) -> bool:
     """Whether a command ends well; the output of one that does not is printed."""
-    program = [sys.executable, "-c", SHORT_QUICKSTART] if verb == "quickstart" else MDFLOW
-    command = [*program, verb, *shlex.split(flags)]
+    command = [*MDFLOW, verb, *shlex.split(flags)]
     with subprocess.Popen(command, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as process:
         said = visit(process) if verb == "demo" else ""
         said += process.communicate()[0]

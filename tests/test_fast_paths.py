@@ -8,7 +8,6 @@ import numpy as np
 import pytest
 import torch
 import torch.nn.functional as F
-from torch.jit._trace import trace  # the ONNX export of the head for any size runs on this tracer
 
 import mdflow
 import teachers
@@ -23,7 +22,6 @@ from mdflow.ops.losses import robust
 from mdflow.training.unsupervised import reduced
 
 RECORDERS = {
-    "trace": trace,
     "fx": lambda function, _: torch.fx.symbolic_trace(function),
     "vmap": lambda function, _: lambda maps: torch.vmap(function)(maps[None])[0],
     "compile": lambda function, _: torch.compile(function, fullgraph=True, backend="eager"),
@@ -40,11 +38,6 @@ FUNCTIONS = {
 def test_a_recorded_function_follows_its_input(name: str, recorder: str) -> None:
     example, maps = torch.randn(2, 1, 1, 16, 24, generator=torch.Generator().manual_seed(0))
     torch.testing.assert_close(RECORDERS[recorder](FUNCTIONS[name], example)(maps), FUNCTIONS[name](maps))
-
-
-def test_a_trace_of_reduced_takes_another_size() -> None:
-    traced, maps = trace(FUNCTIONS["reduced"], torch.zeros(1, 1, 8, 8)), torch.rand(1, 1, 16, 24)
-    torch.testing.assert_close(traced(maps), F.avg_pool2d(maps, 4))
 
 
 def test_the_quantile_beside_infinite_values_is_the_maximum() -> None:

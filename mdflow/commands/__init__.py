@@ -51,7 +51,6 @@ GROUPS = {
     "to train in other ways": {
         "pretrain": "train a network from random weights on unlabelled video",
         "supervise": "train a network with ground truth",
-        "quickstart": "train and evaluate on small synthetic scenes in minutes",
     },
     "to prepare much video": {
         "curate": "select the parts of videos that are useful for training",

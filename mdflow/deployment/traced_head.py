@@ -20,7 +20,6 @@ from mdflow.deployment.optimizer import optimize
 from mdflow.deployment.steps import DOMAIN
 from mdflow.networks.head import HEAD, STEPS
 from mdflow.networks.network import FlowNetwork
-from mdflow.ops.geometry import FOR_ONNX
 
 INPUTS = ["head_image1", "head_image2", "head_flow", "head_trend"]
 EXAMPLE = 96, 160  # pixels
@@ -52,23 +51,15 @@ class LastStep(nn.Module):
         self.head, self.options = head, options
 
     def forward(self, *maps: Tensor) -> Tensor:
-        with ForOnnx():
+        with WithoutUnflatten():
             return self.head(*maps, **self.options)[-1]
 
 
-class ForOnnx(TorchFunctionMode):
-    """Within, this thread traces the forms that an export takes."""
-
-    def __enter__(self) -> Any:
-        self.token = FOR_ONNX.set(True)
-        return super().__enter__()
-
-    def __exit__(self, *error: Any) -> None:
-        FOR_ONNX.reset(self.token)
-        super().__exit__(*error)
+class WithoutUnflatten(TorchFunctionMode):
+    """Within, this thread reshapes instead: after `unflatten` the exporter takes the example's sizes for constants."""
 
     def __torch_function__(self, function: Any, types: Any, arguments: Any = (), named: Any = None) -> Any:
-        if function is Tensor.unflatten:  # after which the exporter would take the example's sizes for constants
+        if function is Tensor.unflatten:
             maps, axis, sizes = arguments
             return maps.reshape(*maps.shape[:axis], *sizes, *maps.shape[axis + 1 :])
         return function(*arguments, **named or {})

@@ -117,6 +117,4 @@ def choose(diagonals: Tensor, columns: list[int]) -> Tensor:
     span = diagonals[..., first : last + 1].permute(0, 4, 1, 2, 3)
     if columns == list(range(first, last + 1)):
         return span
-    if torch.jit.is_tracing():  # which would record the device of a list of indices
-        return torch.stack([span[:, column - first] for column in columns], 1)
     return span.index_select(1, torch.tensor([column - first for column in columns], device=span.device))

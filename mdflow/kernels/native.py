@@ -81,7 +81,7 @@ def panel() -> int | None:
     """Numbers that the kernels sum at once, in two registers of the processor; None where there are no kernels.
 
     The compiler cannot load a library: what it compiles after a first call from elsewhere has the kernels.
-    torch.jit.trace gets none, because its file has to load without mdflow.
+    The trace that exports the head for any size gets none, because its file has to run without mdflow.
     """
     global known_panel, known_unit
     if torch.jit.is_tracing():
@@ -126,7 +126,7 @@ def is_training_step(*maps: Tensor) -> bool:
 
 def is_eager(maps: Tensor) -> bool:
     """Whether maps lie in the CPU's memory, and no compiler, transform or counter follows the operators."""
-    if torch.compiler.is_compiling() or type(maps) is not Tensor or torch.jit.is_tracing():
+    if torch.compiler.is_compiling() or type(maps) is not Tensor:
         return False
     is_followed = torch._C._len_torch_dispatch_stack() or torch._C._are_functorch_transforms_active()
     return maps.is_cpu and not is_followed and torch._C._has_storage(maps)

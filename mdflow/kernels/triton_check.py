@@ -9,8 +9,6 @@ known: dict[torch.device, bool] = {}
 
 def triton_runs(device: torch.device) -> bool:
     """Tried once for each GPU; a failure is a warning. What torch.compile makes for a GPU needs Triton anyway."""
-    if torch.jit.is_tracing():  # its file has to load without mdflow
-        return False
     if device not in known and not torch.compiler.is_compiling():
         try:
             launch(device)

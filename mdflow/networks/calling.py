@@ -23,7 +23,7 @@ def called[Flows](network: Any, compute: Callable[[Tensor, Tensor], Flows], imag
     if network.training and is_frozen(network) and not measures_statistics(network):
         with evaluating(network):
             return called(network, compute, image1, image2)
-    if not (torch.compiler.is_compiling() or torch.jit.is_tracing()):
+    if not torch.compiler.is_compiling():
         warn_of_mode(network)
         warn_of_range(network, image1, image2)
     weight = next(network.parameters(), None) if network._needs_float32 else None

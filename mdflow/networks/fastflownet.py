@@ -314,8 +314,6 @@ class FastFlowNet(FlowNetwork):
         """
         if self.coarse_passes is not None:
             return self.coarse_passes
-        if torch.jit.is_tracing():  # which gives sizes as tensors
-            height, width = int(height), int(width)
         if self.training or not (isinstance(height, int) and isinstance(width, int)):
             return 0
         pixels, times = height * width, self.input_scale.factor

@@ -14,7 +14,7 @@ from mdflow.kernels.variational import Overlay, rimmed
 from mdflow.ops.camera_step import CELL, corrected, unchanged_share, with_camera_motion
 from mdflow.ops.evidence import evidence_of, with_margin
 from mdflow.ops.fixed import Fixed, Mix
-from mdflow.ops.geometry import is_recorded
+from mdflow.ops.geometry import is_exporting
 
 GRAY = 9798 / 2**15, 19235 / 2**15, 3735 / 2**15  # OpenCV's shares of red, green and blue
 NO_CAMERA = np.zeros((3, 2), np.float32)  # the kernel reads the trend in place of a camera's motion
@@ -26,7 +26,7 @@ mean_of_four, gray = Mix(np.eye(3).repeat(4, 1) / 4, 0.5), Mix([GRAY], 0.5)
 
 def frames_for(image1: Tensor, image2: Tensor) -> TensorFrames | KernelFrames:
     """Two batches (B,3,H,W) in [0,1], in the form for the kernel wherever that can run."""
-    is_plain = type(image1) is Tensor and not (is_recorded() or torch.compiler.is_compiling())
+    is_plain = type(image1) is Tensor and not (is_exporting() or torch.compiler.is_compiling())
     has_kernel = is_plain and image1.is_cpu and image1.dtype == torch.float32 and core_library.has_core()
     return (KernelFrames if has_kernel else TensorFrames)(image1, image2)
 

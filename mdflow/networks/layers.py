@@ -11,7 +11,7 @@ from mdflow.kernels.cosines import cosines
 from mdflow.kernels.half import convolve_chain
 from mdflow.kernels.native import require_one_shape, runs_native
 from mdflow.networks.convolution import Convolution, link, takes_float, takes_half
-from mdflow.ops.geometry import enlarge, interpolated, is_recorded, warp
+from mdflow.ops.geometry import enlarge, interpolated, is_exporting, warp
 from mdflow.ops.layout import in_fast_layout, in_safe_layout
 
 LARGEST = 2**23  # pixels of an enlarged frame; the maps of larger ones would take ten gigabytes and more
@@ -82,7 +82,7 @@ def leaky(x: Tensor, slope: float) -> Tensor:
 
 def activated_cost(cost: Tensor) -> Tensor:
     """LeakyReLU of a cost volume, in place but for one with a gradient or in an export, which may be a view."""
-    return F.leaky_relu(cost, 0.1, inplace=not cost.requires_grad and not is_recorded())
+    return F.leaky_relu(cost, 0.1, inplace=not cost.requires_grad and not is_exporting())
 
 
 def halved(images: Tensor, stride: int) -> Tensor:
@@ -129,7 +129,7 @@ def shuffle_channels(x: Tensor, groups: int) -> Tensor:
     """F.channel_shuffle: channel c of group g to place c·groups + g."""
     if groups == 1:
         return x
-    if is_recorded():
+    if is_exporting():
         return F.channel_shuffle(x, groups)
     # Of channels that are last in memory in half of the time.
     shuffled = x.movedim(1, -1).unflatten(-1, (groups, -1)).transpose(-1, -2).flatten(-2).contiguous()

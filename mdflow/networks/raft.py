@@ -22,7 +22,7 @@ from mdflow.networks.raft_encoder import BottleneckBlock, ResidualEncoder
 from mdflow.networks.raft_lookup import PortableLookup
 from mdflow.networks.raft_update import MotionEncoder, UpdateBlock
 from mdflow.networks.upsampling import BORDERS, UPSAMPLING, BilinearUpsampling, ConvexUpsampling
-from mdflow.ops.geometry import coordinate_grid, interpolated, is_any_size, is_recorded, resize_flow
+from mdflow.ops.geometry import coordinate_grid, interpolated, is_any_size, is_exporting, resize_flow
 
 FACTOR = 8  # its maps are at 1/8 of the image
 PREPROCESSING = ("symmetric", "centred")
@@ -278,7 +278,7 @@ class Refinement:
         options = network.radius, network.align_corners, lookups
         self.origin = coordinate_grid(*features1.shape[-2:], features1.device)
         self._portable = None
-        if is_recorded() and network.align_corners:
+        if is_exporting() and network.align_corners:
             self._portable = PortableLookup(features1, features2, network.radius)
         else:
             self.lookup = open_correlation(correlation, features1, features2, *options)

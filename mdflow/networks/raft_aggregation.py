@@ -5,7 +5,7 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from mdflow.networks.convolution import Convolution
-from mdflow.ops.geometry import is_recorded
+from mdflow.ops.geometry import is_exporting
 
 _KEPT = 2**28  # weights, or 1 GB, up to which they are computed once for all iterations; a pair of 1080p has 4.2 GB
 _ROWS = 2048  # pixels whose weights are computed at once beyond that
@@ -31,7 +31,7 @@ class MotionAggregation(nn.Module):
         They are the same for all iterations.
         """
         query, key = self.query_key(context).flatten(2).chunk(2, dim=1)
-        if is_recorded() or len(context) * (context.shape[2] * context.shape[3]) ** 2 <= _KEPT:
+        if is_exporting() or len(context) * (context.shape[2] * context.shape[3]) ** 2 <= _KEPT:
             return (query.transpose(1, 2) @ key * query.shape[1] ** -0.5).softmax(dim=2)
         return _as_rows(query), _as_rows(key)
 

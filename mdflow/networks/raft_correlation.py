@@ -14,7 +14,7 @@ from torch.utils.checkpoint import checkpoint
 
 from mdflow.kernels.windows import has_windows, pack, windows
 from mdflow.networks.raft_windows import window_costs
-from mdflow.ops.geometry import is_recorded, sample
+from mdflow.ops.geometry import is_exporting, sample
 from mdflow.ops.layout import in_safe_layout
 from mdflow.ops.tracing import without_autocast
 
@@ -72,7 +72,7 @@ def open_correlation(
     choice: str, features1: Tensor, features2: Tensor, radius: int, align_corners: bool, lookups: int
 ) -> AllPairs | OnDemand:
     """The costs of features1 with features2 (B,C,h,w) by one of CORRELATIONS, for about so many lookups."""
-    if is_recorded():  # the shapes within OnDemand depend on the flow
+    if is_exporting():  # the shapes within OnDemand depend on the flow
         choice = "all_pairs"
     elif choice == "fastest":
         many = features1.shape[-2] * features1.shape[-1] > ALL_PAIRS * lookups

@@ -1,4 +1,4 @@
-"""RAFT's lookup for an exported or traced network.
+"""RAFT's lookup for an exported network.
 
 No shape depends on the flow, and the places of pixels are integers, as in mdflow.ops.geometry._gathered.
 """

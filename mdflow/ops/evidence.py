@@ -160,8 +160,6 @@ def spline_samples(image: Tensor, places: Tensor, fractions: Tensor) -> Tensor:
 
 def indices(vector: Tensor) -> Tensor:
     """0, 1, 2 ... for each of its values, on its device."""
-    if torch.jit.is_tracing() and not is_exporting():  # a trace would record the device of an arange
-        return torch.ones_like(vector, dtype=torch.long).cumsum(0) - 1
     return torch.arange(vector.shape[0], device=vector.device)
 
 

@@ -15,8 +15,6 @@ class Fixed:
 
     def like(self, maps: Tensor) -> Tensor:
         """The numbers as a tensor. With CUDA it is kept, since a copy from the host waits for all queued work."""
-        if torch.jit.is_tracing():  # which would record the device of a new tensor
-            return torch.from_numpy(np.array(self.values)).type_as(maps)
         if torch.compiler.is_compiling() or type(maps) is not Tensor or not torch.cuda.is_initialized():
             return maps.new_tensor(self.values)
         key = maps.device, maps.dtype

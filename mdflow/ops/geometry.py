@@ -1,7 +1,6 @@
 """Where pixels go: coordinates, warping, resizing of flows, the range map."""
 
 from collections.abc import Sequence
-from contextvars import ContextVar
 
 import torch
 import torch.nn.functional as F
@@ -11,7 +10,6 @@ _COLOURS = 3
 # With channels last, Apple's GPUs raise, abort or compute wrongly in BatchNorm, pooling and grid_sample
 # (pytorch#175189, #188371, #175190 and #174339).
 CHANNELS_FIRST = ("mps",)
-FOR_ONNX = ContextVar("for_onnx", default=False)  # whether this thread's torch.jit.trace becomes an ONNX file
 _MARGIN = 2  # pixels around a gathered map: both neighbours of a point far outside are read there
 _CUDA_FACTOR = 16  # CUDA's antialiasing keeps its filter in shared memory, which a factor near 100 exceeds
 
@@ -28,11 +26,7 @@ def coordinate_grid(height: int, width: int, device: torch.device, dtype: torch.
 
 def target_points(flow12: Tensor, origin: Tensor | None = None) -> Tensor:
     """Where each pixel goes, x + flow12(x), (B,2,h,w); `origin` (B,2) is the first pixel's place in the frame."""
-    if torch.jit.is_tracing():  # which would record the device of an arange
-        ones = torch.ones_like(flow12[:1, :1])
-        points = torch.cat([ones.cumsum(3), ones.cumsum(2)], dim=1) - 1 + flow12
-    else:
-        points = coordinate_grid(*flow12.shape[-2:], flow12.device, flow12.dtype) + flow12
+    points = coordinate_grid(*flow12.shape[-2:], flow12.device, flow12.dtype) + flow12
     return points if origin is None else points + origin[:, :, None, None]
 
 
@@ -177,8 +171,8 @@ def _triangle_filter(old: int, new: int, like: Tensor) -> Tensor:
 
 
 def is_exporting() -> bool:
-    """Whether the operations go into an ONNX file, by torch.export or by a trace."""
-    return torch.compiler.is_exporting() or (torch.jit.is_tracing() and FOR_ONNX.get())
+    """Whether the operations go into a file: by torch.export, or by the trace of a head for any size."""
+    return torch.compiler.is_exporting() or torch.jit.is_tracing()
 
 
 def is_readable(tensor: Tensor) -> bool:
@@ -187,11 +181,6 @@ def is_readable(tensor: Tensor) -> bool:
         return False
     modes = torch._C._len_torch_dispatch_stack() or torch._ops._len_torch_dispatch_stack_pre_dispatch()
     return not (modes or torch._C._are_functorch_transforms_active())
-
-
-def is_recorded() -> bool:
-    """Whether the operations go into a file, by torch.export or torch.jit.trace."""
-    return is_exporting() or torch.jit.is_tracing()
 
 
 def is_any_size(maps: Tensor) -> bool:

@@ -25,7 +25,7 @@ def has_sampler() -> bool:
 
 def sampler_runs(device: torch.device) -> bool:
     """Whether it can serve on a GPU now: torch.compile cannot trace it, and it launches on the default stream only."""
-    if torch.compiler.is_compiling() or torch.jit.is_tracing() or not has_sampler():
+    if torch.compiler.is_compiling() or not has_sampler():
         return False
     return torch.cuda.current_stream(device) == torch.cuda.default_stream(device)
 

@@ -9,7 +9,7 @@ import torch
 from films import write_moving
 from pretended_gpu import pretended_gpus
 
-from mdflow.commands import VERBS, main, quickstart
+from mdflow.commands import VERBS, main
 from mdflow.data.io import read_flow
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*(CUDA|cuda|pin_memory)")
@@ -92,15 +92,3 @@ def test_the_demo(monkeypatch):
         "mdflow.commands.demo.serve", lambda desk, *_: [one.both(*images) for one in desk.networks.values()]
     )
     on_the_second_gpu("demo")
-
-
-def test_quickstart_takes_the_gpu_that_it_finds(monkeypatch):
-    for name in ("PRETRAIN_STEPS", "STUDENT_STEPS", "TEACHER_STEPS", "ADAPT_STEPS", "TEST_PAIRS"):
-        monkeypatch.setattr(quickstart, name, 1)
-    data = quickstart.SHARED["data"] | {"workers": 0, "frame": [64, 64]}
-    data["synthetic"] = data["synthetic"] | {"length": 2, "size": [64, 64], "texture_count": 2}
-    small = {"data": data, "score_pairs": 1, "augment": quickstart.SHARED["augment"] | {"crop": [64, 64]}}
-    monkeypatch.setattr(quickstart, "SHARED", quickstart.SHARED | small)
-    with pretended_gpus() as gpus:
-        assert main(["quickstart", "-o", "run"]) == 0
-    assert gpus.used == {"cuda:0"}

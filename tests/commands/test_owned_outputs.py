@@ -110,7 +110,6 @@ def test_overwriting_leaves_no_flow_of_an_earlier_clip(line, has_record):
         ("curate clips -o out", "b.json"),
         ("demo --speed fastest --static out --overwrite", "index.html"),
         ("quantize --network fastflownet --stage calibration -o out --overwrite", "int.onnx"),
-        ("quickstart -o out --overwrite", "result.txt"),
     ],
 )
 def test_another_programs_file_is_not_replaced(line, name, capsys):

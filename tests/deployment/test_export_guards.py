@@ -1,5 +1,7 @@
 """What an export does beside its file: to other threads, without ONNX Script's internals, and with a bad pixel."""
 
+import io
+import warnings
 from concurrent.futures import ThreadPoolExecutor
 from types import SimpleNamespace
 
@@ -10,11 +12,11 @@ from noisy import panning
 from mdflow.commands.export import _warn_of_worst_pixel
 from mdflow.data.sample import Sample
 from mdflow.deployment import export, optimizer
-from mdflow.deployment.traced_head import ForOnnx
+from mdflow.deployment.traced_head import LastStep
 from mdflow.networks.layers import subtract_mean
 from mdflow.networks.pooling import binned
 from mdflow.networks.zero import ZeroFlow
-from mdflow.ops.geometry import FOR_ONNX, enlarge
+from mdflow.ops.geometry import enlarge, is_exporting
 
 
 class Centring(ZeroFlow):
@@ -35,13 +37,18 @@ def test_the_mean_of_a_large_binned_frame_is_exact_even_without_the_private_rule
     assert export.compare(Centring(), file, [Sample("", *frames)]).largest < 1e-3
 
 
-def test_other_threads_do_not_see_what_an_export_changes():
-    def seen():
-        return torch.compiler.is_exporting(), FOR_ONNX.get(), torch.autocast, torch.Tensor.unflatten
+def test_other_threads_do_not_see_the_trace_of_an_export():
+    seen = []
 
-    before = seen()
-    with ForOnnx(), ThreadPoolExecutor(1) as other:
-        assert other.submit(seen).result() == before != seen()
+    class Asking(torch.nn.Module):
+        def forward(self, maps):
+            with ThreadPoolExecutor(1) as other:
+                seen.append((is_exporting(), other.submit(is_exporting).result()))
+            return [-maps]
+
+    with warnings.catch_warnings(action="ignore"):
+        torch.onnx.export(LastStep(Asking(), {}), (torch.ones(1),), io.BytesIO(), dynamo=False)
+    assert seen == [(True, False)]
 
 
 @pytest.mark.parametrize(("largest", "is_told"), [(0.03, False), (1.4, True)])

@@ -3,7 +3,6 @@
 import numpy as np
 import pytest
 import torch
-from torch.jit._trace import trace  # torch.jit.trace, which PyTorch 2.16 keeps only for its ONNX exporter
 
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.deployment.runtime import OnnxPredictor
@@ -48,25 +47,3 @@ def test_ladderflow_for_any_size_has_the_levels_of_each(runtimes, pan, check_ten
     with pytest.raises(InputError, match="leave out --dynamic"):
         to_onnx(network, (4320, 7680), dynamic=True)
     check_tensorrt(model)
-
-
-def test_a_trace_of_large_frames_has_the_coarse_pass():
-    network, passes = create("fastflownet").eval(), []
-
-    def count(image):
-        passes.append(network.passes_for(*image.shape))
-        return image
-
-    with pytest.warns(torch.jit.TracerWarning):
-        trace(count, torch.zeros(768, 1280), check_trace=False)
-    assert passes == [1]
-
-
-@pytest.mark.filterwarnings("ignore::torch.jit.TracerWarning")
-@pytest.mark.parametrize("options", [{"fine_iterations": 0}, {"fine_iterations": 1}, {"shrink": 2, "head": True}])
-def test_a_traced_fastflownet_names_no_device(options):
-    torch.manual_seed(0)
-    network, pair = load("fastflownet", **options), tuple(torch.rand(2, 1, 3, 64, 128))
-    traced = trace(network, pair, strict=False, check_trace=False)
-    assert "Device = prim::Constant" not in str(traced.inlined_graph) and "mdflow::" not in str(traced.inlined_graph)
-    assert torch.allclose(traced(*pair)[-1], network(*pair)[-1], atol=1e-3)
