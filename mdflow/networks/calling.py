@@ -10,6 +10,7 @@ from torch import Tensor, nn
 from torch.nn.modules.batchnorm import _BatchNorm
 from torch.utils._pytree import tree_map
 
+from mdflow.errors import InputError
 from mdflow.networks.modes import MEANT, evaluating
 from mdflow.ops.geometry import is_readable
 
@@ -25,7 +26,7 @@ def called[Flows](network: Any, compute: Callable[[Tensor, Tensor], Flows], imag
             return called(network, compute, image1, image2)
     if not torch.compiler.is_compiling():
         warn_of_mode(network)
-        warn_of_range(network, image1, image2)
+        require_range(network, image1, image2)
     weight = next(network.parameters(), None) if network._needs_float32 else None
     if weight is not None and weight.dtype != torch.float32:
         return with_float32_weights(network, compute, image1, image2)
@@ -52,27 +53,31 @@ def warn_of_mode(network: Any) -> None:
         )
 
 
-def warn_of_range(network: nn.Module, *images: Tensor) -> None:
-    """Warn of images that are not in [0,1]. Reading them makes a GPU wait, so there only the first pair is read."""
+def require_range(network: nn.Module, *images: Tensor) -> None:
+    """Raise InputError for images that are not in [0,1].
+
+    Reading them makes a GPU wait, so there they are read only until a pair has passed.
+    """
     if not all(is_readable(one) and one.numel() for one in images):
         return
     if not images[0].is_cpu:
         is_recorded = torch.cuda.is_initialized() and torch.cuda.is_current_stream_capturing()
         if is_recorded or vars(network).get("_has_read_range"):
             return
-        vars(network)["_has_read_range"] = True
     low, high = min(float(one.detach().amin()) for one in images), max(float(one.detach().amax()) for one in images)
-    if low < LOWEST or high > HIGHEST:  # the text has no figures, so that Python shows it once
-        found = f"above {HIGHEST}" if high > HIGHEST else f"below {LOWEST}"
-        warnings.warn(
-            f"The flow network expects floats in [0,1], and got an image with values {found}, so its flow will be "
-            f"wrong: {remedy_for(low, high)}.",
-            stacklevel=2,
+    if low < LOWEST or high > HIGHEST:
+        raise InputError(
+            f"The flow network expects floats in [0,1], and got values from {low:.3g} to {high:.3g}: "
+            f"{remedy_for(low, high)}, or clamp it if only some pixels overshoot."
         )
+    if not images[0].is_cpu:
+        vars(network)["_has_read_range"] = True
 
 
 def remedy_for(low: float, high: float) -> str:
     """What brings an image with these extreme values to [0,1]."""
+    if high > 255:
+        return "divide by the value of white"
     if low >= LOWEST or high > 200:
         return "divide by 255"
     return "add 1 and halve it" if low >= -1 and high <= HIGHEST else "undo its normalisation"

@@ -9,7 +9,7 @@ from pretended_gpu import pretended_gpus
 from torch.fx.experimental.proxy_tensor import make_fx
 from torch.optim.swa_utils import AveragedModel, update_bn
 
-from mdflow import Predictor
+from mdflow import InputError, Predictor
 from mdflow.kernels.native import without_kernels
 from mdflow.networks import create
 from mdflow.networks.checkpoint import digest, save_network
@@ -68,18 +68,22 @@ def test_a_predictor_keeps_its_flow_when_its_network_trains(name, options, pan):
 @pytest.mark.parametrize(
     ("scale", "shift", "remedy"), [(255, 0, "divide by 255"), (2, -1, "add 1"), (4.4, -2.1, "undo its normalisation")]
 )
-def test_images_in_another_range_get_a_warning_with_the_remedy(name, scale, shift, remedy, pan):
+def test_images_in_another_range_are_refused_with_the_remedy(name, scale, shift, remedy, pan):
     (network := load(name))(*pan)
-    with pytest.warns(UserWarning, match=remedy):
-        network(pan[0], scale * pan[1] + shift)
+    for call in (network, network.both_directions):
+        with pytest.raises(InputError, match=remedy):
+            call(pan[0], scale * pan[1] + shift)
 
 
-def test_a_gpu_waits_for_the_range_only_once(pan):
+def test_a_gpu_waits_for_the_range_only_until_a_pair_has_passed(pan):
     network = create("zero")
-    with pretended_gpus(), warnings.catch_warnings(record=True, action="always") as said:
-        for _ in range(3):
-            network(*(255 * one.to("cuda") for one in pan))
-    assert ["255" in str(one.message) for one in said] == [True]
+    with pretended_gpus():
+        images = [one.to("cuda") for one in pan]
+        for _ in range(2):
+            with pytest.raises(InputError, match="divide by 255"):
+                network(*(255 * one for one in images))
+        network(*images)
+        network(*(255 * one for one in images))
 
 
 @pytest.mark.parametrize("kind", [torch.float16, torch.bfloat16, torch.float64])
