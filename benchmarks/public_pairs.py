@@ -14,10 +14,10 @@ import numpy as np
 import yaml
 
 from benchmarks.shares import error, from_frames
-from mdflow import InputError, Predictor, read_flow, read_image, write_flow, write_image
+from mdflow import InputError, Predictor, read_flow, write_flow, write_image
 from mdflow.commands.evaluate import FITS_OF_SETS
 from mdflow.commands.predictor import name_and_checkpoint
-from mdflow.data.io import read_mask
+from mdflow.data.io import read_images, read_mask
 from mdflow.data.sample import Sample
 from mdflow.ops.arrays import pixel_grid, stays_inside
 from mdflow.reports.tables import text_table
@@ -54,11 +54,11 @@ def listed_pairs(name: str, root: Path) -> Iterator[Sample]:
 
     for pair in listed["pairs"]:
         first, second, truth, *invalid = (find(pattern.format(*pair)) for pattern in listed["files"])
-        image1 = read_image(first)
+        image1, image2 = read_images([first, second])
         flow, known = read_truth(listed.get("truth", "flow"), truth, image1.shape[:2])
         if invalid:
             known = known & ~read_mask(invalid[0])
-        yield Sample(str(first), image1, read_image(second), flow12=flow, valid1=known)
+        yield Sample(str(first), image1, image2, flow12=flow, valid1=known)
 
 
 def copy_pairs(pairs: Sequence[Sample], root: Path) -> None:

@@ -19,21 +19,25 @@ from mdflow.data.sample import known_pixels
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
 
+DEEP_ENDINGS = {"uint16": (".png", ".tif", ".tiff", ".ppm", ".pgm", ".pnm"), "float32": (".tif", ".tiff")}
+
 
 def read_image(path: Path | str) -> np.ndarray:
-    """The picture in an image file as viewers show it, (H,W,3) uint8 RGB.
+    """The picture in an image file as viewers show it, (H,W,3) RGB: uint8, or the file's type if that is deeper.
 
     PNG, JPEG, TIFF, BMP, WebP, GIF, PPM, PGM, PBM; of a stack or an animation the first. Gray becomes three equal
-    channels, a palette its colours; an alpha channel is dropped, unless the picture lies in it. Of more than 8 bits,
-    the values that the picture uses become 0 to 255 (mdflow.data.decoding.levels): read frames that belong together by
-    `read_images`. Raises InputError naming the file when it is missing, damaged, of another kind, or claims more pixels
-    than it can hold.
+    channels, a palette its colours; an alpha channel is dropped, unless the picture lies in it. More than 8 bits are
+    kept, because two frames must be stretched alike, as `mdflow.Predictor` and `read_images` do. Raises InputError
+    naming the file when it is missing, damaged, of another kind, or claims more pixels than it can hold.
     """
-    return read_images([path])[0]
+    picture = read_picture(path)
+    if picture.dtype == np.uint8:
+        return as_shown(picture, None)
+    return np.dstack([picture] * 3) if picture.ndim == 2 else picture[..., 2::-1].copy()
 
 
 def read_images(paths: Sequence[Path | str]) -> list[np.ndarray]:
-    """The images of one sequence, such as a pair, by the same levels where they have more than 8 bits."""
+    """The images of one sequence as (H,W,3) uint8 RGB, by the same levels where they have more than 8 bits."""
     return alike([read_picture(path) for path in paths])
 
 
@@ -72,8 +76,11 @@ def read_mask(path: Path | str) -> np.ndarray:
 
 
 def write_image(path: Path | str, image: np.ndarray) -> None:
-    """Write (H,W,3) uint8 RGB or (H,W) uint8 gray, in the format that the suffix names."""
-    write_pixels(at_home(path), image[..., ::-1] if image.ndim == 3 else image)
+    """Write (H,W,3) RGB or (H,W) gray in the format that the suffix names; stretched to 8 bits if that has no more."""
+    path = at_home(path)
+    if image.dtype != np.uint8 and path.suffix.lower() not in DEEP_ENDINGS.get(image.dtype.name, ()):
+        image = to_8_bits(image, choose_levels([image]))
+    write_pixels(path, image[..., ::-1] if image.ndim == 3 else image)
 
 
 def read_flow(path: Path | str) -> tuple[np.ndarray, np.ndarray]:

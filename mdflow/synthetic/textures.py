@@ -6,7 +6,7 @@ import cv2
 import numpy as np
 
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES
-from mdflow.data.io import read_image
+from mdflow.data.io import read_images
 from mdflow.errors import InputError
 from mdflow.synthetic.motion import turned
 
@@ -39,7 +39,7 @@ def image_files(folder: Path) -> list[Path]:
 
 def photograph_texture(rng: np.random.Generator, path: Path) -> np.ndarray:
     """A random square of a photograph."""
-    image = read_image(path)
+    (image,) = read_images([path])
     side = int(min(image.shape[:2]) * rng.uniform(0.5, 1))
     top, left = rng.integers(image.shape[0] - side + 1), rng.integers(image.shape[1] - side + 1)
     square = image[top : top + side, left : left + side]

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from mdflow.data.io import read_flow, read_image, read_mask, write_flow, write_image
+from mdflow.data.io import read_flow, read_image, read_images, read_mask, write_flow, write_image
 from mdflow.errors import InputError
 
 RANDOM = np.random.default_rng(0)
@@ -198,8 +198,9 @@ KINDS_OF_IMAGE = [
 @pytest.mark.parametrize(("content", "pixels"), [row[1:] for row in KINDS_OF_IMAGE], ids=[r[0] for r in KINDS_OF_IMAGE])
 def test_every_kind_of_image_becomes_rgb(tmp_path, content, pixels):
     (tmp_path / "a.png").write_bytes(content)
-    image = read_image(tmp_path / "a.png")
-    assert image.dtype == np.uint8 and image[0].tolist() == pixels
+    image, (in_8_bits,) = read_image(tmp_path / "a.png"), read_images([tmp_path / "a.png"])
+    assert in_8_bits.dtype == np.uint8 and in_8_bits[0].tolist() == pixels
+    assert np.rint(255 * (image[0] / np.iinfo(image.dtype).max)).tolist() == pixels
 
 
 @pytest.mark.parametrize("suffix", [".png", ".ppm", ".jpg", ".webp"])

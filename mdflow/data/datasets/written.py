@@ -14,7 +14,7 @@ import numpy as np
 
 from mdflow.data.decoding.pixels import beginning
 from mdflow.data.decoding.video import Video
-from mdflow.data.io import read_image
+from mdflow.data.io import read_images
 from mdflow.data.sample import evenly
 from mdflow.errors import InputError
 
@@ -53,7 +53,7 @@ def shows_flow(path: Path, _modified: int) -> bool:
     try:
         if path.is_dir():
             files, full = sorted(path.rglob("[!.]*.png")), FULL
-            pictures = [read_image(files[place]) for place in evenly(len(files), LOOKED_AT)]
+            pictures = read_images([files[place] for place in evenly(len(files), LOOKED_AT)])
         else:
             with closing(Video(path)) as video:
                 pictures, full = [video[place] for place in evenly(len(video), LOOKED_AT)], FULL_IN_VIDEO

@@ -3,8 +3,8 @@
 Thermal and microscope cameras write 16 bits and use a small part of them; divided by 257, a frame of theirs keeps a
 handful of gray levels and its flow is lost. What uses its range, as photographs do, is divided as ever.
 
-The order of choice: the whole 16 bits; the bits of a camera (8, 10, 12, 14), so that frames that are read one by one
-agree; what the frames use.
+The order of choice: the whole 16 bits; the bits of a camera (8, 10, 12, 14), so that its pairs agree;
+what the frames use.
 """
 
 import logging

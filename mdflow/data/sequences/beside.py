@@ -7,7 +7,7 @@ from pathlib import Path
 
 import numpy as np
 
-from mdflow.data.io import read_image
+from mdflow.data.io import read_images
 from mdflow.errors import InputError
 
 WORDS = {
@@ -59,7 +59,7 @@ def looks_beside(image: Path, others: Sequence[Path]) -> bool:
 def plainness(image: Path) -> float:
     """The share of the pixels that have one of the COLOURS most frequent colours; 0 if the image cannot be read."""
     try:
-        pixels = read_image(image)
+        (pixels,) = read_images([image])
     except InputError:
         return 0.0
     step = max(round((pixels.size / 60000) ** 0.5), 1)

@@ -34,7 +34,7 @@ def test_in_arrays_deep_files_and_masks(tmp_path):
     assert np.array_equal(rgb_arrays(WHITE)[0], 255 - ON_WHITE)
     assert np.array_equal(rgb_arrays(BLACK[..., 2:] / np.float32(255))[0], ON_WHITE)
     write_pixels(tmp_path / "a.png", 257 * BLACK.astype(np.uint16))
-    assert np.array_equal(read_image(tmp_path / "a.png"), ON_WHITE)
+    assert np.array_equal(rgb_arrays(read_image(tmp_path / "a.png"))[0], ON_WHITE)
     assert np.array_equal(read_mask(tmp_path / "a.png"), INK > 0)
 
 

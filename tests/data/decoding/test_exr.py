@@ -27,12 +27,12 @@ def colours(light, layer=""):
 def test_a_frame_looks_as_on_a_screen(tmp_path, kind, layer):
     depth = {f"{layer}Z": np.full(LIGHT.shape[:2], 99, np.float32)}
     path = save(tmp_path / "a.exr", colours(LIGHT.astype(kind), layer) | depth)
-    assert np.abs(read_image(path) - 255 * SCREEN).max() <= 1
+    assert np.abs(read_image(path) - SCREEN).max() <= 1 / 255
 
 
 def test_luminance_alone_is_gray(tmp_path):
     image = read_image(save(tmp_path / "a.exr", {"Y": LIGHT[..., 0]}))
-    assert np.abs(image - 255 * SCREEN[..., :1]).max() <= 1
+    assert np.abs(image - SCREEN[..., :1]).max() <= 1 / 255
 
 
 def test_a_frame_fills_its_display_window(tmp_path):
@@ -42,7 +42,7 @@ def test_a_frame_fills_its_display_window(tmp_path):
     }
     image = read_image(save(tmp_path / "a.exr", colours(LIGHT), **windows))
     assert image.shape == (20, 50, 3)
-    assert np.abs(image[3:, :36] - 255 * SCREEN[:17, 4:]).max() <= 1
+    assert np.abs(image[3:, :36] - SCREEN[:17, 4:]).max() <= 1 / 255
     assert not image[:3].any() and not image[:, 36:].any()
 
 
@@ -85,7 +85,7 @@ def test_without_the_package_the_way_to_it_is_said(tmp_path, monkeypatch):
 )
 def test_of_several_layers_the_finished_picture_is_taken(tmp_path, picture, other):
     path = save(tmp_path / "a.exr", colours(LIGHT, picture) | colours(1 - LIGHT, other))
-    assert np.abs(read_image(path) - 255 * SCREEN).max() <= 1
+    assert np.abs(read_image(path) - SCREEN).max() <= 1 / 255
 
 
 def test_of_several_parts_too(tmp_path):
@@ -93,7 +93,7 @@ def test_of_several_parts_too(tmp_path):
     OpenEXR.File([OpenEXR.Part({}, {"RGB": light}, name) for name, light in parts.items()]).write(
         str(tmp_path / "a.exr")
     )
-    assert np.abs(read_image(tmp_path / "a.exr") - 255 * SCREEN).max() <= 1
+    assert np.abs(read_image(tmp_path / "a.exr") - SCREEN).max() <= 1 / 255
 
 
 def test_a_choice_among_equal_layers_is_said(tmp_path, caplog):

@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 from PIL import Image, ImageOps
 
 from mdflow.data import open_dataset
+from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.data.decoding.pixels import WRITTEN, decode_picture
 from mdflow.data.io import alike, read_image, read_images, write_image
 from mdflow.data.reading.footage import open_footage
@@ -164,6 +165,27 @@ def test_two_frames_of_a_pair_are_read_alike(tmp_path):
     image1, image2 = read_images(paths)
     assert np.array_equal(image1[16:], image2[16:])
     assert image2[0, 0, 0] == 255 > image1.max()
+
+
+@pytest.mark.parametrize(("name", "kind"), [("png", np.uint16), ("tif", np.float32), ("tif", np.int16)])
+def test_deep_frames_that_are_read_one_by_one_keep_their_values_until_they_meet(tmp_path, name, kind):
+    frames = [(1000 + 500 * FLAT).astype(kind) for _ in range(2)]
+    frames[1][:16, :24] = 8000  # a lamp is switched on
+    for number, frame in enumerate(frames):
+        cv2.imwrite(str(tmp_path / f"{number}.{name}"), frame)
+    images = [read_image(tmp_path / f"{number}.{name}") for number in range(2)]
+    assert images[1].dtype == kind and np.array_equal(images[1], np.dstack([frames[1]] * 3))
+    image1, image2 = rgb_arrays(*images)  # as a Predictor takes them
+    assert np.array_equal(image1[16:], image2[16:]) and np.ptp(image1) > 10
+
+
+@pytest.mark.parametrize("kind", [np.uint16, np.float32])
+def test_a_deep_image_is_written_whole_or_stretched_but_never_clipped(tmp_path, kind):
+    image = (1000 + 500 * np.dstack([FLAT, 1 - FLAT, FLAT**2])).astype(kind)
+    write_image(tmp_path / "a.tif", image)
+    assert np.array_equal(read_image(tmp_path / "a.tif"), image)
+    write_image(tmp_path / "a.bmp", image)
+    assert np.abs(read_image(tmp_path / "a.bmp")[..., 0] - 255 * FLAT).max() < 2
 
 
 def test_a_folder_has_one_stretch_for_footage_and_training_and_says_it_once(tmp_path, caplog):
