@@ -10,32 +10,65 @@ from mdflow.errors import InputError
 
 LONGEST_SIDE = 32766  # of cv2.remap
 REMAP_TYPES = (np.uint8, np.uint16, np.float32)
+LINES = 64  # rows and columns that tell labels from a picture
+RAMPS = 0.25  # the share of changes along a line that another one follows at once; in photographs it is above a half
+FEW_VALUES, REPEATED = 32, 16  # a speckled map has up to so many classes, each on so many pixels on average
 
 
 @overload
-def warp(image2: np.ndarray, flow: np.ndarray, *, return_outside: Literal[False] = False) -> np.ndarray: ...
-@overload
-def warp(image2: np.ndarray, flow: np.ndarray, *, return_outside: Literal[True]) -> tuple[np.ndarray, np.ndarray]: ...
 def warp(
-    image2: np.ndarray, flow: np.ndarray, *, return_outside: bool = False
+    image2: np.ndarray, flow: np.ndarray, *, labels: bool | None = None, return_outside: Literal[False] = False
+) -> np.ndarray: ...
+@overload
+def warp(
+    image2: np.ndarray, flow: np.ndarray, *, labels: bool | None = None, return_outside: Literal[True]
+) -> tuple[np.ndarray, np.ndarray]: ...
+def warp(
+    image2: np.ndarray, flow: np.ndarray, *, labels: bool | None = None, return_outside: bool = False
 ) -> np.ndarray | tuple[np.ndarray, np.ndarray]:
-    """Image 2 at the place of image 1: its values at x + flow(x), bilinear, zero beyond its border.
+    """Image 2 at the place of image 1: its values at x + flow(x), zero beyond its border.
 
     image2: (H,W) or (H,W,C), whose type and shape the result has. flow: (H,W,2), (dx, dy) in pixels from image 1 to
-    image 2; round it for labels, which must not be mixed. With `return_outside` also a mask (H,W), True where the flow
-    leaves the frame. Holes in the image (NaN or infinite) keep their size. Raises InputError for other shapes, and for
-    NaN in the flow.
+    image 2. A picture is sampled bilinearly, and a map of `labels` at the nearest pixel, so that no classes are mixed.
+    By default, booleans and integers of 32 or 64 bits are labels, floats are none, and other integers are labels if
+    they form flat regions or have few values. With `return_outside` also a mask (H,W), True where the flow leaves the
+    frame. Holes in the image (NaN or infinite) keep their size. Raises InputError for other shapes, and for NaN in the
+    flow.
     """
     image2, flow = np.asarray(image2), np.asarray(flow)
     _check(image2, flow)
     places = targets(flow.astype(np.float32, copy=False))
-    pixels = np.atleast_3d(image2 if image2.dtype in REMAP_TYPES else image2.astype(np.float64))
+    warped = (_nearest if (_holds_labels(image2) if labels is None else labels) else _bilinear)(image2, places)
+    return (warped, ~inside(places, image2)) if return_outside else warped
+
+
+def _holds_labels(image: np.ndarray) -> bool:
+    """Whether an image is a map of classes. A flat drawing passes for one too, and loses little by it."""
+    if image.dtype.kind in "bf" or image.itemsize > 2:
+        return image.dtype.kind != "f"
+    pixels = np.atleast_3d(image)
+    lines = [one[:: max(len(one) // LINES, 1)] for one in (pixels, pixels.swapaxes(0, 1))]
+    changes = [(one[:, 1:] != one[:, :-1]).any(axis=2) for one in lines]
+    if sum((one[:, 1:] & one[:, :-1]).sum() for one in changes) < RAMPS * sum(one.sum() for one in changes):
+        return True
+    values = np.union1d(*lines)
+    return len(values) <= min(FEW_VALUES, pixels[..., 0].size // REPEATED)
+
+
+def _nearest(image: np.ndarray, places: np.ndarray) -> np.ndarray:
+    """The values at the nearest pixels, exactly, of any type."""
+    x, y = np.floor(places + 0.5).clip(-1, image.shape[1::-1]).astype(np.intp).transpose(2, 0, 1)
+    return np.pad(image, [(0, 1), (0, 1), (0, 0)][: image.ndim])[y, x]  # the index -1 finds the zeros too
+
+
+def _bilinear(image: np.ndarray, places: np.ndarray) -> np.ndarray:
+    """The interpolated values, in the image's own type and shape."""
+    pixels = np.atleast_3d(image if image.dtype in REMAP_TYPES else image.astype(np.float64))
     fours = (pixels[..., first : first + 4] for first in range(0, pixels.shape[2], 4))
     warped = np.dstack([_sample_with_holes(channels, places) for channels in fours])
-    if warped.dtype.kind != image2.dtype.kind:
+    if warped.dtype.kind != image.dtype.kind:
         warped = np.rint(warped)
-    warped = warped.astype(image2.dtype, copy=False).reshape(image2.shape)
-    return (warped, ~inside(places, image2)) if return_outside else warped
+    return warped.astype(image.dtype, copy=False).reshape(image.shape)
 
 
 def _sample_with_holes(image: np.ndarray, places: np.ndarray) -> np.ndarray:
@@ -44,8 +77,7 @@ def _sample_with_holes(image: np.ndarray, places: np.ndarray) -> np.ndarray:
         return sample(image, places, cv2.BORDER_CONSTANT)
     sums = sample(np.where(holes, 0, image), places, cv2.BORDER_CONSTANT)
     weights = 1 - sample(holes.astype(image.dtype), places, cv2.BORDER_CONSTANT)
-    x, y = np.floor(places + 0.5).transpose(2, 0, 1)  # OpenCV rounds halves to even, which skips every other pixel
-    nearest = cv2.remap(image, x, y, cv2.INTER_NEAREST)
+    nearest = _nearest(image, places).reshape(sums.shape)
     return np.divide(sums, weights, out=nearest, where=np.isfinite(nearest))
 
 
