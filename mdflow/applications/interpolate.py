@@ -1,14 +1,15 @@
 """Frames between two frames, without a network of their own.
 
-Each of the two flows is splatted to the time in between, and fetches pixels from both frames.
-These two pictures and a plain blend are mixed by how well each explains the frames. All but the fetching and
-the mixing is done on a coarser grid.
+Both flows are splatted to the time in between, with weights that put a moving thing before its background, as in
+softmax splatting (Niklaus & Liu, CVPR 2020). That flow fetches pixels from each frame that shows them. All but the
+fetching and the mixing is done on a coarser grid.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import cached_property
 from numbers import Real
 from pathlib import Path
+from typing import NamedTuple
 
 import cv2
 import numpy as np
@@ -20,12 +21,14 @@ from mdflow.errors import InputError
 
 ToRGB = Callable[[np.ndarray, np.ndarray], list[np.ndarray]]
 
-SPEED = "fastest"
-CELL = 4  # pixels a side
+SPEED = "balanced"  # the faster presets lose small things that fly
+CELL, CUT_CELL = 2, 4  # pixels a side, for the motion and for finding cuts
 NOISE = 2.0  # gray levels
-BLEND = 0.6  # the weight of the plain blend, where it fits as well as a flow
-MISS, RELATIVE_MISS = 0.4, 0.12  # the forward-backward error that quarters a weight: in cells, and of the flow's length
-HIDDEN = 0.2  # the weight left to a frame of which nothing arrives at a place
+MISS, RELATIVE_MISS = 0.4, 0.12  # the difference of two vectors that is tolerated: in cells, and of their length
+UNLIKE = 30.0  # gray levels between a cell and its match that halve the trust in its vector
+SURROUNDINGS, APART = 24, 4.0  # in cells: how far a background reaches, and how a thing's motion differs from it
+FRONT = 14.0  # the logarithm of such a thing's weight over its background's
+REGION, DOUBTFUL = 8, 0.06  # cells over which trust is averaged, and the mean at which half of a plain blend is taken
 EDGE = 1.0  # gray levels by which a cell must differ from those around it to tell of a cut
 CUT = 0.1  # the share of such cells that flow matches, below which two frames are of different shots
 
@@ -42,8 +45,8 @@ def interpolate(
     """The frame at time `t` between image 1 (t = 0) and image 2 (t = 1); a blend where no flow fits.
 
     The images are RGB or gray arrays, whose type and shape the result has. `speed`, `checkpoint` and `camera_step` are
-    those of `Predictor`; without the first two the preset is "fastest". Raises InputError for another `t`, for NaN, and
-    for images that differ in size or type.
+    those of `Predictor`; without the first two the preset is "balanced". Raises InputError for another `t`, for NaN,
+    and for images that differ in size or type.
     """
     if not isinstance(t, Real) or not 0 <= float(t) <= 1:
         raise InputError(f"The time t = {t!r} is out of range; expected a number from 0 (image 1) to 1 (image 2).")
@@ -52,26 +55,41 @@ def interpolate(
     return Interpolator(image1, image2, open_predictor(speed, checkpoint, camera_step, SPEED))(float(t))
 
 
+class Side(NamedTuple):
+    """One frame's motion (h,w,2) in cells, forward in time, with a trust up to 1 and a weight where cells meet."""
+
+    flow: np.ndarray
+    trust: np.ndarray
+    weight: np.ndarray
+
+
 class Interpolator:
     """The flows of two frames, computed once for any number of frames between them."""
 
     def __init__(self, image1: np.ndarray, image2: np.ndarray, predict: Predict, to_rgb: ToRGB = rgb_arrays) -> None:
-        self.images = image1, image2
-        rgb1, rgb2 = to_rgb(image1, image2)
-        self.small1, self.small2 = _shrink(rgb1), _shrink(rgb2)
-        self.cell = np.divide(rgb1.shape[1::-1], self.small1.shape[1::-1], dtype=np.float32)
-        self.flow12, self.flow21 = _shrink(predict(rgb1, rgb2)) / self.cell, _shrink(predict(rgb2, rgb1)) / self.cell
-        self.fit1 = _fit(self.small1, sample(self.small2, targets(self.flow12)))
-        self.fit2 = _fit(self.small2, sample(self.small1, targets(self.flow21)))
+        self.images, self.rgb = (image1, image2), to_rgb(image1, image2)
+        self.flows = predict(*self.rgb), predict(*self.rgb[::-1])
 
     @cached_property
     def is_cut(self) -> bool:
         """Whether the flows match next to nothing, as between two shots; a motion beyond their reach looks the same."""
+        small1, small2 = (_shrink(rgb, CUT_CELL) for rgb in self.rgb)
+        flow12, flow21 = (_shrink(flow, CUT_CELL) / _cell(flow, small1) for flow in self.flows)
         return (
-            float(cv2.absdiff(self.small1, self.small2).mean()) > 2 * NOISE  # noise on a blank wall matches nothing
-            and _matched(self.small1, self.small2, self.flow12, self.flow21) < CUT
-            and _matched(self.small2, self.small1, self.flow21, self.flow12) < CUT
+            float(cv2.absdiff(small1, small2).mean()) > 2 * NOISE  # noise on a blank wall matches nothing
+            and _matched(small1, small2, flow12, flow21) < CUT
+            and _matched(small2, small1, flow21, flow12) < CUT
         )
+
+    @cached_property
+    def sides(self) -> tuple[Side, Side]:
+        """What each of the two frames knows of the motion."""
+        small1, small2 = (_shrink(rgb, CELL) for rgb in self.rgb)
+        size, cell = small1.shape[1::-1], _cell(self.rgb[0], small1)
+        # A mean of a thing's vectors and its background's would belong to neither.
+        flow12, flow21 = (cv2.resize(flow, size, interpolation=cv2.INTER_NEAREST_EXACT) / cell for flow in self.flows)
+        side1, side2 = _side(small1, small2, flow12, flow21), _side(small2, small1, flow21, flow12)
+        return side1, side2._replace(flow=-side2.flow)
 
     def __call__(self, t: float) -> np.ndarray:
         """The frame at a time from 0 to 1."""
@@ -79,48 +97,73 @@ class Interpolator:
             return self.images[int(t)].copy()
         kind, shape = self.images[0].dtype, self.images[0].shape
         image1, image2 = (image if kind == np.uint8 else image.astype(np.float32) for image in self.images)
-        frame, total = cv2.addWeighted(image1, 1 - t, image2, t, 0), BLEND * _fit(self.small1, self.small2)
-        flow1, arrived1 = _splat(self.flow12, t, self.fit1, -self.flow21)
-        flow2, arrived2 = _splat(-self.flow21, t - 1, self.fit2, self.flow12)
-        for flow in (flow1, flow2):
-            weight, share1 = self._weigh(flow, t, arrived1, arrived2)
-            total += weight
-            moved = _mix(self._fetch(image1, -t * flow), self._fetch(image2, (1 - t) * flow), share1)
-            frame = _mix(moved, frame, weight / total)
+        side1, side2 = self.sides
+        flow = _splat([(side1, t), (side2, t - 1)])
+        seen1, seen2 = (1 - t) * _seen(side1, flow, -t), t * _seen(side2, flow, 1 - t)
+        moved = _mix(_fetch(image1, -t * flow), _fetch(image2, (1 - t) * flow), seen1 / (seen1 + seen2))
+        trust = _around(np.maximum(side1.trust, side2.trust), REGION)
+        frame = _mix(moved, cv2.addWeighted(image1, 1 - t, image2, t, 0), trust**2 / (trust**2 + DOUBTFUL**2))
         return (frame if frame.dtype.kind == kind.kind else np.rint(frame)).astype(kind, copy=False).reshape(shape)
 
-    def _weigh(
-        self, flow: np.ndarray, t: float, arrived1: np.ndarray, arrived2: np.ndarray
-    ) -> tuple[np.ndarray, np.ndarray]:
-        """How far a flow at time t is trusted, and the share of image 1 in what it fetches."""
-        at1, at2 = targets(-t * flow), targets((1 - t) * flow)
-        inside1, inside2 = (sample(np.ones_like(arrived1), at, cv2.BORDER_CONSTANT) for at in (at1, at2))
-        fit = _fit(sample(self.small1, at1), sample(self.small2, at2), inside1 * inside2)
-        miss = _blur(_miss(sample(self.flow12, at1), sample(self.flow21, at2)))
-        seen1 = (1 - t) * (arrived1 + HIDDEN) * (inside1 + 0.01)
-        seen2 = t * (arrived2 + HIDDEN) * (inside2 + 0.01)
-        return fit / (1 + miss) ** 2, seen1 / (seen1 + seen2)
 
-    def _fetch(self, image: np.ndarray, flow: np.ndarray) -> np.ndarray:
-        return sample(image, targets(cv2.resize(flow * self.cell, image.shape[1::-1])))
+def _side(image: np.ndarray, other: np.ndarray, flow: np.ndarray, back: np.ndarray) -> Side:
+    """Judge the flow from an image to another. What is about to be hidden has no match, and so hardly any weight."""
+    places = targets(flow)
+    difference = cv2.cvtColor(cv2.absdiff(image, sample(other, places)), cv2.COLOR_RGB2GRAY).astype(np.float32)
+    trust = 1 / (1 + _miss(flow, sample(back, places)) ** 2) / (1 + (_blur(difference, 0.7) / UNLIKE) ** 2) + 1e-4
+    background = cv2.resize(_mean(_around(_weighted(flow, trust), SURROUNDINGS)), trust.shape[::-1])
+    apart = np.minimum(_length(flow - background) / APART, 1)
+    return Side(flow, trust, trust**2 * np.exp(FRONT * apart * trust))
 
 
-def _splat(flow: np.ndarray, t: float, fit: np.ndarray, otherwise: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
-    """A flow moved along t times itself, with `otherwise` in the holes; and how much arrives at each cell, up to 1.
+def _splat(moves: Sequence[tuple[Side, float]]) -> np.ndarray:
+    """The weighted mean of the flows that arrive at each cell, when each side moves by so many times its flow."""
+    height, width = moves[0][0].weight.shape
+    sums = np.zeros((height, width, 3), np.float32)
+    for side, t in moves:
+        x, y = np.rint(targets(t * side.flow) + 1).astype(np.intp).transpose(2, 0, 1)
+        cells = (y.clip(0, height + 1) * (width + 2) + x.clip(0, width + 1)).ravel()  # a rim takes what leaves
+        for plane, values in enumerate(cv2.split(_weighted(side.flow, side.weight))):
+            arrived = np.bincount(cells, values.ravel(), (height + 2) * (width + 2))
+            sums[..., plane] += arrived.reshape(height + 2, width + 2)[1:-1, 1:-1]
+        sums += _weighted(side.flow, np.full_like(side.weight, 1e-12))  # for holes that no neighbour reaches
+    # Neighbours fill cracks. A thing takes a few pixels around it along, where the flows mix it with the background.
+    return _mean(sums + 0.01 * _blur(sums))
 
-    Where vectors meet, the one that fits better wins: what is about to be hidden has no match.
-    """
-    height, width = fit.shape
-    x, y = np.rint(targets(t * flow) + 1).astype(np.intp).transpose(2, 0, 1)
-    cells = (y.clip(0, height + 1) * (width + 2) + x.clip(0, width + 1)).ravel()  # a rim takes what leaves the frame
 
-    def summed(values: np.ndarray) -> np.ndarray:
-        sums = np.bincount(cells, values.ravel(), (height + 2) * (width + 2)).reshape(height + 2, width + 2)
-        return _blur(sums[1:-1, 1:-1].astype(np.float32), 0.7)
+def _seen(side: Side, flow: np.ndarray, t: float) -> np.ndarray:
+    """How surely a frame shows what is at each cell: t times its flow away, the frame must have that same motion."""
+    places = targets(t * flow)
+    within = sample(np.ones_like(side.weight), places, cv2.BORDER_CONSTANT)
+    return (within + 1e-3) / (1 + (_miss(flow, -sample(side.flow, places)) / 2) ** 2)
 
-    total = summed(fit) + 1e-6
-    planes = [(summed(fit * flow[..., axis]) + 1e-6 * otherwise[..., axis]) / total for axis in (0, 1)]
-    return cv2.merge(planes), np.minimum(summed(np.ones_like(fit)), 1)
+
+def _fetch(image: np.ndarray, flow: np.ndarray) -> np.ndarray:
+    """The image at the places to which a flow in cells leads."""
+    return sample(image, targets(cv2.resize(flow * _cell(image, flow), image.shape[1::-1])))
+
+
+def _weighted(flow: np.ndarray, weight: np.ndarray) -> np.ndarray:
+    """The planes (h,w,3) whose sums `_mean` divides."""
+    return cv2.merge([*(plane * weight for plane in cv2.split(flow)), weight])
+
+
+def _mean(sums: np.ndarray) -> np.ndarray:
+    return sums[..., :2] / sums[..., 2:]
+
+
+def _around(planes: np.ndarray, reach: int) -> np.ndarray:
+    """Smooth means over about so many cells to each side, on a grid that is so much coarser."""
+    return _blur(_shrink(planes, reach), 1.5)
+
+
+def _cell(image: np.ndarray, small: np.ndarray) -> np.ndarray:
+    """The width and height in pixels of the cells of a shrunk image."""
+    return np.divide(image.shape[1::-1], small.shape[1::-1], dtype=np.float32)
+
+
+def _length(flow: np.ndarray) -> np.ndarray:
+    return cv2.magnitude(*cv2.split(flow))
 
 
 def _matched(image1: np.ndarray, image2: np.ndarray, flow12: np.ndarray, flow21: np.ndarray) -> float:
@@ -140,16 +183,9 @@ def _detail(gray: np.ndarray) -> np.ndarray:
     return across - cv2.blur(across, (1, 9))
 
 
-def _fit(image1: np.ndarray, image2: np.ndarray, counts: np.ndarray | float = 1.0) -> np.ndarray:
-    """A weight (h,w) that falls with the squared difference of two images around each cell."""
-    difference = cv2.cvtColor(cv2.absdiff(image1, image2), cv2.COLOR_RGB2GRAY).astype(np.float32)
-    return 1 / (_blur(counts * difference) + NOISE) ** 2
-
-
 def _miss(forward: np.ndarray, backward: np.ndarray) -> np.ndarray:
     """The forward-backward error in multiples of what is tolerated."""
-    error, length = (cv2.magnitude(*cv2.split(flow)) for flow in (forward + backward, (forward - backward) / 2))
-    return error / (MISS + RELATIVE_MISS * length)
+    return _length(forward + backward) / (MISS + RELATIVE_MISS * _length(forward - backward) / 2)
 
 
 def _mix(image1: np.ndarray, image2: np.ndarray, share1: np.ndarray) -> np.ndarray:
@@ -157,8 +193,8 @@ def _mix(image1: np.ndarray, image2: np.ndarray, share1: np.ndarray) -> np.ndarr
     return cv2.blendLinear(image1, image2, weight, 1024 - weight)
 
 
-def _shrink(image: np.ndarray) -> np.ndarray:
-    return cv2.resize(image, [-(-side // CELL) for side in image.shape[1::-1]], interpolation=cv2.INTER_AREA)
+def _shrink(image: np.ndarray, cell: int) -> np.ndarray:
+    return cv2.resize(image, [-(-side // cell) for side in image.shape[1::-1]], interpolation=cv2.INTER_AREA)
 
 
 def _blur(plane: np.ndarray, sigma: float = 1.0) -> np.ndarray:

@@ -12,6 +12,7 @@ from films import blocks
 from benchmarks.interpolation import measure
 from mdflow import InputError, interpolate, track
 from mdflow.applications.inputs import open_predictor
+from mdflow.applications.interpolate import Interpolator
 from mdflow.applications.videos import at_rate, frame_rate
 from mdflow.commands import main
 from mdflow.data.decoding.video import Video
@@ -37,6 +38,26 @@ def test_type_and_channels_are_kept(kind, white, channels):
     made = interpolate(first, last)
     assert (made.dtype, made.shape) == (truth.dtype, truth.shape)
     assert cv2.PSNR(made, truth, white) > 30
+
+
+def flying(t: float, step: tuple[int, int]) -> tuple[np.ndarray, np.ndarray]:
+    """A bright, patterned ball before a dark ground at a time, and where it is."""
+    y, x = np.indices(WIDE.shape[:2])[..., :192] - np.array([60 + t * step[1], 70 + t * step[0]])[:, None, None]
+    ball = np.hypot(x, y) <= 12
+    return np.where(ball[..., None], 220 + 30 * np.sin([x / 2, y / 2, x / 3]).transpose(1, 2, 0), seen(0) / 2), ball
+
+
+@pytest.mark.parametrize(
+    ("step", "t", "is_exact"),
+    [((16, 0), 0.5, True), ((40, 0), 0.5, True), ((-12, 20), 0.25, True), ((16, 0), 0.5, False)],
+)
+def test_a_flying_ball_is_shown_once(step, t, is_exact):
+    (image1, before), (truth, now), (image2, after) = (flying(time, step) for time in (0, t, 1))
+    images = image1.astype(np.uint8), image2.astype(np.uint8)
+    flows = iter([np.float32(step) * before[..., None], -np.float32(step) * after[..., None]])
+    made = Interpolator(*images, lambda *_: next(flows))(t) if is_exact else interpolate(*images, t)
+    brighter = made - truth  # the ball is brighter than the ground by about 155
+    assert brighter[(before | after) & ~now].mean() < 15 and np.abs(brighter[now]).mean() < 15
 
 
 def test_16_bits_are_mixed_without_loss():
