@@ -74,6 +74,18 @@ def test_an_earlier_releases_list_of_clips_is_continued(clips, capsys):
     assert predict("clips", "-o", "out") == 0 and "3 were finished before" in capsys.readouterr().out
 
 
+def test_flow_beyond_the_gray_pictures_range_is_clipped_only_if_that_is_asked_for(clips, capsys, monkeypatch):
+    flows = iter([(3, 0), (3, -40), *[(3, -40)] * 4])
+    monkeypatch.setattr(
+        "mdflow.inference.outputs.writing.Following", lambda _: lambda *_: np.full((64, 96, 2), next(flows), np.float32)
+    )
+    assert predict("clips/a.mp4", "-o", "gray", "--format", "jpg") == 2
+    assert "reaches 40 px, but --format jpg holds 20" in capsys.readouterr().err
+    assert not (clips / "gray" / "flow_y_00002.jpg").exists()
+    assert predict("clips/a.mp4", "-o", "gray", "--format", "jpg", "--bound", "20", "--overwrite") == 0
+    assert not cv2.imread("gray/flow_y_00002.jpg").any()
+
+
 def test_the_gray_pictures_are_read_as_flow(clips):
     """By the steps of MMAction2's RawFrameDecode and of TSN's dataset: the template, x and y, counted from 1."""
     assert predict("clips/a.mp4", "-o", "flow") == 0

@@ -9,9 +9,22 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.io import write_image
+from mdflow.errors import InputError
 
 BOUND = 20.0
 """The displacement in pixels that is white, by common use."""
+
+STRAY = 64  # pixels of a frame that may lie beyond it, which is one block of a JPEG
+
+
+def require_within_bound(name: str, flow: np.ndarray, has_begun: bool) -> None:
+    """Raise InputError if BOUND would clip the flow (H,W,2) of a pair; `has_begun`: whether files were written."""
+    sizes = np.abs(flow).max(axis=2)
+    if np.count_nonzero(sizes > BOUND + 0.5) > STRAY:
+        raise InputError(
+            f"The flow of pair {name} reaches {sizes.max():.0f} px, but --format jpg holds {BOUND:g}. Give a larger "
+            f"--bound, or --bound {BOUND:g} to clip faster motion as dense_flow does{', and --overwrite' * has_begun}."
+        )
 
 
 def gray_levels(component: np.ndarray, bound: float) -> np.ndarray:

@@ -12,7 +12,8 @@ from mdflow.data.datasets.folders import entries
 from mdflow.data.reading.footage import Footage
 from mdflow.errors import InputError
 from mdflow.inference.outputs.disk import DiskUse, input_files, require_empty_folder
-from mdflow.inference.outputs.formats import MOTION, STACK, Outputs, open_results
+from mdflow.inference.outputs.formats import GRAY, MOTION, STACK, Outputs, open_results
+from mdflow.inference.outputs.gray_flow import require_within_bound
 from mdflow.inference.refiner.carrying import Following
 from mdflow.migrations.outputs import CLIPS, predict_files
 from mdflow.system.ownership import Layout, OutputFolder, own_folder
@@ -41,9 +42,7 @@ def write_pairs(
     if outputs.format != STACK:  # whose planes all have one size
         footage._on_other_size = lambda fault: tqdm.write(f"Warning: {fault}, so that pair is left out.", sys.stderr)
     with open_results(footage, folder.path, outputs) as results:
-        count = _predict(
-            footage, predictor, results, disk, outputs.both or outputs.format == MOTION, outputs.confidence
-        )
+        count = _predict(footage, predictor, results, disk, outputs)
     if not count and not footage.unreadable:
         raise InputError(f"{footage.source} has no pair of frames of the same size; crop or resize them.")
     for sentence in footage.unreadable:
@@ -51,11 +50,14 @@ def write_pairs(
     return count
 
 
-def _predict(footage: Footage, predictor: Any, results: Any, disk: DiskUse, both: bool, confidence: bool) -> int:
+def _predict(footage: Footage, predictor: Any, results: Any, disk: DiskUse, outputs: Outputs) -> int:
+    both, confidence = outputs.both or outputs.format == MOTION, outputs.confidence
     count, start, following = 0, 0.0, Following(predictor)
     for name, image1, image2 in tqdm(footage.pairs(), total=footage.pair_count, unit="pair", leave=False):
         found = predictor.both(image1, image2) if both or confidence else None
         flow = found.flow12 if found else following(image1, image2)
+        if outputs.format == GRAY and outputs.bound is None:
+            require_within_bound(f"'{name}' of {footage.source}", flow, has_begun=count > 0)
         if not count:
             disk.before_first_pair(image1[..., 0].size)
         if both:
