@@ -67,30 +67,17 @@ Image read_image(const std::string& path) {
 std::vector<Image> two_camera_frames(int) { throw std::runtime_error("A camera needs OpenCV; install it and build anew."); }
 #endif
 
-// How frames lie in the size that the file takes: in the middle, their edges repeated around them.
-struct Frame {
-    size_t height, width, top, left;
-
-    Frame(const ov::Shape& shape, const Image& image) : height(shape[2]), width(shape[3]) {
-        if (size_t(image.height) > height || size_t(image.width) > width)
-            throw std::runtime_error("The file takes frames of up to " + std::to_string(height) + "x" +
-                                     std::to_string(width) + "; export it with a larger --size.");
-        top = (height - image.height) / 2, left = (width - image.width) / 2;
-    }
-
-    ov::Tensor fill(const Image& image) const {
-        ov::Tensor tensor(ov::element::u8, {1, 3, height, width});
-        uint8_t* out = tensor.data<uint8_t>();
-        for (size_t c = 0; c < 3; ++c)
-            for (size_t y = 0; y < height; ++y)
-                for (size_t x = 0; x < width; ++x) {
-                    const int row = std::clamp(int(y) - int(top), 0, image.height - 1);
-                    const int column = std::clamp(int(x) - int(left), 0, image.width - 1);
-                    *out++ = image.pixels[3 * (size_t(row) * image.width + column) + c];
-                }
-        return tensor;
-    }
-};
+// An image as the file takes it, plane by plane.
+ov::Tensor as_tensor(const Image& image, const ov::Shape& shape) {
+    if (size_t(image.height) != shape[2] || size_t(image.width) != shape[3])
+        throw std::runtime_error("The file takes frames of " + std::to_string(shape[2]) + "x" + std::to_string(shape[3]) +
+                                 "; export it with your frames' --size.");
+    ov::Tensor tensor(ov::element::u8, shape);
+    uint8_t* out = tensor.data<uint8_t>();
+    for (size_t c = 0; c < 3; ++c)
+        for (size_t i = c; i < image.pixels.size(); i += 3) *out++ = image.pixels[i];
+    return tensor;
+}
 
 void write_flo(const std::string& path, const std::vector<float>& flow, int width, int height) {
     std::ofstream file(path, std::ios::binary);
@@ -130,10 +117,10 @@ int run(int count, char** arguments) {
 
     ov::Core core;
     ov::CompiledModel model = core.compile_model(arguments[1], "CPU", ov::hint::inference_precision(ov::element::f32));
-    const Frame frame(model.input("image1").get_shape(), frames[0]);
+    const ov::Shape shape = model.input("image1").get_shape();
     ov::InferRequest request = model.create_infer_request();
-    request.set_tensor("image1", frame.fill(frames[0]));
-    request.set_tensor("image2", frame.fill(frames[1]));
+    request.set_tensor("image1", as_tensor(frames[0], shape));
+    request.set_tensor("image2", as_tensor(frames[1], shape));
     request.infer();  // the first call prepares memory
     const auto begin = std::chrono::steady_clock::now();
     request.infer();
@@ -143,8 +130,7 @@ int run(int count, char** arguments) {
     std::vector<float> flow;
     for (int y = 0; y < height; ++y)
         for (int x = 0; x < width; ++x)
-            for (size_t c = 0; c < 2; ++c)
-                flow.push_back(planes[(c * frame.height + frame.top + y) * frame.width + frame.left + x]);
+            for (size_t c = 0; c < 2; ++c) flow.push_back(planes[(c * height + y) * width + x]);
     const std::string out = arguments[count - 1];
     write_flo(out + ".flo", flow, width, height);
     write_picture(out + ".ppm", flow, width, height);

@@ -9,6 +9,7 @@ INPUTS = ("image1", "image2")
 CORE_INPUTS, CORE_OUTPUT = ("frame_padded1", "frame_padded2"), "frame_flow"
 WHITE = {"uint8": 255.0, "float": 1.0}  # what stands for 1 in images of a type
 LONGEST_SIDE = "longest_side"  # in the metadata of a file for any size that has a limit
+STRIDE = "stride"  # in the metadata: the multiples to which the file pads its images
 
 HEAD = """
 <ir_version: 10, opset_import: ["": {opset}]>
@@ -71,4 +72,5 @@ def put_in_frame(core, stride: int, size: Size | None, kind: str):  # onnx is op
         core.graph.node.extend(nodes if node.op_type == "Network" else [node])
     core.graph.input.extend(frame.input)
     core.graph.output.extend(frame.output)
+    core.metadata_props.add(key=STRIDE, value=str(stride))
     return core

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from mdflow.data.decoding.arrays import rgb_arrays
-from mdflow.deployment.frame import INPUTS, LONGEST_SIDE, WHITE
+from mdflow.deployment.frame import INPUTS, LONGEST_SIDE, STRIDE, WHITE
 from mdflow.errors import InputError, missing
 from mdflow.inference.binned import BY_EXPORT, Watch
 from mdflow.inference.refiner.refinement import refine
@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from torch import Tensor
 
 _FIVE_LEVELS = 1024  # the longest side for which LadderFlow needs no more
+_USUAL_STRIDE = 64  # FastFlowNet's, for a file that does not state its own
 
 
 class ExportedNetwork(ABC):
@@ -73,10 +74,11 @@ class ExportedNetwork(ABC):
 class OnnxPredictor(ExportedNetwork):
     """A file of `mdflow export` or `mdflow quantize`, called as mdflow.Predictor is.
 
-    `size` is the (height, width) that the file takes, None for any; smaller images are padded to it. `threads` is
-    how many cores it uses, by default all that the process may use. With `refine` the flow is brought nearer to the
-    images behind the network (mdflow.inference.refiner.refinement). Raises InputError for a file that is no such
-    network, or without the extra export.
+    `size` is the (height, width) that the file takes, None for any. It also takes smaller images that the network
+    pads to the same multiples of its stride. `threads` is how many cores it uses, by default all that the process may
+    use. With `refine` the flow is brought nearer to the images behind the network
+    (mdflow.inference.refiner.refinement). Raises InputError for a file that is no such network, or without the extra
+    export.
     """
 
     def __init__(self, path: Path | str, threads: int = 0, refine: bool | int = False) -> None:
@@ -90,6 +92,7 @@ class OnnxPredictor(ExportedNetwork):
         self.size = (height, width) if isinstance(height, int) and isinstance(width, int) else None
         metadata = self.session.get_modelmeta().custom_metadata_map
         self._longest = int(metadata.get(LONGEST_SIDE, 0))
+        self._stride = int(metadata.get(STRIDE, _USUAL_STRIDE))
         self._fixed_levels = metadata.get("network") == "ladderflow" and not self.size and not self._longest
         with suppress(KeyError, TypeError, ValueError):  # another network, or a file that was made by other means
             self._binning = int(json.loads(metadata["options"])["binning"])
@@ -120,14 +123,21 @@ class OnnxPredictor(ExportedNetwork):
             )
 
     def _margins(self, height: int, width: int) -> tuple[tuple[int, int], tuple[int, int]]:
-        """How many rows above and below, columns left and right bring an image to the file's size."""
-        missing = [full - length for full, length in zip(self.size or (height, width), (height, width), strict=True)]
-        if min(missing) < 0:
-            raise InputError(
-                f"'{self.path}' takes images of up to {self.size[0]}x{self.size[1]}, got {height}x{width}; "
-                "export it with that --size, or with --dynamic."
-            )
-        return tuple((length // 2, length - length // 2) for length in missing)
+        """How many rows above and below, columns left and right bring an image to the file's size.
+
+        With the file's own padding they are PyTorch's. InputError if that cannot be, since more would change the flow.
+        """
+        margins, size = [], self.size or (height, width)
+        for full, length in zip(size, (height, width), strict=True):
+            own, needed = -full % self._stride, -length % self._stride
+            if length > full or length + needed != full + own:
+                raise InputError(
+                    f"'{self.path}' is for images of {size[0]}x{size[1]}, got {height}x{width}; "
+                    "export it with that --size, or with --dynamic."
+                )
+            before = needed // 2 - own // 2
+            margins.append((before, full - length - before))
+        return margins[0], margins[1]
 
 
 def open_session(path: Path, threads: int = 0):  # onnxruntime is optional: no type
@@ -156,5 +166,5 @@ def confined_cores() -> int:
 
     ONNX Runtime starts a thread for each core of the machine; two on one core take nearly twice the time of one.
     """
-    usable = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else 0
+    usable = os.process_cpu_count() or 0
     return usable if usable != os.cpu_count() else 0

@@ -100,15 +100,13 @@ def test_a_file_holds_weights_and_computes_the_places_of_pixels(exported):
     assert all(name.endswith(".weight") for name in large)
 
 
-def test_smaller_images_are_padded_and_larger_ones_refused(exported, scenes):
+def test_images_of_another_size_get_the_flow_of_pytorch_or_are_refused(exported, scenes):
     network, _, path = exported
-    images = [image[2:-1, 3:-4] for image in (scenes[0].image1, scenes[0].image2)]
-    margins = ((1, 2), (3, 4), (0, 0))
-    padded = [np.pad(image, margins, mode="edge") for image in images]
-    expected = Predictor(network)(*padded)[1:-2, 3:-4]
-    assert np.abs(OnnxPredictor(path)(*images) - expected).mean() < 1e-3
-    with pytest.raises(InputError, match=r"takes images of up to 60x70, got 61x70; export it with that --size"):
-        OnnxPredictor(path)(*np.zeros((2, 61, 70, 3), np.uint8))
+    images = [image[2:-1, 3:-2] for image in (scenes[0].image1, scenes[0].image2)]
+    assert np.abs(OnnxPredictor(path)(*images) - Predictor(network)(*images)).mean() < 1e-3
+    for height, width in ((61, 70), (60, 64)):
+        with pytest.raises(InputError, match=f"is for images of 60x70, got {height}x{width}; export it with that"):
+            OnnxPredictor(path)(*np.zeros((2, height, width, 3), np.uint8))
 
 
 def test_a_process_that_is_confined_to_one_core_starts_one_thread(exported, monkeypatch):
@@ -116,11 +114,11 @@ def test_a_process_that_is_confined_to_one_core_starts_one_thread(exported, monk
         return OnnxPredictor(exported[2]).session.get_session_options().intra_op_num_threads
 
     monkeypatch.setattr("os.cpu_count", lambda: 4)
-    monkeypatch.setattr("os.sched_getaffinity", lambda process: {2}, raising=False)
+    monkeypatch.setattr("os.process_cpu_count", lambda: 1)
     assert threads() == 1
-    monkeypatch.setattr("os.sched_getaffinity", lambda process: {0, 1, 2, 3}, raising=False)
+    monkeypatch.setattr("os.process_cpu_count", lambda: 4)
     assert threads() == 0
-    monkeypatch.delattr("os.sched_getaffinity")
+    monkeypatch.setattr("os.process_cpu_count", lambda: None)
     assert threads() == 0
 
 

@@ -54,9 +54,16 @@ def test_a_file_for_any_size_takes_every_size(tmp_path):
         assert np.array_equal(predictor(*images)[..., 0], np.ones(size, np.float32))
 
 
-def test_a_file_for_one_size_refuses_larger_images(tmp_path):
-    with pytest.raises(InputError, match="takes images of up to 16x16"):
-        OnnxPredictor(framed(tmp_path / "m.onnx", (16, 16)))(*np.zeros((2, 17, 16, 3), np.uint8))
+@pytest.mark.parametrize("height", [17, 8])
+def test_a_file_for_one_size_refuses_images_that_are_larger_or_would_get_more_padding(tmp_path, height):
+    with pytest.raises(InputError, match="is for images of 16x16"):
+        OnnxPredictor(framed(tmp_path / "m.onnx", (16, 16)))(*np.zeros((2, height, 16, 3), np.uint8))
+
+
+def test_slightly_smaller_images_are_padded_as_by_a_file_for_any_size(tmp_path):
+    images = np.random.default_rng(0).integers(0, 256, (2, 10, 17, 3), np.uint8)
+    fixed, free = (OnnxPredictor(framed(tmp_path / "m.onnx", size))(*images) for size in ((15, 22), None))
+    assert np.allclose(fixed, free, rtol=1e-6)
 
 
 def test_an_older_ladderflow_for_any_size_runs_large_frames_with_one_warning(tmp_path, caplog):
