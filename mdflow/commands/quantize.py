@@ -12,18 +12,21 @@ What to expect:
 import argparse
 import copy
 from pathlib import Path
+from typing import Any
+
+import numpy as np
 
 from mdflow.commands.binned import say_binning, warn
 from mdflow.commands.flags import add_option_argument, parse_size
 from mdflow.commands.predictor import STAGES, name_and_checkpoint, open_weights, stage_file
-from mdflow.commands.training import add_learning_arguments, build_config
+from mdflow.commands.training import add_learning_arguments, build_config, flags_of
 from mdflow.config import QuantizeConfig
-from mdflow.data.large_frames import part_of
 from mdflow.data.sample import Sample, spread
 from mdflow.deployment.calibration import calibrate, choose_floats, distance
 from mdflow.deployment.export import compare
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.deployment.profile import shares_of_modules
+from mdflow.distillation.asked import require_data
 from mdflow.errors import InputError
 from mdflow.inference.binned import unwatched
 from mdflow.inference.predictor import Predictor
@@ -37,6 +40,7 @@ from mdflow.system.ownership import Layout, OutputFolder
 from mdflow.system.storage import whole_file
 from mdflow.training import qat
 from mdflow.training.held_out import open_held_out
+from mdflow.training.request import Request
 from mdflow.training.runs.folder import open_run
 from mdflow.training.start import open_training_data
 
@@ -64,12 +68,12 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "-o", "--out", type=Path, required=True, metavar="DIR", help="output folder, one for all stages"
     )
-    crop, images = ("x".join(map(str, size)) for size in (QuantizeConfig().augment.crop, SIZE))
+    crop = "x".join(map(str, QuantizeConfig().augment.crop))
     parser.add_argument(
         "--size",
         type=parse_size,
         metavar="HxW",
-        help=f"training crop size for qat (default {crop}), or image size for int (default {images})",
+        help=f"training crop size for qat (default {crop}), or image size for int (default that of --data)",
     )
     add_learning_arguments(parser, QuantizeConfig)
 
@@ -92,6 +96,15 @@ def run(arguments: argparse.Namespace) -> None:
     print(f"Wrote {path}, {path.stat().st_size / 2**20:.2f} MiB.")
 
 
+def config_of(arguments: argparse.Namespace, **flags: Any) -> QuantizeConfig:
+    """The settings of a stage that learns from frames; InputError if none were named."""
+    config = build_config(QuantizeConfig, arguments, **flags)
+    request = Request(flags_of(arguments), file=arguments.config, overrides=arguments.set, resume=arguments.resume)
+    if arguments.stage != "qat" or not request.goes_on(config):
+        require_data(request)
+    return config
+
+
 def run_calibration(arguments: argparse.Namespace) -> None:
     """Write float.safetensors and calibration.safetensors; print what each convolution does to the flow."""
     name, checkpoint = name_and_checkpoint(arguments.network, arguments.checkpoint)
@@ -100,7 +113,7 @@ def run_calibration(arguments: argparse.Namespace) -> None:
         raise InputError(f"'{name}' has no convolutions to quantise; choose another network.")
     original = copy.deepcopy(network)
     fold_normalization(network)
-    samples = spread(open_training_data(build_config(QuantizeConfig, arguments)), arguments.pairs)
+    samples = spread(open_training_data(config_of(arguments)), arguments.pairs)
     say_binning(binning_of(network), (one.image1.shape[:2] for one in samples))
     print(f"Quantising each convolution of {name} alone, to measure its effect; this may take minutes.", flush=True)
     ranges, moved = calibrate(network, samples)
@@ -139,7 +152,7 @@ def shuffled(network: FlowNetwork) -> list[str]:
 
 def run_qat(arguments: argparse.Namespace) -> None:
     """Train the calibrated network to do as the float one does."""
-    config = build_config(QuantizeConfig, arguments, out=arguments.out / "qat")
+    config = config_of(arguments, out=arguments.out / "qat")
     teacher, learner = (stage_network(arguments, stage) for stage in ("float", "calibration"))
     dataset, held_out = open_training_data(config), open_held_out(config)
     say_binning(binning_of(learner), [dataset[0].image1.shape[:2]])
@@ -155,29 +168,26 @@ def run_integers(arguments: argparse.Namespace) -> None:
     size = tuple(arguments.size) if arguments.size else SIZE
     path = arguments.out / STAGES["int"]
     samples = spread(open_training_data(build_config(QuantizeConfig, arguments, data__synthetic__size=size)), COMPARED)
-    if not all(fits(one.image1.shape, size) for one in samples):
-        height, width = (max(one.image1.shape[axis] for one in samples) for axis in (0, 1))
+    largest = tuple(max(one.image1.shape[axis] for one in samples) for axis in (0, 1))
+    size = size if arguments.size else largest
+    if size != largest:
         warn(
-            f"The file will take images of up to {size[0]}x{size[1]}, but the data has larger ones, so it is checked "
-            f"on parts of them. For whole frames give --size {height}x{width}."
+            f"The file will take images of {size[0]}x{size[1]}, but the data has others, so it is checked on them "
+            f"cropped or padded. For the data's frames give --size {largest[0]}x{largest[1]}."
         )
     say_binning(binning_of(network), [size], "give --option binning=1, and otherwise your video's --size")
     with whole_file(path, ".onnx") as partial:
         partial.write_bytes(to_integer_onnx(network, size).SerializeToString())
         found = compare(network, partial, [_middle(one, size) for one in samples])
-    print(f"The integer model of {stage}, for images up to {size[0]}x{size[1]}, differs from its simulation by ")
+    print(f"The integer model of {stage}, for images of {size[0]}x{size[1]}, differs from its simulation by ")
     print(f"{found.largest:.2g} px at most, {found.mean:.2g} px on average.")
 
 
 def _middle(pair: Sample, size: tuple[int, ...]) -> Sample:
-    """As much of the middle of a pair as fits a size (height, width)."""
-    top, left = (max(pair.image1.shape[axis] - size[axis], 0) // 2 for axis in (0, 1))
-    return part_of(pair, top, left, *size)
-
-
-def fits(shape: tuple[int, ...], size: tuple[int, ...]) -> bool:
-    """Whether an image of a shape (height, width, ...) is no larger than a size (height, width)."""
-    return shape[0] <= size[0] and shape[1] <= size[1]
+    """The middle of a pair at a size (height, width), with its border repeated where it is smaller."""
+    sides = zip(pair.image1.shape, size, strict=False)
+    middle = np.ix_(*((np.arange(wanted) + (side - wanted) // 2).clip(0, side - 1) for side, wanted in sides))
+    return Sample(pair.name, pair.image1[middle], pair.image2[middle])
 
 
 def stage_network(arguments: argparse.Namespace, stage: str) -> FlowNetwork:

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 from mdflow.commands.flags import parse_size
-from mdflow.config import UNTRAINED, DistillConfig, RunConfig
+from mdflow.config import UNTRAINED, DistillConfig, QuantizeConfig, RunConfig
 from mdflow.distillation.recipe import row_of
 from mdflow.training.runs.folder import run_config
 
@@ -31,9 +31,9 @@ def add_training_arguments(parser: argparse.ArgumentParser, kind: type[RunConfig
 def add_learning_arguments(parser: argparse.ArgumentParser, kind: type[RunConfig]) -> None:
     """The flags of whatever learns: from which data, how long, by which settings."""
     defaults = kind()
-    sources = " ".join(defaults.data.sources)
+    sources = "" if kind in (DistillConfig, QuantizeConfig) else f" (default {' '.join(defaults.data.sources)})"
     parser.add_argument(
-        "--data", nargs="+", metavar="PATH", help=f"videos, folders, dataset roots, or synthetic (default {sources})"
+        "--data", nargs="+", metavar="PATH", help=f"videos, folders, dataset roots, or synthetic{sources}"
     )
     parser.add_argument(
         "--config",

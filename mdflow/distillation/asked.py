@@ -65,6 +65,12 @@ def read_request(request: Request) -> Asked:
     return Asked(request, base, config, typed, stored, of_last_role, resumed)
 
 
+def require_data(request: Request) -> None:
+    """Raise InputError unless a request names its data. A setting of the synthetic scenes names those."""
+    if not any(key.startswith(("data.sources", "data.synthetic.")) for key in request.typed()):
+        raise InputError("No video was given; give --data with your video or frames, or else --data synthetic.")
+
+
 def is_beaten(key: str, flags: Mapping[str, Any]) -> bool:
     """Whether a flag replaces a value that a file has for the turns of one role, as `batch_size` does for both."""
     role, found, name = key.partition("_turn.")

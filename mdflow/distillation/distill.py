@@ -8,7 +8,7 @@ from functools import partial
 from mdflow.config import UNTRAINED, DistillConfig
 from mdflow.data.io import write_image
 from mdflow.distillation import method, session
-from mdflow.distillation.asked import read_request
+from mdflow.distillation.asked import read_request, require_data
 from mdflow.distillation.binning import binning_of_turns, binning_role
 from mdflow.distillation.checks import require_inputs
 from mdflow.distillation.drive_search import Video, look_for_drive, open_video, travel_at
@@ -39,6 +39,8 @@ def run_distillation(request: Request) -> session.Trained:
     """Train, then write teacher.safetensors, student.safetensors and report.html into the run folder."""
     ranks.join()
     asked = read_request(request)
+    if not request.goes_on(asked.config):
+        require_data(asked.request)
     began, video = session.get_ready(asked.config, request), open_video(asked)
     plan = make_plan(asked, look_for_drive(video))
     warn_of_new_student(plan.starts)
@@ -54,8 +56,12 @@ def dry_run(request: Request) -> None:
     asked = read_request(request)
     if asked.resumed is not None:
         check_run(asked.config, resume=True)
+    elif not request.file:  # the plan of a config file is worth seeing without a video too
+        require_data(asked.request)
     session.get_ready(asked.config, request, download=False)
     try:
+        if asked.resumed is None:
+            require_data(asked.request)
         on_drive = look_for_drive(video := open_video(asked))
     except InputError as error:
         on_drive, video = False, None

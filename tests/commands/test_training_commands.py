@@ -170,7 +170,8 @@ def test_help_says_what_is_taken_where_nothing_is_given(verb, capsys):
     with pytest.raises(SystemExit):
         main([verb, "--help"])
     told = " ".join(capsys.readouterr().out.split())
-    for default in ("synthetic", "runs/run", "1000", "192x256", "shipped where" if verb == "distill" else "untrained"):
+    assert ("(default synthetic" in told) == (verb != "distill")
+    for default in ("runs/run", "1000", "192x256", "shipped where" if verb == "distill" else "untrained"):
         assert f"(default {default}" in told
 
 

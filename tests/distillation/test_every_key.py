@@ -170,7 +170,7 @@ def test_a_value_that_cannot_apply_is_refused_before_the_earlier_run_is_touched(
     before = {file: file.read_bytes() for file in tmp_path.rglob("*") if file.is_file()}
     with pytest.raises(InputError, match=words):
         planned(settings)
-    assert main(["distill", "--overwrite", *(f"--set={one}" for one in settings.split())]) != 0
+    assert main(["distill", "--data=synthetic", "--overwrite", *(f"--set={one}" for one in settings.split())]) != 0
     assert before == {file: file.read_bytes() for file in tmp_path.rglob("*") if file.is_file()}
 
 

@@ -220,3 +220,11 @@ def test_a_resumed_run_follows_its_stored_plan(tmp_path):
     (run / "plan.yaml").write_text(yaml.safe_dump(plan))
     config, (_, turn) = planned(f"out={run} steps=5", resume=True)
     assert (turn.steps, turn.config(config).optimiser.learning_rate) == (5, 0.125)
+
+
+@pytest.mark.parametrize("flags", ["", "--dry-run", "--resume", "--config my.yaml"])
+def test_a_run_without_a_video_is_refused(flags, tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "my.yaml").write_text("steps: 1")
+    assert main(f"distill -o run {flags}".split()) == 2
+    assert "give --data" in capsys.readouterr().err and not (tmp_path / "run").exists()

@@ -6,7 +6,7 @@ from torch import nn
 from toy import Pairs
 
 from mdflow.commands import main
-from mdflow.commands.quantize import QUANTIZED, fits
+from mdflow.commands.quantize import QUANTIZED
 from mdflow.deployment.calibration import calibrate
 from mdflow.kernels.native import without_kernels
 from mdflow.networks import create
@@ -278,15 +278,16 @@ def test_the_stages_follow_one_another(tmp_path, capsys, monkeypatch):
     }
 
 
-def test_the_integer_stage_names_its_size_and_is_checked_on_larger_data(tmp_path, capsys, monkeypatch):
+def test_the_integer_stage_has_the_size_of_the_data_unless_another_is_given(tmp_path, capsys, monkeypatch):
     monkeypatch.setattr("mdflow.deployment.calibration.distance", lambda *_: 0.0)
-    monkeypatch.setattr("mdflow.commands.quantize.SIZE", (64, 64))
     save_network(tmp_path / "start.safetensors", create("lightflow", width=0.1))
     command = ["quantize", "--network", f"lightflow={tmp_path / 'start.safetensors'}", "-o", str(tmp_path / "stages")]
     command += ["--data", "synthetic?length=1&size=[96,128]&texture_count=4", "--stage"]
     assert main([*command, "calibration", "--floats", "0"]) == 0 and main([*command, "int"]) == 0
+    assert "for images of 96x128" in capsys.readouterr().out
+    assert main([*command, "int", "--size", "64x192", "--overwrite"]) == 0
     said = capsys.readouterr()
-    assert "give --size 96x128" in said.err and "for images up to 64x64, differs from its simulation" in said.out
+    assert "give --size 96x128" in said.err and "for images of 64x192, differs from its simulation" in said.out
 
 
 def test_the_grids_are_those_of_integers_in_mixed_precision_too():
@@ -300,10 +301,10 @@ def test_the_grids_are_those_of_integers_in_mixed_precision_too():
         assert torch.equal(layer(x), expected)
 
 
-def test_an_image_fits_if_both_of_its_sides_do():
-    assert fits((448, 1024, 3), (448, 1024))
-    assert not fits((375, 1242, 3), (448, 1024))
-    assert not fits((500, 1000, 3), (448, 1024))
+@pytest.mark.parametrize("stage", ["calibration", "qat"])
+def test_a_stage_that_learns_from_frames_is_refused_without_any(tmp_path, capsys, stage):
+    assert main(["quantize", "--network", "lightflow", "--stage", stage, "-o", str(tmp_path / "stages")]) == 2
+    assert "give --data" in capsys.readouterr().err and not list(tmp_path.rglob("*.safetensors"))
 
 
 @pytest.mark.parametrize(
