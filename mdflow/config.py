@@ -428,6 +428,8 @@ class DistillConfig(RunConfig):
     """Whether FastFlowNet and RAFT start from the weights `roads` if the camera travels, unless `init` is given."""
     label_folder: Path | None = None
     """Folder of flow files, named as the frames, that are the pseudo-labels in place of a network's flow."""
+    check_labels: bool = True
+    """Whether those files are renumbered or refused if they do not fit their frames; false: each is used as named."""
     student_turn: dict[str, Any] = Field(default_factory=dict)
     """Values of the student's turns alone, named as in `plan.yaml`: `student_turn.iterations=8`."""
     teacher_turn: dict[str, Any] = Field(default_factory=dict)

@@ -23,6 +23,7 @@ from mdflow.system import ranks
 FORWARD, BACKWARD = {"flow", "flows", "forward", "fwd", "fw"}, {"backward", "bwd", "bw"}  # words beside a frame's name
 TRIED = 256  # pairs without a file before the first with one, after which the names are taken not to match
 BETTER = 0.9  # of the photometric error: files of other numbers that get below it are the ones meant
+UNCHECKED = " If the files are right, as fog or moving shadows can hide, give --set check_labels=false."
 
 Words = tuple[str, ...]
 
@@ -33,11 +34,12 @@ class FlowFiles:
     """The flow files below a folder, each named as the first frame of its pair; a video's frames count from 0.
 
     Of several clips each has a folder of its name. A word of BACKWARD in a path marks the flow from the second frame.
-    Words that all files have, such as "pred", do not count.
+    Words that all files have, such as "pred", do not count. Unless they `are_checked`, the files are not compared with
+    their frames.
     """
 
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
+    def __init__(self, folder: Path, are_checked: bool = True) -> None:
+        self.folder, self.are_checked = folder, are_checked
         self.files: dict[Words, list[Path]] = defaultdict(list)
         self.owners: dict[Path, str] = {}
         found = list(files_below(folder))
@@ -70,6 +72,9 @@ class FlowFiles:
         The pairs depend on the video alone, so that all ranks and a resumed run find the same.
         """
         pairs, ends = self.some_pairs(video), [video[0].name, video[len(video) - 1].name]
+        if not self.are_checked:
+            self.offsets = {False: 0, True: 0}
+            return
         self.offsets = {backward: self.offset_of(pairs, ends, backward) for backward in (False, True)}
         for backward, offset in self.offsets.items():
             files = f"The {'backward ' if backward else ''}flow files in '{self.folder}'"
@@ -77,7 +82,7 @@ class FlowFiles:
             if offset and ranks.number() == 0:
                 example = f"'{self.find(found[0].name, backward, offset)}' is taken for the pair {found[0].name}"
                 log.warning("%s are numbered %+d from their pairs' first frames, so %s.", files, offset, example)
-            refuse_faults(list(map(fault_of, found)), files, backward)
+            refuse_faults(list(map(fault_of, found)), files, backward, UNCHECKED)
 
     def some_pairs(self, video: Dataset) -> list[Sample]:
         """Up to CHECKED pairs with a file, from all over the video; InputError if there are none."""

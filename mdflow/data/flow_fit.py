@@ -94,12 +94,12 @@ def fault_of(pair: Sample) -> str | None:
     return None if own < CLEARLY * displaced else UNEXPLAINED
 
 
-def refuse_faults(faults: Sequence[str | None], files: str, backward: bool = False) -> None:
-    """Raise InputError if a third of the checked pairs have a fault; `files` names them at the sentence's start."""
+def refuse_faults(faults: Sequence[str | None], files: str, backward: bool = False, otherwise: str = "") -> None:
+    """Raise InputError if a third of the checked pairs have a fault; `files` and `otherwise` begin and end its text."""
     found = list(filter(None, faults))
     if found and 3 * len(found) >= len(faults):
         raise InputError(
             f"{files} do not fit their frames in {len(found)} of {len(faults)} checked pairs: {mode(found)}. "
             "Write the flow as (x to the right, y down) in its own pixels, from a pair's "
-            f"{'second' if backward else 'first'} frame to its other."
+            f"{'second' if backward else 'first'} frame to its other.{otherwise}"
         )

@@ -118,6 +118,15 @@ def test_flow_that_does_not_fit_its_frames_is_refused_with_the_cause(tmp_path, s
         FlowFiles(tmp_path).check(video)
 
 
+def test_files_that_are_refused_are_used_as_named_if_the_check_is_off(tmp_path):
+    video, flows = pan(SHAKY)
+    write_all(tmp_path, -flows, 0)
+    with pytest.raises(InputError, match="give --set check_labels=false"):
+        FlowFiles(tmp_path).check(video)
+    found = FlowFiles(tmp_path, are_checked=False).labelled(video, range(7))
+    assert np.array_equal([pair.flow12[0, 0] for pair in found], -flows)
+
+
 def test_the_true_flow_under_drifting_fog_is_taken_although_dis_follows_the_fog(tmp_path):
     scene = (texture(120, 200)[0].permute(1, 2, 0) * 40).numpy()
     fog = cv2.resize(np.random.default_rng(0).uniform(0, 210, (8, 12)), (200, 120), interpolation=cv2.INTER_CUBIC)

@@ -17,6 +17,7 @@ from mdflow.evaluation.validation import examiner_of
 from mdflow.training.runs.history import read_metrics
 
 pytestmark = pytest.mark.slow
+
 SMALL = ["augment.crop=64x64", "data.frame=64x64", "score_pairs=1"]
 
 
@@ -62,6 +63,15 @@ def test_the_network_that_is_named_learns_from_files_beside_the_frames(frames, r
     result = mdflow.distill(frames, "run", steps=2, labels=frames, settings=SMALL, **{role: Mine()})
     assert [path.stem for path in result.out.glob("*.safetensors")] == [role]
     assert set(read_metrics(result.out)) == {f"round1_{role}", f"round1_{role}/held-out"}
+
+
+def test_files_that_do_not_fit_are_learned_only_with_the_check_off(frames):
+    for frame in sorted(frames.iterdir())[:-1]:
+        mdflow.write_flow(frame.with_suffix(".flo"), np.full((*mdflow.read_image(frame).shape[:2], 2), [3, 0]))
+    with pytest.raises(mdflow.InputError, match="opposite way.*check_labels=false"):
+        mdflow.distill(frames, "run", steps=1, labels=frames, settings=SMALL, teacher=Mine())
+    settings = [*SMALL, "check_labels=false"]
+    assert mdflow.distill(frames, "run", steps=1, labels=frames, settings=settings, teacher=Mine()).network
 
 
 def test_both_show_their_arguments_and_can_be_sent_to_a_pool():

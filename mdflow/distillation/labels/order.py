@@ -25,7 +25,7 @@ class PairOrder:
     """
 
     def __init__(self, video: ForTraining, config: DistillConfig) -> None:
-        self.files = files = FlowFiles(config.label_folder) if config.label_folder else None
+        self.files = files = FlowFiles(config.label_folder, config.check_labels) if config.label_folder else None
         self.video, self.reading, self.local = video, threading.Lock(), threading.local()
         if not config.data.workers:  # no other thread reads, and a second decoder would keep its own frames
             self.local.video = video
