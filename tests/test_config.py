@@ -247,3 +247,10 @@ def test_yaml_that_means_mischief_is_refused(tmp_path, text):
 def test_a_seed_that_no_generator_takes_is_refused(seed):
     with pytest.raises(InputError, match="seed"):
         build(PretrainConfig, seed=seed)
+
+
+def test_a_source_with_options_needs_no_quotes_in_a_list():
+    config = build(PretrainConfig, None, ["data.held_out=[data/Sintel?render=final, clips , a?step=2&b=c:0.5]"])
+    assert config.data.held_out == ("data/Sintel?render=final", "clips", "a?step=2&b=c:0.5")
+    with pytest.raises(InputError, match="an item with commas or brackets stands in quotes"):
+        build(PretrainConfig, None, ["data.held_out=[Things?cameras=[left]]"])

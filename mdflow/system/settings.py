@@ -1,8 +1,10 @@
 """How settings are read and checked: defaults, a YAML file, then flags, then key.sub=value."""
 
+import re
 import sys
 from collections import Counter
 from collections.abc import Mapping
+from contextlib import suppress
 from functools import cache, lru_cache, reduce
 from itertools import chain
 from operator import getitem
@@ -37,6 +39,8 @@ NAME = "name"  # the setting of a group that a single word means
 # A date that is none is a ValueError, brackets by the thousand are a RecursionError.
 YAML_TROUBLE = (yaml.YAMLError, ValueError, RecursionError)
 _DEEPEST = 100  # lists and groups within each other; the parser's time grows with the square of it
+# An item of a list such as [Sintel?render=final], whose question mark PyYAML takes for the start of a key.
+_WITH_OPTIONS = re.compile(r"""(?<=[\[,]) *+([^\[\],'"?]++\?[^\[\],'"]*?) *(?=[,\]])""")
 
 # In place of pydantic's words, by its types of errors.
 MUST = {
@@ -209,10 +213,15 @@ def _composed(text: str) -> yaml.Node | None:
 
 def parse_value(override: str, text: str) -> Any:
     """The value of a key=value setting, in YAML's notation."""
-    try:
+    with suppress(*YAML_TROUBLE):
         return plain_yaml(text)
+    try:
+        return plain_yaml(_WITH_OPTIONS.sub(r"'\1'", text))
     except YAML_TROUBLE as error:
-        raise InputError(f"Cannot read the value in '{override}'; expected a number, a word or a [list].") from error
+        raise InputError(
+            f"Cannot read the value in '{override}'; expected a number, a word or a [list], in which an item with "
+            "commas or brackets stands in quotes."
+        ) from error
 
 
 def put(values: dict[str, Any], path: list[str], value: Any) -> None:
