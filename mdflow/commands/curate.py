@@ -2,7 +2,8 @@
 
 What it writes:
     For each clip, NAME.png shows in green what is kept, and NAME.json says why the rest is not. Motion is measured at a
-    width of 320 pixels. Slow dissolves, subtitles and unmarked interlacing go unnoticed.
+    width of 320 pixels, by DIS, and by the default preset where DIS loses it.
+    Slow dissolves, subtitles and unmarked interlacing go unnoticed.
 """
 
 import argparse

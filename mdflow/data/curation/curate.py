@@ -8,6 +8,7 @@ from pathlib import Path
 
 import numpy as np
 
+from mdflow.data.curation.matching import EXPLAINED
 from mdflow.data.curation.survey import REACH, Survey, survey_clip
 from mdflow.data.datasets.frames import open_clip
 from mdflow.errors import InputError
@@ -43,7 +44,7 @@ class Rules:
     same: float = 1.5
     still: float = 1 / 256
     blank: float = 2.0
-    cut: float = 0.45
+    cut: float = EXPLAINED
     cut_ratio: float = 2.5
     pause: float = 4.0
     border: float = 24.0

@@ -8,6 +8,7 @@ import cv2
 import numpy as np
 from tqdm import tqdm
 
+from mdflow.data.curation.matching import dis_flow, match
 from mdflow.data.curation.small_things import contrast_of, detailed, travel
 from mdflow.errors import InputError
 
@@ -49,10 +50,9 @@ def survey_clip(frames: Sequence[np.ndarray], same: float, blank: float) -> Surv
     """
     count = len(frames)
     survey = Survey(*(np.full(count, start) for start in (np.inf, 0.0, np.nan, 0.0, 0.0)))
-    flow_of = cv2.DISOpticalFlow_create(cv2.DISOPTICAL_FLOW_PRESET_FAST)
     distinct: deque[np.ndarray] = deque(maxlen=REACH)
     details: deque[np.ndarray] = deque(maxlen=REACH)  # of the same frames
-    seen = 0
+    seen, flow = 0, None
     for number, image in readable(frames, survey.unreadable):
         gray = cv2.cvtColor(image, cv2.COLOR_RGB2GRAY)
         if number % BORDER_EVERY == 0 or survey.brightest_row is None:
@@ -65,13 +65,12 @@ def survey_clip(frames: Sequence[np.ndarray], same: float, blank: float) -> Surv
             continue
         detail = detailed(gray)
         if distinct:
-            flow = flow_of.calc(distinct[-1], small, None)
+            flow, survey.residual[number] = match(distinct[-1], small, by_preset=True, last=flow)
             survey.motion[number] = _motion(flow, details[-1], detail, _CALM / REACH) * gray.shape[1]
             survey.change[number] = largest_change(distinct[-1], small)
-            survey.residual[number] = residual_of(distinct[-1], small, flow)
         if survey.change[number] >= same:
             if len(distinct) == REACH and seen % FAR_EVERY == 0:
-                far = _motion(flow_of.calc(distinct[0], small, None), details[0], detail, _CALM)
+                far = _motion(dis_flow(distinct[0], small), details[0], detail, _CALM)
                 # In REACH frames a quick thing may have left the range of the search.
                 survey.far_motion[number] = far if far >= _CALM else max(far, REACH * travel(details[-1], detail))
             distinct.append(small)
@@ -119,19 +118,6 @@ def fastest(flow: np.ndarray) -> float:
 def largest_change(before: np.ndarray, small: np.ndarray) -> float:
     """The gray levels by which the most changed 5×5 pixels of two small frames differ."""
     return float(cv2.blur(cv2.absdiff(before, small).astype(np.float32), (5, 5)).max())
-
-
-def residual_of(before: np.ndarray, small: np.ndarray, flow: np.ndarray) -> float:
-    """What the flow leaves of the difference of two small frames, as a share of the lesser of their contrasts."""
-    import torch  # here: footage is also read where there is no PyTorch (mdflow predict --onnx)
-
-    from mdflow.ops.geometry import warp
-
-    image, flow12 = torch.from_numpy(small).float()[None, None], torch.from_numpy(flow).permute(2, 0, 1)[None]
-    change = warp(image, flow12, padding="border")[0, 0].numpy() - before
-    # A flash or a change of exposure is no cut: it goes with the median.
-    contrast = max(min(contrast_of(before), contrast_of(small)), 1)
-    return float(np.abs(change - np.median(change)).mean() / contrast)
 
 
 def watch_borders(survey: Survey, gray: np.ndarray) -> None:

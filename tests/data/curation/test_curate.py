@@ -13,6 +13,7 @@ from mdflow.data import open_dataset
 from mdflow.data.curation.contact import COLOURS, KEPT, contact_sheet
 from mdflow.data.curation.curate import Rules, curate, is_cut, make_shot
 from mdflow.data.curation.curated import clip_names, extract
+from mdflow.data.curation.matching import match
 from mdflow.data.curation.survey import shrink, survey_clip
 from mdflow.data.io import read_image, write_image
 from mdflow.errors import InputError
@@ -64,6 +65,26 @@ def test_a_flash_and_a_change_of_exposure_are_no_cuts(clip):
     frames[10] = cv2.add(frames[10], np.full_like(frames[10], 30))
     frames[20:] = [cv2.subtract(frame, np.full_like(frame, 25)) for frame in frames[20:]]
     assert stretches(curate(clip(frames))) == [(0, 29)]
+
+
+@pytest.mark.parametrize("lower_half", [1, -1], ids=["a pan", "two layers"])
+def test_a_fast_sweep_is_no_cut(clip, lower_half):
+    """DIS loses both sweeps, and the second has no common shift either."""
+    upper, lower = (np.hstack([scene(seed + 9 * k, 1)[0] for k in range(12)]) for seed in (0, 1))
+    places = np.cumsum([0] + [6] * 6 + [45] * 5 + [6] * 6)
+    frames = [
+        np.vstack([upper[:, 500 + x :][:, :320], lower[:, 500 + lower_half * x :][:, :320]]) for x in places.tolist()
+    ]
+    curation = curate(clip([*frames, frames[0][::-1, ::-1].copy(), frames[1][::-1, ::-1].copy()]))
+    assert stretches(curation) == [(0, 17), (18, 19)] and len(curation.pairs) == 18
+
+
+def test_a_pan_that_goes_on_is_found_where_the_brightest_thing_leaves_the_frame():
+    wall = (100 + scene(0, 1)[0][..., 0].repeat(4, 1) / 12).astype(np.uint8)
+    wall[:, :80] = 250
+    before, after = wall[:, :320].copy(), wall[:, 80:400].copy()
+    found = match(before, after, last=np.full((HEIGHT, 320, 2), (-78, 0), np.float32))
+    assert found.residual < 0.2 and np.median(found.flow[..., 0]) == pytest.approx(-80, abs=1)
 
 
 def test_a_cut_stands_out_among_its_neighbours():
