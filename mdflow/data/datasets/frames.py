@@ -2,6 +2,7 @@
 
 import logging
 import re
+from collections.abc import Sequence
 from itertools import pairwise
 from pathlib import Path
 
@@ -13,8 +14,8 @@ from mdflow.data.decoding.levels import say_once
 from mdflow.data.decoding.stacks import STACK_SUFFIXES, Stack
 from mdflow.data.decoding.video import Video
 from mdflow.data.sequences.beside import is_beside
-from mdflow.data.sequences.films import Film, arrange, listed
-from mdflow.data.sequences.paired import Pair, counterparts, paired, unrelated_among
+from mdflow.data.sequences.films import Film, Films, arrange, listed
+from mdflow.data.sequences.paired import Pair, as_pairs, counterparts, paired, unrelated_among
 from mdflow.data.sequences.stills import ImageFiles
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
@@ -82,13 +83,22 @@ def _pairs_of(root: Path, films: list[Film], step: int) -> list[Pair]:
     return pairs + following
 
 
-def say_if_paired(root: Path, folders: list[Path]) -> None:
-    """Warn where folders that are about to be read as videos hold first and second frames."""
-    if two := next(paired([film for folder in folders for film in arrange(list_images(folder)).films]), None):
-        say_once(
-            f"{root}: {_in_words(root, counterparts(*two)[0])} look like a pair, but here they are read as frames of "
-            "two videos, whose pictures may be unrelated; give each pair a folder of its own."
-        )
+def films_in(folders: Sequence[Path]) -> Films:
+    """The films in some folders, where first and second frames that are named as two videos make pairs."""
+    found = [arrange(list_images(folder)) for folder in folders]
+    films = [film for one in found for film in one.films]
+    return as_pairs(Films(films, [image for one in found for image in one.left_out]))
+
+
+def refuse_paired(folders: Sequence[Path]) -> None:
+    """Raise InputError where folders that are about to be read as a video each hold first and second frames."""
+    for two in paired([film for folder in folders for film in arrange(list_images(folder)).films]):
+        one, other = counterparts(*two)[0]
+        if one.parent != other.parent:
+            raise InputError(
+                f"{one} and {other} are a pair, so their folders are no videos. Put both into one folder as 1_a and "
+                "1_b, and so on; or give `predict` or --data a folder that holds only these two folders."
+            )
 
 
 def _in_words(root: Path, pair: Pair) -> str:
@@ -131,7 +141,7 @@ class FrameFolder(ImageFiles):
     """The images of one folder by number, as a Video gives its frames."""
 
     def __init__(self, path: Path):
-        self.path, self.films = path, arrange(list_images(path))
+        self.path, self.films = path, films_in([path])
         super().__init__(self.films.images)
         if not self.paths:
             raise InputError(f"{path} holds no image; expected a folder of frames.")

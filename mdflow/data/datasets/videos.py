@@ -9,7 +9,7 @@ import numpy as np
 
 from mdflow.data.curation.curate import curate as curate_clip
 from mdflow.data.datasets.folders import entries, folders_below, is_film, list_folders, list_images, natural
-from mdflow.data.datasets.frames import FrameFolder, open_clip, say_if_paired
+from mdflow.data.datasets.frames import FrameFolder, open_clip, refuse_paired
 from mdflow.data.datasets.left_out import frames_beside_videos, say_left_out
 from mdflow.data.decoding.levels import say_once
 from mdflow.data.decoding.stacks import Stack, stacks_among
@@ -64,7 +64,7 @@ class Videos:
         folders = frames_beside_videos(self.root) if frames else []
         if frames:
             say_left_out(self.root, [self.root, *videos, *folders])
-            say_if_paired(self.root, folders)
+            refuse_paired(folders)
         for path in videos + folders:
             try:
                 self.clips.append(curated_clip(path) if curate else whole_clip(path, step))

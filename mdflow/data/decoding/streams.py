@@ -1,13 +1,13 @@
 """The film in a video file: its stream, packets and frames as FFmpeg gives them (PyAV)."""
 
 import errno
-import struct
 from collections.abc import Iterator
 from pathlib import Path
 
 import av
 from av.stream import Disposition
 
+from mdflow.data.decoding.cut_off import lacks_index
 from mdflow.data.decoding.endings import VIDEO_ENDINGS
 from mdflow.data.limits import MOST_PIXELS, SHRINK, TOO_MANY_PIXELS, check_pixels
 from mdflow.errors import InputError
@@ -17,7 +17,6 @@ from mdflow.errors import InputError
 CONTAINERS = ",".join(VIDEO_ENDINGS)
 
 BESIDE = Disposition.attached_pic | Disposition.timed_thumbnails | Disposition.still_image | Disposition.dependent
-BOXES = 100  # kinds of them that a file has at most, or else it is another thing
 # FFmpeg decodes a few frames to learn about a stream. This keeps it from doing so far beyond the limit.
 PROBING = {"max_pixels": str(MOST_PIXELS * 9 // 8)}
 STILLS = ("mjpeg", "png", "bmp", "gif", "webp", "tiff")
@@ -63,26 +62,6 @@ def open_file(path: Path, options: dict[str, str]) -> av.container.InputContaine
     # Threads do not survive a fork: freeing a decoder or converter in a loader's worker would wait for ever.
     film(container).cctx.thread_count = 1
     return container
-
-
-def lacks_index(path: Path) -> bool:
-    """Whether a file is an MP4 or MOV without its `moov` box, which a camera writes when a recording ends."""
-    boxes: set[bytes] = set()
-    try:
-        with path.open("rb") as file:
-            size = file.seek(0, 2)
-            place = file.seek(0)
-            while place + 8 <= size and len(boxes) < BOXES:
-                length, kind = struct.unpack(">I4s", file.read(8))
-                if length == 1:  # a box beyond 4 GB has its length behind its name
-                    (length,) = struct.unpack(">Q", file.read(8).ljust(8, b"\0"))
-                boxes.add(kind)
-                if length < 8:  # up to the end of the file
-                    break
-                place = file.seek(place + length)
-    except OSError:
-        return False
-    return b"mdat" in boxes and b"moov" not in boxes
 
 
 def film(container: av.container.InputContainer) -> av.VideoStream:

@@ -6,7 +6,7 @@ from os.path import commonpath
 from pathlib import Path
 
 from mdflow.data.datasets.folders import is_image, list_images
-from mdflow.data.datasets.frames import clip_folders, folders_of_frames, frames_below, say_if_paired
+from mdflow.data.datasets.frames import clip_folders, folders_of_frames, frames_below, refuse_paired
 from mdflow.data.datasets.known import LABELLED, known_layout
 from mdflow.data.datasets.left_out import frames_beside_videos, say_left_out, say_written
 from mdflow.data.datasets.videos import list_videos, videos_below
@@ -36,8 +36,8 @@ def clips_of(source: Path) -> list[Path]:
         say_written(source)
         raise InputError(f"{source} holds no video and no image; expected videos or frames.")
     if source.is_dir():
+        refuse_paired(folders)
         say_left_out(source, folders + videos)
-        say_if_paired(source, folders)
     return folders + videos
 
 
@@ -46,6 +46,7 @@ def clips_among(paths: Sequence[Path]) -> dict[str, Path]:
     if len(paths) > 1:
         films = all(path.is_dir() or (path.is_file() and (not is_image(path) or is_stack(path))) for path in paths)
         clips, folder = list(paths) if films else [], Path(commonpath([full_path(path).parent for path in paths]))
+        refuse_paired([clip for clip in clips if clip.is_dir()])
     else:
         clips, folder = clips_in(paths[0]), paths[0]
     return dict(zip(clip_names(clips, folder), clips, strict=True))

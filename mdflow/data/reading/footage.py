@@ -1,6 +1,7 @@
 """Frames in order, from images, a folder or a video: one at a time, so that their number costs no memory."""
 
 import re
+import shlex
 import sys
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence
@@ -8,14 +9,18 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import groupby
+from math import lcm
 from os.path import commonpath
 from pathlib import Path
 from typing import NamedTuple
 
 import numpy as np
 
-from mdflow.data.datasets.folders import entries, is_image, list_folders, list_images, natural, of_system
+from mdflow.data.datasets.folders import entries, is_image, list_folders, natural, of_system
+from mdflow.data.datasets.frames import films_in, frames_below, refuse_paired
 from mdflow.data.datasets.left_out import say_left_out
+from mdflow.data.datasets.videos import videos_below
+from mdflow.data.decoding.cut_off import is_cut_off
 from mdflow.data.decoding.damage import refuse_stranger
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES
 from mdflow.data.decoding.stacks import Stack, is_stack
@@ -24,6 +29,7 @@ from mdflow.data.decoding.video import Video
 from mdflow.data.limits import folder_entries
 from mdflow.data.reading.choice import Choice, frames_before
 from mdflow.data.sequences.films import Films, arrange, listed
+from mdflow.data.sequences.paired import as_pairs
 from mdflow.data.sequences.stills import ImageFiles
 from mdflow.errors import InputError
 from mdflow.system.paths import at_home
@@ -62,6 +68,7 @@ class Footage:
     notes: list[str] = field(default_factory=list)
     choice: Choice = field(default_factory=Choice)
     numbers: Sequence[int] = range(sys.maxsize)
+    has_double_frames: bool = field(default=False, init=False)  # whether no pair is meant to begin at a second frame
     timing: Timing = field(default_factory=Timing, init=False)
     # If it is set, it is told of each pair across a change of size, and that pair is left out in place of an error.
     _on_other_size: Callable[[str], None] | None = field(default=None, init=False, repr=False, compare=False)
@@ -97,7 +104,7 @@ class Footage:
         return (self.frames.seconds - self.frames.seconds[0]) / self.gap
 
     def _timing_of(self, number: int) -> Timing:
-        first, every = self.choice.first, self.choice.every
+        first, every = self.choice.first, lcm(self.choice.every, 1 + self.has_double_frames)
         since, lasted = self.ticks[[number, number + self.choice.step]] - self.ticks[[first, number]]
         place = (self.numbers[number] - self.numbers[first]) // every
         return Timing(place, round(since / every), since * self.gap, lasted * self.gap)
@@ -193,9 +200,13 @@ def expanded(path: Path) -> list[Path]:
 
 
 def _open_folder(folder: Path) -> Footage:
-    """The films of a folder's images."""
-    films = arrange(list_images(folder))
+    """The films of a folder's images, or the pairs of its folders of first and second frames."""
+    films = films_in([folder])
     folders, files = list_folders(folder), sorted(path for path in entries(folder) if path.is_file())
+    if not films.images and (below := films_in(inner := frames_below(folder))).pairs:
+        if videos_below(folder):
+            refuse_paired(inner)
+        return _footage_of(str(folder), below)
     if not films.images and folders:
         raise InputError(f"{folder} holds folders and no frame of its own; give one of them, such as {folders[0]}.")
     if not films.images and files:
@@ -217,7 +228,7 @@ def _open_images(paths: Sequence[Path]) -> Footage:
     paths = [path for path in paths if path not in strange]
     refuse_stacks(paths)
     if len(paths) > 2 and listing:
-        footage = _footage_of(str(paths[0].parent), arrange(paths))
+        footage = _footage_of(str(paths[0].parent), as_pairs(arrange(paths)))
         if strange:
             footage.notes.append(f"Left out {listed(strange)}: not images.")
         if paths != sorted(paths, key=natural):
@@ -255,9 +266,11 @@ def letters(path: Path) -> str:
 def _footage_of(source: str, films: Films) -> Footage:
     """The films as one footage, one after the other."""
     images = films.images
-    return Footage(
+    footage = Footage(
         source, names_of(images), ImageFiles(images), starts=films.starts, notes=films.notes, numbers=films.numbers
     )
+    footage.has_double_frames = len(images) == 2 * films.pairs
+    return footage
 
 
 def names_of(images: Sequence[Path]) -> list[str]:
@@ -286,6 +299,12 @@ def _open_stack(path: Path) -> Footage:
 def _open_video(path: Path) -> Footage:
     # Frames are asked for in order: none need be remembered for later, and memory stays flat.
     video = Video(path, remembered=0)
+    if is_cut_off(path):
+        remux = shlex.join(["ffmpeg", "-i", str(path), "-c", "copy", f"part{path.suffix}"])
+        raise InputError(
+            f"{path} is cut off after {len(video)} frames: it is shorter than its header says. Copy it again, or "
+            f"keep what is there by `{remux}`."
+        )
     duration = float(video.seconds[-1] - video.seconds[0])
     rate = (len(video) - 1) / duration if duration > 0 else None
     notes = [f"{path.name}: {note}." for note in video.notes() if "square" in note]  # which would falsify lengths

@@ -29,10 +29,14 @@ class Film:
 
 @dataclass(frozen=True)
 class Films:
-    """The films that images are of, and the images that are no frames."""
+    """The films that images are of, and the images that are no frames.
+
+    pairs: how many of the films, from the first on, are a first frame with its counterparts, as 1_a with 1_b.
+    """
 
     films: list[Film]
     left_out: list[Path]
+    pairs: int = 0
 
     @property
     def images(self) -> list[Path]:
@@ -64,7 +68,11 @@ class Films:
     def notes(self) -> list[str]:
         """A sentence for whatever a person would want to know: what is left out, several films, missing frames."""
         notes = [f"Left out {listed(self.left_out)}: does not look like a frame of the video."] if self.left_out else []
-        if len(self.films) > 1:
+        if self.pairs:
+            one, other = self.films[0].images[:2]
+            names = [image.relative_to(commonpath([one, other])).as_posix() for image in (one, other)]
+            notes.append(f"The images are pairs, not videos: {' and '.join(names)} are read as one, and so on.")
+        elif len(self.films) > 1:
             ends = [f"{film.images[0].stem} to {film.images[-1].stem}" for film in self.films]
             notes.append(
                 f"Judging by their names, the frames belong to {len(self.films)} videos, kept apart: {listed(ends)}."

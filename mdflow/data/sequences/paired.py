@@ -8,24 +8,53 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from pathlib import Path
+from typing import NamedTuple
 
 import cv2
 import numpy as np
 
+from mdflow.data.curation.matching import dis_flow, fast_match, warped
 from mdflow.data.curation.survey import SMALLEST, shrink
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.data.io import read_picture
-from mdflow.data.sequences.films import Film
+from mdflow.data.sequences.films import Film, Films
 from mdflow.data.sequences.names import COUNTERS, IN_WORDS, in_order, read_name
 from mdflow.errors import InputError
-from mdflow.ops.arrays import pixel_grid
 
 Pair = tuple[Path, Path]
 
 UNRELATED = 0.7  # of `mismatch`: frames of video have up to 0.3, of particles 0.65, unrelated pictures about 0.9
 # Counterparts stay below so many times the mismatch of neighbours; the second where only names raise the suspicion.
 CLOSER, MUCH_CLOSER = 0.75, 0.5
+STILL = 0.05  # pixels of motion below which two sequences are versions of one video
 MOST_SIBLINGS, MOST_COMPARED = 8, 12  # sequences side by side, and comparisons of two, so that opening stays quick
+CAMERAS = {"left", "right", "l", "r", "cam", "camera", "view"}  # words that tell the videos of a rig apart
+
+
+class Likeness(NamedTuple):
+    """What flow leaves of the difference of two images, as a share of their contrast, and its mean length."""
+
+    mismatch: float
+    motion: float
+
+
+UNKNOWN = Likeness(np.nan, np.nan)
+
+
+def as_pairs(found: Films) -> Films:
+    """The films, with a short one for each first frame and its counterparts where two or more of them are `paired`."""
+    twos = list(paired(found.films))
+    if not twos:
+        return found
+    following = dict(pair for two in twos for pair in counterparts(*two))
+    seconds, taken = set(following.values()), [film for two in twos for film in two]
+    short = []
+    for images in ([image] for image in following if image not in seconds):
+        while images[-1] in following:
+            images.append(following[images[-1]])
+        short.append(Film(images, list(range(len(images)))))
+    alone = [image for film in taken for image in film.images if image not in following and image not in seconds]
+    return Films([*short, *(film for film in found.films if film not in taken)], [*found.left_out, *alone], len(short))
 
 
 def paired(films: Sequence[Film]) -> Iterator[tuple[Film, Film]]:
@@ -38,11 +67,36 @@ def paired(films: Sequence[Film]) -> Iterator[tuple[Film, Film]]:
         one, other = pairs[0]
         names = (one.stem, other.stem) if one.parent == other.parent else (one.parent.name, other.parent.name)
         if names not in verdicts and len(verdicts) < MOST_COMPARED:
-            along = np.median(mismatches(list(pairwise(first.images))))
-            share = CLOSER if along > UNRELATED else MUCH_CLOSER if all(map(names_a_frame, names)) else 0
-            verdicts[names] = bool(share and np.median(mismatches(pairs)) < share * along)
+            verdicts[names] = are_pairs(names, first, pairs)
         if verdicts.get(names):
             yield first, second
+
+
+def are_pairs(names: tuple[str, str], first: Film, pairs: Sequence[Pair]) -> bool:
+    """Whether the images of a sequence go with their counterparts rather than with each other.
+
+    `names`: of a first image and its counterpart, or of their folders.
+    """
+    words = [set(re.findall(r"[a-z]+\d*", name.lower())) for name in names]
+    differing = {word.rstrip("0123456789") for word in words[0] ^ words[1]}
+    if differing and differing <= CAMERAS:
+        return False
+    along = usual(list(pairwise(first.images)))
+    if are_exposures(*names):
+        # Particles can be too small or too fast for these comparisons, and then the names decide.
+        across = usual(pairs)
+        return along.mismatch > UNRELATED or (across.mismatch <= UNRELATED and across.motion < CLOSER * along.motion)
+    if along.mismatch > UNRELATED:
+        return usual(pairs).mismatch < CLOSER * along.mismatch
+    if not all(map(names_a_frame, names)):
+        return False
+    across = usual(pairs)
+    return across.mismatch < MUCH_CLOSER * along.mismatch and across.motion > STILL
+
+
+def are_exposures(name1: str, name2: str) -> bool:
+    """Whether two names are those of a PIV camera's double frame: 001_a and 001_b, or 001.LA and 001.LB."""
+    return bool(re.search(r"\d[\W_]*[lr]?a$", name1.lower())) and name2.lower() == name1.lower()[:-1] + "b"
 
 
 def neighbours(films: Sequence[Film]) -> Iterator[tuple[Film, Film]]:
@@ -82,7 +136,7 @@ def counterparts(first: Film, second: Film) -> list[Pair]:
 
 def unrelated_among(pairs: Sequence[Pair]) -> Pair | None:
     """A pair of unrelated pictures, if half of those looked at are such."""
-    found = [pair for pair in some_of(pairs) if mismatch(*pair) > UNRELATED]
+    found = [pair for pair in some_of(pairs) if likeness(*pair).mismatch > UNRELATED]
     return found[0] if len(found) > 1 else None
 
 
@@ -92,24 +146,25 @@ def some_of(pairs: Sequence[Pair]) -> list[Pair]:
     return [pairs[place] for place in sorted(places) if place < len(pairs)]
 
 
-def mismatches(pairs: Sequence[Pair]) -> list[float]:
-    """Those of some of the pairs that can be judged; NaN alone if none can."""
-    return [one for one in (mismatch(*pair) for pair in some_of(pairs)) if not np.isnan(one)] or [np.nan]
+def usual(pairs: Sequence[Pair]) -> Likeness:
+    """The medians over some of the pairs that can be judged; NaN if none can."""
+    found = [one for one in (likeness(*pair) for pair in some_of(pairs)) if not np.isnan(one.mismatch)]
+    return Likeness(*np.median(found or [UNKNOWN], axis=0))
 
 
-def mismatch(file1: Path, file2: Path) -> float:
-    """What flow leaves of the difference of two images, as a share of their contrast; NaN if they cannot be judged."""
+def likeness(file1: Path, file2: Path) -> Likeness:
+    """How two images go together; NaN if they cannot be judged."""
     try:
         images = rgb_arrays(read_picture(file1), read_picture(file2))
     except InputError:  # said when its turn comes
-        return np.nan
+        return UNKNOWN
     if min(images[0].shape[:2]) < SMALLEST:
-        return np.nan
+        return UNKNOWN
     if images[0].shape != images[1].shape:
-        return 1.0
+        return Likeness(1.0, np.nan)
     one, other = (cv2.blur(shrink(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY)), (3, 3)) for image in images)
-    places = pixel_grid(one.shape)
-    flow = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_FAST).calc(one, other, np.zeros_like(places))
-    columns, rows = cv2.split(places + flow)
-    warped = cv2.remap(other, columns, rows, cv2.INTER_LINEAR, borderMode=cv2.BORDER_REPLICATE)
-    return float(np.std(warped.astype(np.float32) - one) / max(np.hypot(one.std(), other.std()), 4))
+    flow = dis_flow(one, other)
+    left = float(np.std(warped(other, flow).astype(np.float32) - one) / max(np.hypot(one.std(), other.std()), 4))
+    if left > UNRELATED and (fast := fast_match(one, other)):
+        flow, left = fast
+    return Likeness(left, float(np.linalg.norm(flow, axis=2).mean()))

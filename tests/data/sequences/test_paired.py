@@ -4,8 +4,10 @@ import cv2
 import numpy as np
 import pytest
 
-from mdflow.data import open_dataset
-from mdflow.data.reading.clips import clips_of
+from mdflow import InputError, open_dataset, read_flow
+from mdflow.commands import main
+from mdflow.data.reading.clips import clips_among, clips_of
+from mdflow.data.reading.footage import open_footage
 
 
 def write(path, scene, shift):
@@ -57,8 +59,61 @@ def test_pairs_that_are_numbered_through_are_said_to_be_unrelated(tmp_path, capl
     assert "look unrelated" in caplog.text
 
 
-def test_what_reads_only_videos_warns_of_pairs(tmp_path, caplog):
+def test_what_reads_only_videos_refuses_folders_of_first_and_second_frames(tmp_path):
     for number in range(6):
         write(tmp_path / f"img{number % 2 + 1}" / str(number // 2), number // 2, number % 2)
-    clips_of(tmp_path)
-    assert "img1/0.png and img2/0.png look like a pair" in caplog.text
+    for refusing in (lambda: clips_of(tmp_path), lambda: clips_among([tmp_path / "img1", tmp_path / "img2"])):
+        with pytest.raises(InputError, match=r"img1.0\.png and .*img2.0\.png are a pair"):
+            refusing()
+
+
+@pytest.mark.parametrize(
+    "names", [("run_{}_a", "run_{}_b"), ("{}A", "{}B"), ("{}_prev", "{}_next"), ("img1/{}", "img2/{}")]
+)
+def test_predict_gives_the_flow_from_each_first_frame_to_its_second(tmp_path, names, capsys):
+    for scene in range(4):
+        for place, name in enumerate(names):
+            write(tmp_path / "in" / name.format(scene), scene, 4 * place)
+    assert main(["predict", str(tmp_path / "in"), "--network", "dis", "-o", str(tmp_path / "out")]) == 0
+    assert "are pairs, not videos" in capsys.readouterr().out
+    flows = [read_flow(tmp_path / "out" / "flow" / f"{names[0].format(scene)}.flo")[0] for scene in range(4)]
+    assert len(list(tmp_path.rglob("*.flo"))) == 4
+    assert np.median(flows, axis=(1, 2)) == pytest.approx(np.tile([-4, 0], (4, 1)), abs=0.2)
+
+
+@pytest.mark.parametrize(
+    ("scenes", "shifts", "firsts"),
+    [
+        ((0, 0, 0, 0, 0, 0), (0, 2, 8, 10, 16, 18), "0_a 1_a 2_a"),
+        ((0, 1, 2, 3, 4, 5), (0, 0, 0, 0, 0, 0), "0_a 1_a 2_a"),
+        ((0, 0, 0, 0, 0, 0), (0, 8, 2, 10, 4, 12), "0_a 1_a 0_b 1_b"),
+        ((0, 1, 0, 1, 0, 1), (0, 0, 3, 3, 6, 6), "0_a 1_a 0_b 1_b"),
+    ],
+    ids=["slow stream", "too fast to tell", "two cameras", "two scenes"],
+)
+def test_double_frames_are_told_from_two_videos(tmp_path, scenes, shifts, firsts):
+    for number, (scene, shift) in enumerate(zip(scenes, shifts, strict=True)):
+        write(tmp_path / f"{number // 2}_{'ab'[number % 2]}", scene, shift)
+    for inputs in ([tmp_path], sorted(tmp_path.iterdir())):
+        assert [name for name, *_ in open_footage(inputs).pairs()] == firsts.split()
+
+
+def test_double_frames_are_counted_by_their_pairs_and_one_without_its_second_is_named(tmp_path):
+    for number in range(7):
+        write(tmp_path / f"{number // 2}_{'ab'[number % 2]}", number // 2, number % 2)
+    footage = open_footage([tmp_path])
+    assert [footage.timing.place for _ in footage.pairs()] == [0, 1, 2] and "3_a.png" in footage.notes[0]
+
+
+def test_the_cameras_of_a_rig_are_no_pairs_however_fast_it_moves(tmp_path):
+    for number in range(8):
+        write(tmp_path / f"{('left', 'right')[number % 2]}_{number // 2}", number // 2, number % 2)
+    assert open_footage([tmp_path]).pair_count == 6
+
+
+def test_fast_motion_is_not_called_unrelated(tmp_path, caplog):
+    scene = cv2.GaussianBlur(np.random.default_rng(0).integers(0, 256, (192, 900), np.uint8), (0, 0), 2)
+    for number in range(7):
+        cv2.imwrite(str(tmp_path / f"{number}.png"), scene[:, 90 * number :][:, :320])
+    open_dataset(tmp_path)
+    assert not caplog.text
