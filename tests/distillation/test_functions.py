@@ -68,7 +68,7 @@ def test_the_network_that_is_named_learns_from_files_beside_the_frames(frames, r
 def test_files_that_do_not_fit_are_learned_only_with_the_check_off(frames):
     for frame in sorted(frames.iterdir())[:-1]:
         mdflow.write_flow(frame.with_suffix(".flo"), np.full((*mdflow.read_image(frame).shape[:2], 2), [3, 0]))
-    with pytest.raises(mdflow.InputError, match="opposite way.*check_labels=false"):
+    with pytest.raises(mdflow.InputError, match=r"opposite way.*check_labels=false"):
         mdflow.distill(frames, "run", steps=1, labels=frames, settings=SMALL, teacher=Mine())
     settings = [*SMALL, "check_labels=false"]
     assert mdflow.distill(frames, "run", steps=1, labels=frames, settings=settings, teacher=Mine()).network
