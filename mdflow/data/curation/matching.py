@@ -26,7 +26,7 @@ class Match(NamedTuple):
     residual: float
 
 
-def match(before: np.ndarray, after: np.ndarray, by_preset: bool = False, last: np.ndarray | None = None) -> Match:
+def match(before: np.ndarray, after: np.ndarray, *, by_preset: bool = False, last: np.ndarray | None = None) -> Match:
     """DIS's match of two frames (H,W) uint8, or that of `fast_match` if only that explains them."""
     flow = dis_flow(before, after)
     residual = _residual(before, warped(after, flow), min(contrast_of(before), contrast_of(after)))

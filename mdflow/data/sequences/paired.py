@@ -149,7 +149,7 @@ def some_of(pairs: Sequence[Pair]) -> list[Pair]:
 def usual(pairs: Sequence[Pair]) -> Likeness:
     """The medians over some of the pairs that can be judged; NaN if none can."""
     found = [one for one in (likeness(*pair) for pair in some_of(pairs)) if not np.isnan(one.mismatch)]
-    return Likeness(*np.median(found or [UNKNOWN], axis=0))
+    return Likeness(*np.median(np.array(found or [UNKNOWN]), axis=0).tolist())
 
 
 def likeness(file1: Path, file2: Path) -> Likeness:
