@@ -4,9 +4,11 @@ Commands may import every other part of the package, and none of those imports t
 """
 
 import argparse
+import atexit
 import importlib
 import io
 import os
+import signal
 import sys
 from collections.abc import Sequence
 from functools import partial
@@ -108,12 +110,12 @@ def main(arguments: Sequence[str] | None = None) -> int:
     seldom_bars()
     parsed: Any = None
     try:
-        # A verb's module is imported only when it is used: `mdflow --help` answers without loading torch.
-        module = importlib.import_module(f"mdflow.commands.{verb}")
-        parsed = parser_of(verb, module).parse_args(arguments[1:])
-        keep_pages()
-        keep_objects()
         with terminate_as_interrupt():
+            # A verb's module is imported only when it is used: `mdflow --help` answers without loading torch.
+            module = importlib.import_module(f"mdflow.commands.{verb}")
+            parsed = parser_of(verb, module).parse_args(arguments[1:])
+            keep_pages()
+            keep_objects()
             module.run(parsed)
     except BrokenPipeError:
         # Whoever read our output has seen enough (`| head`); what is left in the buffer must not fail once more.
@@ -137,6 +139,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except KeyboardInterrupt as stop:
         print(f"\nmdflow {verb}: interrupted.", file=sys.stderr)
         return STATUS if isinstance(stop, Terminated) else INTERRUPTED
+    finally:
+        atexit.register(signal.signal, signal.SIGINT, signal.SIG_DFL)  # the libraries' clean-up would show a traceback
     return 0
 
 

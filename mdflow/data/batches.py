@@ -1,6 +1,5 @@
 """From a dataset to an endless stream of batches that is a function of (seed, step) alone."""
 
-import multiprocessing
 from collections.abc import Iterable, Iterator
 from contextlib import nullcontext
 from dataclasses import fields, replace
@@ -23,7 +22,7 @@ from mdflow.errors import InputError
 from mdflow.system import ranks
 from mdflow.system.memory import shareable_bytes
 from mdflow.system.spawning import ByFile, can_spawn, in_one_piece, spawning, taken_apart
-from mdflow.system.stopping import ignore_stop_signal, kill_helpers, leave_at_once
+from mdflow.system.stopping import end_with_parent, ignore_stop_signal, kill_helpers, leave_at_once
 
 Batch = dict[str, Tensor]
 _AHEAD = 4  # batches that each worker prepares before they are asked for
@@ -311,9 +310,7 @@ def readable(loader: DataLoader) -> Iterator[Batch]:
 def start_worker(_: int) -> None:
     """A worker must not fight the training for cores, nor end before it or outlive it."""
     ignore_stop_signal()
-    # torch's workers notice later when the training is killed, but not when it was while they started.
-    if not multiprocessing.parent_process().is_alive():
-        raise SystemExit
+    end_with_parent()
     Finalize(None, leave_at_once, exitpriority=-100)  # behind those of multiprocessing itself
     cv2.setNumThreads(1)
     torch.set_num_threads(1)

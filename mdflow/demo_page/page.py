@@ -1,9 +1,7 @@
 """The page in a browser: only what is where, and what calls what; the work is the desk's (needs the extra demo)."""
 
-import signal
 import time
 from collections.abc import Iterator
-from contextlib import suppress
 from html import escape
 from pathlib import Path
 from typing import Any
@@ -16,6 +14,7 @@ from mdflow.demo_page.guard import LOOPBACK, Guard
 from mdflow.demo_page.upload import after_drop, check_size
 from mdflow.demo_page.viewing import Viewing
 from mdflow.errors import InputError
+from mdflow.system.stopping import stop_signal
 
 VIEWER = Path(__file__).parent / "viewer"
 NOTHING = "nothing"
@@ -196,10 +195,9 @@ def serve(desk: Desk, host: str, port: int | None) -> None:
     if host not in LOOPBACK:
         print("Anyone who can reach this machine over the network can use it.", flush=True)
     # Asked to end (SIGTERM) it ends as by Ctrl+C: what was uploaded is removed.
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    with suppress(KeyboardInterrupt):
-        while True:
-            time.sleep(1)
+    with stop_signal() as asked_to_stop:
+        while not asked_to_stop():
+            time.sleep(0.2)
     page.close(verbose=False)
 
 

@@ -21,7 +21,7 @@ import torch.distributed as dist
 from mdflow.errors import InputError
 from mdflow.system import ranks
 from mdflow.system.memory import keep_objects, keep_pages
-from mdflow.system.stopping import ignore_stop_signal
+from mdflow.system.stopping import end_with_parent, ignore_stop_signal
 
 MOST = 4  # processes: larger batches gain little in minutes, and each process takes a gigabyte
 LAST_WORDS = 5  # seconds that a failing process gets to end
@@ -69,7 +69,7 @@ def _started(folder: Path, rank: int) -> Iterator[subprocess.Popen[bytes]]:
     environment = os.environ | {"PYTHONPATH": os.pathsep.join(map(os.path.abspath, sys.path))}
     with (
         (folder / f"log{rank}").open("wb") as log,
-        subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log, env=environment) as one,
+        subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, env=environment) as one,
     ):
         try:
             yield one
@@ -103,6 +103,7 @@ def _joined(folder: Path, rank: int, count: int, threads: int) -> Iterator[None]
 def _serve(folder: Path, rank: int) -> None:
     """Be a rank of `run_on`. The first one is told of a stop, and passes it on."""
     ignore_stop_signal()
+    end_with_parent(lambda: os.read(0, 1))  # nothing is ever written to this pipe
     count, threads, work = pickle.loads((folder / "work").read_bytes())
     keep_pages()
     keep_objects()

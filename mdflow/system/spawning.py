@@ -6,6 +6,7 @@ import multiprocessing
 import os
 import pickle
 import re
+import signal
 import sys
 import tempfile
 from collections.abc import Iterator
@@ -49,14 +50,19 @@ def can_spawn(work: object) -> bool:
 
 @contextmanager
 def spawning(work: object) -> Iterator[None]:
-    """Processes that are started within run the caller's script only if their work needs it."""
+    """Processes that are started within run the caller's script only if their work needs it.
+
+    Ctrl+C does not reach them, since it would show a traceback of their imports.
+    """
     script = sys.modules["__main__"]
     if is_portable(work):
         sys.modules["__main__"] = ModuleType("__main__")
-    try:
+    with ExitStack() as stack:
+        stack.callback(sys.modules.__setitem__, "__main__", script)
+        if sys.platform != "win32":  # a new process inherits the mask
+            mask = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
+            stack.callback(signal.pthread_sigmask, signal.SIG_SETMASK, mask)
         yield
-    finally:
-        sys.modules["__main__"] = script
 
 
 class ByFile(ExitStack):

@@ -125,7 +125,9 @@ def test_pairs_without_labels_serve_unlabelled_training_only():
 
 def test_a_worker_ends_if_its_training_was_killed_while_it_started(monkeypatch):
     handler = signal.getsignal(signal.SIGTERM)
-    monkeypatch.setattr(multiprocessing, "parent_process", lambda: SimpleNamespace(is_alive=lambda: False))
+    monkeypatch.setattr(multiprocessing, "parent_process", lambda: SimpleNamespace(join=lambda: None))
+    monkeypatch.setattr("threading.Thread.start", lambda thread: thread.run())
+    monkeypatch.setattr("os._exit", sys.exit)
     try:
         with pytest.raises(SystemExit):
             start_worker(0)

@@ -1,12 +1,16 @@
 import os
 import signal
+import sys
 import threading
+import time
+import weakref
+from contextlib import suppress
 
 import pytest
 import torch
 from toy import Translation
 
-from mdflow.system.stopping import Stopped, stop_signal
+from mdflow.system.stopping import Stopped, Terminated, stop_signal, terminate_as_interrupt
 from mdflow.training import loop
 from mdflow.training.runs.folder import open_run
 from tests.training.test_loop import examine, pull, settings, stream, train
@@ -48,6 +52,38 @@ def test_a_second_ctrl_c_ends_what_does_not_stop():
     with stop_signal(), pytest.raises(KeyboardInterrupt):
         os.kill(os.getpid(), signal.SIGINT)
         os.kill(os.getpid(), signal.SIGINT)
+
+
+@pytest.mark.parametrize(("number", "kind"), [(signal.SIGTERM, Terminated), (signal.SIGINT, KeyboardInterrupt)])
+@pytest.mark.parametrize("fate", ["in a finaliser", "swallowed", "made an error", "after the last step"])
+def test_a_signal_is_never_lost(fate, number, kind, monkeypatch):
+    shown, closed, began = [], [], time.monotonic()
+    monkeypatch.setattr("sys.unraisablehook", shown.append)
+    with pytest.raises(KeyboardInterrupt) as raised, terminate_as_interrupt():
+        try:
+            if fate == "in a finaliser":
+                weakref.finalize(Translation(), signal.raise_signal, number)
+            elif fate == "after the last step":
+                with stop_signal():
+                    signal.raise_signal(number)
+            else:
+                with suppress(KeyboardInterrupt):
+                    signal.raise_signal(number)
+                if fate == "made an error":
+                    raise ValueError("not a tensor")
+            time.sleep(20)
+        finally:
+            time.sleep(0.3)  # closing files is not interrupted
+            closed.append(True)
+    assert raised.type is kind and closed and not shown and time.monotonic() - began < 10
+
+
+def test_an_import_is_not_interrupted(tmp_path, monkeypatch):
+    (tmp_path / "signalling.py").write_text("import signal\nsignal.raise_signal(signal.SIGTERM)")
+    monkeypatch.syspath_prepend(tmp_path)
+    with pytest.raises(Terminated), terminate_as_interrupt():
+        __import__("signalling")
+    assert sys.modules.pop("signalling")
 
 
 def test_a_thread_may_train_too():

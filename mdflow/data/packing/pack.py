@@ -16,6 +16,7 @@ from mdflow.data.packing.packed import DESCRIPTION, arrays_of, open_store, sampl
 from mdflow.data.sample import Dataset, Sample, evenly, spread
 from mdflow.errors import InputError
 from mdflow.system.spawning import ByFile, can_spawn, spawning
+from mdflow.system.stopping import end_with_parent
 from mdflow.system.storage import require_room, whole_file
 
 if TYPE_CHECKING:
@@ -83,6 +84,8 @@ def begin(store: lmdb.Environment, description: dict[str, object], path: Path) -
         held = {key: value for key, value in json.loads(before).items() if key != "whole"}
         if held != description:
             raise InputError(f"{path} holds {held.get('length')} samples of {held.get('source')}; give another -o.")
+    elif store.stat()["entries"]:
+        raise InputError(f"'{path}' is another program's LMDB file; choose another -o.")
     else:
         write(store, {DESCRIPTION: json.dumps(description).encode()})
 
@@ -136,7 +139,8 @@ HELD: list[Dataset] = []  # a process reads from its own copy: sent once, not wi
 
 
 def hold(dataset: Dataset) -> None:
-    """Remember the dataset in a process of the pool."""
+    """Remember the dataset in a process of the pool, which must not outlive the packing."""
+    end_with_parent()
     HELD[:] = [dataset]
 
 
