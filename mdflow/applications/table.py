@@ -128,7 +128,10 @@ def _rows(path: Path) -> tuple[dict[int, list[str]], str]:
     filled = ((number, [text.strip() for text in row]) for number, row in enumerate(reader, 1) if "".join(row).strip())
     try:
         head = dict(islice(filled, HEAD))
-        check_points((len(lines) - HEAD) * len(_pairs(head.get(_header_line(head), []))), path)
+        line = _header_line(head)
+        each, header = len(_pairs(head.get(line, ["x", "y"]))), lines[line - 1] if line else ""
+        count = sum(text != header and bool(text.strip(" \t,;")) for text in lines[line:])
+        check_points(each * count, path)  # before the cells take gigabytes
         return head | dict(filled), delimiter
     except csv.Error as error:
         raise InputError(f"{path} is not a table: {error}; {EXPECTED}.") from error

@@ -16,6 +16,7 @@ import torch
 from noisy import panning, written
 
 import mdflow
+from mdflow.applications import table
 from mdflow.applications.points import read_points
 from mdflow.commands import main
 from mdflow.data import limits
@@ -114,6 +115,13 @@ def test_a_table_beyond_the_limit_is_refused_before_it_is_parsed(tmp_path, monke
     (tmp_path / "a.csv").write_bytes((header + (end + line) * (2_600_000 // points)).encode())
     with pytest.raises(InputError, match=r"a\.csv has more than the limit of 2,500,000 points"):
         read_points(tmp_path / "a.csv", ["0", "1"])
+
+
+def test_one_point_beyond_the_limit_is_refused_before_the_cells_are_kept(tmp_path, monkeypatch):
+    monkeypatch.setattr(limits, "MOST_POINTS", 50_000)
+    (tmp_path / "a.csv").write_text("x,y\n" + 50_001 * "10,20\n")
+    with pytest.raises(InputError, match="limit of 50,000 points"):
+        table._rows(tmp_path / "a.csv")
 
 
 def test_a_table_and_a_grid_may_have_as_many_points_as_the_limit(tmp_path, monkeypatch, capsys):
