@@ -18,7 +18,6 @@ FLOORS = [
     {"config"},
     {"ops", "migrations"},
     {"networks", "data"},
-    {"unrecorded"},
     {"inference"},
     {"teachers"},
     {"labels", "applications"},
@@ -36,7 +35,6 @@ APART = {
     "distillation.__init__": "labels",
     "distillation.labels": "labels",
     "distillation.drives": "labels",
-    "migrations.outputs": "unrecorded",  # it knows a folder by its pictures and weights
     "synthetic": "data",  # it reads images for its textures, and gives a data set and the augmentations' shapes
 }
 FLOOR = {room: floor for floor, rooms in enumerate(FLOORS) for room in rooms}

@@ -19,7 +19,7 @@ from pathlib import Path
 import torch
 
 from mdflow.commands.binned import BY_WEIGHTS, announce
-from mdflow.commands.flags import add_speed_argument, parse_size
+from mdflow.commands.flags import add_speed_argument, inputs_of, parse_size
 from mdflow.commands.predictor import STAGES, name_and_checkpoint, network_of_setup, open_network
 from mdflow.demo_page.desk import Desk, Networks, numbered
 from mdflow.demo_page.upload import Limits
@@ -126,8 +126,7 @@ def write_static(arguments: argparse.Namespace) -> None:
     usual = _ADAPTED_SPEEDS if arguments.checkpoint else _STATIC_SPEEDS
     speeds = arguments.speed or (() if networks or exported else usual)
     presets = {speed: _recipe_at(speed, arguments.checkpoint) for speed in speeds}
-    inputs = [text.partition("=")[2] or text for text in arguments.network or []]
-    with own_folder(arguments.static, PAGE, arguments.overwrite, vars(arguments), inputs):
+    with own_folder(arguments.static, PAGE, arguments.overwrite, vars(arguments), inputs_of(arguments, "static")):
         require_empty_folder(arguments.static, arguments.overwrite)
         write_page(arguments.static, networks, arguments.size, arguments.runtime, presets, exported)
     if any(isinstance(exported_plan(network), Plan) for network in networks.values()):

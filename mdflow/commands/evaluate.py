@@ -39,10 +39,11 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.commands.binned import announce
-from mdflow.commands.flags import add_speed_argument
+from mdflow.commands.flags import add_speed_argument, inputs_of
 from mdflow.commands.predictor import STAGES, add_predictor_arguments, open_setup, predictor_of
 from mdflow.commands.rows import chosen_rows, data_name, renamed
 from mdflow.data import DATASETS, for_source, open_dataset, split_options
+from mdflow.data.datasets.files import FileDataset
 from mdflow.data.datasets.known import found_with, place_of, was_read_as_frames
 from mdflow.data.io import write_image
 from mdflow.data.packing.packed import Packed
@@ -55,6 +56,7 @@ from mdflow.evaluation.submission import SUBMISSIONS, SUBMITTED, write_submissio
 from mdflow.inference.outputs.disk import require_empty_folder
 from mdflow.reports.evaluation import Measured, as_json, brief_report, report
 from mdflow.system.ownership import own_file, own_folder
+from mdflow.system.paths import named_paths, require_apart
 from mdflow.system.storage import write_whole
 from mdflow.training.held_out import HELD_OUT_SEED
 
@@ -131,7 +133,10 @@ def run(arguments: argparse.Namespace) -> None:
     picture = arguments.picture
     if picture and picture.suffix.lower() not in (".png", ".jpg", ".jpeg"):
         raise InputError(f"--picture is '{picture}'; give a name that ends in .png or .jpg.")
-    with own_file(arguments.json, arguments.overwrite, arguments.data), own_file(picture, arguments.overwrite):
+    if picture and arguments.json and os.path.realpath(picture) == os.path.realpath(arguments.json):
+        raise InputError(f"--json and --picture both name '{picture}'; give each a file of its own.")
+    inputs = inputs_of(arguments, "json", "picture")
+    with own_file(arguments.json, arguments.overwrite, inputs), own_file(picture, arguments.overwrite, inputs):
         _evaluate(arguments, picture)
 
 
@@ -140,17 +145,20 @@ def _evaluate(arguments: argparse.Namespace, picture: Path | None) -> None:
     if not sets:
         flags = " ".join(f"--{name}" for name in ROOTS)
         raise InputError(f"No dataset was given; use {flags} ROOT, --synthetic, or --data PATH.")
+    if replaced := list(named_paths([arguments.json, picture])):
+        pairs = (pair for *_, dataset in sets if isinstance(dataset, FileDataset) for pair in dataset.pairs)
+        require_apart(replaced, (file for pair in pairs for file in vars(pair).values() if isinstance(file, Path)))
     panels: list[np.ndarray] = []
     measured = list(measure(arguments, sets, panels if picture else None))
     is_brief = arguments.brief is not None and not arguments.per_pair
     print(brief_report(measured) if is_brief else report(measured, arguments.per_pair))
     for source in dict.fromkeys(one.data_name for one in measured if is_brief and "epe" not in figures_of(one.results)):
         print(f"No ground truth was found in '{source}', so it has no EPE.", file=sys.stderr)
+    if picture and not panels:
+        raise InputError("--picture needs ground truth, and no pair has any; mdflow predict draws the flow alone.")
     if arguments.json:
         write_whole(arguments.json, json.dumps(as_json(measured, arguments.per_pair), indent=2).encode() + b"\n")
     if picture:
-        if not panels:
-            raise InputError("--picture needs ground truth, and no pair has any; mdflow predict draws the flow alone.")
         write_image(picture, stacked(panels))
         print(f"\nThe flows and their error maps are in {picture}.")
 
@@ -238,7 +246,8 @@ def submit(arguments: argparse.Namespace) -> None:
     if not roots or len(networks) > 1:
         flags = " ".join(f"--{name} ROOT" for name in SUBMISSIONS)
         raise InputError(f"A submission needs one --network and some of {flags}.")
-    with own_folder(arguments.submission, SUBMITTED, arguments.overwrite, vars(arguments)) as folder:
+    inputs = inputs_of(arguments, "submission")
+    with own_folder(arguments.submission, SUBMITTED, arguments.overwrite, vars(arguments), inputs) as folder:
         require_empty_folder(folder.path, arguments.overwrite)
         folder.require_free(folder.path / f"{benchmark}.zip" for benchmark in roots)
         network = open_setup(networks[0])

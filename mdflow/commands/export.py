@@ -24,7 +24,13 @@ from dataclasses import replace
 from pathlib import Path
 
 from mdflow.commands.binned import say_binning
-from mdflow.commands.flags import add_camera_step_argument, add_option_argument, add_speed_argument, parse_size
+from mdflow.commands.flags import (
+    add_camera_step_argument,
+    add_option_argument,
+    add_speed_argument,
+    inputs_of,
+    parse_size,
+)
 from mdflow.commands.predictor import name_and_checkpoint, network_of_setup, open_weights, parse_option
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample, spread
@@ -85,8 +91,7 @@ def run(arguments: argparse.Namespace) -> None:
     """Export and compare with PyTorch. An earlier file stays until the new one has passed the comparison."""
     if not (arguments.speed or arguments.network):
         raise InputError("Nothing to export; give --network NAME=FILE for a network, or --speed for a preset.")
-    weights = arguments.checkpoint, (arguments.network or "").partition("=")[2]
-    with own_file(arguments.out, arguments.overwrite, weights):
+    with own_file(arguments.out, arguments.overwrite, inputs_of(arguments, "out")):
         (_export_preset if arguments.speed else _export_network)(arguments)
 
 

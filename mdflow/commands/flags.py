@@ -1,10 +1,12 @@
 """Flags that several commands have, and how their values are read."""
 
 import argparse
+from pathlib import Path
 from typing import Any
 
 from mdflow.inference.outputs.measurements import Quantity, read_quantity
 from mdflow.inference.presets import PRESETS
+from mdflow.system.paths import named_paths
 from mdflow.system.values import several
 
 
@@ -23,6 +25,11 @@ def add_camera_step_argument(parser: argparse.ArgumentParser) -> None:
     """--no-camera-step, whose value is `camera_step`."""
     about = "leave out the step that gives a pan's motion to a compressed sky and to repeating patterns"
     parser.add_argument("--no-camera-step", dest="camera_step", action="store_false", help=about)
+
+
+def inputs_of(arguments: argparse.Namespace, *others: str) -> list[Path]:
+    """The files and folders that a command's arguments name, which no result may replace; but for the `others`."""
+    return list(named_paths(value for name, value in vars(arguments).items() if name not in others))
 
 
 def parse_size(text: str) -> list[int]:

@@ -25,6 +25,7 @@ from pathlib import Path
 from mdflow.applications.encoding import interpolate_footage
 from mdflow.applications.interpolate import SPEED
 from mdflow.commands.applications import add_common_arguments, predictor_of
+from mdflow.commands.flags import inputs_of
 from mdflow.data.reading.footage import open_footage
 from mdflow.errors import InputError
 from mdflow.inference.outputs.disk import input_files
@@ -64,6 +65,6 @@ def run(arguments: argparse.Namespace) -> None:
         raise InputError(f"'{out}' is not a video's name; expected one that ends in {', '.join(_SUFFIXES)}.")
     footage = open_footage(arguments.inputs)
     predict = predictor_of(arguments)
-    with own_file(out, arguments.overwrite, input_files(footage)):
+    with own_file(out, arguments.overwrite, [*input_files(footage), *inputs_of(arguments, "out")]):
         notes = interpolate_footage(footage, out, arguments.fps, arguments.factor, predict, arguments.keep_repeats)
     print(*notes, sep="\n")

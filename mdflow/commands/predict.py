@@ -13,8 +13,8 @@ Presets:
     brightens dim ones, and it can make the flow of a much stronger network worse.
 
 Many clips:
-    clips.jsonl records what is done. A clip whose content has changed is done again, and other weights or settings need
-    --overwrite.
+    clips.jsonl records what is done. A clip whose content has changed, or of whose results one is missing, is done
+    again. Other weights or settings need --overwrite.
 
 Pipes:
     A pipe may carry containers, raw H.264 and HEVC, Motion JPEG or pictures in a row, but not rawvideo or MP4 with its
@@ -32,7 +32,8 @@ Velocities:
 
 Stops:
     After Ctrl+C or SIGTERM, the videos play up to the last pair, and the exit status is 130 or 143. Repeat the command,
-    and for a pipe add --overwrite. The hidden file .mdflow-predict lists the files that --overwrite may remove.
+    and for a pipe add --overwrite. --overwrite removes the files that the hidden .mdflow-predict lists, unless they
+    have changed since.
 """
 
 import argparse

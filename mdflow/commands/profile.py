@@ -6,7 +6,7 @@ from pathlib import Path
 
 import torch
 
-from mdflow.commands.flags import add_option_argument, parse_size
+from mdflow.commands.flags import add_option_argument, inputs_of, parse_size
 from mdflow.commands.predictor import open_network, parse_option
 from mdflow.config import UNTRAINED
 from mdflow.deployment.latency import measure_latency
@@ -44,7 +44,7 @@ def run(arguments: argparse.Namespace) -> None:
     """Print the tables."""
     if arguments.rounds < 0 or arguments.threads < 1:
         raise InputError("--rounds must be 0 or more, --threads 1 or more.")
-    with own_file(arguments.json, arguments.overwrite):
+    with own_file(arguments.json, arguments.overwrite, inputs_of(arguments, "json")):
         _profile(arguments)
 
 

@@ -17,7 +17,7 @@ from typing import Any
 import numpy as np
 
 from mdflow.commands.binned import say_binning, warn
-from mdflow.commands.flags import add_option_argument, parse_size
+from mdflow.commands.flags import add_option_argument, inputs_of, parse_size
 from mdflow.commands.predictor import STAGES, name_and_checkpoint, open_weights, stage_file
 from mdflow.commands.training import add_learning_arguments, build_config, flags_of
 from mdflow.config import QuantizeConfig
@@ -30,25 +30,25 @@ from mdflow.distillation.asked import require_data
 from mdflow.errors import InputError
 from mdflow.inference.binned import unwatched
 from mdflow.inference.predictor import Predictor
-from mdflow.migrations.outputs import quantize_files
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.quantized import convolutions, fold_normalization, quantize
 from mdflow.networks.sizes import binning_of
 from mdflow.reports.tables import text_table
 from mdflow.system.ownership import Layout, OutputFolder
-from mdflow.system.storage import whole_file
+from mdflow.system.paths import require_apart
+from mdflow.system.storage import whole_file, writing
 from mdflow.training import qat
 from mdflow.training.held_out import open_held_out
 from mdflow.training.request import Request
-from mdflow.training.runs.folder import open_run
+from mdflow.training.runs.folder import begun, open_run
 from mdflow.training.start import open_training_data
 
 PAIRS = 16
 COMPARED = 3  # pairs, between the integers' file and their simulation
 FLOATS = 22.0  # percent; more costs time, less costs slow motion
 SIZE = (448, 1024)
-QUANTIZED = Layout("quantize", quantize_files)
+QUANTIZED = Layout("quantize")
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -85,14 +85,27 @@ def run(arguments: argparse.Namespace) -> None:
     if not 0 <= arguments.floats <= 100:
         raise InputError(f"--floats {arguments.floats} is out of range; expected a percentage from 0 to 100.")
     path = arguments.out / STAGES[arguments.stage]
-    goes_on = arguments.resume and arguments.stage == "qat"
+    files = [arguments.out / name for name in STAGES.values()]
+    later = files[files.index(path) + 1 :]  # were made of what is replaced
+    replaced = files if arguments.stage == "calibration" else [path, *later]
+    goes_on = arguments.resume and arguments.stage == "qat" and begun(arguments.out / "qat")
     with OutputFolder(arguments.out, QUANTIZED) as folder, unwatched():
-        folder.require_free(arguments.out / name for name in STAGES.values())
-        if path.exists() and not (arguments.overwrite or goes_on):
-            raise InputError(f"'{path}' exists; use --overwrite to replace it, or another -o.")
-        {"calibration": run_calibration, "qat": run_qat, "int": run_integers}[arguments.stage](arguments)
-        later = list(STAGES)[list(STAGES).index(arguments.stage) + 1 :]  # were made of what has been replaced
-        folder.remove(arguments.out / STAGES[stage] for stage in later)
+        # The training goes on from a calibration of which there is no record, too. What was made of that is kept.
+        goes_beside = arguments.stage == "qat" and not folder.files()
+        aside = {one: one.with_stem(f"earlier_{one.stem}") for one in replaced if goes_beside and one.exists()}
+        folder.require_free(aside.get(one, one) for one in replaced)
+        if (found := [one for one in replaced if one.exists()]) and not (arguments.overwrite or goes_on):
+            raise InputError(f"'{found[0]}' exists; use --overwrite to replace it, or another -o.")
+        require_apart(replaced, inputs_of(arguments, "out"))
+        if arguments.stage == "qat":
+            learner = run_qat(arguments)
+            for old, new in aside.items():
+                with writing(old):
+                    print(f"The earlier {old.name} stays in {old.rename(new)}.")
+            save_network(path, learner)
+        else:
+            (run_calibration if arguments.stage == "calibration" else run_integers)(arguments)
+        folder.remove(later)
     print(f"Wrote {path}, {path.stat().st_size / 2**20:.2f} MiB.")
 
 
@@ -150,15 +163,15 @@ def shuffled(network: FlowNetwork) -> list[str]:
     return [name for name, layer in convolutions(network).items() if 1 < layer.groups < layer.in_channels]
 
 
-def run_qat(arguments: argparse.Namespace) -> None:
-    """Train the calibrated network to do as the float one does."""
+def run_qat(arguments: argparse.Namespace) -> FlowNetwork:
+    """The calibrated network, trained to do as the float one does."""
     config = config_of(arguments, out=arguments.out / "qat")
     teacher, learner = (stage_network(arguments, stage) for stage in ("float", "calibration"))
     dataset, held_out = open_training_data(config), open_held_out(config)
     say_binning(binning_of(learner), [dataset[0].image1.shape[:2]])
-    with open_run(config, arguments.resume, arguments.overwrite) as folder:
+    with open_run(config, arguments.resume, arguments.overwrite, arguments.config) as folder:
         qat.run(config, teacher, learner, dataset, held_out, folder)
-    save_network(arguments.out / STAGES["qat"], learner)
+    return learner
 
 
 def run_integers(arguments: argparse.Namespace) -> None:

@@ -20,10 +20,9 @@ from mdflow.data.packing.shards import Shards, write_shards
 from mdflow.data.sample import Dataset
 from mdflow.data.training_sets import without_labels
 from mdflow.errors import InputError
-from mdflow.migrations.outputs import shard_files
 from mdflow.system.ownership import Layout, own_folder
 
-SHARDS = Layout("shards", shard_files, taken=("[0-9]*.tar",))
+SHARDS = Layout("shards", taken=("[0-9]*.tar",))
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:

@@ -43,7 +43,7 @@ def run(arguments: argparse.Namespace) -> None:
     config = build_config(SuperviseConfig, arguments, **flags)
     network = only_network(config, Request(flags, resume=arguments.resume))
     dataset, held_out = open_training_data(config), open_held_out(config, validated_size(config, network))
-    with open_run(config, arguments.resume, arguments.overwrite) as folder:
+    with open_run(config, arguments.resume, arguments.overwrite, arguments.config) as folder:
         announce(folder, config, [(config.network, config.steps)])
         say_data(dataset)
         (network,) = folder.keep_start(network=network)

@@ -42,14 +42,13 @@ from mdflow.data.sequences.stills import ImageFiles
 from mdflow.errors import InputError
 from mdflow.inference.outputs.disk import input_files
 from mdflow.inference.outputs.results import FRAMES_PER_SECOND
-from mdflow.migrations.outputs import track_files
 from mdflow.system.ownership import Layout, own_folder
 from mdflow.system.storage import require_room
 
 _REVERSED_BYTES = 2**27
 FILES = "tracks.csv", "tracks.mp4", "track_names.csv"
 ROW_BYTES = 24  # of a point in a frame, in the table
-TRACKS = Layout("track", track_files)
+TRACKS = Layout("track")
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:

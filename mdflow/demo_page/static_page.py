@@ -16,7 +16,6 @@ from pathlib import Path
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.errors import InputError
 from mdflow.inference.core.plan import Plan, binning_in, packed
-from mdflow.migrations.outputs import page_files
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.ownership import Layout
 from mdflow.system.storage import make_folder, write_whole
@@ -28,7 +27,7 @@ LICENSE = "LICENSE-onnxruntime"
 LICENSE_TEXT = (
     f"{PACKAGE} {VERSION}: MIT License, Copyright (c) Microsoft Corporation, https://github.com/microsoft/onnxruntime"
 )
-PAGE = Layout("page", page_files, taken=("index.html",))
+PAGE = Layout("page", taken=("index.html",))
 
 
 def write_page(

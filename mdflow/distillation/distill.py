@@ -88,7 +88,7 @@ def train(plan: Plan, video: Video, began: float) -> session.Trained:
     """What each rank does."""
     config, request, material = plan.starts, plan.request, split(plan, video)
     steps = {role: sum(turn.steps or 0 for turn in plan.turns if turn.role == role) for role in plan.networks}
-    with open_run(plan.config, request.resume, request.overwrite) as folder, advice_on_memory(config):
+    with open_run(plan.config, request.resume, request.overwrite, request.file) as folder, advice_on_memory(config):
         lead = announce(folder, config, [(getattr(config, role), steps[role]) for role in steps])
         work = {turn.role: (plan.networks[turn.role], turn.config(config), steps[turn.role]) for turn in plan.turns}
         say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])

@@ -78,7 +78,11 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
     binning = binning_for(config, "network", network, has_open_size(network, config))
     material = session.material_of(config, dataset, request, binning)
     binning = material.division.binning
-    with open_run(config, request.resume, request.overwrite) as folder, advice_on_memory(config), ExitStack() as stack:
+    with (
+        open_run(config, request.resume, request.overwrite, request.file) as folder,
+        advice_on_memory(config),
+        ExitStack() as stack,
+    ):
         lead = announce(folder, config, [(config.network, config.steps)])
         say(described(recipe, request, config))
         (network,) = folder.keep_start(network=network)

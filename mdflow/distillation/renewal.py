@@ -6,6 +6,7 @@ Which pairs a step draws from depends on its number alone: not on the clock, the
 import math
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import suppress
 from itertools import count
 from typing import cast
 
@@ -17,10 +18,13 @@ from mdflow.data.sample import Sample
 from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.labels.samples import LabelSamples
 from mdflow.distillation.turn import Turn
+from mdflow.errors import InputError
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import size_of
 from mdflow.system import ranks
+from mdflow.system.ownership import OutputFolder
+from mdflow.training.runs.layout import RUN
 
 AHEAD = 4  # batches that each worker prepares
 
@@ -42,6 +46,7 @@ class Window:
         self.threads = 0 if config.device.lower().startswith("mps") else config.data.workers
         self.pool = ThreadPoolExecutor(max(self.threads, 1), "pseudo-labels")
         self.coming: dict[int, Future[None]] = {}
+        self.output = OutputFolder(cache.folder, RUN, exclusive=False)  # only the first rank has the run's record
 
     def batches(self, turn: Turn, learner: FlowNetwork, start: int) -> Iterator[Batch]:
         """The endless stream from step `start` on, at the sizes at which the learner will see the video."""
@@ -67,7 +72,9 @@ class Window:
             end, own, keys = turn.entered(step + 1), ranks.share(config.batch_size), []
             if (is_new := end > turn.entered(step)) or step == start:
                 oldest = max(turn.entered(step - AHEAD * config.data.workers + 1) - size, 0)  # that a worker may need
-                self.cache.keep_only(set(map(self.index_of, range(oldest, end + self.threads))))
+                for file in self.cache.files_except(set(map(self.index_of, range(oldest, end + self.threads)))):
+                    with suppress(InputError):  # on Windows, one that is still mapped goes the next time
+                        self.output.remove([file])
                 for index in set(map(self.index_of, range(end, end + self.threads))) - self.coming.keys():
                     self.coming[index] = self.pool.submit(self.store, index)
             for counted, item in enumerate(own, step * len(own)):
@@ -88,3 +95,4 @@ class Window:
     def close(self) -> None:
         """End the threads."""
         self.pool.shutdown(cancel_futures=True)
+        self.output.close()

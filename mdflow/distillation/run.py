@@ -1,10 +1,9 @@
 """What the turns of a distillation share: networks, video, facts, validation, clock and run folder."""
 
 import math
-import shutil
 from collections import deque
 from collections.abc import Callable, Collection, Iterator, Sequence
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 
@@ -27,6 +26,7 @@ from mdflow.distillation.renewal import Window
 from mdflow.distillation.stored_plan import store_plan
 from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import CROP, Turn
+from mdflow.errors import InputError
 from mdflow.evaluation.by_reference import ByReference
 from mdflow.evaluation.examine import Examination
 from mdflow.evaluation.reference import REFERENCE, is_clearly_worse, ratio_of
@@ -37,6 +37,7 @@ from mdflow.networks.one_decoder import one_decoder
 from mdflow.networks.raft import RAFT
 from mdflow.networks.sizes import WITH_HEAD, at_size, size_of
 from mdflow.system import ranks
+from mdflow.system.ownership import OutputFolder
 from mdflow.training.clock import Clock
 from mdflow.training.devices import pick_device
 from mdflow.training.head import camera_example, learning_head
@@ -44,6 +45,7 @@ from mdflow.training.loop import Step, train
 from mdflow.training.new_head import add_new_head, add_road_head, views_of
 from mdflow.training.optimiser import with_rates
 from mdflow.training.runs.folder import RunFolder
+from mdflow.training.runs.layout import RUN
 from mdflow.training.runs.resuming import LABELS
 
 
@@ -268,4 +270,9 @@ class Run:
         maker = f"from {self.config.label_folder}" if turn.labels == "files" else maker
         self.lines.append(f"{turn.stage}: {steps} step{'s' * (steps != 1)} on {seen}, with pseudo-labels {maker}.")
         for cache in list(self.folder.path.glob(f"{LABELS}/{turn.stage}_*")):
-            shutil.rmtree(cache, ignore_errors=True)
+            rank = cache.name.rpartition("_")[2]  # there may have been more ranks before --resume
+            if rank.isdecimal() and int(rank) % ranks.count() == ranks.number():
+                with suppress(InputError, OSError):
+                    with OutputFolder(cache, RUN) as output:
+                        output.remove(output.listed())
+                    cache.rmdir()

@@ -14,7 +14,6 @@ from mdflow.data.io import write_flow
 from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
-from mdflow.migrations.outputs import submission_files
 from mdflow.system.ownership import Layout
 from mdflow.system.paths import at_home
 from mdflow.system.storage import make_folder, require_room, whole_file
@@ -24,7 +23,7 @@ KITTI_LARGEST = 511.0
 
 SUBMISSIONS = {"sintel": "{render}/{name}.flo", "kitti2015": "flow/{name}.png", "kitti2012": "{name}.png"}
 """Where each benchmark wants a pair's flow. Sintel's bundler takes the two folders clean/ and final/."""
-SUBMITTED = Layout("submission", submission_files)
+SUBMITTED = Layout("submission")
 
 
 def _test_sets(benchmark: str, root: Path) -> dict[str, Dataset]:

@@ -1,5 +1,6 @@
 """A lock that ends with its process, however that ends."""
 
+import errno
 import os
 import sys
 import threading
@@ -7,6 +8,9 @@ import weakref
 from contextlib import suppress
 from pathlib import Path
 from typing import BinaryIO
+
+_NO_LOCKS = (errno.ENOLCK, errno.ENOSYS, errno.ENOTSUP, errno.EOPNOTSUPP, errno.EINVAL)
+_HELD = (errno.EAGAIN, errno.EACCES, errno.ENOENT, errno.ESTALE)  # NFS gives the last for a file that was removed
 
 
 class Lock:
@@ -28,12 +32,13 @@ class Lock:
 
                 fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
                 if not os.path.samestat(os.fstat(file.fileno()), path.stat()):
-                    raise FileNotFoundError  # the holder has removed this file since it was opened
-        except (BlockingIOError, PermissionError, FileNotFoundError) as error:
-            file.close()
-            raise BlockingIOError(f"{path} is locked") from error
-        except OSError:
-            pass
+                    raise FileNotFoundError(errno.ENOENT, "its holder has removed the file since it was opened")
+        except OSError as error:
+            if error.errno not in _NO_LOCKS:
+                file.close()
+                if error.errno in _HELD:
+                    raise BlockingIOError(f"{path} is locked") from error
+                raise
         weakref.finalize(self, _release, file, path.absolute())
 
 

@@ -1,179 +1,254 @@
-"""How a command owns its output: it is the only writer, and it deletes or replaces only what mdflow wrote.
+"""How a command owns its output: it is the only writer, and it deletes or replaces only what its record proves.
 
-While an `OutputFolder` is open, `whole_file` enters each file below it into the folder's hidden record before it
-writes the file. The record has a line of JSON for each file, [name, the folder that it really lies in], and lines
-{"job": ...} at the start and the end of a command. Each kind of output has a record of its own, so that the results of
-`predict` and a run may share a folder.
+While an `OutputFolder` is open, `whole_file` enters each file below it into the folder's hidden record. The record has
+lines of JSON: [name, the folder that it really lies in] before a file is written, the same with its size and time
+before it gets its name, and {"job": ...} at the start and the end of a command. A file that matches no line is the
+user's. Each kind of output has a record of its own, so that the results of `predict` and a run may share a folder.
 """
 
 import json
 import os
+import shutil
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
-from itertools import chain
 from pathlib import Path, PurePath
 from typing import Self
 
 from mdflow.errors import InputError
 from mdflow.system.lock import Lock, locked
-from mdflow.system.storage import OWNERS, NoRoom, full_path, make_folder, partial_files, tag, writing
+from mdflow.system.paths import require_apart
+from mdflow.system.storage import (
+    OWNERS,
+    NoRoom,
+    append_json_lines,
+    full_path,
+    json_lines,
+    make_folder,
+    partial_files,
+    tag,
+    writing,
+)
+
+LOCK = ".mdflow-lock"
+NAMED = 4  # files in a refusal
+
+type Stamp = tuple[str, int, int]  # a file's real folder, its bytes, and the nanosecond of its last change
+
+
+class Taken(InputError):
+    """A command needs the name of a file that is not mdflow's."""
 
 
 @dataclass(frozen=True)
 class Layout:
-    """A kind of output folder. Patterns are those of Path.glob.
-
-    `earlier` finds the files in a folder of a release that kept no record. A folder that has neither a record nor such
-    files is another program's if something in it matches `taken`. Files that match `unrecorded` are mdflow's by their
-    names alone, since libraries or other processes write them.
-    """
+    """A kind of output folder. One without a record is another program's if a file in it matches a glob of `taken`."""
 
     name: str
-    earlier: Callable[[Path], Iterable[Path]] = lambda _: ()
     taken: tuple[str, ...] = ()
-    unrecorded: tuple[str, ...] = ()
+
+    def record_in(self, folder: Path) -> Path:
+        """The hidden file that lists what mdflow wrote into a folder."""
+        return folder / f".mdflow-{self.name}"
 
 
 class OutputFolder:
     """A folder that no other process writes to until it is closed, or else while this object lives.
 
-    Raises InputError if the folder is in use (unless `exclusive` is false) or another program's.
+    Earlier results make way in two steps: they are hidden, and deleted when the `with` block ends. After an error they
+    come back in place of the new files. Raises InputError if the folder is in use, unless `exclusive` is false.
     """
 
     def __init__(self, path: Path, layout: Layout, exclusive: bool = True) -> None:
-        self.path, self.layout, self.root = path, layout, full_path(path)
-        self.record = path / f".mdflow-{layout.name}"
-        self.is_first = not os.path.lexists(self.record)
-        self.places: dict[str, str] = {}  # of the recorded files, by their names
-        self.new: set[str] = set()  # written since the folder was opened
+        self.path, self.layout, self.root, self.record = path, layout, full_path(path), layout.record_in(path)
+        self.stamps: dict[str, set[Stamp]] = {}  # by name; a kill may leave a file as it was before its last line
+        self.new: set[str] = set()  # claimed since the folder was opened
+        self.job: str | None = None  # of a command, which writes each of its files once
         self.stopped_job, self.of_stopped_job = "", set[str]()
-        self.pending: list[object] = []  # lines that enter the record with the next file
+        self.trusts = False  # whether files are replaced without proof, as those of a job that goes on
+        self.earlier: list[Path] = []  # results that are hidden as soon as a new file is whole
+        self.spare = 0  # their bytes
+        self.hiding_place, self.hidden, self.old_record = Path(f"{self.record}.earlier"), list[Path](), b""
+        _require_name(path)
         with writing(path):
             if path.is_file():
                 raise InputError(f"'{path}' is a file; give a folder for the results.")
         make_folder(path)
-        self.lock = _lock_of(path, path / ".mdflow-lock") if exclusive else None
+        self.lock = _lock_of(path, path / LOCK) if exclusive else None
         try:
             with writing(path):
                 self._read()
         except BaseException:
-            self.close()
+            self.lock = None
             raise
         OWNERS[id(self)] = self
 
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_: object) -> None:
-        self.close()
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        try:
+            self._take_back() if kind else self.delete_earlier()
+        finally:
+            self.close()
 
     def close(self) -> None:
-        """Let others write to the folder. A first command that has written nothing leaves no record either."""
+        """Let others write to the folder. A record whose files are all gone goes too."""
         OWNERS.pop(id(self), None)
-        if self.is_first and not any(os.path.lexists(self.path / name) for name in self.places):
+        if not any(os.path.lexists(self.path / name) for name in self.stamps):
             with suppress(OSError):
                 self.record.unlink()
         self.lock = None
 
-    def files(self) -> list[Path]:
-        """The files that mdflow wrote, and that are still there."""
-        recorded = [self.path / name for name in self.places if self._is_recorded(name)]
-        unrecorded = [file for pattern in self.layout.unrecorded for file in self.path.glob(pattern)]
-        return [file for file in dict.fromkeys(recorded + unrecorded) if file.is_file()]
+    def owns(self, path: Path) -> bool:
+        """Whether a file is there as mdflow wrote it."""
+        stamps = self.stamps.get(name := self._name(path))
+        return bool(stamps and os.path.lexists(path) and self._stamp(name, path) in stamps)
 
-    def all_files(self) -> Iterator[Path]:
-        """These files, and those of the inner output folders, whose records are among them."""
-        for file in self.files():
-            yield file
-            if self._is_inner_record(file):
-                with OutputFolder(file.parent, self.layout) as inner:
-                    yield from inner.all_files()
+    def listed(self) -> list[Path]:
+        """The files that the record names, whatever has become of them."""
+        return [self.path / name for name in self.stamps]
+
+    def files(self) -> list[Path]:
+        """The files that are there as mdflow wrote them."""
+        return list(filter(self.owns, self.listed()))
 
     def size(self) -> int:
-        """The bytes of all files, with those that are being written, and without the records."""
-        files = chain(self.all_files(), self._partial_files())
-        return sum(file.stat().st_size for file in files if not self._is_inner_record(file))
+        """The bytes that were written since the folder was opened, with the files that are not whole yet."""
+        files = [*filter(self.owns, (self.path / name for name in self.new)), *self._partial_files()]
+        return sum(file.stat().st_size for file in files)
 
     def require_free(self, paths: Iterable[Path]) -> None:
-        """Raise InputError if something that mdflow did not write stands at one of these paths."""
-        for path in paths:
-            name = self._name(path)
-            if os.path.lexists(path) and not (self._is_recorded(name) or self._is_unrecorded(name)):
-                raise InputError(
-                    f"'{path}' was not written by mdflow, which needs that name; move it away, or give another folder."
-                )
+        """Raise Taken if something that is not mdflow's stands at one of these paths."""
+        found = [] if self.trusts else [f"'{one}'" for one in paths if os.path.lexists(one) and not self.owns(one)]
+        if found:
+            more = f" and {len(found) - NAMED} more" if len(found) > NAMED else ""
+            others, them = (f" (likewise {', '.join(found[1:NAMED])}{more})", "them") if found[1:] else ("", "it")
+            raise Taken(
+                f"{found[0]} was not written by mdflow as far as the folder's record shows, or has changed since"
+                f"{others}; move or remove {them}, or give another folder."
+            )
+
+    def require_own(self) -> None:
+        """Raise Taken if the folder is another program's, as its Layout tells."""
+        if not any(self.stamps.values()):
+            self.require_free(sorted(file for pattern in self.layout.taken for file in self.path.glob(pattern)))
 
     def claim(self, path: Path) -> None:
-        """Record a file that is about to be written; InputError if somebody else's file has its name."""
-        name = self._name(path)
-        if name not in self.new and not self._is_unrecorded(name):
+        """Note a file that is about to be written; InputError if its name is not free."""
+        if (name := self._name(path)) not in self.new:
+            _require_idle(path, _lock_file(path))
             self.require_free([path])
-            self.places[name] = self._place(name)
-            self.note([name, self.places[name]])
+            job = [{"job": self.job}] if self.job is not None and not self.new else []
+            append_json_lines(self.record, *job, [name, self._place(name)])
+            self.stamps.setdefault(name, set())
             self.new.add(name)
+        elif self.job is not None:
+            raise InputError(f"Two results would be written to '{path}'; give their inputs different names.")
 
-    def note(self, *lines: object) -> None:
-        """Append to the record."""
-        append_json_lines(self.record, *self.pending, *lines)
-        self.pending = []
+    def enter(self, path: Path, content: Path | None = None, sync: bool = False) -> None:
+        """Record a file as mdflow's, as it is now, or as it will be once the file `content` has taken its name.
+
+        The record of an inner output folder stands for all the files that it proves. `sync` is that of `whole_file`.
+        """
+        self.hide_earlier()
+        with writing(path):
+            stamp = self._stamp(name := self._name(path), content or path)
+        if stamp not in self.stamps.setdefault(name, set()):
+            append_json_lines(self.record, [name, *stamp], sync=sync)
+            self.stamps[name].add(stamp)
 
     def remove(self, files: Iterable[Path]) -> None:
-        """Remove those of the files that mdflow wrote, and the folders that are empty without them.
-
-        The record of an inner output folder stands for all the files that it names.
-        """
-        names = {name for name in map(self._name, files) if self._is_recorded(name) or self._is_unrecorded(name)}
-        if not names:
-            return
-        with suppress(InputError):  # a full disk must not prevent a removal
-            self.note()
+        """Remove those of the files that are mdflow's, and the folders that are empty without them."""
+        own = list(self._with_inner(files))
+        self.new -= set(map(self._name, own))
         with writing(self.path):
-            for file in (self.path / name for name in names):
-                if self._is_inner_record(file) and file.exists():
-                    with OutputFolder(file.parent, self.layout) as inner:
-                        inner.remove(inner.files())
-                if not file.is_dir():
-                    file.unlink(missing_ok=True)
-        for folder in sorted({above for name in names for above in PurePath(name).parents[:-1]}, reverse=True):
-            with suppress(OSError):
-                (self.path / folder).rmdir()
-        self.new -= names
-        self.places = {name: place for name, place in self.places.items() if name not in names}
-        if not self.places:
-            with writing(self.path):
-                self.record.write_bytes(b"")
-        else:
-            self.note({"removed": sorted(names)})
+            for file in own:
+                file.unlink(missing_ok=True)
+        self._remove_empty_folders(own)
 
-    def remove_earlier(self) -> None:
-        """Remove what mdflow wrote before the folder was opened, and has not written again."""
-        self.remove(file for file in self.files() if self._name(file) not in self.new)
+    def replace(self, files: Iterable[Path], inputs: Iterable[Path | str | None]) -> None:
+        """Name the earlier results that are to make way; InputError if one of them is among the `inputs`."""
+        own = list(self._with_inner(earlier := list(files)))
+        require_apart([*own, *{file.parent for file in own} - {self.path}], inputs)
+        self.earlier, self.spare = earlier, sum(file.stat().st_size for file in own if file.exists())
+
+    def hide_earlier(self) -> None:
+        """Move the earlier results out of the way, and out of the record."""
+        files, self.earlier = list(self._with_inner(self.earlier)), []
+        if not files:
+            return
+        with writing(self.path):
+            self.old_record = self.record.read_bytes()
+            self.hiding_place.mkdir(exist_ok=True)
+            for file in files:
+                self.hidden.append(file)
+                try:
+                    file.replace(self.hiding_place / str(len(self.hidden)))
+                except OSError:  # a link has led to another disk
+                    file.unlink(missing_ok=True)
+            kept = {self._name(file): {self._stamp(self._name(file), file)} for file in self.files()}
+            self.stamps = {name: set() for name in self.new} | kept
+            lines: list[object] = [[name, *stamp] for name in kept for stamp in kept[name]]
+            lines += [{"job": self.job or ""}, *([name, self._place(name)] for name in self.new)]
+            append_json_lines(record := self.hiding_place / "record", *lines)
+            record.replace(self.record)
+        self._remove_empty_folders(files)
+
+    def delete_earlier(self) -> None:
+        """Give up the earlier results for good."""
+        self.hide_earlier()
+        hidden, self.hidden, self.spare = self.hidden, [], 0
+        if hidden:
+            shutil.rmtree(self.hiding_place, ignore_errors=True)
+
+    def _take_back(self) -> None:
+        """Put hidden results back, in place of what was written since."""
+        if not self.hidden:
+            return
+        self.remove([self.path / name for name in self.new])
+        with writing(self.path):
+            for number, file in enumerate(self.hidden, 1):
+                if (hidden := self.hiding_place / str(number)).exists() and not os.path.lexists(file):
+                    make_folder(file.parent)
+                    hidden.replace(file)
+            self.hidden = []
+            self.record.write_bytes(self.old_record)
+            self._read()
 
     def _read(self) -> None:
-        if self.is_first:
-            self.places = {name: self._place(name) for name in map(self._name, self.layout.earlier(self.path))}
-            self.pending = [[name, place] for name, place in self.places.items()]
-            if not self.places:
-                self.require_free(file for pattern in self.layout.taken for file in self.path.glob(pattern))
-            return
-        for line in json_lines(self.record):
+        """Read the record, and remove the hidden files that a killed command has left."""
+        for line in json_lines(self.record) if self.record.exists() else ():
             match line:
-                case [str(name), str(place)] if not PurePath(name).anchor and ".." not in PurePath(name).parts:
-                    self.places[name] = place
+                case [str(name), *stamp] if not PurePath(name).anchor and ".." not in PurePath(name).parts:
+                    self.stamps.setdefault(name, set())
                     self.of_stopped_job.add(name)
-                case {"removed": list(names)}:
-                    for name in names:
-                        self.places.pop(str(name), None)
+                    match stamp:
+                        case [str(place), int(size), int(time)]:
+                            self.stamps[name].add((place, size, time))
                 case {"job": str(job)}:
                     self.stopped_job, self.of_stopped_job = job, set()
         for partial in self._partial_files():
             partial.unlink()
+        shutil.rmtree(self.hiding_place, ignore_errors=True)
+
+    def _with_inner(self, files: Iterable[Path]) -> Iterator[Path]:
+        """Those of the files that are mdflow's, and the files of the inner output folders whose records they are."""
+        for file in filter(self.owns, files):
+            yield file
+            if file.name == self.record.name:
+                with OutputFolder(file.parent, self.layout) as inner:
+                    yield from inner._with_inner(inner.listed())
+
+    def _remove_empty_folders(self, files: Iterable[Path]) -> None:
+        for folder in sorted({one for file in files for one in PurePath(self._name(file)).parents[:-1]}, reverse=True):
+            with suppress(OSError):
+                (self.path / folder).rmdir()
 
     def _partial_files(self) -> list[Path]:
         names = defaultdict(list)
-        for name in map(PurePath, self.places):
+        for name in map(PurePath, self.stamps):
             names[name.parent].append(name.name)
         return [file for folder, own in names.items() for file in partial_files(self.path / folder, own)]
 
@@ -185,60 +260,63 @@ class OutputFolder:
         real, root = Path(os.path.realpath((self.root / name).parent)), os.path.realpath(self.root)
         return (real.relative_to(root) if real.is_relative_to(root) else real).as_posix()
 
-    def _is_recorded(self, name: str) -> bool:
-        return name in self.places and self.places[name] == self._place(name)
-
-    def _is_inner_record(self, file: Path) -> bool:
-        return file.name == self.record.name and file != self.record
-
-    def _is_unrecorded(self, name: str) -> bool:
-        return any(PurePath("/", name).match(f"/{pattern}") for pattern in self.layout.unrecorded)
+    def _stamp(self, name: str, content: Path) -> Stamp:
+        if content.name == self.record.name:  # an inner folder's, which grows by itself
+            return self._place(name), 0, 0
+        found = content.lstat()
+        return self._place(name), found.st_size, found.st_mtime_ns
 
 
 @contextmanager
 def own_folder(
     path: Path, layout: Layout, overwrite: bool, job: Mapping[str, object], inputs: Iterable[Path | str | None] = ()
 ) -> Iterator[OutputFolder]:
-    """The output folder of a command. With `overwrite`, no earlier result is left when the block has ended.
+    """The output folder of a command. With `overwrite`, no earlier result is left when the block has ended well.
 
-    `job` is what was typed. If the same job was stopped before its end, its files are removed first, so that it can
-    simply be repeated, and they are removed at once if they are refused for their size. An empty job has neither.
-    Raises InputError as OutputFolder does, or if overwriting would remove one of the `inputs`.
+    `job` is what was typed. If the same job was stopped before its end, its files make way, so that it can simply be
+    repeated, and they are removed at once if they are refused for their size. An empty job has neither.
+    Raises InputError if the folder is in use or another program's, or if one of the `inputs` would be removed.
     """
-    key = tag(json.dumps([Path.cwd(), job], default=str, sort_keys=True)) if job and not overwrite else ""
     with OutputFolder(path, layout) as folder:
+        folder.require_own()
+        folder.job = tag(json.dumps([Path.cwd(), job], default=str, sort_keys=True)) if job and not overwrite else ""
         if overwrite:
-            _require_apart(folder.all_files(), inputs)
-        elif key and key == folder.stopped_job:
-            folder.remove(path / name for name in folder.of_stopped_job)
-        folder.pending.append({"job": key})
+            folder.replace(folder.listed(), inputs)
+        elif folder.job and folder.job == folder.stopped_job:
+            folder.replace((path / name for name in folder.of_stopped_job), inputs)
+            folder.hide_earlier()
         try:
             yield folder
         except NoRoom:
-            folder.remove(path / name for name in folder.new if job)
+            folder.remove([path / name for name in folder.new if job])
             raise
-        if overwrite:
-            folder.remove_earlier()
+        except KeyboardInterrupt:
+            if any(folder.owns(path / name) for name in folder.new):  # what has been done is kept
+                folder.delete_earlier()
+            raise
         if folder.new:
-            folder.note({"job": ""})
+            append_json_lines(folder.record, {"job": ""})
 
 
 @contextmanager
 def own_file(path: Path | None, overwrite: bool, inputs: Iterable[Path | str | None] = ()) -> Iterator[None]:
     """Within, no other command writes this file, if one is given. It is made by `whole_file`.
 
-    Raises InputError before the work if the file is in use, is one of the `inputs`, or may not be replaced.
+    Raises InputError before the work if the file or its folder is in use, or if it is one of the `inputs` or may not be
+    replaced.
     """
+    _require_name(path)
     with writing(path or Path()):
         if path and path.is_dir():
             raise InputError(f"'{path}' is a folder; give a file.")
     if path is None or (path.exists() and not path.is_file()):  # a device or a pipe
         yield
         return
-    _require_apart([path], inputs)
+    require_apart([path], inputs)
     make_folder(path.parent)
     real = Path(os.path.realpath(path))
-    lock = _lock_of(path, real.with_name(f".{tag(real.name)}.lock"))
+    _require_idle(path.parent, real.with_name(LOCK))
+    lock = _lock_of(path, _lock_file(real))
     try:
         with writing(path):
             if path.exists() and not overwrite:
@@ -250,17 +328,18 @@ def own_file(path: Path | None, overwrite: bool, inputs: Iterable[Path | str | N
         del lock  # which releases it, though an error's traceback keeps this frame
 
 
-def append_json_lines(path: Path, *lines: object) -> None:
-    """Append to a file of JSON lines. A line begins with its line break, so that half a line spoils no later one."""
-    with writing(path.parent), path.open("a", encoding="utf-8") as file:
-        file.write("".join(f"\n{json.dumps(line)}" for line in lines))
+def _require_name(output: Path | None) -> None:
+    if output == Path("-"):
+        raise InputError("Results cannot be written to a pipe; give a name in place of '-'.")
 
 
-def json_lines(path: Path) -> Iterator[object]:
-    """The values in a file of JSON lines, but for lines that were not written to their end."""
-    for line in path.read_bytes().splitlines():
-        with suppress(ValueError):
-            yield json.loads(line)
+def _lock_file(file: Path) -> Path:
+    return file.with_name(f".{tag(file.name)}.lock")
+
+
+def _require_idle(output: Path, lock_file: Path) -> None:
+    if os.path.lexists(lock_file):
+        _lock_of(output, lock_file)
 
 
 def _lock_of(output: Path, file: Path) -> Lock:
@@ -269,11 +348,3 @@ def _lock_of(output: Path, file: Path) -> Lock:
             return locked(file)
         except BlockingIOError:
             raise InputError(f"'{output}' is in use by another command; wait, or give another -o.") from None
-
-
-def _require_apart(outputs: Iterable[Path], inputs: Iterable[Path | str | None]) -> None:
-    """Raise InputError if a file that would be replaced is one of the inputs."""
-    given = {os.path.realpath(one): one for one in inputs if one}
-    for output in outputs:
-        if source := given.get(os.path.realpath(output)):
-            raise InputError(f"'{source}' is the input, and would be replaced; give another -o.")

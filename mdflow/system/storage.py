@@ -2,6 +2,7 @@
 
 import errno
 import hashlib
+import json
 import os
 import shutil
 import time
@@ -25,7 +26,10 @@ class Owner(Protocol):
     root: Path
 
     def claim(self, path: Path) -> None:
-        """Record a file that is about to be written; InputError if somebody else's file has its name."""
+        """Note a file that is about to be written; InputError if its name is not free."""
+
+    def enter(self, path: Path, content: Path, sync: bool) -> None:
+        """Record the size and time that a file will have once the file `content` has taken its name."""
 
 
 OWNERS: weakref.WeakValueDictionary[int, Owner] = weakref.WeakValueDictionary()
@@ -66,9 +70,9 @@ def whole_file(path: Path, suffix: str = "", previous: Sequence[Path] = (), sync
     with writing(path):
         above = full_path(path).parents
         owners = [owner for owner in reversed(list(OWNERS.values())) if owner.root in above]
-        if owners:
+        if owner := max(owners, key=lambda owner: len(owner.root.parts), default=None):
             for file in (path, *previous):
-                max(owners, key=lambda owner: len(owner.root.parts)).claim(file)
+                owner.claim(file)
         elif path.exists() and not path.is_file():  # a device or a pipe cannot be replaced
             yield path
             return
@@ -79,7 +83,7 @@ def whole_file(path: Path, suffix: str = "", previous: Sequence[Path] = (), sync
         partial = path.with_name(f".{tag(path.name)}.{os.urandom(4).hex()}.partial{suffix}")
         try:
             yield partial
-            _put_in_place(partial, [path, *previous], sync)
+            _put_in_place(partial, [path, *previous], sync, owner)
         except InputError as error:  # the hidden name tells the user nothing
             error.args = (str(error).replace(str(partial), given),)
             raise
@@ -92,6 +96,22 @@ def write_whole(path: Path, content: bytes, previous: Sequence[Path] = (), sync:
     """Write bytes by `whole_file`."""
     with whole_file(path, previous=previous, sync=sync) as partial:
         partial.write_bytes(content)
+
+
+def append_json_lines(path: Path, *lines: object, sync: bool = False) -> None:
+    """Append to a file of JSON lines. A line begins with its line break, so that half a line spoils no later one."""
+    with writing(path.parent), path.open("a", encoding="utf-8") as file:
+        file.write("".join(f"\n{json.dumps(line)}" for line in lines))
+        if sync:
+            file.flush()
+            os.fsync(file.fileno())
+
+
+def json_lines(path: Path) -> Iterator[object]:
+    """The values in a file of JSON lines, but for lines that were not written to their end."""
+    for line in path.read_bytes().splitlines():
+        with suppress(ValueError):
+            yield json.loads(line)
 
 
 def partial_files(folder: Path, names: Collection[str]) -> list[Path]:
@@ -140,7 +160,7 @@ def amount(count: float) -> str:
     return f"{round(count / 1000**power, 1):g} {('bytes', 'kB', 'MB', 'GB', 'TB')[power]}"
 
 
-def _put_in_place(partial: Path, paths: Sequence[Path], sync: bool) -> None:
+def _put_in_place(partial: Path, paths: Sequence[Path], sync: bool, owner: Owner | None) -> None:
     if sync:
         with partial.open("r+b") as file:
             os.fsync(file.fileno())
@@ -148,6 +168,8 @@ def _put_in_place(partial: Path, paths: Sequence[Path], sync: bool) -> None:
         shutil.copymode(paths[0], partial)  # a private file stays private
     for newer, older in reversed(list(pairwise([partial, *paths]))):
         if newer is partial or newer.exists():
+            if owner:
+                owner.enter(older, newer, sync)
             _replace(newer, older)
     if sync:
         _sync_folder(partial.parent)

@@ -60,6 +60,7 @@ def list_left_out(folder: RunFolder, dataset: Dataset) -> None:
 
 def write_result(folder: RunFolder, name: str, network: FlowNetwork) -> None:
     """Write trained weights into the run folder, and say so once."""
+    folder.settle()
     path = folder.save_network(name, network)
     if folder.writes:
         print(f"Wrote {path}.")

@@ -1,12 +1,15 @@
 """No command loses or mixes the user's files, and each works again after a stop or a full disk."""
 
+import os
 import re
 import resource
+import shutil
 import signal
 import subprocess
 import sys
 import time
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from functools import partial
 from pathlib import Path
 
 import numpy as np
@@ -58,6 +61,15 @@ def names(pattern="[!.]*"):
     return {file.relative_to("out").as_posix() for file in Path("out").rglob(pattern) if file.is_file()}
 
 
+def state():
+    return {name: (Path("out", name).read_bytes(), Path("out", name).stat().st_mtime_ns) for name in names()}
+
+
+def lose_records():
+    for record in list(Path("out").rglob(".mdflow-*")):
+        record.unlink()
+
+
 def motion(folder):
     return np.sign(np.median(read_flow(f"{folder}/flow/000000.flo")[0][..., 0]))
 
@@ -72,13 +84,10 @@ def full_disk():
         resource.setrlimit(resource.RLIMIT_FSIZE, limits)
 
 
-@pytest.mark.parametrize("has_record", [True, False], ids=["today", "earlier release"])
 @pytest.mark.parametrize("line", INTO_FOLDERS)
-def test_overwriting_keeps_what_the_user_has_added(line, has_record):
+def test_overwriting_keeps_what_the_user_has_added(line):
     assert run(line) == 0
     own = names()
-    for record in [] if has_record else list(Path("out").rglob(".mdflow-*")):
-        record.unlink()
     added = {str(Path(name).with_name("notes.txt")) for name in own} | {"backup.tar"}
     added |= {str(Path(name).with_stem("truth")) for name in own if "flow/" in name}
     for name in added:
@@ -87,12 +96,117 @@ def test_overwriting_keeps_what_the_user_has_added(line, has_record):
     assert names() == own | added and all(Path("out", name).read_text() == "mine" for name in added)
 
 
-@pytest.mark.parametrize("has_record", [True, False], ids=["today", "earlier release"])
-@pytest.mark.parametrize("line", INTO_FOLDERS[:4])
-def test_overwriting_leaves_no_flow_of_an_earlier_clip(line, has_record):
+@pytest.mark.parametrize("has_record", [True, False], ids=["one file has changed", "no record"])
+@pytest.mark.parametrize("line", INTO_FOLDERS)
+def test_nothing_is_replaced_that_the_record_does_not_prove(line, has_record, capsys):
     assert run(line) == 0
-    for record in [] if has_record else list(Path("out").rglob(".mdflow-*")):
-        record.unlink()
+    Path("out", max(names())).write_text("mine") if has_record else lose_records()
+    before = state()
+    assert run(f"{line} --overwrite") == 2 and "was not written by mdflow" in capsys.readouterr().err
+    assert state() == before
+
+
+@pytest.mark.parametrize("flags", ["--format png", "--format jpg", "--format none --pictures png", "--grid 999"])
+@pytest.mark.parametrize("source", ["long/a.mp4", "long"])
+def test_a_refusal_leaves_the_earlier_results(source, flags, monkeypatch):
+    assert run(first := f"{PREDICT} clips --format none -o out") == 0
+    film("long/a.mp4", 300)
+    before = state()
+    monkeypatch.setattr("shutil.disk_usage", lambda _: type("Usage", (), {"free": 10**9 if "grid" in flags else 100}))
+    assert run(f"{PREDICT} {source} {flags} -o out --overwrite") == 2 and state() == before
+    assert run(first) == 0 and state() == before
+
+
+@pytest.mark.parametrize(("form", "name"), [("flo", "flow/000002.flo"), ("jpg", "flow_y_00003.jpg")])
+def test_the_name_of_a_later_pair_is_refused_before_room_is_made(form, name, monkeypatch):
+    assert run(line := f"{PREDICT} clips/a.mp4 --format {form} -o out --overwrite") == 0
+    Path("out", name).write_text("mine")
+    before = state()
+    monkeypatch.setattr("mdflow.inference.outputs.disk.MARGIN", 10**15)
+    assert run(line) == 2 and state() == before
+
+
+@pytest.mark.parametrize("has_record", [True, False], ids=["record", "no record"])
+@pytest.mark.parametrize("gone", ["b", "b/flow/000001.flo"])
+def test_a_clip_is_finished_only_while_its_results_exist(gone, has_record):
+    assert run(line := f"{PREDICT} clips -o out") == 0
+    whole = names()
+    shutil.rmtree("out/b") if gone == "b" else Path("out", gone).unlink()
+    if not has_record:
+        lose_records()
+    before = state()
+    if has_record or gone == "b":
+        assert run(line) == 0 and names() == whole and state()["a/colour.mp4"] == before["a/colour.mp4"]
+    else:
+        assert run(line) == 2 and all(state()[name] == before[name] for name in before if name != "clips.jsonl")
+
+
+def test_stopped_clips_go_on_without_a_record():
+    assert run(line := f"{PREDICT} clips -o out") == 0
+    whole, before = names(), state()
+    Path("out/clips.jsonl").write_text(Path("out/clips.jsonl").read_text().rpartition("\n")[0])
+    Path("out/b/flow/000002.flo").unlink()
+    lose_records()
+    assert run(line) == 0 and names() == whole and state()["a/colour.mp4"] == before["a/colour.mp4"]
+
+
+def test_curated_frames_are_a_result_without_their_list():
+    assert run("curate clips -o out") == 0
+    Path("out/pairs.json").unlink()
+    before = state()
+    assert run("curate clips -o out") == 2 and state() == before
+
+
+@pytest.mark.parametrize(
+    ("line", "said"),
+    [
+        ("evaluate --network lightflow=net.safetensors --data frames --json net.safetensors", "is the input"),
+        ("evaluate --network dis --data frames --picture {frame}", "is the input"),
+        ("evaluate --network dis --synthetic 1 --json new.png --picture frames/../new.png", "both name"),
+        ("profile lightflow --onnx net.safetensors --json net.safetensors", "is the input"),
+        (f"{PREDICT} frames -o -", "cannot be written to a pipe"),
+        ("evaluate --network dis --data frames --json -", "cannot be written to a pipe"),
+    ],
+)
+def test_an_output_that_is_no_place_for_a_result_is_refused(line, said, capsys):
+    save_network(Path("net.safetensors"), create("lightflow", width=0.1))
+    before = {file: file.is_dir() or file.read_bytes() for file in Path().rglob("*")}
+    assert run(f"{line.format(frame=min(Path('frames').iterdir()))} --overwrite") == 2
+    assert said in capsys.readouterr().err
+    assert before == {file: file.is_dir() or file.read_bytes() for file in Path().rglob("*")}
+
+
+def test_another_programs_lmdb_file_is_not_continued(capsys):
+    lmdb = pytest.importorskip("lmdb")
+    with lmdb.open("theirs.lmdb", subdir=False, lock=False) as store, store.begin(write=True) as transaction:
+        transaction.put(b"key", b"value")
+    before = Path("theirs.lmdb").read_bytes()
+    assert run("pack clips --workers 0 -o theirs.lmdb") == 2 and "another program's" in capsys.readouterr().err
+    assert Path("theirs.lmdb").read_bytes() == before
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL], ids=["Ctrl+C", "SIGKILL"])
+def test_packs_readers_end_with_it_and_say_nothing(number):
+    pytest.importorskip("lmdb")
+    film("long.mp4", 3000)
+    command, out = [sys.executable, "-m", "mdflow", "pack", "long.mp4", "-o", "long.lmdb"], Path("long.lmdb")
+    as_in_a_terminal = partial(signal.signal, signal.SIGINT, signal.SIG_DFL)
+    child = subprocess.Popen(command, stderr=subprocess.PIPE, start_new_session=True, preexec_fn=as_in_a_terminal)
+    try:
+        while child.poll() is None and not (out.exists() and out.stat().st_size > 60_000):
+            time.sleep(0.01)
+        (os.killpg if number == signal.SIGINT else os.kill)(child.pid, number)
+        said = child.communicate(timeout=120)[1]  # the pipe ends with the last process that has inherited it
+    finally:
+        with suppress(ProcessLookupError):
+            os.killpg(child.pid, signal.SIGKILL)
+    assert child.returncode == (130 if number == signal.SIGINT else -number) and b"Traceback" not in said
+
+
+@pytest.mark.parametrize("line", INTO_FOLDERS[:4])
+def test_overwriting_leaves_no_flow_of_an_earlier_clip(line):
+    assert run(line) == 0
     film("short.mp4", 2)
     assert run(f"{PREDICT} short.mp4 -o out --overwrite") == 0
     assert {path.name for path in Path("out").iterdir()} == {".mdflow-predict", "flow", "colour.mp4"}
@@ -146,7 +260,7 @@ def test_results_inside_the_input_folder_are_no_clips(capsys):
     line = f"{PREDICT} clips --format png -o clips/out"
     assert run(line) == 0
     Path("clips/out/b/colour.mp4").unlink()  # as after SIGKILL
-    assert run(line) == 0 and "0 clip(s) to clips/out, 2 were finished before." in capsys.readouterr().out
+    assert run(line) == 0 and "1 clip(s) to clips/out, 1 were finished before." in capsys.readouterr().out
     assert run(f"{line} --overwrite") == 0 and "of 2 clip(s) to clips/out." in capsys.readouterr().out
 
 

@@ -59,6 +59,8 @@ def test_overwriting_is_asked_for(tmp_path, capsys):
     assert main(command) == 2
     assert "--overwrite" in capsys.readouterr().err
     assert (tmp_path / "out" / "flow" / "a.flo").read_bytes() == b"mine"
+    assert main([*command, "--overwrite"]) == 2  # a changed file is the user's
+    (tmp_path / "out" / "flow" / "a.flo").unlink()
     assert main([*command, "--overwrite"]) == 0
     assert (tmp_path / "out" / "flow" / "a.flo").read_bytes() != b"mine"
 

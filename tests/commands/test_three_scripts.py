@@ -1,5 +1,7 @@
 """`pretrain` and `distill` with their own defaults, at a few pixels and steps."""
 
+import hashlib
+
 import numpy as np
 import pytest
 import torch
@@ -138,7 +140,9 @@ def test_a_run_that_is_older_than_these_settings_goes_on_as_it_began(settings, t
     values = yaml.safe_load(record.read_text(encoding="utf-8"))
     old = {key: value for key, value in values.items() if key not in ("offline", "never_worse", "pairs", "minutes")}
     record.write_text(yaml.safe_dump(old), encoding="utf-8")
-    (tmp_path / "distill" / "metrics.jsonl").touch()
+    (tmp_path / "distill/checkpoints/last_round1_student").write_bytes(hashlib.sha256().digest())  # empty, and whole
+    for role in ("teacher", "student"):  # a stopped run has no results
+        (tmp_path / "distill" / f"{role}.safetensors").unlink()
     (owned,) = (tmp_path / "distill").glob(".mdflow*")
     owned.unlink()  # earlier releases kept no record of their files
     config = settings("--resume")

@@ -12,12 +12,13 @@ from safetensors.torch import load_file
 
 from mdflow.commands import main
 from mdflow.config import DistillConfig, PretrainConfig
-from mdflow.migrations.outputs import run_files
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
+from mdflow.system.ownership import OutputFolder
 from mdflow.system.settings import build
 from mdflow.system.stopping import STATUS
 from mdflow.training.held_out import open_held_out
+from mdflow.training.runs.layout import RESULTS, RUN
 from mdflow.training.start import open_training_data, starting_network
 from teachers import load
 
@@ -57,7 +58,8 @@ def test_pretraining_on_a_folder_of_frames_leaves_a_run_that_others_can_use(tmp_
     assert stages == {"pretrain", "pretrain/held-out"}
     assert list(run.glob("events.*"))
     written = {file for file in run.rglob("*") if file.is_file()} - {run / ".mdflow-run"}
-    assert set(run_files(run)) == written  # as a copy without the record is recognised
+    with OutputFolder(run, RUN) as folder:
+        assert set(folder.files()) == written
     assert [path.name for path in (run / "panels").iterdir()] == ["pretrain_0000002.png"]
     assert {path.name for path in (run / "checkpoints").iterdir()} >= {"last_pretrain", "best_pretrain.safetensors"}
     network = load("fastflownet", run / "network.safetensors")
@@ -99,8 +101,8 @@ def test_a_resumed_run_starts_from_the_weights_it_began_with_though_their_file_h
     assert call("pretrain", "--init", start, "-o", run) == 0
     before = weights(run)
     save_network(start, create("fastflownet"))
-    for checkpoint in (run / "checkpoints").glob("last_*"):
-        checkpoint.unlink()
+    for file in (*run.glob("checkpoints/last_*"), *(run / name for name in RESULTS)):  # as before the first checkpoint
+        file.unlink(missing_ok=True)
     assert call("pretrain", "--init", start, "-o", run, "--resume") == 0
     assert torch.equal(weights(run), before)
 

@@ -27,7 +27,7 @@ class Numbered:
 
     def __call__(self, place):
         image = np.full((8, 8, 3), place, np.uint8)
-        self.most = max(self.most, len(list(self.folder.glob("*"))) + 1)
+        self.most = max(self.most, len(list(self.folder.glob("[!.]*"))) + 1)
         self.threads.add(threading.current_thread())
         self.labelled.append(place)
         return Sample("", image, image, np.zeros((8, 8, 2), np.float32))
@@ -51,6 +51,13 @@ def test_a_long_run_learns_from_every_pair_in_constant_room(tmp_path):
     labels = Numbered(tmp_path)
     assert set(np.ravel(labels.drawn(0, 1216))) == set(range(100)) and TURN.entered(1216) == 100
     assert labels.most <= 7 and labels.labelled == list(range(100))
+
+
+def test_only_its_own_labels_leave_the_cache(tmp_path):
+    for name in (mine := ("99999.pair", "1st.pair", "notes.txt")):
+        (tmp_path / name).write_text("mine")
+    Numbered(tmp_path).drawn(0, 200)
+    assert not (tmp_path / "0.pair").exists() and all((tmp_path / name).read_text() == "mine" for name in mine)
 
 
 def test_a_short_video_is_labelled_once(tmp_path):

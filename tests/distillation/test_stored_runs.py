@@ -5,6 +5,7 @@ meaning.json has the settings and turns that they gave when they were added. Nev
 write its files into a folder with its name, and give that folder to this file as a script.
 """
 
+import hashlib
 import json
 import os
 import shutil
@@ -47,7 +48,7 @@ def unpack(folder):
 def requests(run):
     """The ways to use a run's files."""
     (run / "checkpoints").mkdir(exist_ok=True)
-    (run / "checkpoints" / "last_round1_student").touch()
+    (run / "checkpoints" / "last_round1_student").write_bytes(hashlib.sha256().digest())  # empty, and whole
     files = {file.name: Request({}, file=file) for file in sorted(run.glob("*.yaml"))}
     return files | {"resume": Request({"out": run}, resume=True)}
 

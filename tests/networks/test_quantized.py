@@ -321,11 +321,22 @@ def test_what_is_no_start_is_refused(tmp_path, capsys, monkeypatch, verb, flags)
 
 
 def test_a_stage_that_is_there_is_replaced_only_if_asked_for(tmp_path, capsys):
-    (tmp_path / "calibration.safetensors").write_bytes(b"")
-    save_network(tmp_path / "float.safetensors", create("lightflow", width=0.1))
+    with OutputFolder(tmp_path, QUANTIZED):
+        write_whole(tmp_path / "qat.safetensors", b"made of a calibration that was removed since")
     command = ["quantize", "--network", "fastflownet", "--stage", "calibration", "-o", str(tmp_path), "--resume"]
     assert main(command) == 2
     assert "use --overwrite" in capsys.readouterr().err
+
+
+def test_training_goes_on_from_stages_without_a_record_and_keeps_the_later_ones(tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr("mdflow.commands.quantize.run_qat", lambda _: create("lightflow", width=0.1))
+    for name in ("float.safetensors", "calibration.safetensors", "qat.safetensors", "int.onnx"):
+        (tmp_path / name).write_text(name)
+    command = ["quantize", "--network", "lightflow", "-o", str(tmp_path), "--overwrite", "--stage"]
+    for stage in ("calibration", "int"):
+        assert main([*command, stage]) == 2 and "was not written by mdflow" in capsys.readouterr().err
+    assert main([*command, "qat"]) == 0 and not (tmp_path / "int.onnx").exists()
+    assert all((tmp_path / f"earlier_{name}").read_text() == name for name in ("qat.safetensors", "int.onnx"))
 
 
 def test_a_bias_far_above_its_weights_stays_within_32_bits():

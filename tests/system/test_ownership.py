@@ -1,8 +1,10 @@
 """Whole files, and folders that know what mdflow wrote."""
 
+import errno
 import json
 import os
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import nullcontext, suppress
 from pathlib import Path
 
 import pytest
@@ -20,13 +22,13 @@ def here(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-def command(*names, overwrite=False, job="job", layout=LAYOUT, stop=False):
+def command(*names, overwrite=False, job="job", layout=LAYOUT, stop=None):
     with own_folder(Path("out"), layout, overwrite, {"job": job}):
         for name in names:
             make_folder(Path("out", name).parent)
             write_whole(Path("out", name), job.encode())
         if stop:
-            raise KeyboardInterrupt
+            raise stop
 
 
 def files(folder="out"):
@@ -73,10 +75,86 @@ def test_a_name_that_mdflow_has_given_up_is_the_users_again():
     assert files()["1"] == "mine"
 
 
+@pytest.mark.parametrize(("text", "later"), [("JOB", 1000), ("longer", 0)], ids=["time", "size"])
+def test_a_file_that_has_changed_is_the_users(text, later):
+    command("0", "1")
+    time = (file := Path("out/1")).stat().st_mtime_ns
+    file.write_text(text)
+    os.utime(file, ns=(time, time + later))
+    with pytest.raises(InputError, match="'out/1' was not written by mdflow"):
+        command("0", "1", overwrite=True, job="new")
+    assert files() == {"0": "job", "1": text}
+    command("2", overwrite=True)
+    assert files() == {"1": text, "2": "job"}
+
+
+def test_a_record_without_sizes_and_times_proves_nothing():
+    Path("out").mkdir()
+    for name in "012345":
+        Path("out", name).write_text("old")
+    Path("out/.mdflow-test").write_text("\n".join(json.dumps([name, "."]) for name in "012345"))
+    with pytest.raises(InputError, match=r"'out/0' was not .* \(likewise 'out/1', 'out/2', 'out/3' and 2 more\)"):
+        command("0", overwrite=True, layout=Layout("test", taken=("[0-9]",)))
+    assert files() == dict.fromkeys("012345", "old")
+
+
+@pytest.mark.parametrize("overwrite", [True, False], ids=["finished", "stopped"])
+def test_earlier_results_come_back_after_a_refusal_and_are_still_ours(overwrite):
+    with suppress(KeyboardInterrupt):
+        command("flow/0", "flow/1", stop=None if overwrite else KeyboardInterrupt)
+    before = {file: file.stat().st_mtime_ns for file in Path("out").rglob("[!.]*") if file.is_file()}
+    with pytest.raises(InputError, match="no room"):
+        command("flow/0", "other/0", overwrite=overwrite, stop=InputError("no room"))
+    assert before == {file: file.stat().st_mtime_ns for file in Path("out").rglob("[!.]*") if file.is_file()}
+    command("2", overwrite=overwrite)
+    assert sorted(one.name for one in Path("out").iterdir()) == [".mdflow-test", "2"]
+
+
+def test_what_a_killed_command_has_hidden_is_removed():
+    command("0")
+    folder = OutputFolder(Path("out"), LAYOUT)
+    folder.replace(folder.files(), [])
+    write_whole(Path("out/1"), b"new")
+    folder.close()
+    command("2", overwrite=True)
+    assert sorted(one.name for one in Path("out").iterdir()) == [".mdflow-test", "2"]
+
+
+def test_two_results_do_not_get_one_name():
+    with pytest.raises(InputError, match="Two results would be written to 'out/0'"):
+        command("0", "0")
+
+
+def test_a_file_and_its_folder_have_no_two_writers():
+    def write_file():
+        with own_file(Path("out/0"), True):
+            return True
+
+    with ThreadPoolExecutor(1) as other:
+        with OutputFolder(Path("out"), LAYOUT), pytest.raises(InputError, match="'out' is in use"):
+            other.submit(write_file).result()
+        with own_file(Path("out/0"), True), pytest.raises(InputError, match="'out/0' is in use"):
+            other.submit(command, "0").result()
+        with own_file(Path("out/1"), True):
+            assert other.submit(write_file).result()
+
+
+@pytest.mark.parametrize(
+    ("number", "said"), [(errno.ESTALE, "is in use"), (errno.EIO, "Cannot write"), (errno.ENOLCK, "")]
+)
+def test_only_a_file_system_without_locks_goes_without_one(number, said, monkeypatch):
+    def refuse(*_):
+        raise OSError(number, os.strerror(number))
+
+    monkeypatch.setattr("fcntl.flock", refuse)
+    with pytest.raises(InputError, match=said) if said else nullcontext():
+        command("0")
+
+
 def test_only_a_stopped_job_of_the_same_words_makes_way():
     command("earlier", job="earlier")
     with pytest.raises(KeyboardInterrupt):
-        command("0", "1", stop=True)
+        command("0", "1", stop=KeyboardInterrupt)
     command(job="another")
     assert files().keys() == {"earlier", "0", "1"}
     command("0")
@@ -91,8 +169,10 @@ def test_links_lead_to_no_file_of_the_user():
     Path("out/flow").symlink_to("../moved")
     Path("out/picture").unlink()
     Path("out/picture").symlink_to("../moved/0")
-    command("picture", overwrite=True)
-    assert files("moved") == {"0": "mine"} and not Path("out/picture").is_symlink()
+    with pytest.raises(InputError, match="'out/picture' was not written by mdflow"):
+        command("picture", overwrite=True)
+    command("other", overwrite=True)
+    assert files("moved") == {"0": "mine"} and Path("out/picture").is_symlink()
 
 
 def test_a_folder_may_be_a_link_to_another_disk():
@@ -107,7 +187,8 @@ def test_a_folder_may_be_a_link_to_another_disk():
 def test_a_damaged_record_names_nothing_outside_its_folder():
     command("0")
     Path("mine").write_text("mine")
-    lines = [["../mine", str(Path.cwd())], [str(Path("mine").absolute()), str(Path.cwd())], 3]
+    stamp = str(Path.cwd()), 4, Path("mine").stat().st_mtime_ns
+    lines = [["../mine", *stamp], [str(Path("mine").absolute()), *stamp], ["0", [], {}, 1], 3]
     with Path("out/.mdflow-test").open("a") as record:
         record.write("".join(f"\n{json.dumps(line)}" for line in lines) + '\n["hal')
     command("1", overwrite=True)

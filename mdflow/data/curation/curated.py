@@ -74,11 +74,13 @@ def extract(curations: list[Curation], folder: Path | str) -> None:
     """
     folder, sources = at_home(folder), [curation.source for curation in curations]
     clips, pairs = clip_names(sources), list[list[str]]()
-    with own_folder(folder, CURATED, True, {}) as output:
+    with own_folder(folder, CURATED, False, {"command": "curate"}, sources) as output:
         require_new(folder, sources)
+        if earlier := output.files():
+            raise InputError(f"{folder} already holds results, such as {earlier[0]}; give another folder or remove it.")
         output.require_free(with_ending(folder / clip, ending) for clip in clips for ending in (".json", ".png"))
-        output.remove_earlier()
-        require_room(folder, sum(map(bytes_of, curations)), "Give fewer videos, or -o on another disk.")
+        require_room(folder, sum(map(bytes_of, curations)), "Give fewer videos, or -o on another disk.", output.spare)
+        output.delete_earlier()
         for curation, clip in zip(curations, clips, strict=True):
             make_folder(folder / clip)
             write_frames(curation, folder / clip)

@@ -3,7 +3,6 @@
 import io
 import shutil
 from collections.abc import Container, Mapping
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -60,9 +59,7 @@ class LabelCache:
             raise InputError(f"The pseudo-labels in '{self.folder}' are damaged; remove them, and resume.") from error
         return {key: record[key][0] for key in record.dtype.names or ()}
 
-    def keep_only(self, indices: Container[int]) -> None:
-        """Remove the other pairs; on Windows, one that is still mapped goes the next time."""
-        for file in (*self.folder.glob("[0-9]*.pair"), *self.folder.glob("[0-9]*.head")):
-            if int(file.stem) not in indices:
-                with suppress(OSError):
-                    file.unlink()
+    def files_except(self, indices: Container[int]) -> list[Path]:
+        """The files that are named like those of the other pairs."""
+        files = *self.folder.glob("*.pair"), *self.folder.glob("*.head")
+        return [file for file in files if file.stem.isdecimal() and int(file.stem) not in indices]

@@ -1,5 +1,7 @@
 """Whether results may go into a folder, and whether those of `predict` fit its disk."""
 
+import shutil
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -10,6 +12,7 @@ from mdflow.system.ownership import OutputFolder
 from mdflow.system.storage import amount, require_room
 
 PIXEL_BYTES = {"flo": 8, "npy": 8, "pfm": 12, "tif": 8}  # of the formats without compression
+MARGIN = 2  # earlier results stay to the end if the disk has so many times the room that the new ones seem to need
 
 
 def input_files(footage: Footage) -> list[Path]:
@@ -30,32 +33,34 @@ class DiskUse:
     """The results of so many `pairs` in a folder; None: nobody knows how many come.
 
     They are judged by `form`, the flow files' format, and then by the files of the first pair. `later` are the pixels
-    of all pairs of the clips after this one. With `overwrite` the folder's earlier results make way.
+    of all pairs of the clips after this one. Earlier results, also those of the `outer` folders, are deleted
+    if their room is needed, but only once the new ones are known to fit.
     """
 
     folder: OutputFolder
     form: str
     both: bool
-    overwrite: bool
     pairs: int | None = None
     later: float = 0
-    before: int = 0  # bytes in the folder
+    outer: Sequence[OutputFolder] = ()
     each: int = 0  # bytes of a pair
 
     def before_first_pair(self, pixels: float) -> None:
-        """Raise NoRoom if flow files of so many pixels cannot fit. Only if they can are earlier results removed."""
+        """Raise NoRoom if flow files of so many pixels cannot fit."""
         directions = 2 if self.both and self.form != "tif" else 1
-        needed = PIXEL_BYTES.get(self.form, 0) * directions * (pixels * (self.pairs or 1) + self.later)
-        require_room(self.folder.path, needed, self.advice(), self.folder.size() if self.overwrite else 0)
-        if self.overwrite:
-            self.folder.remove_earlier()
-        self.before = self.folder.size()
+        self._require(PIXEL_BYTES.get(self.form, 0) * directions * (pixels * (self.pairs or 1) + self.later))
 
     def after_first_pair(self, pixels: int) -> None:
         """Measure what was written, and raise NoRoom if the other pairs will not fit."""
-        self.each = self.folder.size() - self.before
-        if self.pairs:
-            require_room(self.folder.path, self.each * (self.pairs + self.later / pixels), self.advice(), self.each)
+        self.each = self.folder.size()
+        self._require(needed := self.each * ((self.pairs or 1) + self.later / pixels))
+        if not self.pairs or MARGIN * needed > shutil.disk_usage(self.folder.path).free:
+            for folder in (self.folder, *self.outer):
+                folder.delete_earlier()
+
+    def _require(self, needed: float) -> None:
+        spare = sum(folder.spare for folder in (self.folder, *self.outer))
+        require_room(self.folder.path, needed, self.advice(), self.each + spare)
 
     def advice(self) -> str:
         """What takes less room."""

@@ -2,7 +2,7 @@
 
 import sys
 import time
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -15,10 +15,12 @@ from mdflow.inference.outputs.disk import DiskUse, input_files, require_empty_fo
 from mdflow.inference.outputs.formats import GRAY, MOTION, STACK, Outputs, open_results
 from mdflow.inference.outputs.gray_flow import require_within_bound
 from mdflow.inference.refiner.carrying import Following
-from mdflow.migrations.outputs import CLIPS, predict_files
 from mdflow.system.ownership import Layout, OutputFolder, own_folder
+from mdflow.system.storage import with_ending
 
-PREDICTIONS = Layout("predict", predict_files, taken=("flow/[!.]*", "colour/[!.]*", "colour.mp4", CLIPS))
+CLIPS = "clips.jsonl"  # among the results of many clips: the settings, and a line for each clip that is finished
+PREDICTIONS = Layout("predict", taken=("flow/[!.]*", "colour/[!.]*", "colour.mp4", CLIPS))
+BESIDE = Layout("predict")  # for results that join those in a folder
 RESULTS = {"flow", "colour", "occlusion1", "occlusion2", "confidence", "figure", "flow_backward", "colour_backward"}
 
 
@@ -26,19 +28,25 @@ def write_footage(
     footage: Footage, predictor: Any, outputs: Outputs, out: Path, overwrite: bool, job: Mapping[str, object]
 ) -> int:
     """Write the results of the chosen pairs into `out`, and return their number. `job` is that of `own_folder`."""
-    with own_folder(out, PREDICTIONS, overwrite, job, input_files(footage)) as folder:
+    layout = BESIDE if not overwrite and _goes_beside(footage, out) else PREDICTIONS
+    with own_folder(out, layout, overwrite, job, input_files(footage)) as folder:
         if not _goes_beside(footage, out):
             require_empty_folder(out, overwrite)
-        return write_pairs(footage, predictor, outputs, folder, overwrite)
+        return write_pairs(footage, predictor, outputs, folder)
 
 
 def write_pairs(
-    footage: Footage, predictor: Any, outputs: Outputs, folder: OutputFolder, overwrite: bool, later: float = 0
+    footage: Footage,
+    predictor: Any,
+    outputs: Outputs,
+    folder: OutputFolder,
+    later: float = 0,
+    outer: Sequence[OutputFolder] = (),
 ) -> int:
-    """The same into an open folder. `later`: the pixels of other clips, whose results must fit the disk too."""
+    """The same into an open folder. `later` and `outer` are those of DiskUse, for a clip among many."""
     for note in footage.notes:
         tqdm.write(note)
-    disk = DiskUse(folder, outputs.format, outputs.both, overwrite, footage.pair_count, later)
+    disk = DiskUse(folder, outputs.format, outputs.both, footage.pair_count, later, outer)
     if outputs.format != STACK:  # whose planes all have one size
         footage._on_other_size = lambda fault: tqdm.write(f"Warning: {fault}, so that pair is left out.", sys.stderr)
     with open_results(footage, folder.path, outputs) as results:
@@ -68,11 +76,23 @@ def _predict(footage: Footage, predictor: Any, results: Any, disk: DiskUse, outp
             results.write_confidence(name, found, backward=both)
         count += 1
         if count == 1:  # which also made ready what the others find
+            disk.folder.require_free(_later_files(disk.folder, name, footage))
             disk.after_first_pair(image1[..., 0].size)
             start = time.perf_counter()
         elif count == 2 and footage.pair_count != 2:
             tqdm.write(how_long(time.perf_counter() - start, footage.pair_count) + disk.in_words())
     return count
+
+
+def _later_files(folder: OutputFolder, first: str, footage: Footage) -> Iterator[Path]:
+    """The files that a footage's pairs will get, by those that the pair with the name `first` has got."""
+    for file in sorted(folder.new):
+        kind, _, rest = file.partition("/")
+        if rest == first + (suffix := Path(file).suffix):
+            yield from (with_ending(folder.path / kind / name, suffix) for name in footage.names[:-1])
+        elif file.endswith("_00001.jpg"):
+            numbers = range(footage.pair_count or 0)
+            yield from (folder.path / file.replace("00001", f"{number + 1:05d}") for number in numbers)
 
 
 def _goes_beside(footage: Footage, out: Path) -> bool:

@@ -3,6 +3,7 @@
 import hashlib
 import io
 import json
+import os
 from collections.abc import Callable
 from contextlib import ExitStack
 from functools import cache, partial
@@ -25,16 +26,28 @@ from mdflow.networks.own import is_code, require_named
 from mdflow.networks.sizes import set_size, size_of
 from mdflow.system import ranks
 from mdflow.system.ownership import OutputFolder
-from mdflow.system.paths import utf8_name
+from mdflow.system.paths import named_paths, require_apart, utf8_name
 from mdflow.system.pickled import read_pickled
 from mdflow.system.settings import as_yaml, build, flat, typed_settings
 from mdflow.system.storage import write_whole, writing
 from mdflow.training.runs.events import forget_events
-from mdflow.training.runs.layout import EVENTS_SUFFIX, LOGS, REPORT, RESULTS, RUN
-from mdflow.training.runs.resuming import may_change, note_changes
+from mdflow.training.runs.layout import (
+    DIGEST,
+    EVENTS_SUFFIX,
+    LOGS,
+    PICTURES,
+    REPORT,
+    RESULTS,
+    RUN,
+    STATE,
+    files_named,
+    is_whole,
+    take_over,
+)
+from mdflow.training.runs.resuming import LABELS, PATHS, may_change, note_changes
 from mdflow.training.runs.roles import role_and_offset, role_figures
 
-DIGEST = 32  # bytes of the SHA-256 that a checkpoint begins with
+CONTAINS_RUN = "'{}' already contains a run; use --resume to continue it, --overwrite to replace it, or another -o."
 
 
 class RunFolder:
@@ -53,19 +66,37 @@ class RunFolder:
         (path / "panels").mkdir(parents=True, exist_ok=True)
         (path / "checkpoints").mkdir(exist_ok=True)
         self.open, self.role_and_offset = ExitStack(), cache(partial(role_and_offset, path))
-        self.events = SummaryWriter(self.open.enter_context(utf8_name(path)), filename_suffix=EVENTS_SUFFIX)
+        self.suffix = f".{os.urandom(4).hex()}{EVENTS_SUFFIX}"  # of the event files that this object writes
+        self.events = SummaryWriter(self.open.enter_context(utf8_name(path)), filename_suffix=self.suffix)
 
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, *error: Any) -> None:
         if self.writes:
-            with self.open, writing(self.path):
-                self.events.close()
+            try:
+                with writing(self.path):
+                    self.events.close()
+            finally:
+                self.open.__exit__(*error)
+
+    def settle(self) -> None:
+        """Delete the run that this one overwrites, now that nothing will refuse its start."""
+        if self.output:
+            self.output.delete_earlier()
+
+    def enter_events(self) -> None:
+        """Record the event files as they are now, since TensorBoard writes them by itself."""
+        if self.output:
+            self.events.flush()
+            for file in self.path.glob(f"events.*{self.suffix}"):
+                self.output.enter(file)
+                self.output.claim(file)
 
     def log(self, stage: str, step: int, figures: dict[str, float]) -> None:
         """Append figures to metrics.jsonl and TensorBoard."""
         metrics = self.path / "metrics.jsonl"
+        self.settle()
         if self.output:
             self.output.claim(metrics)
         with writing(metrics):
@@ -76,6 +107,9 @@ class RunFolder:
             if found := self.role_and_offset(stage):
                 for name, value in role_figures(figures).items():
                     self.events.add_scalar(f"{found[0]}/{name}", value, found[1] + step)
+            if self.output:
+                self.output.enter(metrics)
+            self.enter_events()
 
     def forget(self, stage: str, step: int) -> None:
         """Cut from both logs what a stage logged after `step` steps were done, and a half line at the end.
@@ -89,19 +123,23 @@ class RunFolder:
         kept = [line for line in lines if logged_before(line, stage, step)]
         if kept != lines:
             self.events.close()  # it opens a new file when it is next written to
-            forget_events(self.path, stage, step)
+            found_files = self.path.glob(f"events.out.tfevents.*{EVENTS_SUFFIX}")
+            events = [file for file in found_files if not self.output or self.output.owns(file)]
+            forget_events(events, stage, step)
             write_whole(metrics, b"".join(kept))
             if found := self.role_and_offset(stage):
-                forget_events(self.path, found[0], found[1] + step)
+                forget_events(events, found[0], found[1] + step)
 
     def picture(self, stage: str, step: int, panel: np.ndarray) -> None:
         """Keep a panel (H,W,3) uint8 as PNG and in TensorBoard."""
         write_image(self.path / "panels" / f"{stage}_{step:07d}.png", panel)
         with writing(self.path):
             self.events.add_image(f"{stage}/panel", panel, step, dataformats="HWC")
+            self.enter_events()
 
     def save(self, state: dict[str, Any], name: str = "last") -> None:
         """Write a checkpoint with its checksum; the ones before it stay until the new one is whole."""
+        self.settle()
         buffer = io.BytesIO()
         torch.save(state, buffer)
         content = buffer.getvalue()
@@ -200,7 +238,7 @@ def read_checkpoint(path: Path) -> dict[str, Any] | None:
     Raises InputError for a stranger's that asks to run code.
     """
     content = path.read_bytes()
-    if hashlib.sha256(content[DIGEST:]).digest() != content[:DIGEST]:
+    if not is_whole(content):
         return None
     return cast(dict[str, Any], read_pickled(content[DIGEST:], path))
 
@@ -245,30 +283,67 @@ def run_config[Run: RunConfig](
     return config
 
 
-def open_run(config: RunConfig, resume: bool = False, overwrite: bool = False) -> RunFolder:
-    """The run folder config.out, with the resolved config in it.
+def open_run(config: RunConfig, resume: bool = False, overwrite: bool = False, file: Path | None = None) -> RunFolder:
+    """The run folder config.out, with the resolved config in it. `file` is the config file that was given.
 
-    Raises InputError if another process writes to it, if a run would replace files there that mdflow did not write,
-    or if it holds a run already, unless that is to be resumed (with the same config) or overwritten. What torchrun has
-    restarted is resumed.
+    Raises InputError if another process writes to it, if a run would replace its own input or files that are not
+    mdflow's, or if it holds a run already, unless that is to be resumed (with the same config) or overwritten. What
+    torchrun has restarted is resumed. An overwritten run comes back after an error before the first step.
     """
     if ranks.number() > 0:
         return Onlooker(config.out)
-    resume = resume or ranks.restarted()
+    resume, path = resume or ranks.restarted(), config.out
     with ExitStack() as stack:
         # After a restart, a rank of the group before may linger.
-        output = stack.enter_context(OutputFolder(config.out, RUN, exclusive=not ranks.restarted()))
-        weights = [f"{role}.safetensors" for role, group in config if isinstance(group, NetworkConfig)]
-        output.require_free(config.out / name for name in (*LOGS, *weights, *REPORT))
+        output = stack.enter_context(OutputFolder(path, RUN, exclusive=not ranks.restarted()))
         check_run(config, resume, overwrite)
-        if (overwrite and not resume) or not begun(config.out):  # results stay until new ones replace them
-            output.remove(file for file in output.files() if file.name not in RESULTS)
-        _write_config(config)
-        with writing(config.out):
-            folder = RunFolder(config.out, config.keep)
-        folder.output = output
+        with writing(path):
+            if resume:
+                take_over(output)
+            weights = [f"{role}.safetensors" for role, group in config if isinstance(group, NetworkConfig)]
+            results, goes_on = [path / name for name in (*weights, *REPORT)], resume and begun(path)
+            state = files_named(path, STATE if goes_on else f"{STATE}|{PICTURES}")
+            output.require_free([*(path / name for name in LOGS), *results, *state])
+            output.require_own()
+            if not (overwrite or ranks.restarted()):
+                _require_no_run(output, resume)
+            if not goes_on:
+                _clear(output, results, [file, *_inputs_of(config)])
+            _write_config(config)
+            folder = RunFolder(path, config.keep)
+            folder.output = output
+            folder.enter_events()
         folder.open.enter_context(stack.pop_all())
     return folder
+
+
+def _require_no_run(output: OutputFolder, resume: bool) -> None:
+    """Raise InputError if the folder has results or steps that would be lost, however much of the run was removed."""
+    path = output.path
+    has_results = any(output.owns(path / name) for name in RESULTS)
+    if has_results and not any(path.glob("checkpoints/last*")):
+        raise InputError(
+            f"'{path}' already contains a run's results, but no checkpoint to resume from; use --overwrite to replace "
+            "them, or another -o."
+        )
+    if not resume and begun(path):
+        raise InputError(CONTAINS_RUN.format(path))
+
+
+def _inputs_of(config: RunConfig) -> list[Path]:
+    """The files and folders that a run reads; of a folder that is given as weights, its network."""
+    values = flat(config.model_dump(mode="json"))
+    networks = [Path(values[key], RESULTS[0]) for key in values if key.endswith(".init") and values[key]]
+    return list(named_paths([*(values[key] for key in values if key.endswith(PATHS)), *networks]))
+
+
+def _clear(output: OutputFolder, results: list[Path], inputs: list[Path | None]) -> None:
+    """Let an earlier run make way; its results stay until the new `results` replace them."""
+    require_apart(results, inputs)
+    for record in output.path.glob(f"{LABELS}/*/{output.record.name}"):  # each rank keeps its own
+        output.enter(record)
+    output.replace((one for one in output.files() if one.name not in RESULTS), inputs)
+    output.hide_earlier()
 
 
 def _write_config(config: RunConfig) -> None:
@@ -288,9 +363,7 @@ def check_run(config: RunConfig, resume: bool = False, overwrite: bool = False) 
     if not (record.exists() and begun(path)):
         return
     if not (resume or overwrite):
-        raise InputError(
-            f"'{path}' already contains a run; use --resume to continue it, --overwrite to replace it, or another -o."
-        )
+        raise InputError(CONTAINS_RUN.format(path))
     if resume and (changed := differences(record, config)):
         raise InputError(
             f"'{path}' was started with other settings: {changed}; leave these out to resume, or start another -o "

@@ -1,6 +1,7 @@
 """What a finished stage has ended with, so that a run that is resumed for longer cannot lose it."""
 
 import copy
+from itertools import count
 from pathlib import Path
 
 from mdflow.errors import InputError
@@ -34,8 +35,8 @@ def was_refused(folder: RunFolder, stage: str, network: FlowNetwork) -> bool:
 def set_aside(folder: RunFolder, result: Path, network: FlowNetwork) -> None:
     """Copy a result that a resumed run is about to replace by other weights, and say where to."""
     if folder.writes and result.exists() and not holds(result, network):
-        number = 1 + len(list(folder.path.glob(f"checkpoints/earlier*_{result.name}")))
-        write_whole(file := folder.path / f"checkpoints/earlier{number}_{result.name}", result.read_bytes())
+        files = (folder.path / f"checkpoints/earlier{number}_{result.name}" for number in count(1))
+        write_whole(file := next(one for one in files if not one.exists()), result.read_bytes())
         print(f"The result from before --resume stays in {file}.")
 
 

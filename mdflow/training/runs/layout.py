@@ -1,21 +1,60 @@
-"""Which files in a folder are a run's."""
+"""The names of a run's files, and how a run takes over those that its record does not prove."""
 
-from mdflow.migrations.outputs import run_files
-from mdflow.system.ownership import Layout
+import hashlib
+import re
+from pathlib import Path
 
+from mdflow.system.ownership import Layout, OutputFolder
+
+DIGEST = 32  # bytes of the SHA-256 that a checkpoint begins with
 EVENTS_SUFFIX = ".mdflow"  # tells a run's TensorBoard files from those of other programs
 REPORT = ("report.html", "before_after.png", "completed.png")
 RESULTS = ("network.safetensors", "teacher.safetensors", "student.safetensors", *REPORT)
 LOGS = ("config.yaml", "plan.yaml", "metrics.jsonl", "left_out.txt", ".fingerprints.json")
+RUN = Layout("run", taken=("checkpoints/*",))
 
-RUN = Layout(
-    "run",
-    run_files,
-    taken=("checkpoints/*",),
-    unrecorded=(
-        f"events.out.tfevents.*{EVENTS_SUFFIX}",
-        "label_cache/round*/[0-9]*.pair",
-        "label_cache/round*/[0-9]*.head",
-        "bad_batches/*_[0-9]*_[0-9]*.safetensors",
-    ),
+_STAGE = r"(pretrain|supervise|qat|round\d+_(teacher|student))"
+_LAST = rf"checkpoints/last_{_STAGE}(\.previous\d*)?"
+STATE = (
+    rf"{_LAST}|checkpoints/(best|good|kept|refused)_{_STAGE}\.safetensors"
+    r"|checkpoints/(start_(network|teacher|student)\.safetensors|start_held_out\.npz|start_plan\.yaml|clock\.json)"
 )
+PICTURES = rf"panels/{_STAGE}_\d{{7,}}\.png|bad_batches/{_STAGE}_\d{{7,}}_0\.safetensors"
+
+
+def files_named(run: Path, names: str) -> list[Path]:
+    """The files in a run's checkpoints/, panels/ and bad_batches/ whose paths there match a regular expression."""
+    found = (file for folder in ("checkpoints", "panels", "bad_batches") for file in run.glob(f"{folder}/*"))
+    return sorted(file for file in found if re.fullmatch(names, file.relative_to(run).as_posix()))
+
+
+def is_whole(checkpoint: bytes) -> bool:
+    """Whether the content of a checkpoint fits its checksum."""
+    return hashlib.sha256(checkpoint[DIGEST:]).digest() == checkpoint[:DIGEST]
+
+
+def take_over(output: OutputFolder) -> None:
+    """Enter into the record what a resumed run goes on with, if a checkpoint shows that the folder is a run's.
+
+    That is its settings, logs and checkpoints, which may have been mended or damaged. If the record proves no
+    checkpoint, as in a copy or in a run of an earlier release, it is the rest of its state too. It is never a result.
+    """
+    run = output.path
+    checkpoints = files_named(run, _LAST)
+    is_proven = any(map(output.owns, checkpoints)) or output.owns(run / "metrics.jsonl")
+    if not checkpoints:
+        is_young = output.owns(run / "config.yaml") and not any((run / name).exists() for name in RESULTS)
+        if is_young and (metrics := run / "metrics.jsonl") in output.listed() and metrics.is_file():
+            output.enter(metrics)  # a kill may have come between a line of it and its entry
+        return
+    if not (is_proven or any(is_whole(one.read_bytes()) for one in checkpoints if one.is_file())):
+        return
+    for folder in [] if is_proven else filter(Path.is_dir, run.glob("label_cache/round*")):
+        with OutputFolder(folder, RUN) as cache:
+            for file in folder.iterdir():
+                if re.fullmatch(r"\d+\.(pair|head)", file.name):
+                    cache.enter(file)
+    files = [] if is_proven else files_named(run, f"{STATE}|{PICTURES}")
+    files += [*run.glob(f"events.out.tfevents.*{EVENTS_SUFFIX}"), *checkpoints, *(run / name for name in LOGS)]
+    for file in filter(Path.is_file, files):
+        output.enter(file)

@@ -13,6 +13,7 @@ import numpy as np
 import pytest
 
 from mdflow.commands import main
+from mdflow.commands.shard import SHARDS
 from mdflow.data import open_dataset
 from mdflow.data.batches import Positions
 from mdflow.data.io import write_image
@@ -21,6 +22,7 @@ from mdflow.data.packing.shards import Shards, index_of, make_index, split_name,
 from mdflow.data.sample import Sample
 from mdflow.errors import InputError
 from mdflow.system import ranks
+from mdflow.system.ownership import OutputFolder
 
 
 class Numbered:
@@ -47,12 +49,13 @@ def number_of(sample: Sample) -> int:
 @pytest.fixture
 def folder(tmp_path):
     """Eleven pairs in shards of four."""
-    write_shards(Numbered(11), tmp_path / "packed", pairs=4, suffix=".png")
+    with OutputFolder(tmp_path / "packed", SHARDS):
+        write_shards(Numbered(11), tmp_path / "packed", pairs=4, suffix=".png")
     return tmp_path / "packed"
 
 
 def test_what_is_packed_comes_back(folder):
-    assert {path.name for path in folder.iterdir()} == {
+    assert {path.name for path in folder.glob("[!.]*")} == {
         f"{number:06d}.tar{suffix}" for number in range(3) for suffix in ("", ".npy")
     }
     dataset = open_dataset(folder)

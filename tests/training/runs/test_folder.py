@@ -3,6 +3,7 @@ import hashlib
 import io
 import json
 import os
+import shutil
 from concurrent.futures import ThreadPoolExecutor
 
 import numpy as np
@@ -150,20 +151,120 @@ def test_another_programs_folder_is_refused_untouched(tmp_path, name, flags):
     assert [file for file in tmp_path.rglob("*") if file.is_file()] == [theirs] and theirs.read_text() == "seed: 1"
 
 
-@pytest.mark.parametrize("has_record", [True, False], ids=["today", "earlier release"])
-def test_overwriting_leaves_files_that_were_put_among_the_runs(tmp_path, has_record):
+def test_overwriting_leaves_files_that_were_put_among_the_runs(tmp_path):
     with open_run(config(tmp_path)) as folder:
         folder.save({"step": 1}, "last_pretrain")
         folder.picture("pretrain", 1, np.zeros((4, 4, 3), np.uint8))
-    if not has_record:
-        (folder.path / ".mdflow-run").unlink()
     names = "events.csv", "panels/figure.png", "checkpoints/best_copy.safetensors", "checkpoints/last_pretrain.bak"
     for name in names:
         (folder.path / name).write_text("mine")
     with open_run(config(tmp_path), overwrite=True):
-        left = {file.relative_to(folder.path).as_posix() for file in folder.path.glob("*/*")}
+        pass
+    left = {file.relative_to(folder.path).as_posix() for file in folder.path.glob("*/*")}
     assert left == set(names[1:]) and (folder.path / "events.csv").read_text() == "mine"
     assert len(list(folder.path.glob("events.out.*"))) == 1
+
+
+def trained(tmp_path, finished=True):
+    """The folder of a run with a file of each kind."""
+    with open_run(config(tmp_path)) as folder:
+        folder.keep_start(network=create("lightflow", width=0.125))
+        for step in (1, 2):
+            folder.log("pretrain", step, {"loss": 1.0})
+            folder.save({"step": step}, "last_pretrain")
+        folder.picture("pretrain", 2, np.zeros((4, 4, 3), np.uint8))
+        if finished:
+            write_whole(folder.path / "network.safetensors", b"trained")
+    return folder.path
+
+
+def contents(run):
+    return {file: file.read_bytes() for file in run.rglob("[!.]*") if file.is_file()}
+
+
+@pytest.mark.parametrize("resume", [False, True])
+@pytest.mark.parametrize("removed", [["checkpoints"], ["checkpoints", "metrics.jsonl", "config.yaml"]])
+def test_a_result_is_one_without_its_checkpoints(tmp_path, removed, resume):
+    run = trained(tmp_path)
+    for name in removed:
+        (shutil.rmtree if name == "checkpoints" else os.remove)(run / name)
+    before = contents(run)
+    with pytest.raises(InputError, match="already contains a run"):
+        open_run(config(tmp_path), resume=resume)
+    assert contents(run) == before
+
+
+@pytest.mark.parametrize("name", ["config.yaml", "metrics.jsonl", "network.safetensors", "checkpoints/last_pretrain"])
+def test_a_run_is_not_overwritten_where_the_user_has_changed_it(tmp_path, name):
+    with ((run := trained(tmp_path)) / name).open("a") as file:
+        file.write("\n")
+    before = contents(run)
+    with pytest.raises(InputError, match=f"{name}' was not written by mdflow"):
+        open_run(config(tmp_path), overwrite=True)
+    assert contents(run) == before
+
+
+def test_without_a_record_a_run_goes_on_by_its_checkpoint_but_is_not_overwritten(tmp_path):
+    ((run := trained(tmp_path, finished=False)) / ".mdflow-run").unlink()
+    (cache := run / "label_cache/round1_teacher_0").mkdir(parents=True)
+    for file in (cache / "0.pair", cache / "notes.txt", run / "checkpoints/best_copy.safetensors"):
+        file.write_text("any")
+    before = contents(run)
+    with pytest.raises(InputError, match="was not written by mdflow"):
+        open_run(config(tmp_path), overwrite=True)
+    assert contents(run) == before
+    with open_run(config(tmp_path), resume=True) as folder:
+        assert folder.restore("last_pretrain") == {"step": 2}
+        folder.forget("pretrain", 2)
+        folder.log("pretrain", 2, {"loss": 1.0})
+        folder.save({"step": 3}, "last_pretrain")
+    with open_run(config(tmp_path), overwrite=True):
+        pass
+    left = sorted(file.name.partition(".")[0] for file in contents(run))
+    assert left == ["best_copy", "config", "events", "notes"]
+
+
+def test_a_run_goes_on_that_was_killed_in_a_line_of_its_log_before_any_checkpoint(tmp_path):
+    with open_run(config(tmp_path)) as folder:
+        folder.log("pretrain", 0, {"loss": 1.0})
+    with (folder.path / "metrics.jsonl").open("a") as log:
+        log.write('{"stage": "pre')
+    with open_run(config(tmp_path), resume=True) as folder:
+        folder.forget("pretrain", 0)
+    assert not (folder.path / "metrics.jsonl").read_text()
+
+
+def test_names_alone_do_not_make_a_run_to_resume(tmp_path):
+    ((run := trained(tmp_path, finished=False)) / ".mdflow-run").unlink()
+    for file in run.glob("checkpoints/last*"):
+        file.write_text("another program's")
+    before = contents(run)
+    with pytest.raises(InputError, match="was not written by mdflow"):
+        open_run(config(tmp_path), resume=True)
+    assert contents(run) == before
+
+
+@pytest.mark.parametrize(
+    "name", ["checkpoints/start_network.safetensors", "network.safetensors", "", "panels", "config.yaml"]
+)
+def test_a_run_does_not_replace_its_own_input(tmp_path, name):
+    before = contents(run := trained(tmp_path))
+    given = {"panels": {"data": {"sources": [f"{run}/panels?step=2"]}}, "config.yaml": {}}
+    settings = config(tmp_path, **given.get(name, {"network": {"init": run / name}}))
+    with pytest.raises(InputError, match="is the input"):
+        open_run(settings, overwrite=True, file=run / name if name == "config.yaml" else None)
+    assert contents(run) == before
+
+
+def test_an_overwritten_run_comes_back_if_the_new_one_is_refused_before_its_first_step(tmp_path):
+    before = contents(run := trained(tmp_path))
+    with pytest.raises(InputError, match="no room"), open_run(config(tmp_path, seed=1), overwrite=True) as folder:
+        folder.keep_start(network=create("lightflow", width=0.125))
+        raise InputError("no room")
+    assert contents(run) == before
+    with open_run(config(tmp_path), overwrite=True) as folder:
+        folder.log("pretrain", 0, {"loss": 1.0})
+        assert not list(run.glob("*/*"))
 
 
 def test_a_place_that_cannot_be_written_to_is_named(tmp_path):
@@ -249,7 +350,8 @@ class Malice:
 
 
 def test_settings_that_are_newer_than_a_run_do_not_stop_it(tmp_path):
-    record = open_run(config(tmp_path, steps=5)).path / "config.yaml"
+    (folder := open_run(config(tmp_path, steps=5))).save({}, "last_pretrain")
+    record = folder.path / "config.yaml"
     record.write_text("".join(line for line in record.read_text().splitlines(True) if not line.startswith("keep:")))
     open_run(config(tmp_path, steps=5), resume=True).save({})
     with pytest.raises(InputError, match="keep 2 -> 7"):
