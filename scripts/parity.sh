@@ -12,17 +12,10 @@ venv="${PARITY_VENV:-.venv-parity}"
 "$venv/bin/pip" install --quiet --no-compile --ignore-requires-python torch==2.16.0 torchvision==0.29.2 ptlflow==0.4.2 \
   pytest wheel --editable '.[torchvision,ptlflow]'
 if ! "$venv/bin/python" -c 'import spatial_correlation_sampler' 2>/dev/null; then
-  source="$(mktemp -d)"
-  trap 'rm -rf "$source"' EXIT
-  # Its setup.py asks where CUDA is, even to tell its version.
-  CUDA_HOME="$source" "$venv/bin/pip" download --quiet --no-deps --no-build-isolation --no-binary :all: \
-    --dest "$source" spatial-correlation-sampler==0.5.0
-  tar -xf "$source"/*.tar.gz -C "$source" --strip-components 1
-  # For the processor alone, in the C++ standard that PyTorch chooses, and unoptimised, which builds sooner.
-  sed -i "s/^CPU_ONLY = False/CPU_ONLY = True/; s/'-std=c++17'/'-O0', '-g0'/" "$source/setup.py"
-  sed -i '/CUDAGuard\.h/d' "$source/Correlation_Module/correlation_sampler.cpp"
-  "$venv/bin/pip" install --quiet --no-deps --no-build-isolation "$source"
+  "$venv/bin/python" scripts/install_sampler.py --cpu --quiet
 fi
+# ptlflow needs an older TensorBoard, which must still start.
+"$venv/bin/tensorboard" --version
 # Imported first, since the tests skip where that fails.
 "$venv/bin/python" -c 'import sys, ptlflow, pytest, spatial_correlation_sampler, torchvision; sys.exit(pytest.main())' \
   tests/teachers/test_published.py tests/ops/test_sampler.py "$@"

@@ -12,9 +12,11 @@ import torch
 from torch import Tensor
 from torch.utils._pytree import tree_map_only
 
+from mdflow import kernels
 from mdflow.errors import InputError
 from mdflow.kernels.building import writable_cache
 from mdflow.kernels.native import panel
+from mdflow.kernels.triton_check import is_too_old, triton_runs
 
 SIZES = 1024  # of images for which one process may compile
 
@@ -46,6 +48,21 @@ def compiled(function: Callable) -> Callable:
         return chosen(*arguments, **named)
 
     return call
+
+
+def require_triton(device: torch.device) -> None:
+    """Raise InputError for a GPU for which torch.compile cannot make kernels, since Triton does not run on it."""
+    if device.type != "cuda":
+        return
+    if is_too_old(device):
+        lack = "makes no kernels for a GPU below compute capability 7.0;"
+    elif not kernels.HAS_TRITON:
+        lack = "is not installed; install it, or"
+    elif not triton_runs(device):
+        lack = "cannot run here; install a C compiler and Python's headers, or"
+    else:
+        return
+    raise InputError(f"On a GPU torch.compile needs Triton, which {lack} leave out --compile.")
 
 
 def _allow_many_sizes(*_: object) -> None:

@@ -15,7 +15,7 @@ from torch import Tensor
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.errors import InputError
 from mdflow.inference.binned import Watch
-from mdflow.inference.compiled import compiled
+from mdflow.inference.compiled import compiled, require_triton
 from mdflow.inference.core.choice import core_plan
 from mdflow.inference.core.contexts import Contexts, FirstFlow
 from mdflow.inference.core.plan import Plan
@@ -146,6 +146,8 @@ class Predictor:
             self.network = without_camera_step(self.network)
         if precision == "bfloat16":
             require_bfloat16(self._device())
+        if setup.compile:
+            require_triton(self._device())
         setup = replace(setup, binning=_binning_of(network))
         self._setup, self.refine, self.review = setup, setup.refine, setup.refiner
         # Who gives a module and a fit has chosen the scale, as training does for the networks that label.

@@ -84,7 +84,7 @@ def compile_library(command: list[str], sources: list[str], library: Path) -> No
     with tempfile.TemporaryDirectory(dir=library.parent) as folder:
         made, objects = Path(folder) / library.name, [f"{folder}/{Path(source).stem}.o" for source in sources]
         steps = [[*command, "-c", source, "-o", to] for source, to in zip(sources, objects, strict=True)]
-        with ThreadPoolExecutor(os.cpu_count()) as pool:
+        with ThreadPoolExecutor(os.process_cpu_count()) as pool:
             list(pool.map(run, steps))
         run([*command, *objects, "-o", str(made)])
         if not library.exists():  # another process may have been quicker, and Windows replaces no loaded library

@@ -8,7 +8,7 @@ from torch import Tensor
 from mdflow.kernels.census import SOFTNESS, TOLERANCE, plain_distance
 from mdflow.kernels.native import require_gray
 from mdflow.kernels.operators import operator
-from mdflow.kernels.triton_tiles import DEVICES, inside, tile_pixels, tiles
+from mdflow.kernels.triton_tiles import DEVICES, OPTIONS, inside, tile_pixels, tiles
 from mdflow.kernels.twice import recorded_gradients
 
 TILE = 8, 32  # pixels of a program, high and wide
@@ -28,7 +28,7 @@ def census_distance(gray1: Tensor, gray2: Tensor, radius: int) -> Tensor:
     distance = torch.empty_like(gray1)
     height, width = gray1.shape[2:]
     with torch.cuda.device_of(gray1):  # Triton launches on the current device
-        distance_tile[grid(gray1)](gray1, gray2, distance, height, width, radius, **CONSTANTS)
+        distance_tile[grid(gray1)](gray1, gray2, distance, height, width, radius, **CONSTANTS, **OPTIONS)
     return distance
 
 
@@ -40,7 +40,7 @@ def census_gradient(gradient: Tensor, gray: Tensor, other: Tensor, radius: int) 
     result = torch.empty_like(gray)
     height, width = gray.shape[2:]
     with torch.cuda.device_of(gray):
-        gradient_tile[grid(gray)](gradient, gray, other, result, height, width, radius, **CONSTANTS)
+        gradient_tile[grid(gray)](gradient, gray, other, result, height, width, radius, **CONSTANTS, **OPTIONS)
     return result
 
 

@@ -4,15 +4,23 @@ import warnings
 
 import torch
 
+OLDEST = 7, 0  # the compute capability from which Triton makes kernels
+
 known: dict[torch.device, bool] = {}
+
+
+def is_too_old(device: torch.device) -> bool:
+    """Whether Triton makes no kernels for a GPU, as for a GTX 10xx."""
+    return torch.cuda.is_available() and torch.cuda.get_device_capability(device) < OLDEST
 
 
 def triton_runs(device: torch.device) -> bool:
     """Tried once for each GPU; a failure is a warning. What torch.compile makes for a GPU needs Triton anyway."""
     if device not in known and not torch.compiler.is_compiling():
         try:
-            launch(device)
-            known[device] = True
+            if is_possible := not is_too_old(device):
+                launch(device)
+            known[device] = is_possible
         except torch.OutOfMemoryError:
             raise
         except Exception as error:  # of the compiler, the driver or Triton: they have no common class

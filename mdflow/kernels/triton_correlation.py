@@ -16,7 +16,7 @@ from torch import Tensor
 from mdflow.kernels.banded_correlation import banded_correlation
 from mdflow.kernels.native import require, require_one_shape
 from mdflow.kernels.operators import operator
-from mdflow.kernels.triton_tiles import DEVICES, inside, tile_pixels, tiles
+from mdflow.kernels.triton_tiles import DEVICES, OPTIONS, inside, tile_pixels, tiles
 from mdflow.kernels.twice import recorded_gradients
 
 TILE_VALUES = 2048  # pixels × channels of a tile, what a program's registers hold
@@ -108,7 +108,7 @@ def launch(features: Tensor, rows: list[int], columns: list[int]) -> tuple[tuple
         "COUNT": len(rows),
         "displacements": _table(tuple(rows), tuple(columns), features.is_cuda).to(features.device, non_blocking=True),
     }
-    return (tiles(height, width, tile_height, tile_width), batch), constants
+    return (tiles(height, width, tile_height, tile_width), batch), constants | OPTIONS
 
 
 @cache

@@ -4,6 +4,8 @@ import triton
 import triton.language as tl
 
 DEVICES = ("cuda", "cpu")  # of the operators; on a CPU Triton's interpreter runs them, with TRITON_INTERPRET=1
+# Of every launch. Triton 3.9 fuses products and sums by default, but prints a notice unless a launch asks for that.
+OPTIONS = {"enable_fp_fusion": True}
 
 
 @triton.jit

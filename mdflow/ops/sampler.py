@@ -18,7 +18,10 @@ def has_sampler() -> bool:
         import_module(PACKAGE)
     except ImportError as error:
         if find_spec(PACKAGE):
-            warnings.warn(f"spatial-correlation-sampler is not used; build it again. It said: {error}", stacklevel=2)
+            warnings.warn(
+                f"spatial-correlation-sampler is not used; build it again, as docs/scale.md says. It said: {error}",
+                stacklevel=2,
+            )
         return False
     return True
 

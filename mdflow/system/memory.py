@@ -1,5 +1,6 @@
 """How the process gets its memory from the system, and what Python looks for in it."""
 
+import atexit
 import ctypes
 import gc
 import os
@@ -65,6 +66,7 @@ def keep_objects() -> None:
     The modules of torch are some hundred thousand objects, and to look through them takes as long as a training step.
     """
     gc.freeze()
+    atexit.register(gc.unfreeze)  # or they outlive Python, and nanobind prints Triton's as leaks
 
 
 def shareable_bytes() -> int:

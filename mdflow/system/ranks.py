@@ -5,11 +5,15 @@ for bit, so that weights, their averages and scores never need to be compared. W
 nothing here does anything.
 """
 
+import atexit
 import os
+import sys
 import time
 import uuid
 from collections.abc import Callable, Iterable, Sequence
 from datetime import timedelta
+from functools import cache
+from typing import cast
 
 import torch
 import torch.distributed as dist
@@ -22,24 +26,62 @@ PATIENCE = timedelta(minutes=10)  # until a rank that does not answer is taken f
 
 groups_before = 0  # how many groups this launch had before the one that this process joined
 alike = False  # whether all ranks are known to round alike, as those of mdflow.system.local_ranks do
+is_launched = False  # whether `join` has made the group, and so it is for mdflow to give each rank a GPU
 
 
 def join() -> None:
-    """Meet the other processes that torchrun started, if it did, under a name that no earlier group had."""
+    """Meet the other processes that torchrun started, if it did, under a name that no earlier group had.
+
+    No GPU is touched yet, since the training may be asked for on the CPU, or fall back to it.
+    """
     if "TORCHELASTIC_RUN_ID" not in os.environ or dist.is_initialized():
         return
     rank, count = int(os.environ["RANK"]), int(os.environ["WORLD_SIZE"])
     host, port = os.environ["MASTER_ADDR"], int(os.environ["MASTER_PORT"])
     agent_keeps_it = os.environ.get("TORCHELASTIC_USE_AGENT_STORE") == "True"
     store = dist.TCPStore(host, port, count, is_master=rank == 0 and not agent_keeps_it, timeout=PATIENCE)
-    backend = "gloo"
-    if torch.cuda.is_available():
-        torch.cuda.set_device(int(os.environ["LOCAL_RANK"]))
-        backend = "cpu:gloo,cuda:nccl"
-    global groups_before
+    global groups_before, is_launched
     groups_before = meet(store, rank, count)
     named = dist.PrefixStore(f"group{groups_before}", store)
-    dist.init_process_group(backend, store=named, rank=rank, world_size=count, timeout=PATIENCE)
+    dist.init_process_group("gloo", store=named, rank=rank, world_size=count, timeout=PATIENCE)
+    is_launched = True
+    atexit.register(_leave)
+
+
+def _leave() -> None:
+    """Destroy the groups; not after a crash, where NCCL would wait for ranks that are waiting for this one."""
+    if dist.is_initialized() and not hasattr(sys, "last_exc"):
+        dist.destroy_process_group()
+
+
+def on_this_machine() -> int:
+    """How many ranks torchrun has started on this machine; 1 without it."""
+    return int(os.environ.get("LOCAL_WORLD_SIZE", 1)) if is_launched else 1
+
+
+def take_gpu(device: torch.device) -> None:
+    """Make this rank's GPU the current one; InputError if the ranks of this machine cannot have one each."""
+    if not is_launched:
+        return
+    usable = torch.cuda.device_count() if device.index is None else 1
+    if on_this_machine() > usable:
+        found = f"it has {usable} GPU(s)" if device.index is None else f"--device {device} is one GPU"
+        raise InputError(
+            f"torchrun has started {on_this_machine()} processes on this machine, and {found}; each process needs its "
+            f"own. Give --nproc-per-node {usable}, or --device {'cpu' if device.index is None else 'cuda'}."
+        )
+    torch.cuda.set_device(int(os.environ["LOCAL_RANK"]) if device.index is None else device.index)
+
+
+def _group_for(values: Tensor) -> dist.ProcessGroup | None:
+    """The group through which such a tensor travels; None for the one that all ranks have joined."""
+    return _nccl_group() if values.is_cuda and is_launched and dist.is_nccl_available() else None
+
+
+@cache
+def _nccl_group() -> dist.ProcessGroup:
+    """A group of all ranks for tensors on GPUs. They make it together, as they send the first such tensor."""
+    return cast(dist.ProcessGroup, dist.new_group(backend="nccl", timeout=PATIENCE))
 
 
 def meet(store: dist.Store, rank: int, count: int) -> int:
@@ -104,7 +146,7 @@ def mean(value: Tensor) -> Tensor:
     if count() == 1:
         return value
     total = value.detach().clone()
-    dist.all_reduce(total)
+    dist.all_reduce(total, group=_group_for(total))
     return total / count()
 
 
@@ -119,7 +161,7 @@ def average_gradients(network: nn.Module) -> None:
     buffers = [buffer for buffer in network.buffers() if buffer.is_floating_point()]
     # Divided first: the sum of masks that hold the lowest float would be infinite.
     flat = torch.cat([each.flatten().float() for each in gradients + buffers]).detach().div_(count())
-    dist.all_reduce(flat)
+    dist.all_reduce(flat, group=_group_for(flat))
     scatter(flat, gradients + buffers)
 
 
@@ -129,7 +171,7 @@ def take_first_weights(network: nn.Module) -> None:
     if count() > 1 and not alike:
         weights = [weight for weight in network.parameters() if weight.requires_grad]
         flat = torch.cat([weight.flatten() for weight in weights])
-        dist.broadcast(flat, 0)
+        dist.broadcast(flat, 0, group=_group_for(flat))
         scatter(flat, weights)
 
 

@@ -16,20 +16,32 @@ from mdflow.system.settings import warn_once
 
 
 def pick_device(name: str) -> torch.device:
-    """The device; "auto" is the GPU if there is one that this PyTorch can use."""
+    """The device; "auto" is the GPU if there is one that this PyTorch can use. Under torchrun each rank has its own."""
     if name.lower() == "auto":
-        if problem := cuda_problem(torch.device("cuda")):
+        if problem := _gpu_problem(device := torch.device("cuda")):
             warn_once(f"the CPU is used. {problem}")
-        return torch.device("cuda" if torch.cuda.is_available() and not problem else "cpu")
+        if problem or not torch.cuda.is_available():
+            return torch.device("cpu")
+        ranks.take_gpu(device)
+        return device
     try:
         device = torch.device(name.lower().replace("gpu", "cuda"))
-        if device.type == "cuda" and (problem := cuda_problem(device)):
+        if device.type == "cuda" and (problem := _gpu_problem(device)):
             raise InputError(f"The device '{name}' is not available here. {problem}")
+        if device.type == "cuda" and torch.cuda.is_available():
+            ranks.take_gpu(device)
         torch.empty(0, device=device)
     except (RuntimeError, AssertionError) as error:
         usable = "cpu, cuda or auto" if torch.cuda.is_available() else "cpu or auto"
         raise InputError(f"The device '{name}' is not available here; try {usable}.") from error
     return device
+
+
+def _gpu_problem(device: torch.device) -> str | None:
+    """Why a GPU cannot be used. The ranks of a machine look at all of their GPUs, so that they decide alike."""
+    shared = min(ranks.on_this_machine(), torch.cuda.device_count()) if ranks.on_this_machine() > 1 else 0
+    cards = [torch.device("cuda", number) for number in range(shared)] or [device]
+    return next(filter(None, map(cuda_problem, cards)), None)
 
 
 def to_device(batch: Batch, device: torch.device) -> Batch:

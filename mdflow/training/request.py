@@ -131,7 +131,7 @@ def for_device(config: PretrainConfig | DistillConfig, one_pair: bool, gpu_facto
             cores = local_ranks.usable() if config.minutes else 1
             return {"batch_size": cores, "data": {"workers": 0}}
         return {"batch_size": math.lcm(usual.batch_size, ranks.count())}
-    cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+    cores = os.process_cpu_count() or 1
     memory = shareable_bytes()
     workers = min(cores - 1, memory >> 30) // int(os.environ.get("LOCAL_WORLD_SIZE", 1))  # a gigabyte for each
     workers = min(max(workers, 1), MOST_WORKERS)

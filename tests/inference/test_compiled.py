@@ -2,10 +2,15 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 import torch
 from pretended_gpu import pretended_gpus
 
+from mdflow.errors import InputError
 from mdflow.inference.compiled import compiled
+from mdflow.inference.predictor import Predictor
+from mdflow.kernels import triton_check
+from mdflow.networks import create
 
 
 def test_a_gpu_replays_a_graph_whose_results_outlive_the_next_call(monkeypatch):
@@ -22,6 +27,23 @@ def test_a_gpu_replays_a_graph_whose_results_outlive_the_next_call(monkeypatch):
         negated(image)
     assert modes == ["reduce-overhead", "reduce-overhead", None, None]
     assert (first.tolist(), second.tolist()) == ([-1, -1], [-2, -2])
+
+
+@pytest.mark.parametrize(
+    ("is_installed", "capability", "lack"),
+    [(False, (8, 6), "is not installed"), (True, (6, 1), "below compute capability 7"), (True, (8, 6), "cannot run")],
+)
+def test_a_gpu_without_triton_is_refused_at_once(monkeypatch, is_installed, capability, lack):
+    with pretended_gpus(), monkeypatch.context() as patch:
+        patch.setattr("mdflow.kernels.HAS_TRITON", is_installed)
+        patch.setattr(torch.cuda, "get_device_capability", lambda device: capability)
+        patch.setattr(torch, "compile", lambda function, **_: function)
+        with pytest.raises(InputError, match=f"needs Triton, which .*{lack}.* leave out --compile"):
+            Predictor(create("ladderflow"), device="cuda", compile=True)
+        Predictor(create("ladderflow"), device="cpu", compile=True)
+        if lack == "cannot run":
+            triton_check.known[torch.device("cuda", 0)] = True
+            Predictor(create("ladderflow"), device="cuda", compile=True)
 
 
 def test_other_threads_compile_for_many_sizes_too(monkeypatch):

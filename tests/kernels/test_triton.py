@@ -46,6 +46,20 @@ for name in ("cost_tile", "distance_tile", "gradient_tile"):
     assert 0 < code["ttir"].count("tt.load") < known["COUNT"], "unrolled, which takes many seconds to compile"
     print(name)
 """
+# Both operators and their gradients take Triton's own way from a launch to the driver, which says that it has an A100.
+LAUNCH = """
+import torch, triton
+from triton.backends.compiler import GPUTarget
+from mdflow.kernels.triton_census import census_distance
+from mdflow.kernels.triton_correlation import correlate
+from unittest.mock import Mock
+
+driver = Mock(get_current_device=lambda: 0, get_current_target=lambda: GPUTarget("cuda", 80, 32))
+triton.runtime.driver.set_active(driver)
+triton.JITFunction.__getitem__ = lambda kernel, grid: lambda *a, **k: print(kernel.warmup(*a, grid=grid, **k).name)
+gray = torch.zeros(1, 1, 4, 4, requires_grad=True)
+(census_distance(gray, gray.detach(), 1) + correlate(gray, gray, [0], [0])).sum().backward()
+"""
 INTERPRETED = ("test_triton_correlation.py", "test_triton_census.py")
 
 
@@ -79,6 +93,22 @@ def test_the_kernels_compile_for_a_gpu(file, tmp_path):
 def test_without_triton_it_is_not_the_usual_backend(monkeypatch):
     monkeypatch.setattr("mdflow.ops.correlation.HAS_TRITON", False)
     assert usual_backend(SimpleNamespace(device=torch.device("cuda"))) == "plain"
+
+
+def test_no_launch_prints_a_notice(tmp_path):
+    pytest.importorskip("triton", reason="Triton is not installed")
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("TRITON_")}
+    environment["TRITON_CACHE_DIR"] = str(tmp_path)
+    done = subprocess.run([sys.executable, "-c", LAUNCH], env=environment, capture_output=True, text=True)
+    assert (done.stderr, set(done.stdout.split())) == ("", set.union(*KERNELS.values()))
+
+
+def test_a_gpu_that_is_too_old_for_triton_is_not_told_to_get_a_compiler(monkeypatch, recwarn):
+    monkeypatch.setattr(triton_check, "known", {})
+    monkeypatch.setattr(torch.cuda, "is_available", lambda: True)
+    monkeypatch.setattr(torch.cuda, "get_device_capability", lambda device: (6, 1))
+    monkeypatch.setattr(triton_check, "launch", None)
+    assert not triton_check.triton_runs(torch.device("cuda")) and not recwarn
 
 
 def test_a_gpu_takes_triton_where_it_is(monkeypatch):

@@ -121,3 +121,9 @@ def test_the_limit_of_either_version_of_cgroups_is_read(groups, file, tmp_path):
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(text)
     assert list(memory._cgroup_limits(tmp_path)) == [4096]
+
+
+def test_kept_objects_are_not_reported_as_leaks_at_the_end():
+    pytest.importorskip("triton", reason="Triton is not installed")
+    program = "import triton.compiler; from mdflow.system.memory import keep_objects; keep_objects()"
+    assert subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True).stderr == ""

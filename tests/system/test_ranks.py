@@ -6,11 +6,13 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
+from functools import cache
 from pathlib import Path
 
 import pytest
 import torch
 import torch.distributed as dist
+from pretended_gpu import pretended_gpus
 from safetensors.torch import load_file
 from torch import nn
 from toy import Pairs, Translation, distil
@@ -20,6 +22,7 @@ from mdflow.errors import InputError
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training import pretrain
+from mdflow.training.devices import pick_device
 from mdflow.training.runs.folder import open_run
 
 ROOT = Path(__file__).parents[2]
@@ -172,6 +175,55 @@ def test_each_rank_has_its_share_and_none_is_left_over(monkeypatch):
     assert places == list(range(6))
     with pytest.raises(InputError, match="A batch of 4 cannot be divided among 3 processes; give a --batch-size"):
         ranks.share(4)
+
+
+@pytest.fixture
+def second_of_two(monkeypatch):
+    """Join as the second of a machine's two ranks; the calls that PyTorch gets then, and the machine's cards."""
+    calls, cards = [], [(8, 0), (8, 0)]
+    place = {"RANK": "1", "LOCAL_RANK": "1", "WORLD_SIZE": "2", "LOCAL_WORLD_SIZE": "2"}
+    for name, value in (place | {"TORCHELASTIC_RUN_ID": "run", "MASTER_ADDR": "127.0.0.1", "MASTER_PORT": "0"}).items():
+        monkeypatch.setenv(name, value)
+    with pretended_gpus(), monkeypatch.context() as patch:
+        patch.setattr(ranks, "is_launched", False)
+        patch.setattr(ranks, "meet", lambda *_: 0)
+        patch.setattr(ranks, "_nccl_group", cache(ranks._nccl_group.__wrapped__))
+        patch.setattr("atexit.register", lambda leave: None)
+        patch.setattr(dist, "TCPStore", lambda *_, **__: dist.HashStore())
+        patch.setattr(dist, "init_process_group", lambda backend, **_: calls.append(backend))
+        patch.setattr(dist, "is_nccl_available", lambda: True)
+        patch.setattr(dist, "new_group", lambda backend, **_: calls.append(backend) or backend)
+        patch.setattr(dist, "all_reduce", lambda _, group: calls.append(f"sum by {group}"))
+        patch.setattr(torch.cuda, "set_device", calls.append)
+        patch.setattr(torch.cuda, "device_count", cards.__len__)
+        patch.setattr(torch.cuda, "get_arch_list", lambda: ["sm_80"])
+        patch.setattr(torch.cuda, "get_device_capability", lambda device: cards[device.index or 0])
+        ranks.join()
+        patch.setattr(ranks, "count", lambda: 2)
+        yield calls, cards
+
+
+@pytest.mark.parametrize(("name", "first_card"), [("cpu", (8, 0)), ("auto", (6, 1))])
+def test_ranks_on_the_cpu_leave_the_gpus_alone(second_of_two, name, first_card):
+    calls, cards = second_of_two
+    cards[0] = first_card
+    ranks.mean(torch.ones(1, device=pick_device(name)))
+    assert calls == ["gloo", "sum by None"]
+
+
+@pytest.mark.parametrize("name", ["auto", "cuda"])
+def test_a_rank_takes_its_own_gpu_and_sends_its_tensors_by_nccl(second_of_two, name):
+    values = torch.ones(1, device=pick_device(name))
+    for one in (values, values.cpu(), values):
+        ranks.mean(one)
+    assert second_of_two[0] == ["gloo", 1, "nccl", "sum by nccl", "sum by None", "sum by nccl"]
+
+
+@pytest.mark.parametrize(("name", "gpus", "way_out"), [("auto", 1, "cpu"), ("cuda", 1, "cpu"), ("cuda:0", 2, "cuda")])
+def test_two_ranks_are_refused_one_gpu(second_of_two, name, gpus, way_out):
+    del second_of_two[1][gpus:]
+    with pytest.raises(InputError, match=f"started 2 processes .* --nproc-per-node 1, or --device {way_out}"):
+        pick_device(name)
 
 
 if __name__ == "__main__":
