@@ -16,9 +16,9 @@ from mdflow.data.packing.shards import make_index, read_index, write_shards
 from mdflow.data.sample import Sample
 from mdflow.networks import create
 from mdflow.networks.checkpoint import read_network, save_network
+from mdflow.system.pickled import read_states
 from mdflow.system.settings import build, dump
 from mdflow.training.runs.folder import read_checkpoint
-from teachers.state_dicts import read_states
 
 Read = Callable[[Path], object]
 

@@ -11,11 +11,12 @@ from mdflow.networks import NETWORKS, create, options_of
 from mdflow.networks.checkpoint import described_in, has_head, load_weights, read_network, restore, says_fine_tuned
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import is_code, refuse_own
+from mdflow.system.pickled import read_states
 from mdflow.system.values import named
 from teachers import from_ptlflow, from_raft, from_torchvision, imported, origin, published_weights
 from teachers.recognise import network_of, recognised
 from teachers.release import RELEASES
-from teachers.state_dicts import State, read_states, without_wrapper
+from teachers.state_dicts import State, without_wrapper
 
 KNOWN = [*dict.fromkeys([*NETWORKS, *RELEASES])]
 WEIGHTS = Path(__file__).parent / "weights"

@@ -21,8 +21,9 @@ from mdflow.errors import InputError
 from mdflow.networks.checkpoint import load_weights, read_file, read_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import OwnNetwork, as_flow_network, holder_of_weights, reason
+from mdflow.system.pickled import read_states
 from teachers.import_scope import home_of, import_scope
-from teachers.state_dicts import State, read_states
+from teachers.state_dicts import State
 
 log = logging.getLogger(__name__)
 

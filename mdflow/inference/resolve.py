@@ -107,12 +107,16 @@ def options_of(network: str | Module, usual: Mapping[str, object], given: Mappin
 
 
 def network_in(file: Path | str | None, otherwise: str) -> str:
-    """The network that a file of weights names, as those that mdflow wrote do."""
-    if file is None or not is_safetensors(file):
+    """The network that a file of weights names, as those that mdflow wrote and its networks' state dicts do."""
+    if file is None or not Path(file).is_file() or Path(file).suffix.lower() in (".onnx", ".mdflow"):
         return otherwise
-    from mdflow.networks.checkpoint import read_network
+    from mdflow.networks.checkpoint import described_in, read_network
+    from mdflow.system.pickled import read_states
 
-    return read_network(Path(file))[0]
+    if is_safetensors(path := Path(file)):
+        return read_network(path)[0]
+    names = [name for state in read_states(path) for name, *_ in described_in(state, path)]
+    return names[0] if names and otherwise not in names else otherwise
 
 
 def refiners_in(file: Path | str | None) -> list[str]:

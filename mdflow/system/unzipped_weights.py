@@ -6,7 +6,8 @@ Each storage follows in the order of those keys, as a count in eight bytes and i
 
 import io
 import pickle
-from collections import OrderedDict
+from collections import Counter, OrderedDict
+from functools import partial
 from typing import Any
 
 import torch
@@ -23,6 +24,14 @@ TYPES = {
     "CharStorage": torch.int8,
     "ByteStorage": torch.uint8,
     "BoolStorage": torch.bool,
+    "ComplexFloatStorage": torch.complex64,
+    "ComplexDoubleStorage": torch.complex128,
+}
+CONTAINERS = {
+    ("collections", "OrderedDict"): OrderedDict,
+    ("collections", "Counter"): Counter,
+    ("torch", "Size"): torch.Size,
+    **{("builtins", kind.__name__): kind for kind in (set, frozenset, bytes, bytearray)},
 }
 
 
@@ -48,18 +57,31 @@ class TensorsOnly(pickle._Unpickler):  # in Python: the one in C allocates by an
     def __init__(self, file: io.BytesIO, storages: dict[str, Tensor], most_bytes: int) -> None:
         super().__init__(file, encoding="utf-8")
         self.storages, self.bytes_left = storages, most_bytes
-        vars(self)["dispatch"] = {**self.dispatch, pickle.BUILD[0]: TensorsOnly.set_metadata}
+        own = {pickle.BUILD[0]: TensorsOnly.set_metadata, pickle.BYTEARRAY8[0]: TensorsOnly.read_bytearray}
+        vars(self)["dispatch"] = {**self.dispatch, **own}
 
     def find_class(self, module: str, name: str) -> Any:
-        match module, name:
-            case "collections", "OrderedDict":
-                return OrderedDict
+        match module.replace("__builtin__", "builtins"), name:  # as protocol 2 calls it
+            case known if known in CONTAINERS:
+                return partial(container_of, CONTAINERS[known])
+            case "builtins", "complex":
+                return complex
+            case "_codecs", "encode":  # how protocol 2 writes bytes
+                return lambda text, _: text.encode("latin-1")
             case "torch._utils", "_rebuild_tensor" | "_rebuild_tensor_v2":
                 return tensor_in
-            case "torch._utils", "_rebuild_parameter":
+            case "torch._utils", "_rebuild_parameter" | "_rebuild_parameter_with_state":
                 return lambda values, *_: values
+            case "torch._tensor", "_rebuild_from_type_v2":  # a tensor with attributes, which are left out
+                return lambda rebuild, _kind, arguments, _attributes: rebuild(*arguments)
+            case "torch", "Tensor":  # only named, as the kind of such a tensor
+                return None
+            case "torch", "device":
+                return torch.device
             case "torch" | "torch.cuda", _ if name in TYPES:
                 return TYPES[name]
+            case "torch", _ if isinstance(dtype := vars(torch).get(name), torch.dtype):
+                return dtype
         raise pickle.UnpicklingError(f"it asks for {module}.{name}")
 
     def persistent_load(self, saved: Any) -> Tensor:
@@ -79,7 +101,24 @@ class TensorsOnly(pickle._Unpickler):  # in Python: the one in C allocates by an
         if "_metadata" in state:
             vars(target)["_metadata"] = state["_metadata"]
 
+    def read_bytearray(self: Any) -> None:
+        """In place of pickle's BYTEARRAY8, which would allocate whatever length the file states."""
+        self.append(bytearray(self.read(int.from_bytes(self.read(8), "little"))))
 
-def tensor_in(storage: Tensor, offset: int, shape: tuple[int, ...], strides: tuple[int, ...], *_: object) -> Tensor:
-    """A view of a storage; RuntimeError if it reaches beyond it."""
-    return storage.as_strided(shape, strides, storage.storage_offset() + offset)
+
+def container_of(kind: type, *items: object) -> object:
+    """A container of items that the file holds. A number or a tensor in their place could stand for any length."""
+    if not all(isinstance(one, list | tuple | dict | bytes) for one in items):
+        raise ValueError(f"a {kind.__name__} is given no items")
+    return kind(*items)
+
+
+def tensor_in(storage: Tensor, offset: int, shape: tuple[int, ...], strides: tuple[int, ...], *more: Any) -> Tensor:
+    """A view of a storage; RuntimeError if it reaches beyond it.
+
+    `more` are requires_grad, hooks, and the flags by which a view is negated or conjugated, if it has any.
+    """
+    tensor = storage.as_strided(shape, strides, storage.storage_offset() + offset)
+    for flags in more[2:]:
+        torch._utils.set_tensor_metadata(tensor, flags)
+    return tensor

@@ -1,6 +1,9 @@
 """Weights in the format of torch.save before PyTorch 1.6, in which several authors published theirs."""
 
 import io
+import pickle
+import tracemalloc
+from collections import Counter
 from pathlib import Path
 
 import pytest
@@ -33,6 +36,43 @@ def test_tensors_of_each_type_views_and_a_state_dicts_metadata_come_back():
     found = read_pickled(unzipped(saved | {"epoch": 7}), PATH)
     assert found.pop("epoch") == 7 and found["state"]._metadata == state._metadata
     torch.testing.assert_close(found, saved, rtol=0, atol=0)
+
+
+def test_the_plain_values_of_a_training_come_back():
+    saved = [Counter([100, 150]), torch.Size([2, 3]), torch.device("cuda", 1), torch.bfloat16, torch.uint16, 1j]
+    saved += [{1, 2}, set(), frozenset("a"), b"\x00\xff", b"", bytearray(b"\xfe"), bytearray()]
+    for protocol in (2, 5):
+        torch.save(saved, file := io.BytesIO(), pickle_protocol=protocol, _use_new_zipfile_serialization=False)
+        found = read_pickled(file.getvalue(), PATH)
+        assert found == saved and list(map(type, found)) == list(map(type, saved))
+
+
+def test_negated_and_conjugated_views_and_tensors_with_attributes_keep_their_values():
+    values, noted = torch.tensor([1 + 2j, 3 - 4j]), [torch.ones(2), torch.nn.Parameter(torch.ones(3))]
+    for one in noted:
+        one.note = "any"
+    found = read_pickled(unzipped([values.conj(), torch._neg_view(torch.tensor([2.0, -4.0])), *noted]), PATH)
+    assert [one.tolist() for one in found] == [[1 - 2j, 3 + 4j], [-2, 4], [1, 1], [1, 1, 1]]
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        b"\x80\x05" + pickle.BYTEARRAY8 + (10**8).to_bytes(8, "little"),
+        unzipped(Reduced(bytearray, (10**8,))),
+        unzipped(Reduced(bytes, (10**8,))),
+        unzipped(Reduced(set, (torch.ones(1).expand(10**5),))),
+    ],
+    ids=["opcode", "bytearray", "bytes", "set"],
+)
+def test_no_memory_is_taken_for_a_length_that_is_only_stated(content):
+    tracemalloc.start()
+    try:
+        with pytest.raises(InputError, match="damaged"):
+            read_pickled(content, PATH)
+        assert tracemalloc.get_traced_memory()[1] < 10**6
+    finally:
+        tracemalloc.stop()
 
 
 def test_code_is_refused_and_not_run(tmp_path):
