@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+import av
 import numpy as np
 from pictures import shifted_pair
 
@@ -27,6 +28,22 @@ def write_before_and_after(folder: Path, shift: tuple[int, int]) -> list[Path]:
     for path, image in zip(paths, shifted_pair(*shift, 96, 144), strict=False):
         write_image(path, image[0].permute(1, 2, 0).mul(255).round().byte().contiguous().numpy())
     return paths
+
+
+def write_with_sound(path: Path, codec: str | None) -> Path:
+    """A short video with sound, and a picture in this codec or none."""
+    with av.open(str(path), "w") as container:
+        sound = container.add_stream("aac", 8000, layout="mono")
+        if codec:
+            options = {"x265-params": "log-level=none:pools=none"} if codec == "libx265" else {}
+            picture = container.add_stream(codec, 25, options, width=64, height=64)
+            for level in range(0, 250, 50):
+                container.mux(picture.encode(av.VideoFrame.from_ndarray(np.full((64, 64, 3), level, np.uint8))))
+            container.mux(picture.encode())
+        silence = av.AudioFrame.from_ndarray(np.zeros((1, 2048), np.float32), "fltp", "mono")
+        silence.sample_rate = 8000
+        container.mux(sound.encode(silence) + sound.encode())
+    return path
 
 
 def moved_by(flow: np.ndarray) -> np.ndarray:

@@ -4,16 +4,25 @@ import secrets
 import shutil
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import chain, count, pairwise
 from pathlib import Path
 
 import torch
 
 from mdflow.data.datasets.synthetic import Synthetic
-from mdflow.data.io import write_image
+from mdflow.data.io import read_picture, write_image
 from mdflow.data.reading.footage import Footage
-from mdflow.demo_page.upload import Limits, excerpt, open_upload, without_folders
+from mdflow.demo_page.upload import (
+    Limits,
+    after_drop,
+    check_file,
+    excerpt,
+    frame_size,
+    is_single_frame,
+    open_upload,
+    without_folders,
+)
 from mdflow.demo_page.viewing import Viewing, estimate
 from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError
@@ -40,6 +49,14 @@ class Wish:
     longest: int = 512
 
 
+@dataclass
+class Dropped:
+    """One person's input, and the single image, if any, that waits for its second one."""
+
+    paths: list[Path] = field(default_factory=list)
+    waiting: list[Path] = field(default_factory=list)
+
+
 class Desk:
     """Serves wishes. `networks` are those offered to everyone; results go to folders below `folder`.
 
@@ -52,13 +69,30 @@ class Desk:
         self.limits = limits
         self.device = device
 
+    def drop(self, dropped: Dropped, files: Sequence[Path]) -> str:
+        """`take` of newly dropped files. A single image is refused as an input, but waits for the next one."""
+        paths = after_drop(dropped.waiting, files)
+        if len(paths) == 1 and is_single_frame(paths[0]):
+            with files_named(paths):
+                check_file(paths[0], self.limits)
+                read_picture(paths[0])
+            dropped.waiting = paths
+        return self.take(dropped, paths)
+
+    def take(self, dropped: Dropped, paths: list[Path]) -> str:
+        """Make these files the input, and describe them; after an InputError the input is as it was."""
+        sentence = self.describe(paths)
+        dropped.paths, dropped.waiting = paths, []
+        return sentence
+
     def describe(self, paths: Sequence[Path]) -> str:
         """A sentence on what was dropped; InputError for what cannot be used."""
         with files_named(paths):
             footage = open_upload(paths, self.limits)
-            height, width = footage.frames[0].shape[:2]
+            size = frame_size(footage)
         rate = f", {footage.rate:.4g} fps" if footage.rate else ""
-        return f"{len(footage.names)} frames of {width}×{height} pixels{rate}."
+        damaged = (without_folders(note, paths) for note in footage.unreadable[:1])
+        return " ".join([f"{len(footage.names)} frames of {size} pixels{rate}.", *damaged])
 
     def look(self, wish: Wish, own: Networks | None = None) -> Iterator[Viewing]:
         """The view of the wish, again after every pair and, finished, at the end.

@@ -1,7 +1,7 @@
 """The page in a browser: only what is where, and what calls what; the work is the desk's (needs the extra demo)."""
 
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from html import escape
 from pathlib import Path
 from typing import Any
@@ -9,9 +9,9 @@ from typing import Any
 import gradio
 from starlette.middleware import Middleware
 
-from mdflow.demo_page.desk import Desk, Networks, Wish, made_up_images
+from mdflow.demo_page.desk import Desk, Dropped, Networks, Wish, made_up_images
 from mdflow.demo_page.guard import LOOPBACK, Guard
-from mdflow.demo_page.upload import after_drop, check_size
+from mdflow.demo_page.upload import check_size
 from mdflow.demo_page.viewing import Viewing
 from mdflow.errors import InputError
 from mdflow.system.stopping import stop_signal
@@ -69,16 +69,17 @@ class Page:
 
     def wire(self) -> None:
         """Say which control calls which method."""
-        dropped = gradio.State([], time_to_live=KEEP_SECONDS)
+        dropped = gradio.State(Dropped(), time_to_live=KEEP_SECONDS)
         brought = gradio.State({}, time_to_live=KEEP_SECONDS)
         shown = gradio.State(None, time_to_live=KEEP_SECONDS, delete_callback=self.desk.forget)
         # Private: the page is for people, and offers programs no interface.
         quiet: dict[str, Any] = {"api_visibility": "private", "show_progress": "hidden"}
         # A box that holds a file takes no drop, so each is emptied as soon as its files have arrived.
-        taken = [dropped, self.files, self.names, self.swap, self.message]
-        self.files.upload(self.take_files, [dropped, self.files], taken, **quiet)
-        made_up = self.sample.click(lambda: self.take(made_up_images(self.desk.folder / "scene")), None, taken, **quiet)
-        swapped = self.swap.click(lambda paths: self.take(paths[::-1]), dropped, taken, **quiet)
+        held = [dropped, shown]
+        taken = [self.files, self.message, *held, self.names, self.swap, self.viewer, self.first]
+        self.files.upload(self.take_files, [*held, self.files], taken, **quiet)
+        made_up = self.sample.click(self.take_scene, held, taken, **quiet)
+        swapped = self.swap.click(self.take_swapped, held, taken, **quiet)
         wish = [dropped, self.network, self.other, self.first, self.count, self.longest, brought, shown]
         starts = self.start.click, made_up.then, swapped.then
         running = [start(self.show_flow, wish, [self.viewer, self.message, shown], **quiet) for start in starts]
@@ -87,19 +88,35 @@ class Page:
         changed = [self.weights, self.network, self.other, brought, self.message]
         self.weights.upload(self.bring_weights, [self.weights, brought], changed, **quiet)
 
-    def take_files(self, before: list[Path], dropped: list[str] | None) -> tuple:
-        """`take` of what the input is after a drop."""
-        return self.take(after_drop(before, [Path(path) for path in dropped or []]))
+    def take_files(self, dropped: Dropped, shown: Viewing | None, files: list[str] | None) -> tuple:
+        """`take` of a drop."""
+        return self.take(self.desk.drop, dropped, shown, [Path(file) for file in files or []])
 
-    def take(self, paths: list[Path]) -> tuple:
-        """The new input, the emptied box, the files' names in order, the button that swaps two, and the message."""
+    def take_scene(self, dropped: Dropped, shown: Viewing | None) -> tuple:
+        """`take` of a synthetic scene."""
+        return self.take(self.desk.take, dropped, shown, made_up_images(self.desk.folder / "scene"))
+
+    def take_swapped(self, dropped: Dropped, shown: Viewing | None) -> tuple:
+        """`take` of the input in the other order."""
+        return self.take(self.desk.take, dropped, shown, dropped.paths[::-1])
+
+    def take(
+        self, way: Callable[[Dropped, list[Path]], str], dropped: Dropped, shown: Viewing | None, files: list[Path]
+    ) -> tuple:
+        """The emptied box, the message, the input, the view, the names, the button that swaps, the viewer, First frame.
+
+        A new input clears the result and the first frame of the one before. After a refusal only the message is new.
+        """
+        first = 0 if dropped.paths else gradio.skip()
         try:
-            message, can_swap = say(self.desk.describe(paths)), len(paths) == 2
+            message = say(way(dropped, files))
         except InputError as error:
-            message, can_swap = say_error(error), False
+            return None, say_error(error), dropped, *[gradio.skip()] * 5
+        self.desk.forget(shown)
+        paths = dropped.paths
         labels = {1: ["Input"], 2: ["Frame 1", "Frame 2"]}.get(len(paths), ["First", "Last"])
         names = [f"{label}: {path.name}" for label, path in zip(labels, paths[:1] + paths[-1:], strict=False)]
-        return paths, None, "".join(map(say, names)), gradio.update(visible=can_swap), message
+        return None, message, dropped, None, "".join(map(say, names)), gradio.update(visible=len(paths) == 2), {}, first
 
     def refuse_large(self, event: gradio.EventData) -> str:
         """The message line when the browser held a file back."""
@@ -122,7 +139,7 @@ class Page:
 
     def show_flow(
         self,
-        paths: list[Path],
+        dropped: Dropped,
         network: str,
         other: str,
         first: float | None,
@@ -134,13 +151,17 @@ class Page:
         """The viewer's value, the message line and the view, again and again while pairs are added.
 
         What is `shown` stays until the first new pair replaces it, so a refused run leaves it as it is.
+        A new input ends the run.
         """
         networks = [network] if other in (NOTHING, network) else [network, other]
-        wish = Wish(paths, networks, int(first or 0), int(count), int(longest))
+        wish = Wish(dropped.paths, networks, int(first or 0), int(count), int(longest))
         yield gradio.skip(), say("Reading the frames ..."), shown
         view, started, told = None, time.monotonic(), -SECONDS_BETWEEN_VIEWS
         try:
             for view in self.desk.look(wish, brought):
+                if dropped.paths is not wish.paths:
+                    yield gradio.skip(), gradio.skip(), view  # whose files go with the next result
+                    return
                 seconds = time.monotonic() - started
                 if view.finished or seconds - told >= SECONDS_BETWEEN_VIEWS:
                     told = seconds

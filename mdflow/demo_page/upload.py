@@ -48,10 +48,15 @@ class Excerpt:
         return cv2.resize(frame, size, interpolation=cv2.INTER_AREA)
 
 
+def is_single_frame(path: Path) -> bool:
+    """Whether a file is an image by its name, and no stack."""
+    return is_image(path) and not is_stack(path)
+
+
 def after_drop(before: Sequence[Path], dropped: Sequence[Path]) -> list[Path]:
     """The input after a drop: the dropped files by name, or a single image behind the one that waits for it."""
     both = [*before, *dropped]
-    if len(before) == len(dropped) == 1 and all(is_image(path) and not is_stack(path) for path in both):
+    if len(before) == len(dropped) == 1 and all(map(is_single_frame, both)):
         return both
     return sorted(dropped, key=natural)
 
@@ -76,6 +81,17 @@ def open_upload(paths: Sequence[Path], limits: Limits) -> Footage:
             "cut it, or use `mdflow predict`, which has no limit."
         )
     return open_footage(paths)
+
+
+def frame_size(footage: Footage) -> str:
+    """Such as "640×480". All images are read: InputError if they differ in size, or too many of them are damaged."""
+    shapes = [footage.frames[0].shape]
+    if isinstance(footage.frames, ImageFiles):
+        shapes += (image.shape for _, image, _ in footage.pairs())
+    size, *others = dict.fromkeys(f"{width}×{height}" for height, width, _ in shapes)
+    if others:
+        raise InputError(f"The images differ in size ({size} and {others[0]}); drop images of one size.")
+    return size
 
 
 def check_file(path: Path, limits: Limits) -> None:
@@ -111,7 +127,7 @@ def excerpt(footage: Footage, first: int, count: int, longest: int, limits: Limi
     if len(names) < 2:
         raise InputError(
             f"Frames {first} to {first + count - 1} do not include two of the {len(footage.names)} frames; "
-            "start earlier or take more."
+            'lower "First frame" under "Frames and size".'
         )
     starts = {start - first for start in footage.starts}
     frames, notes = Excerpt(footage.frames, first, len(names), longest), list(footage.notes)
@@ -129,5 +145,7 @@ def excerpt(footage: Footage, first: int, count: int, longest: int, limits: Limi
 def without_folders(sentence: str, paths: Sequence[Path]) -> str:
     """The sentence with the files called as the person knows them, not by where the page keeps them."""
     for path in paths:
-        sentence = sentence.replace(str(path), path.name).replace(str(path.parent), "the upload")
+        sentence = sentence.replace(str(path), path.name)
+    for path in paths:
+        sentence = sentence.replace(str(path.parent), "the upload")
     return sentence

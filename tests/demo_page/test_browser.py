@@ -12,7 +12,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 from films import counted, encode
-from pages import MARKUP, drag, moved_by, write_before_and_after
+from pages import MARKUP, drag, moved_by, write_before_and_after, write_with_sound
 
 from mdflow.data.decoding.video import Video
 from mdflow.data.io import read_flow, write_image
@@ -158,6 +158,7 @@ def test_two_networks_stand_side_by_side(page, images, tmp_path):
     page.wait_for_selector("#viewer .label")
     label = page.locator("#viewer .label").bounding_box()
     assert box["x"] <= label["x"] and label["x"] + label["width"] <= box["x"] + box["width"], "the vector is cut off"
+    assert [line.split()[-1] for line in page.inner_text("#viewer .label").splitlines()] == ["dis", "fastflownet"]
     names = [save(page, f".flo, {name}", tmp_path).name for name in ("dis", "fastflownet")]
     assert names == ["frame0_dis_frame0.flo", "frame0_fastflownet_frame0.flo"]
 
@@ -200,19 +201,49 @@ def saved_motion(page, folder: Path) -> np.ndarray:
     return moved_by(read_flow(save(page, "Flow (.flo)", folder))[0])
 
 
-@pytest.mark.parametrize("sentence", ["is neither a video nor an image", "differ in size"])
-def test_a_refused_run_leaves_the_result_to_be_saved(page, images, tmp_path, sentence):
+def test_a_refused_file_leaves_the_input_and_the_result(page, images, tmp_path):
     show_flow(page, images[:2])
-    odd = tmp_path / ("odd.png" if "size" in sentence else "odd.txt")
-    write_image(tmp_path / "odd.png", np.zeros((20, 30, 3), np.uint8))
+    write_image(tmp_path / "odd.png", np.zeros((20, 3000, 3), np.uint8))
     (tmp_path / "odd.txt").write_text("some notes")
-    drop(page, [images[0], str(odd)])
-    page.wait_for_selector(f"#names :text({odd.name!r})")
-    page.click("#stop")  # so that the next sentence is the run's, and not the drop's
-    wait_for_message(page, "Stopped")
+    (tmp_path / "torn.png").write_bytes(Path(images[1]).read_bytes()[:500])
+    for files, sentence in (
+        ([tmp_path / "odd.txt"], "is neither a video nor an image"),
+        ([images[0], tmp_path / "odd.png"], "differ in size (144x96 and 3000x20)"),
+        ([images[0], tmp_path / "torn.png"], "torn.png cannot be read"),
+        ([write_with_sound(tmp_path / "sound.mp4", None)], "sound.mp4"),
+    ):
+        drop(page, files)
+        wait_for_message(page, sentence)
+        assert page.locator("#names p").all_inner_texts() == ["Frame 1: frame0.png", "Frame 2: frame1.png"]
+        assert saved_motion(page, tmp_path) == pytest.approx(SHIFT, abs=0.2)
     page.click("#start")
-    wait_for_message(page, sentence)
+    wait_for_message(page, "1 pair(s) in")
+
+
+def test_a_refused_run_leaves_the_result_and_a_new_input_starts_afresh(page, images, tmp_path):
+    show_flow(page, images)
+    page.click("text=Frames and size")
+    page.fill("#first input", "3")
+    page.click("#start")
+    wait_for_message(page, "First frame")
     assert saved_motion(page, tmp_path) == pytest.approx(SHIFT, abs=0.2)
+    drop(page, images[:2])
+    page.wait_for_selector("#viewer .nothing")
+    assert page.locator("#viewer .picture").count() == 0
+    page.click("#start")
+    wait_for_message(page, "1 pair(s) in")
+    assert saved_motion(page, tmp_path) == pytest.approx(SHIFT, abs=0.2)
+
+
+def test_a_new_input_ends_the_run_of_the_one_before(page, images, tmp_path):
+    drop(page, str(encode(tmp_path / "clip.mp4", [counted(number, 256, 512) for number in range(60)])))
+    wait_for_message(page, "60 frames of")
+    page.click("#start")
+    page.wait_for_selector("#viewer .picture")
+    drop(page, images[:2])
+    page.wait_for_selector("#names :text('frame1.png')")
+    page.wait_for_timeout(3000)
+    assert page.locator("#viewer .picture").count() == 0 and "2 frames of" in page.inner_text("#message")
 
 
 def test_a_result_that_is_gone_is_not_saved_as_an_error_text(page, images):

@@ -74,6 +74,22 @@ def test_a_damaged_first_image_is_said_without_naming_folders(desk, tmp_path):
         assert str(tmp_path) not in str(caught.value)
 
 
+def test_only_a_sound_image_waits_and_a_refused_one_does_not_take_its_place(desk, tmp_path):
+    first, wider, second, torn = write_images(tmp_path, sizes=(24, 25, 24, 24))
+    torn.write_bytes(torn.read_bytes()[:60])
+    dropped = desk_module.Dropped()
+    for file, sentence in ((torn, "cannot be read"), (first, "single frame"), (torn, "be read"), (wider, "in size")):
+        with pytest.raises(InputError, match=sentence):
+            desk.drop(dropped, [file])
+    assert desk.drop(dropped, [second]).startswith("2 frames") and dropped == desk_module.Dropped([first, second])
+
+
+def test_one_damaged_image_among_many_is_named_at_the_drop(desk, tmp_path):
+    paths = write_images(tmp_path, 12)
+    paths[5].write_bytes(paths[5].read_bytes()[:60])
+    assert desk.describe(paths).startswith("12 frames of 24×20 pixels. 5.png cannot be read")
+
+
 def test_what_would_fill_the_disk_is_refused_before_it_begins(desk, tmp_path, monkeypatch):
     monkeypatch.setattr(desk_module, "LARGEST_RESULT", 3 * 20 * 24 * 8 - 1)
     with pytest.raises(InputError, match="choose fewer frames or smaller ones"):

@@ -9,7 +9,8 @@ import cv2
 import numpy as np
 import pytest
 import torch
-from pages import MARKUP, drag, moved_by, write_before_and_after
+from films import encode
+from pages import MARKUP, drag, moved_by, write_before_and_after, write_with_sound
 from test_static_page import BROWSER, MISSING, by_python
 
 from mdflow.commands import main
@@ -54,7 +55,7 @@ def browser(tmp_path_factory):
 
 @pytest.fixture
 def page(browser):
-    with browser.new_page() as page:
+    with browser.new_page(has_touch=True) as page:
         errors = []
         page.set_default_timeout(120_000)
         page.on("pageerror", lambda error: errors.append(error))
@@ -177,9 +178,13 @@ def test_the_camera_shows_its_motion_until_it_is_stopped(page, tmp_path):
         page.context.grant_permissions(["camera"])
         page.click("#camera")
         page.wait_for_function(SEEN, arg=6)
+        assert re.match(rf"fast: .* of {WIDTH}×{HEIGHT},", page.inner_text("#status"))
+        page.set_input_files("#files", tmp_path / "page" / "index.html")
+        page.wait_for_selector("#status.wrong")
+        page.wait_for_function(SEEN, arg=int(page.get_attribute("body", "data-done")) + 2)
+        assert "neither an image nor a video" in page.inner_text("#status")
         page.click("text=Stop the camera")
         assert page.evaluate("stream.getTracks().map((track) => track.readyState)") == ["ended"]
-        assert re.match(rf"fast: .* of {WIDTH}×{HEIGHT},", page.inner_text("#status"))
         right, down = np.median(downloaded(page, tmp_path), axis=(0, 1))
     steps = round(right / STEP)  # a busy machine leaves frames out
     assert steps >= 1 and (right, down) == pytest.approx((steps * STEP, 0), abs=0.3)
@@ -219,6 +224,42 @@ def test_images_may_be_dropped_one_by_one_and_a_refusal_keeps_the_result(opened,
     assert "a.png has 2560×20, and b.png has 1280×10" in opened.inner_text("#status.wrong")
     assert (opened.inner_text("#name1"), opened.inner_text("#shrunk")) == ("before.png", "")
     assert moved_by(downloaded(opened, tmp_path)) == pytest.approx((4, -3), abs=0.2)
+
+
+def test_a_refused_file_is_named_and_leaves_the_result_and_a_waiting_image(opened, tmp_path):
+    before, after = write_before_and_after(tmp_path, (4, -3))
+    opened.set_input_files("#files", [before, after])
+    opened.wait_for_selector("#name1:text('after.png')")
+    opened.set_input_files("#files", before)
+    opened.wait_for_selector("#status:has-text('drop the second one')")
+    for name in ("notes.txt", "broken.png"):
+        (tmp_path / name).write_text("some notes")
+    films = {"hevc.mov": "libx265", "mpeg4.mp4": "mpeg4", "sound.mp4": None, "sound.m4a": None}
+    refused = {write_with_sound(tmp_path / name, codec): "has no picture" for name, codec in films.items()}
+    refused[encode(tmp_path / "silent.mp4", PAIR[0][None, :64, :64], codec="mpeg4")] = "has no picture"
+    refused[encode(tmp_path / "one.mp4", PAIR[0][None, :64, :64])] = "has a single frame"
+    refused |= {tmp_path / "notes.txt": "is neither an image", tmp_path / "broken.png": "as an image"}
+    for file, words in refused.items():
+        opened.set_input_files("#files", file)
+        opened.wait_for_selector(f"#status:text-matches('{file.name}|for this pair')")
+        assert f"{file.name} {words}" in opened.inner_text("#status")
+        assert opened.inner_text("#name1") == "after.png"
+    assert moved_by(downloaded(opened, tmp_path)) == pytest.approx((-4, 3), abs=0.2)
+    opened.set_input_files("#files", after)
+    opened.wait_for_selector("#name1:text('before.png')")
+
+
+def test_a_video_of_equal_frames_stands_still(opened, tmp_path):
+    opened.set_input_files("#files", encode(tmp_path / "still.mp4", [np.full((64, 64, 3), 90, np.uint8)] * 5))
+    opened.wait_for_selector("#status:text-matches('still.mp4|for this pair')")
+    assert "of 64×64" in opened.inner_text("#status") and np.abs(downloaded(opened, tmp_path)).max() < 0.1
+
+
+def test_a_tap_shows_the_vector(opened, tmp_path):
+    opened.set_input_files("#files", write_before_and_after(tmp_path, (4, -3)))
+    opened.tap("#flow")
+    vector = re.fullmatch(r"\(7[12], 4[78]\) moves by (.+), (.+) px", opened.inner_text("#vector"))
+    assert list(map(float, vector.groups())) == pytest.approx((-4, 3), abs=0.5)
 
 
 @pytest.mark.parametrize(("size", "shrunk"), [((1920, 1080), "1280×720"), ((600, 1600), "480×1280")])

@@ -27,14 +27,17 @@ async function image(file, longest) {
 // Frames that are there already, as `open` gives them.
 export const still = (pair, names) => ({ duration: 0, names, pair: async () => pair });
 
+export const isImage = (file) => file.type.startsWith("image/");
+
 // {pair(seconds) -> [canvas, canvas], duration, names of both frames}; two images last 0 seconds, and keep their order.
+// Null for a single image that can be read.
 export async function open(files, bins = false) {
   const longest = bins ? LARGEST_BINNED : LARGEST;
-  const films = files.filter((file) => file.type.startsWith("video/"));
-  if (films.length === 1 && files.length === 1) return film(films[0], longest);
-  if (films.length || files.length !== 2) {
-    const got = files.length === 1 ? "1 file. If it is the first image, drop the second one" : `${files.length} files`;
-    throw new Error(`Expected two images or one video, got ${got}.`);
+  const other = files.find((file) => !/^(image\/|video\/|audio\/|$)/.test(file.type)); // a system may not know an ending
+  if (other) throw new Error(`${other.name} is neither an image nor a video; drop two images or one video.`);
+  if (files.length === 1) return isImage(files[0]) ? image(files[0], longest).then(() => null) : film(files[0], longest);
+  if (files.length > 2 || files.some((file) => file.type.startsWith("video/"))) {
+    throw new Error(`Expected two images or one video, got ${files.length} files.`);
   }
   const pair = await Promise.all(files.map((file) => image(file, longest)));
   if (pair[0].whole !== pair[1].whole) {
@@ -49,12 +52,14 @@ async function film(file, longest) {
   video.muted = true;
   video.preload = "auto"; // or "loadeddata" comes before any frame is decoded
   video.src = URL.createObjectURL(file);
+  const noPicture = new Error(`${file.name} has no picture that this browser can decode, as happens with sound alone, `
+    + "ProRes or an iPhone's HEVC; convert it to MP4 (H.264) or WebM.");
   const ready = (event) => new Promise((resolve, reject) => {
     video.addEventListener(event, resolve, { once: true });
-    video.addEventListener("error", () => reject(new Error(
-      `This browser cannot play ${file.name}; convert it to MP4 (H.264) or WebM.`)), { once: true });
+    video.addEventListener("error", () => reject(noPicture), { once: true });
   });
   await ready("loadeddata");
+  if (!video.videoWidth) throw noPicture; // the browser would play its sound alone
   const at = async (seconds) => {
     const sought = ready("seeked");
     video.currentTime = Math.max(Math.min(seconds, video.duration), 0);
@@ -68,21 +73,34 @@ async function film(file, longest) {
     if (next || seconds + LONGEST < video.duration) return [frame, next ?? frame];
     return [(await neighbour(frame, (earlier) => at(seconds - earlier))) ?? frame, frame];
   };
+  const stampAt = (seconds) => at(seconds).then(() => timing(video)?.timestamp ?? NaN);
+  const first = await pair(0);
+  if (first[0] === first[1] && (await stampAt(0)) === (await stampAt(video.duration))) {
+    throw new Error(`${file.name} has a single frame; drop a longer video, or two images.`);
+  }
   let last = Promise.resolve(); // the film is at one moment at a time
-  const names = [file.name, "its next frame"];
-  return { duration: video.duration, names, pair: (seconds) => (last = last.catch(() => {}).then(() => pair(seconds))) };
+  const inTurn = (seconds) => (last = last.catch(() => {}).then(() => (seconds ? pair(seconds) : first)));
+  return { duration: video.duration, names: [file.name, "its next frame"], pair: inTurn };
+}
+
+// {timestamp, duration} of the video's picture in microseconds; null without a picture, or if the browser does not tell.
+function timing(video) {
+  try {
+    const frame = new VideoFrame(video), { timestamp, duration } = frame;
+    frame.close();
+    return { timestamp, duration };
+  } catch {
+    return null;
+  }
 }
 
 // Whether the picture is of another time than the video's: on a busy machine "seeked" comes before the new one.
 function lags(video) {
   if (!globalThis.VideoFrame) return false;
-  try {
-    const frame = new VideoFrame(video), since = video.currentTime * 1e6 - frame.timestamp, lasts = frame.duration;
-    frame.close();
-    return since < -2 || since > (lasts || Infinity) + 2; // microseconds, which are rounded
-  } catch {
-    return true; // there is no picture yet
-  }
+  const shown = timing(video);
+  if (!shown) return true; // there is no picture yet
+  const since = video.currentTime * 1e6 - shown.timestamp;
+  return since < -2 || since > (shown.duration || Infinity) + 2; // microseconds are rounded
 }
 
 // The nearest frame that is another picture, or null; away(seconds) gives the frame so far from this one.

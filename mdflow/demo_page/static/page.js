@@ -1,9 +1,10 @@
 import { openCamera } from "./camera.js";
 import { colours, typicalSpeed, wheel } from "./colour.js";
-import { open, still } from "./frames.js";
+import { isImage, open, still } from "./frames.js";
 
 const SCALE_MEMORY = 0.95; // of the speed that has full colour, from one of a camera's pairs to the next
 const FROM_CAMERA = ["camera", "camera"];
+const TIME_TO_READ = 8000; // milliseconds for which a camera's figures do not replace an error
 const WHEEL = 160; // pixels a side, twice as many as are shown
 
 const find = (id) => document.getElementById(id);
@@ -14,6 +15,8 @@ const HINT = find("vector").textContent, START = find("camera").textContent;
 const runners = {};
 let source = null, camera = null, shown = null, asked = 0;
 let waiting = null; // a single image, until the second one is dropped
+let drops = 0, taken = 0; // how many inputs were offered, and the number of the last one that was accepted
+let complained = -Infinity; // when the last error was shown
 
 for (const kind of new Set(networks.map(kindOf))) {
   runners[kind] = await import(`./${kind}.js`);
@@ -30,20 +33,28 @@ function say(text, wrong = false) {
   find("status").classList.toggle("wrong", wrong);
 }
 
-const complain = (error) => say(error.message, true);
+function complain(error) {
+  complained = performance.now();
+  say(error.message, true);
+}
 
-// New files replace the input. Only a single image is joined by the next single one, as frame 2.
+// New files replace the input, unless they are refused. Only a single image is joined by the next one, as frame 2.
 async function take(dropped) {
   if (!dropped.length) return;
-  const isSingle = dropped.length === 1 && dropped[0].type.startsWith("image/");
+  const isSingle = dropped.length === 1 && isImage(dropped[0]), before = waiting, number = ++drops;
   const byName = [...dropped].sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
-  const files = isSingle && waiting ? [waiting, ...byName] : byName;
-  waiting = isSingle && !waiting ? files[0] : null;
-  stopCamera();
-  const number = ++asked;
+  const files = isSingle && before ? [before, ...byName] : byName;
+  waiting = isSingle && !before ? files[0] : null; // at once, since the second may come while this one is read
   say("Reading …");
-  const opened = await open(files, networks.some((network) => network.bins));
-  if (number === asked) await show(opened, 0);
+  const opened = await open(files, networks.some((network) => network.bins)).catch((error) => {
+    if (number === drops) waiting = before;
+    throw error;
+  });
+  if (number < taken) return;
+  if (!opened) throw new Error("Expected two images or one video, got 1 file. If it is the first image, drop the second one.");
+  taken = number;
+  stopCamera();
+  await show(opened, 0);
 }
 
 // What is shown stays until the new flow is there, so an input that is refused leaves it as it is.
@@ -81,7 +92,8 @@ async function showFlow(pair, number, least = 0) {
   find("largest").textContent = shown.largest.toFixed(1);
   find("shrunk").textContent = shrinking(pair[0], seen);
   const took = time < 1000 ? `${time.toFixed(0)} ms` : `${(time / 1000).toFixed(2)} s`;
-  say(`${network.name}: ${took} for this pair of ${width}×${height}, on this computer.`);
+  const keepsError = camera && performance.now() - complained < TIME_TO_READ;
+  if (!keepsError) say(`${network.name}: ${took} for this pair of ${width}×${height}, on this computer.`);
   document.body.dataset.done = number;
   return true;
 }
@@ -102,6 +114,7 @@ async function swap() {
 // Pair after pair until the camera is stopped; frames that come while one is computed are left out.
 async function watch() {
   const number = ++asked;
+  [taken, complained] = [++drops, -Infinity];
   say("Waiting for the camera …");
   const own = await openCamera(chosen().size);
   if (number !== asked) return own.stop();
@@ -160,14 +173,17 @@ for (const kind of ["dragover", "dragleave", "drop"]) {
     if (kind === "drop") take(event.dataTransfer.files).catch(complain);
   });
 }
-find("flow").addEventListener("pointermove", (event) => {
+function showVector(event) {
   if (!shown) return;
   const box = event.target.getBoundingClientRect();
-  const x = Math.min(Math.floor(((event.clientX - box.left) / box.width) * shown.width), shown.width - 1);
-  const y = Math.min(Math.floor(((event.clientY - box.top) / box.height) * shown.height), shown.height - 1);
+  const place = (share, length) => Math.min(Math.max(Math.floor(share * length), 0), length - 1);
+  const x = place((event.clientX - box.left) / box.width, shown.width);
+  const y = place((event.clientY - box.top) / box.height, shown.height);
   const [dx, dy] = shown.flow.subarray(2 * (y * shown.width + x));
   find("vector").textContent = `(${x}, ${y}) moves by ${dx.toFixed(1)}, ${dy.toFixed(1)} px`;
-});
+}
+find("flow").addEventListener("pointermove", showVector);
+find("flow").addEventListener("pointerdown", showVector); // a tap moves no pointer
 find("flo").addEventListener("click", () => {
   if (!shown) return;
   const head = new ArrayBuffer(12), view = new DataView(head);

@@ -17,6 +17,7 @@ let pinned = false;
 let playing = false;
 let blinking = null;
 const flows = new Map();
+const placeholder = element.querySelector(".nothing");
 
 function make(tag, properties = {}, ...children) {
   const made = Object.assign(document.createElement(tag), properties);
@@ -176,7 +177,8 @@ async function draw() {
 function drawLabel(vectors) {
   page.label.remove();
   if (!vectors) return;
-  page.label.textContent = vectors.map(([dx, dy]) => `dx ${signed(dx)}  dy ${signed(dy)} px`).join("\n");
+  const name = (k) => (vectors.length > 1 ? `  ${view.networks[k]}` : "");
+  page.label.textContent = vectors.map(([dx, dy], k) => `dx ${signed(dx)}  dy ${signed(dy)} px${name(k)}`).join("\n");
   hovered.append(page.label);
   page.label.style.left = beside(point.x / view.width, hovered.clientWidth, page.label.offsetWidth);
   page.label.style.top = beside(point.y / view.height, hovered.clientHeight, page.label.offsetHeight);
@@ -255,7 +257,11 @@ function blink() {
 
 function render() {
   const value = props.value;
-  if (!value || !value.pairs || !value.pairs.length) return;
+  if (!value?.pairs?.length) { // a new input has no result yet
+    clearInterval(blinking);
+    playing = false;
+    return element.querySelector(".stage").replaceChildren(placeholder);
+  }
   const anew = !view || view.files !== value.files;
   view = value;
   if (anew) {
