@@ -17,7 +17,7 @@ def add_common_arguments(parser: argparse.ArgumentParser, speed: str) -> None:
         help=f"the preset of the flow (default {speed}; a --checkpoint runs as it was trained)",
     )
     parser.set_defaults(usual_speed=speed)
-    parser.add_argument("--checkpoint", metavar="PATH", help="your own weights: a file, or a folder of mdflow adapt")
+    parser.add_argument("--checkpoint", metavar="PATH", help="your own weights")
     add_camera_step_argument(parser)
     parser.add_argument("--overwrite", action="store_true", help="replace earlier results")
 

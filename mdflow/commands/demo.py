@@ -77,9 +77,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         "--overwrite", action="store_true", help="with --static: replace an earlier page; other files stay"
     )
     add_speed_argument(parser, "offer this preset; may be repeated", action="append", default=[])
-    parser.add_argument(
-        "--checkpoint", metavar="FILE", help="weights of the presets: a folder of mdflow adapt, or a .safetensors file"
-    )
+    parser.add_argument("--checkpoint", metavar="FILE", help="weights of the presets, as a .safetensors file")
     parser.add_argument("--host", default=HOST, help="address to listen on (default: this machine only)")
     parser.add_argument("--port", type=int, help="default: the first free port from 7860")
     parser.add_argument("--device", default="auto", help="cpu, cuda, or auto")
@@ -166,7 +164,7 @@ def _check_checkpoint(arguments: argparse.Namespace) -> None:
     if arguments.network and not arguments.speed:
         raise InputError("--checkpoint is for the presets; add --speed, or give a network's as --network NAME=FILE.")
     if not is_run(given) and not (Path(given).is_file() and Path(given).suffix == ".safetensors"):
-        raise InputError(f"'{given}' is neither the folder of a finished `mdflow adapt` nor a .safetensors file.")
+        raise InputError(f"'{given}' is no .safetensors file; give one, such as the teacher.safetensors of a run.")
 
 
 def check_numbers(arguments: argparse.Namespace) -> None:

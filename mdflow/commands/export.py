@@ -6,7 +6,7 @@ For the C library:
     preset, and is too cautious for a FastFlowNet with its head.
 
 Any size:
-    --dynamic needs a torch newer than 2.11. Add --option coarse_passes=1 if such a FastFlowNet has to find fast pans.
+    With --dynamic, add --option coarse_passes=1 if a FastFlowNet has to find fast pans.
     LadderFlow's file takes sides of up to 4096 pixels times its shrink, which its metadata give as longest_side. RAFT's
     memory grows with the square of the pixels, so give it a --size for large frames.
 
@@ -65,7 +65,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--checkpoint",
         metavar="FILE",
-        help="weights; with --speed also a folder of mdflow adapt (default: those that come with mdflow)",
+        help="weights (default: those that come with mdflow)",
     )
     add_option_argument(parser)
     add_camera_step_argument(parser)
@@ -146,7 +146,7 @@ def _export_preset(arguments: argparse.Namespace) -> None:
     _refuse_onnx_flags(arguments)
     name, checkpoint = name_and_checkpoint(arguments.network or "", arguments.checkpoint)
     if checkpoint and not name and not Path(checkpoint).exists():
-        raise InputError(f"'{checkpoint}' does not exist; give a folder of mdflow adapt, or a .safetensors file.")
+        raise InputError(f"'{checkpoint}' does not exist; give a .safetensors file.")
     setup = resolve(speed, name or None, checkpoint, dict(map(parse_option, arguments.option)), for_core=True)
     name, checkpoint = setup.network, setup.weights
     found = exported_preset(network_of_setup(setup), replace(setup, camera_step=arguments.camera_step))

@@ -3,8 +3,7 @@
 Other weights:
     The file of --network NAME=FILE or --checkpoint is a run's .safetensors, a released .pth, or an exported .onnx or
     .mdflow. An exported file runs as it was exported, and the others without the refiner, unless you add --speed or
-    --review. With a folder that `mdflow adapt` of 0.6 or earlier wrote, a preset takes its network and refiner from
-    that folder's speeds/.
+    --review.
 
 Presets:
     A preset runs in the C library, whatever --device and --precision say. With --option, --fit, --size or --compile its

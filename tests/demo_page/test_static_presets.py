@@ -298,7 +298,7 @@ def test_weights_that_no_speed_takes_are_refused(tmp_path, run, capsys):
     speed_file(run, "fast").unlink()
     for flags, words in (
         ([run], "has a fastflownet that the C library cannot compute"),
-        ([tmp_path], "is neither the folder of a finished"),
+        ([tmp_path], "is no .safetensors file"),
         ([run, "--network", "ladderflow"], "--checkpoint is for the presets"),
     ):
         assert main(["demo", "--static", str(tmp_path / "page"), "--checkpoint", *map(str, flags)]) == 2
