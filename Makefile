@@ -90,7 +90,7 @@ $(REFINER)/clean/%.safetensors: | $(READY)
 sanitize: $(READY)  ## Run the tests of the C++ kernels under the address and undefined behaviour sanitizers
 	PATH="$(CURDIR)/$(BIN):$$PATH" bash scripts/sanitize.sh
 
-package: $(READY)  ## Install from a wheel, an sdist and a git URL, and run each command with the newest dependencies
+package: $(READY)  ## Install from a wheel, an sdist and a git URL, run each command with the newest dependencies, and test mdflow_core on python3.15 too
 	$(BIN)/python scripts/check_package.py
 
 machines:  ## Build the core for x86-64, ARM64, Windows, WebAssembly and without SIMD, and test each, the examples, threads and the fuzzer
@@ -114,6 +114,8 @@ clean:  ## Remove the environments and the results of demo, headline and rain
 # gigabytes, so pip shows its progress. An environment whose Python does not suit, or has no pip, is made anew.
 SUITS = -c 'import sys; sys.exit("%d.%d" % sys.version_info[:2] != "$(PYTHON_VERSION)")'
 CONSTRAINTS ?= constraints.txt
+# OpenVINO needs an older NumPy, so both lie in a folder of their own, where tests/openvino_apart.py finds them.
+OPENVINO = 'openvino==2026.5.1; platform_machine == "x86_64"'
 $(READY): .python-version setup.cfg pyproject.toml $(CONSTRAINTS)
 	@if ! { $(BIN)/python $(SUITS) && $(BIN)/pip --version; } >/dev/null 2>&1; then \
 	  $(PYTHON) $(SUITS) || { echo "mdflow needs Python $(PYTHON_VERSION), and $(PYTHON) is $$($(PYTHON) -V 2>/dev/null || echo missing)." \
@@ -121,6 +123,7 @@ $(READY): .python-version setup.cfg pyproject.toml $(CONSTRAINTS)
 	  $(PYTHON) -m venv $(if $(wildcard $(VENV)/pyvenv.cfg),--clear) $(VENV); \
 	fi
 	$(BIN)/pip install --constraint $(CONSTRAINTS) --editable '.[test]'
+	$(BIN)/pip install --upgrade --no-warn-conflicts --target $(VENV)/openvino $(OPENVINO)
 	touch $@
 
 $(VENV)/.browser: $(READY)

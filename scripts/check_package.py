@@ -7,10 +7,12 @@ kernels come compiled in the wheel. The other two are built as if there were no 
 platform; one of them then finds a compiler for the core's sources, the other does not.
 
 Then the wheel is installed with the newest versions that setup.cfg allows, and each command runs once. Only torch keeps
-its pinned version, since another one is gigabytes. Last, mdflow_core is built and tested beside NumPy and OpenCV alone.
+its pinned version, since another one is gigabytes. Last, mdflow_core is built and tested beside NumPy and OpenCV alone,
+on this Python and on the latest, which mdflow's other dependencies do not support yet.
 """
 
 import os
+import shutil
 import subprocess
 import sys
 import sysconfig
@@ -23,10 +25,13 @@ ROOT = Path(__file__).resolve().parents[1]
 CLIP = ROOT / "data" / "room.mp4"
 NO_COMPILER = {"CXX": "no-compiler"}
 LARGEST_CORE = 5_000_000  # bytes of its wheel
+LATEST_PYTHON = "python3.15"
 
 
 def main() -> None:
     """Build, install, predict; an error ends it."""
+    if not (latest := shutil.which(LATEST_PYTHON)):
+        raise SystemExit(f"mdflow_core is tested on {LATEST_PYTHON}, which is not on the PATH; install it.")
     with tempfile.TemporaryDirectory(prefix="mdflow-package-") as folder:
         run([sys.executable, "-m", "pip", "wheel", "--no-deps", "--no-build-isolation", "-w", folder, "."], ROOT)
         run([sys.executable, "-c", f"from setuptools import build_meta; build_meta.build_sdist({folder!r})"], ROOT)
@@ -36,7 +41,7 @@ def main() -> None:
         check(Path(folder) / "from_sdist", str(sdist), {}, "the last step")
         check(Path(folder) / "from_git", f"git+file://{ROOT}", NO_COMPILER, "runs without its refiner")
         check_newest(Path(folder) / "newest", wheel)
-        check_core(Path(folder) / "core")
+        check_core(Path(folder) / "core", [sys.executable, latest])
     print("5 passed, 0 failed")
 
 
@@ -67,16 +72,18 @@ def check_newest(place: Path, wheel: Path) -> None:
         print(run([python, script, *flags], place), end="", flush=True)
 
 
-def check_core(place: Path) -> None:
-    """Build the wheel of mdflow_core, and test it in an environment of its own."""
-    venv.create(place, with_pip=True)
-    python = str(place / "bin" / "python")
-    run([python, "-m", "pip", "wheel", "--no-deps", str(ROOT / "core")], place)
+def check_core(place: Path, pythons: list[str]) -> None:
+    """Build the wheel of mdflow_core, and test it in an environment of its own with each of these Pythons."""
+    run([sys.executable, "-m", "pip", "wheel", "--no-deps", "-w", str(place), str(ROOT / "core")], place.parent)
     (wheel,) = place.glob("mdflow_core-*-py3-none-*.whl")
     assert wheel.stat().st_size <= LARGEST_CORE, f"{wheel.name} has {wheel.stat().st_size} bytes"
-    run([python, "-m", "pip", "install", str(wheel), "opencv-contrib-python-headless"], place)
-    run([python, str(ROOT / "core" / "tests" / "check_wheel.py")], place)
-    print(f"computed with {wheel.name}, {wheel.stat().st_size / 1e6:.1f} MB", flush=True)
+    python = str(place / "venv" / "bin" / "python")
+    for one in pythons:
+        run([one, "-m", "venv", "--clear", "venv"], place)
+        run([python, "-m", "pip", "install", str(wheel), "opencv-contrib-python-headless"], place)
+        run([python, str(ROOT / "core" / "tests" / "check_wheel.py")], place)
+        version = run([python, "--version"], place).strip()
+        print(f"computed with {wheel.name}, {wheel.stat().st_size / 1e6:.1f} MB, on {version}", flush=True)
 
 
 def run(command: list[str], folder: Path, environment: dict[str, str] | None = None) -> str:

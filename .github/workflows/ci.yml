@@ -10,6 +10,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-python@v5
+        with: {python-version: "3.15"}  # for mdflow_core alone
+      - uses: actions/setup-python@v5
         with: {python-version-file: .python-version}
       - uses: actions/setup-node@v4
         with: {node-version-file: .node-version}

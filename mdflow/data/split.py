@@ -217,7 +217,8 @@ class ForTraining:
     def candidates(self, index: int) -> Iterator[int]:
         """A place, and then others that depend on it alone."""
         yield index
-        yield from (self.places[drawn] for drawn in np.random.default_rng(index).integers(len(self.places), size=TRIES))
+        drawn = np.random.default_rng(index).integers(len(self.places), size=TRIES)
+        yield from (self.places[one] for one in drawn.tolist())
 
     def beside_repeat(self, place: int) -> Sample | None:
         """The next usable pair, if that at a place was found to be a repeat: a far one may take seconds to decode."""

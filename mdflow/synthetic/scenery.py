@@ -199,7 +199,7 @@ def opaque(texture: np.ndarray) -> np.ndarray:
 
 def tile(rng: np.random.Generator, texture: np.ndarray, height: int, width: int) -> np.ndarray:
     """The texture mirrored on until it is height×width, from a random start."""
-    top, left = rng.integers(0, len(texture), 2)
+    top, left = rng.integers(0, len(texture), 2).tolist()
     return cv2.copyMakeBorder(texture, 0, height + top, 0, width + left, cv2.BORDER_REFLECT)[
         top : top + height, left : left + width
     ]

@@ -46,7 +46,7 @@ def trained(examples: Sequence[Example], start: np.ndarray | None, stage: Stage)
         step.unpack(start)
 
     def losses() -> Losses:
-        batch = (examples[index] for index in rng.integers(len(examples), size=BATCH))
+        batch = (examples[index] for index in rng.integers(len(examples), size=BATCH).tolist())
         each = [last_step_loss(step, one.mirrored() if rng.random() < 0.5 else one) for one in batch]
         return {"loss": torch.stack(each).mean()}
 

@@ -128,9 +128,9 @@ class Drive:
         picture += haze[..., None] / SAMPLES * (np.array(roadside.HAZE, np.float32) - picture)
         mirrored = look_up(cv2.blur(picture, (9, 9)), PIXELS[..., 0], 170 - 4 * self.below_edge)
         picture += (self.below_edge + 0.5).clip(0, 1)[..., None] * (self.bonnet + 0.08 * mirrored - picture)
-        picture = cv2.GaussianBlur(picture, (0, 0), 0.5) * self.vignette
-        picture += 2 * np.random.default_rng(frame).standard_normal(picture.shape, np.float32)
-        return np.asarray(picture.round().clip(0, 255), np.uint8)
+        noise = 2 * np.random.default_rng(frame).standard_normal(picture.shape, np.float32)
+        noisy = cv2.GaussianBlur(picture, (0, 0), 0.5) * self.vignette + noise
+        return np.asarray(noisy.round().clip(0, 255), np.uint8)
 
     def flow(self, frame: int) -> tuple[np.ndarray, np.ndarray]:
         """The flow (H,W,2) of each pixel's centre, also where it leaves the frame, and where it stays visible."""

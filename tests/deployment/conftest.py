@@ -1,10 +1,10 @@
 """One check of an exported network in all runtimes, so that a test needs one export."""
 
-import importlib.util
 import re
 
 import cv2
 import numpy as np
+import openvino_apart
 import pytest
 import torch
 
@@ -82,7 +82,8 @@ def check_runtimes(runtimes, pan, check_tensorrt):
     ways = runtimes.FLOAT32 | {"converted": runtimes.converted_to_float16, "rounded": runtimes.rounded_to_float16}
     if cv2.getVersionMajor() < 5:
         del ways["cv2.dnn"]
-    if not importlib.util.find_spec("openvino"):
+    ways["OpenVINO"] = openvino_apart.by_openvino
+    if not openvino_apart.FOLDER.exists():
         del ways["OpenVINO"]
 
     @torch.no_grad()

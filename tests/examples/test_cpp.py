@@ -6,6 +6,7 @@ from pathlib import Path
 
 import cv2
 import numpy as np
+import openvino_apart
 import pytest
 
 from mdflow.data.datasets.synthetic import Synthetic
@@ -18,11 +19,11 @@ SOURCE = Path(__file__).parents[2] / "examples" / "cpp"
 
 @pytest.fixture(scope="module")
 def built(tmp_path_factory) -> Path:
-    openvino = pytest.importorskip("openvino")
+    if not (config := openvino_apart.FOLDER / "openvino" / "cmake").exists():
+        pytest.skip("OpenVINO is not installed")
     if not (shutil.which("cmake") and shutil.which("c++")):
         pytest.skip("no CMake or no C++ compiler")
     folder = tmp_path_factory.mktemp("build")
-    config = Path(openvino.__file__).parent / "cmake"
     options = [f"-DOpenVINO_DIR={config}", "-DCMAKE_DISABLE_FIND_PACKAGE_OpenCV=ON"]
     subprocess.run(["cmake", "-S", SOURCE, "-B", folder, *options], check=True, capture_output=True)
     subprocess.run(["cmake", "--build", folder], check=True, capture_output=True)

@@ -107,7 +107,7 @@ class Context:
             before = np.require(before, np.float32, ("C", "A"))
             if before.shape != (*size, 2):
                 raise ValueError(f"The flow before is {before.shape}, expected {(*size, 2)}.")
-        found = {name: np.empty(size + OUTPUTS[name][0], OUTPUTS[name][1]) for name in wanted}
+        found: dict[str, np.ndarray] = {name: np.empty(size + OUTPUTS[name][0], OUTPUTS[name][1]) for name in wanted}
         if flow is not None:
             found["flow"] = flow
         outputs = tuple(found[name].ctypes.data if name in found else None for name in OUTPUTS)

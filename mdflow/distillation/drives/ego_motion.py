@@ -133,7 +133,7 @@ def agreement(view: View, motion: Motion) -> float:
     """The share of a view's ground whose flow is that of a motion, give or take APART of what its advance causes."""
     is_ground, plane = view.parts[..., Part.GROUND] > LIKELY, motion.flow(view.gray.shape)
     advance = length(plane - replace(motion, speed=0).flow(view.gray.shape))
-    return float((length(view.flow - plane) < APART * advance)[is_ground].sum() / max(is_ground.sum(), 1))
+    return float((length(view.flow - plane) < APART * advance)[is_ground].sum() / max(int(is_ground.sum()), 1))
 
 
 def linear_model(

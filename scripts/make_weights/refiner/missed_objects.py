@@ -51,7 +51,7 @@ def pasted(
     there = thing[..., 3] > 0
     light, gloss = np.split(cv2.resize(patches, image.shape[1::-1])[there], 2, axis=1)
     colour: np.ndarray = thing[there, :3].astype(np.float32)
-    reflection = np.roll(reflected, rng.integers(len(image), size=2), (0, 1))[there]
+    reflection = np.roll(reflected, rng.integers(len(image), size=2).tolist(), (0, 1))[there]
     colour += np.clip(shine * (0.5 + gloss), 0, 1) * (reflection - colour)
     colour = colour * np.exp(0.4 * shine * light) + rng.normal(0, 1.5, colour.shape)
     colours = np.zeros_like(image)
