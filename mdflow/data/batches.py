@@ -291,7 +291,7 @@ def loaded(samples: object, sampler: Iterable[list], workers: int, ahead: int = 
         worker_init_fn=start_worker,
         # A forked worker inherits the locks of OpenCV's threads, and waits for them for ever.
         multiprocessing_context="spawn" if workers else None,
-        pin_memory=torch.cuda.is_available(),
+        pin_memory=torch.cuda.is_initialized(),  # a training on the CPU leaves the GPU alone
     )
     return (taken_apart(*piece) for piece in readable(loader)) if workers else readable(loader)
 
