@@ -2,8 +2,9 @@
 
 python -m benchmarks.reliability [--network NAME[=FILE]] [--middlebury ROOT ...] [--kitti2015 ROOT ...] ... [--fit]
 
-A row a set: the share of pixels that are right, by what mdflow.ops.confidence says of them. `--fit` prints the
-coefficients anew, from the exact flow of synthetic scenes not used for training; no labelled set takes part in them.
+A row a set: the share of pixels that are right, by their confidence. A preset has learned its own. For a network alone,
+`--fit` prints the coefficients of mdflow.ops.confidence anew, from the exact flow of synthetic scenes not used for
+training; no labelled set takes part in them.
 """
 
 import argparse
@@ -22,7 +23,7 @@ from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset, Sample
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.presets import DEFAULT
-from mdflow.ops.confidence import RIGHT_WITHIN, confidence, evidence
+from mdflow.ops.confidence import RIGHT_WITHIN, evidence
 from mdflow.ops.geometry import inside_frame
 from mdflow.reports.tables import text_table
 from teachers import load
@@ -67,9 +68,9 @@ def row(predictor: Predictor, datasets: Iterable[Dataset]) -> Iterator[str]:
 
 def judged(predictor: Predictor, sample: Sample) -> tuple[Tensor, Tensor]:
     """What is said of some pixels whose flow is known, and whether they are right."""
-    image1, image2, flow12, flow21 = flows(predictor, sample)
-    said = confidence(image1, image2, flow12, flow21).flatten()
-    right, chosen = right_pixels(sample, flow12)
+    both = predictor.both(image_tensor(sample.image1), image_tensor(sample.image2))
+    said = torch.as_tensor(both.confidence1).flatten()
+    right, chosen = right_pixels(sample, torch.as_tensor(both.flow12))
     return said[chosen], right[chosen]
 
 

@@ -52,8 +52,7 @@ def hashes(name: str) -> dict[str, str]:
     """The SHA-256 of each shipped file that a preset or network reads."""
     stems = [] if name in PEERS else [f"teachers/weights/{name}"]
     if name in SPEEDS:
-        own = "fastflownet", "fast" if name == "fastest" else name
-        stems = [*(f"mdflow/inference/weights/{one}" for one in own), "mdflow/networks/weights/last_step"]
+        stems = [f"mdflow/inference/weights/{one}" for one in ("fastflownet", "stages", *["best"] * (name == "best"))]
     files = (f"{stem}.safetensors" for stem in stems)
     return {file: hashlib.sha256((ROOT / file).read_bytes()).hexdigest() for file in files}
 

@@ -1,40 +1,39 @@
 # Written by benchmarks/shipped_errors.py.
 balanced:
   epe:
-    chairs: 1.4337
-    eth3d: 0.8164
-    kitti2015: 2.7681
-    kitti_stereo: 1.3269
-    middlebury: 0.1297
-    middlebury2014: 6.3878
-    oxford: 2.3274
-    piv: 0.1308
-    room_test: 0.3639
-    sintel_alley_1: 0.1322
-    sintel_clean: 2.8392
-    sintel_final: 17.6692
+    chairs: 2.1203
+    eth3d: 0.7127
+    kitti2015: 2.6775
+    kitti_stereo: 1.3896
+    middlebury: 0.1893
+    middlebury2014: 8.1883
+    oxford: 2.2673
+    piv: 0.1514
+    room_test: 0.4101
+    sintel_alley_1: 0.1598
+    sintel_clean: 3.6152
+    sintel_final: 19.1281
   sha256:
-    mdflow/inference/weights/balanced.safetensors: d153a6bb00903d26dd070f4d4803652bcc2f0a857102d8f08e077dda9296d8bc
-    mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
-    mdflow/networks/weights/last_step.safetensors: ac5aabc3baad3612c67cd519d6ba91d4ce20d5a48a2d16b1d32c9ebbb8a3b8ca
+    mdflow/inference/weights/fastflownet.safetensors: 1ae0ca17e9996c5e598e4f87b37a547bff627af9f5ce0841a4414ed4581b9b7d
+    mdflow/inference/weights/stages.safetensors: d5aacb9cee353edd8c39895ea8ceaf4362bd7a42547f45dbdf4f21e539e8bfc9
 best:
   epe:
-    chairs: 1.3319
-    eth3d: 0.7304
-    kitti2015: 2.8818
-    kitti_stereo: 1.3048
-    middlebury: 0.1165
-    middlebury2014: 6.4109
-    oxford: 2.3026
-    piv: 0.1188
-    room_test: 0.3534
-    sintel_alley_1: 0.1167
-    sintel_clean: 2.6983
-    sintel_final: 17.6065
+    chairs: 1.9469
+    eth3d: 0.677
+    kitti2015: 2.8324
+    kitti_stereo: 1.3717
+    middlebury: 0.1515
+    middlebury2014: 8.0211
+    oxford: 2.8663
+    piv: 0.1224
+    room_test: 0.4073
+    sintel_alley_1: 0.1416
+    sintel_clean: 3.6
+    sintel_final: 18.9684
   sha256:
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
-    mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
-    mdflow/networks/weights/last_step.safetensors: ac5aabc3baad3612c67cd519d6ba91d4ce20d5a48a2d16b1d32c9ebbb8a3b8ca
+    mdflow/inference/weights/fastflownet.safetensors: 1ae0ca17e9996c5e598e4f87b37a547bff627af9f5ce0841a4414ed4581b9b7d
+    mdflow/inference/weights/stages.safetensors: d5aacb9cee353edd8c39895ea8ceaf4362bd7a42547f45dbdf4f21e539e8bfc9
 dis:
   epe:
     chairs: 3.1112
@@ -52,40 +51,38 @@ dis:
   sha256: {}
 fast:
   epe:
-    chairs: 2.2623
-    eth3d: 0.8685
-    kitti2015: 3.2734
-    kitti_stereo: 1.4281
-    middlebury: 0.1794
-    middlebury2014: 7.0431
-    oxford: 1.2369
-    piv: 0.1336
-    room_test: 0.4641
-    sintel_alley_1: 0.1584
-    sintel_clean: 3.3702
-    sintel_final: 17.1602
+    chairs: 2.588
+    eth3d: 0.9192
+    kitti2015: 3.3374
+    kitti_stereo: 1.4837
+    middlebury: 0.2194
+    middlebury2014: 6.3743
+    oxford: 1.148
+    piv: 0.2278
+    room_test: 0.3995
+    sintel_alley_1: 0.1938
+    sintel_clean: 3.6694
+    sintel_final: 18.2543
   sha256:
-    mdflow/inference/weights/fast.safetensors: e6636eb005d639291d4cc5d64c8977fc99a7ba0d3a061ee27957f37fa1c05acd
-    mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
-    mdflow/networks/weights/last_step.safetensors: ac5aabc3baad3612c67cd519d6ba91d4ce20d5a48a2d16b1d32c9ebbb8a3b8ca
+    mdflow/inference/weights/fastflownet.safetensors: 1ae0ca17e9996c5e598e4f87b37a547bff627af9f5ce0841a4414ed4581b9b7d
+    mdflow/inference/weights/stages.safetensors: d5aacb9cee353edd8c39895ea8ceaf4362bd7a42547f45dbdf4f21e539e8bfc9
 fastest:
   epe:
-    chairs: 2.1875
-    eth3d: 0.9097
-    kitti2015: 5.0829
-    kitti_stereo: 1.5255
-    middlebury: 0.272
-    middlebury2014: 8.3445
-    oxford: 1.4393
-    piv: 0.339
-    room_test: 0.4812
-    sintel_alley_1: 0.2622
-    sintel_clean: 4.2406
-    sintel_final: 16.4372
+    chairs: 2.3356
+    eth3d: 0.9653
+    kitti2015: 4.3639
+    kitti_stereo: 1.6719
+    middlebury: 0.3755
+    middlebury2014: 6.5023
+    oxford: 2.6756
+    piv: 0.6334
+    room_test: 0.4471
+    sintel_alley_1: 0.3274
+    sintel_clean: 4.1653
+    sintel_final: 18.8284
   sha256:
-    mdflow/inference/weights/fast.safetensors: e6636eb005d639291d4cc5d64c8977fc99a7ba0d3a061ee27957f37fa1c05acd
-    mdflow/inference/weights/fastflownet.safetensors: acd376df7e4061dea2838239a7ca3bc18901b24e786cc789cef6954a36e21630
-    mdflow/networks/weights/last_step.safetensors: ac5aabc3baad3612c67cd519d6ba91d4ce20d5a48a2d16b1d32c9ebbb8a3b8ca
+    mdflow/inference/weights/fastflownet.safetensors: 1ae0ca17e9996c5e598e4f87b37a547bff627af9f5ce0841a4414ed4581b9b7d
+    mdflow/inference/weights/stages.safetensors: d5aacb9cee353edd8c39895ea8ceaf4362bd7a42547f45dbdf4f21e539e8bfc9
 fastflownet:
   epe:
     chairs: 2.0731

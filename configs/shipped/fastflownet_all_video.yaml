@@ -1,4 +1,4 @@
-# The presets' FastFlowNet, mdflow/inference/weights/fastflownet.safetensors:
+# The default's FastFlowNet, behind which scripts/make_weights/train_stages.py trains the other stages:
 # OMP_NUM_THREADS=1 python -m scripts.make_weights configs/shipped/fastflownet_all_video.yaml --videos CLIPS
 # The minutes are those of one core of an AMD EPYC. The videos: see benchmarks/README.md. None of them is a drive,
 # since a preset labels them, and is least right on a road.
@@ -12,4 +12,6 @@ stages:
   video1: {method: train_all_video, network.init: roads, seed: 21, minutes: 30, learning_rate: 7.0e-4, decay: 0.05}
   video2: {method: train_all_video, seed: 22, minutes: 40, learning_rate: 6.0e-4, decay: 0.85, known: 527}
   video3: {method: train_all_video, seed: 23, minutes: 6.5, learning_rate: 1.5e-4, decay: 0.85, known: 1150}
-  fastflownet: {mean: [video3], options: {coarse_passes: 0}}
+  start: {mean: [video3, roads], options: {head: false}}
+  video4: {method: train_all_video, seed: 42, minutes: 37, learning_rate: 4.0e-4, decay: 0.9, known: 1200}
+  fastflownet: {mean: [video4, start, video3, video3], options: {coarse_passes: 0}}

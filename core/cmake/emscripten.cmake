@@ -3,6 +3,8 @@ if(NOT MDFLOW_SCALAR)
   target_compile_options(mdflow PRIVATE -msimd128)
 endif()
 target_compile_options(mdflow PRIVATE -fwasm-exceptions)
+set_source_files_properties(src/model.cpp src/network.cpp PROPERTIES COMPILE_OPTIONS -Os) # they only read the file
+set_source_files_properties(src/baseline.cpp PROPERTIES COMPILE_OPTIONS -O2) # a page has to load it
 target_link_options(mdflow INTERFACE -fwasm-exceptions -sALLOW_MEMORY_GROWTH -sMAXIMUM_MEMORY=2GB)
 
 function(mdflow_module target source)
@@ -22,5 +24,5 @@ mdflow_module(mdflow_js ${PROJECT_BINARY_DIR}/module.cpp)
 mdflow_module(mdflow_page src/mdflow.cpp EXCLUDE_FROM_ALL)
 set_target_properties(mdflow_page PROPERTIES RUNTIME_OUTPUT_DIRECTORY page)
 target_compile_features(mdflow_page PRIVATE cxx_std_17)
-target_compile_options(mdflow_page PRIVATE -fwasm-exceptions -DMDFLOW_NO_PRESETS)
-target_link_options(mdflow_page PRIVATE -sENVIRONMENT=worker -sMALLOC=emmalloc) # the smaller allocator
+target_compile_options(mdflow_page PRIVATE -fwasm-exceptions -DMDFLOW_NO_PRESETS -Os)
+target_link_options(mdflow_page PRIVATE -sENVIRONMENT=worker -sMALLOC=emmalloc -Oz) # the smaller allocator

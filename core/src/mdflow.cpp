@@ -104,6 +104,15 @@ Model with_flags(Model model, size_t flags)
     return model;
 }
 
+// Where a blank background moves, the last step must not draw the things on it towards zero. The presets of files before
+// version 8, whose last step has no layer for the confidence, keep their flow.
+Model with_background(Model model, int background)
+{
+    for (Step &step : model.steps)
+        step.without_zero = background == MDFLOW_MOVING && step.last_step && step.last_step->confidence.weights;
+    return model;
+}
+
 int threads_of(int asked)
 {
     require(asked >= 0 && asked <= MDFLOW_MAX_THREADS, "Expected 1 to %d threads, or 0 for one a core, got %d.",
@@ -175,7 +184,7 @@ void compute(mdflow_context &context, const mdflow_compute_args &args)
     Buffer<uint8_t> stretched;
     if (one.format == MDFLOW_GRAY16) stretched = to_8_bits<uint16_t>(images, {args.black, args.white});
     if (one.format == MDFLOW_GRAY_FLOAT) stretched = to_8_bits<float>(images, {args.black, args.white});
-    context.target.compute({context.model, one, two, args.before, outputs, context.still_background});
+    context.target.compute({context.model, one, two, args.before, outputs, context.still_background, context.team.kept()});
 }
 
 template <class Struct> Struct or_zeros(const Struct *given) { return given ? *given : Struct{}; }
@@ -197,7 +206,8 @@ mdflow_status mdflow_create_ex(const mdflow_create_args *args, mdflow_context **
         const mdflow_options &given = all.options;
         require(given.background == MDFLOW_STILL || given.background == MDFLOW_MOVING,
                 "The background is %d; expected MDFLOW_STILL or MDFLOW_MOVING.", given.background);
-        *context = new mdflow_context{target_of(given.instructions), with_flags(model_of(given), all.flags),
+        *context = new mdflow_context{target_of(given.instructions),
+                                      with_background(with_flags(model_of(given), all.flags), given.background),
                                       given.background == MDFLOW_STILL, Team(threads_of(given.threads))};
     });
 }

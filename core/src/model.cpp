@@ -5,6 +5,7 @@
 #include <cmath>
 #include <cstring>
 #include <map>
+#include <utility>
 
 #include "failure.h"
 
@@ -18,7 +19,7 @@ namespace mdflow {
 namespace {
 
 constexpr char MAGIC[] = "MDFLOW\r\n";
-constexpr int VERSION = 7, NAME = 16;
+constexpr int VERSION = 8, NAME = 16;
 constexpr size_t HEADER = 20, LARGEST_FILE = 64 << 20;
 
 template <class... Values> Failure bad(const char *format, Values... values)
@@ -114,7 +115,7 @@ FastFlowNet::Options read_options(Reader &file)
 {
     return {file.within(0, 1, "normalize"),
             file.within(0, 1, "activate_costs"),
-            file.within(0, 1, "preprocessing"),
+            file.within(0, file.version > 7 ? 2 : 1, "preprocessing"),
             file.within(0, 1, "border"),
             file.within(-1, 8, "coarse_passes"),
             file.within(0, 32, "fine_iterations"),
@@ -158,11 +159,20 @@ size_t read_settings(Reader &file, Step &step)
             step.options = {1, 1, 0, 1, 0, 0, file.within(0, 1, "the mark of the finest decoder"), 1, 0};
             step.least_side = file.within(0, 1 << 16, "the least side");
             require(step.cell <= 16, "FastFlowNet's shrink is above 16");
+            step.scales_cells = file.version > 7;
+            if (step.scales_cells) {
+                require(step.cell > 1, "FastFlowNet's shrink is 1");
+                step.options.normalize = file.within(0, 1, "normalize");
+                step.options.activate_costs = file.within(0, 1, "activate_costs");
+                step.options.preprocessing = file.within(0, 2, "preprocessing");
+                step.options.replicate = file.within(0, 1, "border");
+            }
             return FastFlowNet::parameters();
         case LAST_STEP:
-            require(step.cell == 8 || step.cell == 16, "the last step's cells have neither 8 nor 16 pixels");
-            return LastStepNetwork::parameters();
+            require(step.cell >= 8 && step.cell <= 32, "the last step's cells have not 8, 16 or 32 pixels");
+            return LastStepNetwork::parameters(file.version > 7 && file.within(0, 1, "the mark of the confidence"));
         case STILL: return 8;
+        case BACKWARD:
         case CAMERA_STEP:
         case PYRAMID: return 0;
     }
@@ -178,7 +188,7 @@ void check_order(const std::vector<Step> &steps, bool large)
         require(is_initial == (&step == &steps[0]), "a plan has not one initial flow, at its start");
         require(step.kind <= MEET || step.kind >= CAMERA_STEP, "a preset has a step of FastFlowNet");
         if (large && step.cell == 1) continue;
-        if (step.kind == REVERSE) back = true, back_matches = false;
+        if (step.kind == REVERSE || step.kind == BACKWARD) back = true, back_matches = false;
         if (step.kind == VOTE) require(matches && (back_matches || !back), "a vote comes before any search");
         if (step.planar) require(matches && (back_matches || !back), "local planes come before any search");
         if (step.kind == MEET) require(back, "a meeting has no backward flow"), back = !step.last;
@@ -204,9 +214,11 @@ void check_fastflownet(const std::vector<Step> &steps)
     }
 }
 
-// A head's camera step stands for both steps. The limits are STILL_LIMITS of mdflow/networks/head.py.
-void hold_still_before_camera(std::vector<Step> &steps)
+// Puts a head into the terms of a preset. Its planar steps smooth towards the trend, and its camera step stands for
+// STILL too, with STILL_LIMITS of mdflow/networks/head.py.
+void spell_out_head(std::vector<Step> &steps)
 {
+    for (Step &step : steps) step.trend = std::exchange(step.planar, 0);
     const auto camera = steps.end() - 1 - (steps.back().kind == LAST_STEP);
     if (camera->kind != CAMERA_STEP) return;
     if (steps[0].options.binning > 1) camera->cell = 2;  // BINNED_CELL of mdflow/ops/camera_step.py
@@ -221,7 +233,7 @@ std::vector<Step> read_plan(Reader &file, const std::vector<Array> &arrays, bool
     std::vector<Step> steps(file.within(1, 128, "a count of steps"));
     std::map<int, std::shared_ptr<const Network>> networks;
     for (Step &step : steps) {
-        constexpr Kind LAST_KINDS[VERSION] = {MEET, MEET, STILL, STILL, CAMERA_STEP, PYRAMID, LAST_STEP};
+        constexpr Kind LAST_KINDS[VERSION] = {MEET, MEET, STILL, STILL, CAMERA_STEP, PYRAMID, LAST_STEP, BACKWARD};
         step.kind = Kind(file.within<int>(INITIAL, LAST_KINDS[file.version - 1], "a kind of step"));
         step.cell = file.within(1, COARSEST, "a cell");
         require((step.cell & (step.cell - 1)) == 0, "a cell is no power of two");
@@ -242,7 +254,7 @@ std::vector<Step> read_plan(Reader &file, const std::vector<Array> &arrays, bool
         }
     }
     if (steps[0].kind == FASTFLOWNET)
-        check_fastflownet(steps), hold_still_before_camera(steps);
+        check_fastflownet(steps), spell_out_head(steps);
     else
         check_order(steps, false), check_order(steps, true);
     return steps;

@@ -20,6 +20,10 @@
 //     GIVEN: the mark of a network that gets a PYRAMID's smaller frames
 //     SHRUNK, whose cell is its shrink: the mark of the finest decoder, and the shorter side below which it shrinks less
 // A head may then end with a LAST_STEP on cells of 8, behind all its other steps.
+// From version 8 on, a preset may have a BACKWARD, a LAST_STEP on cells of 32, and these further settings:
+//     SHRUNK: normalize, activate_costs, preprocessing and replicate of FastFlowNet::Options
+//     LAST_STEP: the mark of a layer for the confidence
+// Where its SHRUNK shrinks small frames less, the cells of the steps behind it are then smaller by as much.
 
 #pragma once
 
@@ -34,6 +38,7 @@ namespace mdflow {
 // INITIAL: LadderFlow's flow of frames that are shrunk until a pixel is a cell.
 // SHRUNK: FastFlowNet's flow of such frames.
 // GIVEN: the flow of a network outside the core, which Model::given_flow runs.
+// BACKWARD: as REVERSE, but the backward flow starts from the plan's own network.
 enum Kind {
     INITIAL,
     SEARCH,
@@ -48,7 +53,8 @@ enum Kind {
     PYRAMID,
     GIVEN,
     SHRUNK,
-    LAST_STEP
+    LAST_STEP,
+    BACKWARD
 };
 enum { FLOW, MATCHES, CAMERA, EARLIER, NETWORK, PLANAR, FIELDS };  // the flows that candidates are taken from
 
@@ -65,6 +71,9 @@ struct Step {
     Kind kind;
     int cell;
     int coarse_steps, finest_steps, sweeps, trials, hidden, depth, points, last, planar, takes_pyramid, least_side;
+    bool trend;  // of a head's SETTLE: it smooths towards the blurred flow, and not towards local planes
+    bool scales_cells;
+    bool without_zero;  // of a LAST_STEP: that candidate gets no share
     float calm, softness;
     std::vector<Candidate> candidates;
     std::vector<float> weights;

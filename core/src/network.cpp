@@ -129,13 +129,14 @@ std::vector<FloatLayer> float_layers(const std::vector<Shape> &shapes, const flo
     return table;
 }
 
-std::vector<Shape> last_step_shapes()
+std::vector<Shape> last_step_shapes(bool with_confidence)
 {
     constexpr int SIZES[][2] = {
         {16, LAST_STEP_INPUTS}, {32, 16}, {32, 32}, {32, 32}, {32, 64}, {32, 32}, {16, 48}, {32, 64}, {32, 64},
         {CANDIDATES, 16}};  // outputs and inputs
     std::vector<Shape> shapes;
     for (const auto &size : SIZES) shapes.push_back({size[0], size[1], 3, 1, 1});
+    if (with_confidence) shapes.push_back({CONFIDENCES, 16, 3, 1, 1});
     return shapes;
 }
 
@@ -155,13 +156,15 @@ FastFlowNet::FastFlowNet(const std::vector<float> &parameters)
     std::memcpy(upsamplings, &parameters[parameters_of(shapes)], sizeof upsamplings);
 }
 
-size_t LastStepNetwork::parameters() { return parameters_of(last_step_shapes()); }
+size_t LastStepNetwork::parameters(bool with_confidence) { return parameters_of(last_step_shapes(with_confidence)); }
 
 LastStepNetwork::LastStepNetwork(const std::vector<float> &parameters)
 {
-    const std::vector<FloatLayer> table = float_layers(last_step_shapes(), parameters.data(), numbers);
+    const bool with_confidence = parameters.size() > LastStepNetwork::parameters(false);
+    const std::vector<FloatLayer> table = float_layers(last_step_shapes(with_confidence), parameters.data(), numbers);
     std::copy_n(&table[0], LEVELS, down), std::copy_n(&table[LEVELS], 2, whole);
-    std::copy_n(&table[LEVELS + 2], LEVELS - 1, up), last = table.back();
+    std::copy_n(&table[LEVELS + 2], LEVELS - 1, up), last = table[2 * LEVELS + 1];
+    if (with_confidence) confidence = table.back();
 }
 
 size_t Network::parameters()

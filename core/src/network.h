@@ -12,7 +12,7 @@ constexpr int PANEL = 16;         // outputs whose sums stay in registers
 constexpr float LARGEST = 16383;  // of a map in whole numbers
 constexpr int HIDDEN = 48;        // channels of the decoder's state
 constexpr int MIXES = 9 * 4;      // of the upsampling: 3x3 neighbours for each of 2x2 pixels
-constexpr int LAST_STEP_INPUTS = 32, CANDIDATES = 4;
+constexpr int LAST_STEP_INPUTS = 32, CANDIDATES = 4, CONFIDENCES = 3;
 
 struct Layer {
     const int16_t *weights;                         // (panels, lines, side, inputs / 2, PANEL, 2)
@@ -56,9 +56,11 @@ class FastFlowNet {
 
   public:
     static constexpr int LEVELS = 5;
+    enum { CENTRED, BGR, EACH };  // the preprocessings
     // As mdflow/networks/fastflownet.py explains them; coarse_passes is -1 where the frames' size decides.
     struct Options {
-        int normalize, activate_costs, bgr, replicate, coarse_passes, fine_iterations, finest_decoder, binning, seen_side;
+        int normalize, activate_costs, preprocessing, replicate, coarse_passes, fine_iterations, finest_decoder, binning,
+            seen_side;
     };
     struct Decoder {
         FloatLayer context, first, shuffled[3], narrowing[2], last;
@@ -84,9 +86,10 @@ class LastStepNetwork {
   public:
     static constexpr int LEVELS = 4;
     FloatLayer down[LEVELS], whole[2], up[LEVELS - 1], last;
+    FloatLayer confidence{};  // not every one has it
 
-    static size_t parameters();
-    // As LadderFlow's, in the order of the four members.
+    static size_t parameters(bool with_confidence);
+    // As LadderFlow's, in the order of the members.
     explicit LastStepNetwork(const std::vector<float> &parameters);
     LastStepNetwork(const LastStepNetwork &) = delete;
 };

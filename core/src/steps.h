@@ -26,7 +26,7 @@ template <class Work> bool on(int threads, Work work)
 
 inline Frame frame_of(const uint8_t *rgba, int height, int width)
 {
-    return Frame(mdflow_image{rgba, width, height, 4 * size_t(width), MDFLOW_RGBA});
+    return Frame(picture_of({rgba, width, height, 4 * size_t(width), MDFLOW_RGBA}));
 }
 
 inline Grid grid_of(const float *flow, const Frame &frame, int cell)

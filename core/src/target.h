@@ -22,6 +22,7 @@ struct Request {
     const float *before;
     const mdflow_outputs &outputs;
     bool still_background;
+    std::shared_ptr<void> &kept;  // what the last call has left for this one
 };
 
 struct Target {

@@ -93,6 +93,7 @@ struct Team::State {
     const bool crowded;  // it has more threads than cores
     const long process = this_process();
     const std::unique_ptr<Share[]> shares{new Share[size]};
+    std::shared_ptr<void> kept;
     std::vector<std::thread> helpers;
     std::mutex mutex;
     std::condition_variable changed;
@@ -170,8 +171,11 @@ Team::~Team()
 
 bool Team::inherited() const { return state->process != this_process(); }
 
+std::shared_ptr<void> &Team::kept() { return state->kept; }
+
 void Team::release_memory()
 {
+    state->kept.reset();
     for (int share = 0; share < state->size; share++) state->shares[share].heap.release();
 }
 

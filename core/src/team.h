@@ -18,6 +18,7 @@ class Team {
     // The caller is one of the threads; 0: one for each allowed core. Throws std::bad_alloc or std::system_error.
     explicit Team(int threads);
     ~Team();
+    std::shared_ptr<void> &kept();  // something on its heaps that outlives a call, until the memory is released
     void release_memory();
 
     // While it lives, the calling thread leads the team: the functions below and `own_heap` may be called.

@@ -151,6 +151,23 @@ void sizes_in_a_video()
     }
 }
 
+// The context keeps its work on frame 2, which must change no flow, also where the caller has changed that frame since.
+void frames_of_a_video()
+{
+    for (const char *preset : {"fast", "balanced", "half"}) {
+        const Frames frames(128, 100);
+        Context context(preset, 2);
+        const std::vector<float> forth = context.flow(frames.one, frames.two);
+        CHECK(context.flow(frames.two, frames.one) == Context(preset).flow(frames.two, frames.one));
+        CHECK(context.flow(frames.one, frames.two) == forth);
+        std::vector<uint8_t> bytes(frames.two.pixels, frames.two.pixels + 100 * frames.two.stride);
+        mdflow_image changed = frames.two;
+        changed.pixels = bytes.data(), context.flow(frames.one, changed);
+        bytes[99 * changed.stride + 3 * 127] ^= 128;
+        CHECK(context.flow(changed, frames.one) == Context(preset).flow(changed, frames.one));
+    }
+}
+
 void both_ways()
 {
     const Frames frames(128, 100);
@@ -167,5 +184,6 @@ void both_ways()
 int main()
 {
     bad_options(), weights(), bad_frames(), formats(), sizes_in_a_video(), both_ways(), structs_of_a_later_header();
+    frames_of_a_video();
     deep_gray<uint16_t>(MDFLOW_GRAY16, 29000, 3), deep_gray<float>(MDFLOW_GRAY_FLOAT, -0.01f, 1e-4f);
 }

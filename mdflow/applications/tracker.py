@@ -22,7 +22,7 @@ from mdflow.data.io import in_colour
 GAPS = (1, 4, 16)  # frames; the frame in which a point was given is a source too
 QUERY_FRAMES = 8  # how many of those are kept; each costs two flows a frame
 LINK_COST = 0.02  # px², of a perfect link: fewer links drift less
-PATCH_COST = 4.0  # px², of unrelated patches
+PATCH_COST = 6.0  # px², of unrelated patches
 OCCLUDED = 3.0  # px², the cost of a link from which a point counts as hidden
 AGREE = 1.0  # px², within which a link's two flows are averaged, and other chains with the best one
 NOISE = 8.0  # gray levels

@@ -23,10 +23,10 @@ from mdflow.commands.flags import add_speed_argument, inputs_of, parse_size
 from mdflow.commands.predictor import STAGES, name_and_checkpoint, network_of_setup, open_network
 from mdflow.demo_page.desk import Desk, Networks, numbered
 from mdflow.demo_page.upload import Limits
-from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError, missing
 from mdflow.inference.core.choice import exported_plan, exported_preset
 from mdflow.inference.core.plan import Plan
+from mdflow.inference.exported import ExportedNetwork
 from mdflow.inference.outputs.disk import require_empty_folder
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.resolve import resolve

@@ -48,11 +48,11 @@ from mdflow.data.datasets.known import found_with, place_of, was_read_as_frames
 from mdflow.data.io import write_image
 from mdflow.data.packing.packed import Packed
 from mdflow.data.sample import Dataset
-from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError
 from mdflow.evaluation.error_maps import Method, error_maps, stacked
 from mdflow.evaluation.evaluate import AnyPredictor, evaluate_pairs, figures_of
 from mdflow.evaluation.submission import SUBMISSIONS, SUBMITTED, write_submission
+from mdflow.inference.exported import ExportedNetwork
 from mdflow.inference.outputs.disk import require_empty_folder
 from mdflow.reports.evaluation import Measured, as_json, brief_report, report
 from mdflow.system.ownership import own_file, own_folder

@@ -2,8 +2,8 @@
 
 For the C library:
     A .mdflow file takes a preset, or a FastFlowNet in float with at most 8 coarse_passes, 32 fine_iterations and no
-    finest_iterations. A FastFlowNet ignores the initial flow and the background. The confidence was calibrated on a
-    preset, and is too cautious for a FastFlowNet with its head.
+    finest_iterations. A FastFlowNet ignores the initial flow and the background. Its confidence comes from the
+    backward flow and is too cautious; with --speed it is the preset's.
 
 Any size:
     With --dynamic, add --option coarse_passes=1 if a FastFlowNet has to find fast pans.
@@ -31,7 +31,7 @@ from mdflow.commands.flags import (
     inputs_of,
     parse_size,
 )
-from mdflow.commands.predictor import name_and_checkpoint, network_of_setup, open_weights, parse_option
+from mdflow.commands.predictor import name_and_checkpoint, network_of_setup, parse_option
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample, spread
 from mdflow.deployment.export import Difference, compare, difference_on, longest_side_of, to_onnx
@@ -40,11 +40,13 @@ from mdflow.deployment.integer import to_integer_onnx
 from mdflow.errors import InputError
 from mdflow.inference.core.choice import exported_plan, exported_preset
 from mdflow.inference.core.plan import packed
+from mdflow.inference.presets import DEFAULT, PRESETS, SHRINK
 from mdflow.inference.resolve import resolve
+from mdflow.inference.setup import Setup
 from mdflow.kernels.core_library import has_core, open_context
 from mdflow.networks.head import without_camera_step
 from mdflow.networks.network import FlowNetwork
-from mdflow.networks.sizes import binning_of, size_of
+from mdflow.networks.sizes import at_shrink, binning_of, size_of
 from mdflow.ops.padding import Size
 from mdflow.system.ownership import own_file
 from mdflow.system.storage import whole_file, write_whole
@@ -61,7 +63,9 @@ PAIRS = 3
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """The flags of `mdflow export`."""
     parser.add_argument("--network", metavar="NAME[=FILE]", help="the network, with its checkpoint")
-    add_speed_argument(parser, "write this preset as a .mdflow file, which every build of the C library loads")
+    add_speed_argument(
+        parser, "a preset; in ONNX it is FastFlowNet and its head alone (default without weights: balanced)"
+    )
     parser.add_argument(
         "--checkpoint",
         metavar="FILE",
@@ -89,15 +93,30 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def run(arguments: argparse.Namespace) -> None:
     """Export and compare with PyTorch. An earlier file stays until the new one has passed the comparison."""
-    if not (arguments.speed or arguments.network):
-        raise InputError("Nothing to export; give --network NAME=FILE for a network, or --speed for a preset.")
+    if not (arguments.speed or arguments.network or arguments.checkpoint or arguments.option):
+        arguments.speed = DEFAULT
     with own_file(arguments.out, arguments.overwrite, inputs_of(arguments, "out")):
-        (_export_preset if arguments.speed else _export_network)(arguments)
+        is_preset = arguments.speed and arguments.out.suffix == ".mdflow"
+        (_export_preset if is_preset else _export_network)(arguments)
+
+
+def _setup_of(arguments: argparse.Namespace) -> Setup:
+    name, checkpoint = name_and_checkpoint(arguments.network or "", arguments.checkpoint)
+    if checkpoint and not name and not Path(checkpoint).exists():
+        raise InputError(f"'{checkpoint}' does not exist; give a .safetensors file.")
+    return resolve(arguments.speed, name or None, checkpoint, dict(map(parse_option, arguments.option)), for_core=True)
 
 
 def _export_network(arguments: argparse.Namespace) -> None:
-    name, checkpoint = name_and_checkpoint(arguments.network, arguments.checkpoint)
-    network = open_weights(name, checkpoint, arguments.option)
+    setup = _setup_of(arguments)
+    name, network = setup.network, network_of_setup(setup)
+    if setup.speed and not setup.preset_scale:
+        raise InputError(
+            f"In ONNX a preset is a FastFlowNet with its head and no --option, not this {name}; export the preset to a "
+            ".mdflow file, or leave out --speed."
+        )
+    if setup.speed:
+        network = at_shrink(network, SHRINK[PRESETS[setup.speed].fit])
     if not arguments.camera_step:
         network = without_camera_step(network)
     if arguments.out.suffix == ".mdflow":
@@ -110,7 +129,9 @@ def _export_network(arguments: argparse.Namespace) -> None:
         )
     size = tuple(arguments.size)
     samples = images_of(arguments.data, size, arguments.dynamic)
-    if arguments.dynamic:
+    if setup.speed:
+        print(f"The file gets the network and the head of the preset {setup.speed}, without its search and fusion.")
+    elif arguments.dynamic:
         say_binning(binning_of(network), _sizes_in(arguments.data))
     else:
         say_binning(binning_of(network), [size], "give --option binning=1, and otherwise your video's --size")
@@ -139,21 +160,15 @@ def _export_network(arguments: argparse.Namespace) -> None:
 
 
 def _export_preset(arguments: argparse.Namespace) -> None:
-    """Write a preset, with its own weights or a LadderFlow's, if the core accepts them."""
-    speed, out = arguments.speed, arguments.out
-    if out.suffix != ".mdflow":
-        raise InputError(f"A --speed is exported to a .mdflow file, not to '{out}'; for ONNX give --network alone.")
+    """Write a preset with the default's weights or with given ones, if the core accepts them."""
     _refuse_onnx_flags(arguments)
-    name, checkpoint = name_and_checkpoint(arguments.network or "", arguments.checkpoint)
-    if checkpoint and not name and not Path(checkpoint).exists():
-        raise InputError(f"'{checkpoint}' does not exist; give a .safetensors file.")
-    setup = resolve(speed, name or None, checkpoint, dict(map(parse_option, arguments.option)), for_core=True)
+    speed, out, setup = arguments.speed, arguments.out, _setup_of(arguments)
     name, checkpoint = setup.network, setup.weights
     found = exported_preset(network_of_setup(setup), replace(setup, camera_step=arguments.camera_step))
     if isinstance(found, str):
         raise InputError(
-            f"The C library computes ladderflow with its usual hidden, fine_steps and shrink, not this {name}; "
-            f"--network {name} alone exports the network."
+            "In the C library a preset takes a fastflownet without options, or a ladderflow with its usual hidden, "
+            f"fine_steps and shrink, not this {name}; --network {name} alone exports the network."
         )
     content = packed({speed: found})
     if has_core():

@@ -59,10 +59,11 @@ from mdflow.data.reading.choice import Choice, parse_moment
 from mdflow.data.reading.clips import clips_among
 from mdflow.data.reading.footage import Footage, expanded, open_footage
 from mdflow.data.reading.piped import PIPE, PipedFootage
-from mdflow.deployment.core_file import ShippedPreset
-from mdflow.deployment.runtime import ExportedNetwork, OnnxPredictor
+from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
 from mdflow.inference import presets
+from mdflow.inference.core.file import ShippedPreset
+from mdflow.inference.exported import ExportedNetwork
 from mdflow.inference.outputs.clips import Clips, content_of
 from mdflow.inference.outputs.formats import FORMATS, GRAY, MOTION, STACK, Outputs
 from mdflow.inference.outputs.gray_flow import BOUND

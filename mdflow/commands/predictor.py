@@ -12,8 +12,10 @@ from typing import TYPE_CHECKING
 import yaml
 
 from mdflow.commands.flags import add_camera_step_argument, add_option_argument, parse_size
-from mdflow.deployment.runtime import ExportedNetwork, OnnxPredictor
+from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
+from mdflow.inference.core.file import CoreFile, is_core_file
+from mdflow.inference.exported import ExportedNetwork
 from mdflow.inference.resolve import resolve
 from mdflow.inference.setup import Setup
 
@@ -50,12 +52,12 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--refine",
         action=argparse.BooleanOptionalAction,
-        help="add a classical variational step behind a --network; it does not change a preset",
+        help="add a classical variational step, which helps on particles and other fine texture",
     )
     parser.add_argument(
         "--review",
         action=argparse.BooleanOptionalAction,
-        help="add the presets' learned refiner behind a --network, which sharpens edges and finds missed motion",
+        help="add the learned refiner behind a --network, which sharpens edges and finds missed motion",
     )
     parser.add_argument(
         "--background",
@@ -72,7 +74,11 @@ def add_predictor_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--precision", choices=PRECISIONS, default="float32", help="bfloat16 is faster and slightly less accurate"
     )
-    parser.add_argument("--device", default="auto", help="cpu, cuda, or auto")
+    parser.add_argument(
+        "--device",
+        default="auto",
+        help="cpu, cuda, or auto; a preset takes a GPU only if it is named, and is then FastFlowNet and its head alone",
+    )
 
 
 def name_and_checkpoint(text: str, checkpoint: str | None) -> tuple[str, str | None]:
@@ -91,25 +97,21 @@ def setup_of(
     options: dict[str, object] | None = None,
 ) -> Setup:
     """What runs for a preset or a network under the flags; `options` in place of --option."""
-    if _is_for_core(checkpoint):
+    if is_core_file(checkpoint):
         _refuse_flags("A .mdflow file", arguments)
         flags = {"refine": int(bool(arguments.refine)), "background": arguments.background}
         return Setup("exported", weights=checkpoint, speed=speed, camera_step=arguments.camera_step, **flags)
     if is_exported(checkpoint):
         refuse_flags_of_networks(arguments, speed)
     names = ("fit", "refine", "review", "compile", "precision", "background", "camera_step")
-    flags = {name: getattr(arguments, name) for name in names}
+    flags = {name: getattr(arguments, name) for name in names} | {"on_gpu": arguments.device not in ("auto", "cpu")}
     if options is None:
         options = dict(map(parse_option, arguments.option))
     return resolve(speed, network, checkpoint or None, options, size=arguments.size and tuple(arguments.size), **flags)
 
 
 def is_exported(checkpoint: str | None) -> bool:
-    return Path(checkpoint or "").suffix == ".onnx" or _is_for_core(checkpoint)
-
-
-def _is_for_core(checkpoint: str | None) -> bool:
-    return Path(checkpoint or "").suffix.lower() == ".mdflow"
+    return Path(checkpoint or "").suffix == ".onnx" or is_core_file(checkpoint)
 
 
 def open_network(name: str, checkpoint: str | None, options: list[str]) -> FlowNetwork | ExportedNetwork:
@@ -126,9 +128,7 @@ def open_weights(name: str, checkpoint: str | None, options: list[str]) -> FlowN
 
 
 def open_setup(setup: Setup) -> FlowNetwork | ExportedNetwork:
-    if _is_for_core(setup.weights):
-        from mdflow.deployment.core_file import CoreFile
-
+    if is_core_file(setup.weights):
         return CoreFile(Path(str(setup.weights)), setup.speed, setup.background, setup.camera_step)
     return OnnxPredictor(str(setup.weights)) if is_exported(setup.weights) else network_of_setup(setup)
 
@@ -192,6 +192,7 @@ def predictor_of(
     from mdflow.inference.predictor import Predictor
     from mdflow.training.loop import pick_device
 
+    device = "cpu" if device == "auto" and setup.stages else device  # where all of a preset's stages run
     return Predictor._of(replace(setup, fit=setup.fit or fit), network, pick_device(device))
 
 

@@ -24,8 +24,8 @@ from mdflow.demo_page.upload import (
     without_folders,
 )
 from mdflow.demo_page.viewing import Viewing, estimate
-from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError
+from mdflow.inference.exported import ExportedNetwork
 from mdflow.inference.predictor import Predictor
 from mdflow.networks.checkpoint import load_network
 from mdflow.system.storage import new_file

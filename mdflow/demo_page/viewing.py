@@ -7,8 +7,8 @@ from typing import Self
 import numpy as np
 
 from mdflow.data.io import write_flow, write_image
-from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.evaluation.quality import label_free_scores
+from mdflow.inference.exported import ExportedNetwork
 from mdflow.inference.outputs.results import ColourScale, VideoFile
 from mdflow.inference.outputs.visualize import error_image, flow_to_colour, gray_image, occlusion_image, panel
 from mdflow.inference.predictor import Predictor, image_tensor

@@ -5,16 +5,20 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 import numpy as np
+import torch
+import torch.nn.functional as F
+from torch import Tensor
 from tqdm import tqdm
 
 from mdflow.data.sample import Dataset, Sample
-from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError
 from mdflow.evaluation.metrics import Tallies, summarise, tally
 from mdflow.evaluation.quality import guess_error, label_free_scores, middle
 from mdflow.inference.binned import unwatched
+from mdflow.inference.exported import ExportedNetwork
 from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.networks.network import FlowNetwork
+from mdflow.ops.directions import BothDirections
 
 AnyPredictor = Predictor | ExportedNetwork
 
@@ -87,11 +91,21 @@ def _evaluate_pair(predictor: AnyPredictor, sample: Sample, label_free: bool) ->
     device = both.flow12.device
     scores = label_free_scores(image1.to(device), image2.to(device), both.flow12, both.flow21)
     with unwatched():
-        hidden = guess_error(both, predictor.both(middle(image1), middle(image2)))
+        hidden = guess_error(both, _flows_of_middle(predictor, image1, image2))
     if hidden is not None:
         scores["hidden"] = hidden
     flow = both.flow12[0].permute(1, 2, 0).cpu().numpy()
     return PairResult(sample.name, tally(flow, sample) if labelled else None, scores)
+
+
+def _flows_of_middle(predictor: AnyPredictor, image1: Tensor, image2: Tensor) -> BothDirections:
+    """Both flows of the frames' `middle`. A file for one size of frames gets that middle with its border repeated."""
+    cut = middle(image1), middle(image2)
+    if not getattr(predictor, "size", None):
+        return predictor.both(*cut)
+    top, left = ((whole - part) // 2 for whole, part in zip(image1.shape[2:], cut[0].shape[2:], strict=True))
+    both = predictor.both(*(F.pad(one, (left, left, top, top), mode="replicate") for one in cut))
+    return BothDirections(*(middle(torch.as_tensor(one)) for one in both))
 
 
 def _size(array: np.ndarray) -> str:

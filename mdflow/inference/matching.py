@@ -19,12 +19,12 @@ def shipped_network(speed: str, network: str = "fastflownet") -> FlowNetwork:
 
 def by_matching(network: FlowNetwork, fit: str) -> Predictor:
     """The refiner of `balanced` behind a network."""
-    return Predictor._of(replace(resolve("balanced", network, fit=fit, review=True), last_step=False), network)
+    return Predictor._of(replace(resolve("balanced", network, fit=fit, review=True), stages=False), network)
 
 
 def behind_ladderflow(speed: str) -> Predictor:
     """A preset's refiner behind LadderFlow, which shares no weights with a FastFlowNet in training.
 
-    Without the core it is the preset's own network with the plain variational step.
+    Without the core it is the default's network with its head.
     """
     return Predictor(shipped_network(speed, "ladderflow") if has_core() else None, speed=speed)

@@ -18,8 +18,9 @@ from mdflow.inference.binned import Watch
 from mdflow.inference.compiled import compiled, require_triton
 from mdflow.inference.core.choice import core_plan
 from mdflow.inference.core.contexts import Contexts, FirstFlow
+from mdflow.inference.core.file import CoreFile, is_core_file
 from mdflow.inference.core.plan import Plan
-from mdflow.inference.core.preset import given_plan, refiner_of
+from mdflow.inference.core.preset import given_model_plan, given_plan, stages_of
 from mdflow.inference.host import float32_by_default, in_float32, processor_by_default
 from mdflow.inference.images import (
     Image,
@@ -32,6 +33,7 @@ from mdflow.inference.images import (
     size_of,
     stretch,
 )
+from mdflow.inference.presets import SHRINK
 from mdflow.inference.refiner.cells import Grid, grid_of
 from mdflow.inference.refiner.refinement import refine_planes
 from mdflow.inference.refiner.stored import plan_of
@@ -43,14 +45,13 @@ from mdflow.networks.modes import evaluating
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import as_flow_network
 from mdflow.networks.raft import RAFT
-from mdflow.networks.sizes import for_shrunk_frames
-from mdflow.ops.directions import BothDirections, JudgedDirections
+from mdflow.networks.sizes import at_shrink, for_shrunk_frames
+from mdflow.ops.directions import BOTH_WAYS, CONFIDENCES, BothDirections, JudgedDirections
 from mdflow.ops.occlusion import forward_backward
 from mdflow.ops.padding import FITS, Fit, Size, resize
 from mdflow.system.processor import require_bfloat16
 
 PRECISIONS = {"float32": torch.float32, "bfloat16": torch.bfloat16}
-BOTH_WAYS = ["flow", "backward_flow", "occlusion", "backward_occlusion"]  # outputs of the core
 
 
 class Predictor:
@@ -66,24 +67,27 @@ class Predictor:
         fit: how frames meet the network's stride (mdflow evaluate --help); by default the preset's way, else "pad".
         size: (height, width) for the fit "resize"; by default the nearest multiples of the stride.
         compile: run the network through torch.compile.
-        device: where the network is moved to; by default it stays.
+        device: where the network is moved to; by default it stays. On a GPU a preset is FastFlowNet and its head alone.
         precision: "float32", or "bfloat16" for the convolutions, which pays only on a GPU or with AMX.
         speed: the preset, "fastest", "fast", "balanced" or "best". It settles what the other arguments leave open.
             Without a network or a checkpoint it is "balanced".
         refine: add a plain variational refinement; 2 does more. In a preset, False or a number replaces the refiner.
-        review: add the refiner (docs/predict.md), or leave it out. A preset has it behind FastFlowNet and LadderFlow.
-        checkpoint: a file of weights, such as a result of `distill`. With a preset also a folder of `mdflow adapt`.
+        review: add the refiner, or leave it out. A preset has it behind LadderFlow, and behind FastFlowNet its stages.
+        checkpoint: a file of weights, such as a result of `distill`; with a preset also a folder of `mdflow adapt`. A
+            .mdflow file takes arrays, and runs as it was exported.
         background: whether the refiner holds a blank background "still", or leaves it "moving" with the things on it.
         camera_step: False leaves out the camera step of presets and heads (docs/predict.md); so does `self.network`.
 
-    A preset has its own FastFlowNet, and runs in the C library. With `fit`, `size` or `compile`, or without the
-    refiner, that network runs in PyTorch. Weights of the checkpoint that go unused are a warning, and so are frames too
-    small for the network's binning. A network that was cast, as by .half(), runs as a copy in float32. Flows have no
-    gradient: for that call the network itself.
+    A preset runs the default's FastFlowNet or a given one in the C library. With a `fit` that resizes, `compile` or
+    bfloat16, that network runs in PyTorch. Weights of the checkpoint that go unused are a warning, and so are frames
+    too small for the network's binning. A network that was cast, as by .half(), runs as a copy in float32. Flows have
+    no gradient: for that call the network itself.
 
     Raises InputError for an unknown `speed`, `fit`, `precision` or `background`, for bfloat16 where the device has
     none, a `size` with another fit than "resize", or a `checkpoint` beside a network.
     """
+
+    _file: CoreFile | None = None  # of a checkpoint that is a .mdflow file
 
     @float32_by_default()
     def __init__(
@@ -105,6 +109,15 @@ class Predictor:
             raise InputError(
                 f"A network has its weights already; give a preset in its place, or leave out '{checkpoint}'."
             )
+        if is_core_file(checkpoint):
+            if fit not in (None, "pad") or size or compile or review or precision != "float32" or _is_gpu(device):
+                raise InputError(
+                    f"'{checkpoint}' runs as it was exported, on the processor; leave out fit, size, compile, review, "
+                    "precision and device."
+                )
+            self._file = CoreFile(Path(str(checkpoint)), speed, background, camera_step)
+            self._file.refine = int(refine or 0)
+            return
         setup = resolve(
             speed,
             network,
@@ -117,6 +130,7 @@ class Predictor:
             precision=precision,
             background=background,
             camera_step=camera_step,
+            on_gpu=_is_gpu(device or (isinstance(network, torch.nn.Module) and _device_of(network)) or None),
         )
         for sentence in setup.warnings:
             warnings.warn(sentence, stacklevel=3)
@@ -141,7 +155,10 @@ class Predictor:
             raise InputError(f"A size goes with the fit 'resize', not with '{fit}'.")
         if isinstance(network, torch.nn.Module) and not hasattr(network, "both_directions"):
             network = as_flow_network(network)
-        self.network: FlowNetwork = for_shrunk_frames(network.to(device).eval(), fit in SHRUNK_TO)
+        self.network: FlowNetwork = network.to(device).eval()
+        if setup.preset_scale:
+            self.network, fit = at_shrink(self.network, SHRINK[fit]), "pad"
+        self.network = for_shrunk_frames(self.network, fit in SHRUNK_TO)
         if not setup.camera_step:
             self.network = without_camera_step(self.network)
         if precision == "bfloat16":
@@ -160,13 +177,15 @@ class Predictor:
 
     def describe(self) -> str:
         """What computes the flow of two arrays, in a line: network, weights, binning, fit, refinement and back end."""
+        if self._file:
+            return f"the exported {self._file.context.preset}; in the C library"
         self._follow_network()
         plan = self._plan()
         return f"{self._setup.describe()}; in {f'PyTorch, since {plan}' if isinstance(plan, str) else 'the C library'}"
 
     @property
     def _binning(self) -> int:
-        return _binning_of(self.network)
+        return 1 if self._file or self._setup.preset_scale else _binning_of(self.network)
 
     def _plan(self, fit: Fit | None = None) -> Plan | str:
         """`core_plan` for the network and the attributes as they are now."""
@@ -207,6 +226,8 @@ class Predictor:
         `before`: in a video, the flow of the pair before. The refiner and the plain refinement start from it where it
         fits, which is nearer to the truth and steadier (mdflow.inference.refiner.carrying).
         """
+        if self._file:
+            return self._file(image1, image2, before)
         if not isinstance(image1, Tensor) and not isinstance(image2, Tensor):  # the core needs none of PyTorch's modes
             self._follow_network()
             (image1, image2), fit = self._prepare(image1, image2)
@@ -218,25 +239,38 @@ class Predictor:
 
     def both(self, image1: Image, image2: Image) -> JudgedDirections:
         """Flows in both directions, the visibility by their forward-backward check, and how likely they are right."""
+        if self._file:
+            return self._file.both(image1, image2)
         with self._predicting(image1, image2):
             pair, fit = self._prepare(image1, image2)
-            if not isinstance(pair[0], Tensor) and (found := self._by_core(pair, fit, BOTH_WAYS)):
-                return JudgedDirections.of(BothDirections(*found[:2], *(hidden == 0 for hidden in found[2:])), *pair)
-            flow12, flow21 = self._as_tensors(pair, fit, BOTH_WAYS[:2])
+            learned = CONFIDENCES if self._has_stages() else []
+            if not isinstance(pair[0], Tensor) and (found := self._by_core(pair, fit, BOTH_WAYS + learned)):
+                return JudgedDirections.of_core(found, *pair)
+            flow12, flow21, *sure = self._as_tensors(pair, fit, BOTH_WAYS[:2] + learned)
             both = flow12, flow21, forward_backward(flow12, flow21), forward_backward(flow21, flow12)
             if isinstance(image1, Tensor):
-                return JudgedDirections.of(BothDirections(*(tensor.contiguous() for tensor in both)), *pair)
+                return JudgedDirections.of(BothDirections(*(tensor.contiguous() for tensor in both)), *pair, *sure)
             arrays = [as_array(tensor) for tensor in both]
             return JudgedDirections.of(BothDirections(*arrays[:2], *(one[..., 0] > 0.5 for one in arrays[2:])), *pair)
 
+    def _with_confidence(self, image1: Image, image2: Image) -> Sequence[Image]:
+        """The flow of two arrays and its confidence, for which a preset's stages need no backward flow."""
+        if self._file or not self._has_stages():
+            return (both := self.both(image1, image2)).flow12, both.confidence1
+        with self._predicting():
+            return self._by_core(*self._prepare(image1, image2), ["flow", "confidence"])
+
+    def _has_stages(self) -> bool:
+        return bool(self._setup.stages and self.review and has_core())
+
     def _as_tensors(self, pair: list[Image], fit: Fit, wanted: list[str], before: Image | None = None) -> list[Tensor]:
-        """The `wanted` flows (B,2,H,W) of two prepared images or batches: the forward one, or both."""
+        """The `wanted` outputs (B,C,H,W) of two prepared images or batches: the forward flow, or both, or more."""
         if self.review and has_core():
             frames = [rgb_batch(image) for image in pair]
             earlier = flows_before(before, (len(frames[0]), 2, *fit.original))
             found = [self._by_refiner(two, fit, wanted, one) for *two, one in zip(*frames, earlier, strict=True)]
-            batches = (torch.from_numpy(np.stack(flows)) for flows in zip(*found, strict=True))
-            return [batch.permute(0, 3, 1, 2).to(self._device()) for batch in batches]
+            batches = (np.stack([np.atleast_3d(one) for one in maps]) for maps in zip(*found, strict=True))
+            return [torch.from_numpy(batch).permute(0, 3, 1, 2).to(self._device()) for batch in batches]
         with self._mixed(self._device().type):
             run = self._both_directions if len(wanted) > 1 else self._forward
             levels = run(*(self._fitted(image, fit) for image in pair), last_only=True)
@@ -249,10 +283,7 @@ class Predictor:
             fit = self._fit_for(size_of(image1))
             with self._mixed(self._device().type):
                 images = self._fitted(image1, fit), self._fitted(image2, fit)
-                if self._setup.own_network:  # with its finest decoder, as in the core
-                    flow = self._forward(*images, last_only=True)[-1]
-                else:
-                    flow = (self._sketch or self._running.sketch)(*images)
+                flow = (self._sketch or self._running.sketch)(*images)
             return grid_of(flow[0].float().cpu().numpy(), fit)
 
     def _first_flows(self) -> FirstFlow:
@@ -287,8 +318,10 @@ class Predictor:
         # Another network, or one that sees whole frames, keeps the scale that was chosen for it.
         takes_pyramid = (self._setup.own_network or name_of(self._running) == "ladderflow") and fit.by_area
         speed, camera_step = self.review, self._setup.camera_step
-        refiner = refiner_of(speed, camera_step) if self._setup.last_step else plan_of(speed, self.network, camera_step)
-        plan = given_plan(takes_pyramid, *refiner)
+        if self._setup.stages:
+            plan = given_model_plan(self._running, takes_pyramid, stages_of(speed, camera_step, refine=self.refine))
+        else:
+            plan = given_plan(takes_pyramid, *plan_of(speed, self.network, camera_step))
         return self._core(plan, images, wanted, before, self._first_flows() if len(wanted) > 1 else self.first_flow)
 
     def _by_core(self, pair: list[Image], fit: Fit, wanted: list[str], before: Image | None = None) -> list[np.ndarray]:
@@ -337,7 +370,15 @@ class Predictor:
         return torch.from_numpy(np.stack(found)).to(flows.device)
 
     def _device(self) -> torch.device:
-        return next((parameter.device for parameter in self.network.parameters()), torch.device("cpu"))
+        return _device_of(self.network)
+
+
+def _device_of(network: torch.nn.Module) -> torch.device:
+    return next((parameter.device for parameter in network.parameters()), torch.device("cpu"))
+
+
+def _is_gpu(device: torch.device | str | None) -> bool:
+    return device is not None and torch.device(device).type != "cpu"
 
 
 def _binning_of(network: object) -> int:

@@ -38,14 +38,14 @@ def resolve(
     background: str = "still",
     for_core: bool = False,
     camera_step: bool = True,
+    on_gpu: bool = False,
 ) -> Setup:
     """What runs for the arguments of `Predictor`: what is given wins, and the preset settles the rest.
 
     `network` is a module, or a name with the `options` of its constructor. `for_core`: the result is exported to a core
-    elsewhere, so this machine needs none. Raises InputError for an unknown preset, and for a refiner without the core.
+    elsewhere, so this machine needs none. `on_gpu`: a preset's FastFlowNet then runs with its head alone. Raises
+    InputError for an unknown preset, and for a refiner without the core.
     """
-    if speed is not None and refine is True:  # which leaves it to the preset; False and numbers do not
-        refine = None
     if checkpoint is not None:
         from mdflow.config import SHIPPED  # here, since the settings' models take long to import
 
@@ -58,29 +58,37 @@ def resolve(
     is_own = speed is not None and network is None and checkpoint is None
     weights = file_at(Path(checkpoint), speed) if checkpoint and speed and network is None else checkpoint
     name = network_in(weights, PLAIN_NETWORK) if network is None else name_of(network)
-    wants_refiner = review is None and refine is None and name in chosen.options
+    stages = bool(speed and name == PLAIN_NETWORK)
+    adds_step = bool(speed) and refine is True  # which keeps the preset's own steps; False and numbers replace them
+    refine = None if adds_step else refine
+    wants_refiner = review is None and refine is None and name in chosen.options and not (stages and on_gpu)
     if review and not has_core():
         raise InputError("The refiner needs mdflow's kernels (a wheel, or g++ or Clang); leave it out here.")
     refiner = (speed or "best") if review or (wants_refiner and (for_core or has_core())) else None
     usual, adapted = {} if is_own else chosen.options.get(name, {}), refiners_in(weights)
+    preset_scale = stages and fit in (None, "pad") and not (size or options)
     usual_fit = chosen.fit if speed and (is_own or name == "ladderflow") else chosen.other_fit
+    if refine is None:
+        has_learned_steps = stages and (refiner or is_own or on_gpu)
+        refine = 0 if has_learned_steps and not adds_step else chosen.refine
     setup = Setup(
         network=name,
         options=tuple(options_of(name if network is None else network, usual, options or {}).items()),
         weights=None if weights is None else str(weights),
         speed=speed,
-        fit=fit or ("resize" if size and speed else usual_fit),
+        fit=chosen.fit if preset_scale else fit or ("resize" if size and speed else usual_fit),
         size=size,
         refiner=refiner,
         own_refiner=refiner in adapted,
-        last_step=bool(refiner and speed and name == PLAIN_NETWORK),
-        refine=chosen.refine if refine is None else int(refine),
+        stages=stages,
+        preset_scale=preset_scale,
+        refine=int(refine),
         background=background,
         compile=compile,
         precision=precision,
         camera_step=bool(camera_step),
         own_network=is_own,
-        built_in=bool(is_own and refiner and not (options or fit or size or compile)),
+        built_in=bool(is_own and refiner and preset_scale and not (refine or compile) and precision == "float32"),
     )
     meant = [] if refiner and is_run(checkpoint) else adapted  # a folder serves some presets by another's network
     return replace(setup, warnings=(*missing_core(setup, wants_refiner), *unused(setup, meant)))

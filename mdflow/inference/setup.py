@@ -9,7 +9,8 @@ if TYPE_CHECKING:
 
 SHRUNK_TO = {"half": "1/2", "small": "2/5", "quarter": "1/4", "eighth": "1/8"}
 WEIGHTS = Path(__file__).with_name("weights")
-PRESET_NETWORK = WEIGHTS / "fastflownet.safetensors"
+PRESET_NETWORK = WEIGHTS / "fastflownet.safetensors"  # the default: a FastFlowNet and its head
+PRESET_STAGES = WEIGHTS / "stages.safetensors"  # what only the core runs: the fusion, and the confidence
 # The refiners were trained behind it, and lose accuracy behind LadderFlows that learned from mixed video. It must not
 # change, since stored refiners take their backward flow from it.
 PRESET_LADDERFLOW = WEIGHTS / "0.1" / "ladderflow.safetensors"
@@ -34,8 +35,9 @@ class Setup:
     warnings: tuple[str, ...] = ()  # what was asked for and does not run
     binning: int = 1  # of the network; only a predictor's setup has it, since the weights must be open
     camera_step: bool = True  # whether a refiner or a head that has the step takes it
-    last_step: bool = False  # whether the presets' last step follows the refiner
-    own_network: bool = False  # whether the weights are those of the presets' FastFlowNet
+    stages: bool = False  # whether a preset's stages stand for the refiner, as they do behind a FastFlowNet
+    preset_scale: bool = False  # whether the preset alone says at which scale that FastFlowNet runs
+    own_network: bool = False  # whether the weights are the default's
     built_in: bool = False  # a preset just as the core has it
 
     def load(self) -> FlowNetwork:
@@ -61,15 +63,15 @@ class Setup:
             parts.append(f"on frames resized to {self.size[0]}x{self.size[1]}")
         elif self.fit:
             parts.append(f"on frames of {SHRUNK_TO[self.fit]} the size" if self.fit in SHRUNK_TO else f"fit {self.fit}")
-        parts += [f"in {self.precision}"] if self.precision != "float32" and not self.built_in else []
+        parts += [f"in {self.precision}"] if self.precision != "float32" else []
         parts += ["compiled"] if self.compile else []
-        if self.refiner:
+        if self.refiner and self.stages:
+            parts.append("then a search, candidate fusion and the refinement head")
+        elif self.refiner:
             plan = "" if self.refiner == self.speed else f" of {self.refiner}"
             parts.append(f"then the refiner{plan}{' as adapted' if self.own_refiner else ''}")
-            parts += ["then the last step"] if self.last_step else []
-            parts += ["with a moving background"] if self.background == "moving" else []
-        elif self.refine:
-            parts.append("then a variational refinement")
+        parts += ["then a variational refinement"] if self.refine and (self.stages or not self.refiner) else []
+        parts += ["with a moving background"] if self.refiner and self.background == "moving" else []
         parts += [] if self.camera_step else ["without the camera step"]
         return ", ".join(parts)
 
@@ -78,7 +80,7 @@ class Setup:
         if self.binning == 1 or self.fit not in SHRUNK_TO:
             return None
         who = f"preset '{self.speed}'" if self.speed else f"fit '{self.fit}'"
-        remedy = "take the preset 'balanced' or 'best', without a fit" if self.speed else "leave out the fit"
+        remedy = f"leave out the {'preset' if self.speed else 'fit'}"
         return (
             f"The {who} shrinks the frames to {SHRUNK_TO[self.fit]} of their size, so the network's binning of "
             f"{self.binning} is not used. To keep it, {remedy}."

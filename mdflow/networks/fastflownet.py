@@ -44,6 +44,7 @@ from mdflow.ops.tracing import without_autocast
 RADIUS = 4
 FINEST, COARSEST = 2, 6  # pyramid levels, at 1/4 and 1/64 of the image
 LEVELS = COARSEST - FINEST + 1
+PREPROCESSINGS = "centred", "bgr", "each"  # as the core numbers them
 
 
 def center_dense_displacements() -> list[tuple[int, int]]:
@@ -84,7 +85,8 @@ class FastFlowNet(FlowNetwork):
     twice the size, so at 1/2 of the frame (0 as published); `finest_iterations`: then to four times, so at each pixel.
     In evaluation alone, since it learns as much without, and only if the enlarged frames have up to 8 million pixels.
     `activate_costs`: a LeakyReLU follows the cost volume; off in the released weights. `preprocessing`: "centred" is
-    RGB minus one mean of the pair, as in MDFlow; "bgr" is BGR minus each channel's, as in FastFlowNet's own repository.
+    RGB minus one mean of the pair, as in MDFlow; "bgr" is BGR minus each channel's, as in FastFlowNet's own repository;
+    "each" is RGB minus each frame's own mean, so that a frame's features serve both of its pairs in a video.
     `shrink`: in evaluation it looks at frames of 1/shrink of the size, and fine iterations at twice that, which are
     then real pixels. `border`: "constant" upsamples flows by the published transposed convolutions, whose zero padding
     takes a quarter off each border cell; "replicate" interpolates. `head`: in evaluation a refinement head goes on from
@@ -129,7 +131,7 @@ class FastFlowNet(FlowNetwork):
             raise InputError(f"FastFlowNet needs a seen_side of 0 or a multiple of {self.stride}, got {seen_side}.")
         self.shrink, self.binning, self.seen_side, self.border = shrink, binning, seen_side, border
         self.stride = self.input_scale.stride
-        check_choice("preprocessing", preprocessing, ("centred", "bgr"))
+        check_choice("preprocessing", preprocessing, PREPROCESSINGS)
         if min(coarse_passes or 0, fine_iterations, finest_iterations) < 0:
             raise InputError(
                 "fine_iterations, finest_iterations and coarse_passes must be 0 or more, got "
@@ -291,6 +293,8 @@ class FastFlowNet(FlowNetwork):
     def _centred(self, image1: Tensor, image2: Tensor) -> tuple[Tensor, Tensor]:
         if self.preprocessing == "bgr":
             return subtract_mean(image1.flip(1), image2.flip(1), over=PLACES)
+        if self.preprocessing == "each":
+            return subtract_mean(image1, image1)[0], subtract_mean(image2, image2)[0]
         return subtract_mean(image1, image2)
 
     def pyramid(self, images: Tensor) -> list[Tensor]:

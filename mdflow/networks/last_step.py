@@ -20,7 +20,7 @@ from mdflow.ops.fixed import Fixed
 from mdflow.ops.geometry import enlarge
 from mdflow.ops.last_step_evidence import CELL, LARGEST, evidence_of
 
-SHIPPED = Path(__file__).with_name("weights") / "last_step.safetensors"  # for the head and for each preset
+SHIPPED = Path(__file__).with_name("weights") / "last_step.safetensors"  # of the head with which a training starts
 INPUTS, CANDIDATES, WIDTHS = 32, 4, (16, 32, 32, 32)  # as in core/src/network.cpp
 FINER = 4  # the refined flow's cells a side in one of the step
 LEAST_SHARE = 0.005  # a candidate with less has none, so an exact refined flow stays exact
@@ -53,6 +53,10 @@ class LastStep(nn.Module):
 
     def forward(self, evidence: Tensor) -> Tensor:
         """From the evidence (B,INPUTS,h,w) to the candidates' logits (B,CANDIDATES,h,w)."""
+        return self.last(self.features(evidence))
+
+    def features(self, evidence: Tensor) -> Tensor:
+        """What the last layer reads, (B,WIDTHS[0],h,w)."""
         levels = [self.down[0](evidence)]
         for layer in self.down[1:]:
             levels.append(layer(halved(levels[-1])))
@@ -60,7 +64,7 @@ class LastStep(nn.Module):
         maps = self.whole(torch.cat([maps, mean(maps) + 0 * maps], 1))
         for layer, finer in zip(self.up[::-1], levels[::-1], strict=True):
             maps = layer(torch.cat([finer, like(enlarge(maps, 2), finer)], 1))
-        return self.last(maps)
+        return maps
 
     def take(self, frames: TensorFrames | KernelFrames, refined: Tensor, first: Tensor, takes_camera: bool) -> Tensor:
         """The `refined` flow (B,2,h,w) on cells of 2 pixels after the step; a gradient passes as it does without it.

@@ -111,6 +111,11 @@ def for_shrunk_frames(network: FlowNetwork, shrunk: bool = True) -> FlowNetwork:
     return at_size(network, FULL._asdict()) if shrunk else network
 
 
+def at_shrink(network: FlowNetwork, factor: int) -> FlowNetwork:
+    """A FastFlowNet whose encoder sees frames at 1/factor of their size, and its head at twice that."""
+    return at_size(network, {"binning": factor // 2, "shrink": 2, "fine_iterations": 0, "seen_side": 0})
+
+
 def binning_of(network: FlowNetwork) -> int:
     """The binning that a network's file will have; 1 for other networks than FastFlowNet."""
     return getattr(network, "options", {}).get("binning", network.binning) if size_of(network) else 1

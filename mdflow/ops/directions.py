@@ -1,5 +1,6 @@
 """The flows of a pair in both temporal directions, and where they agree: in NumPy, for machines without PyTorch."""
 
+from collections.abc import Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple, Self
 
@@ -11,6 +12,11 @@ if TYPE_CHECKING:
     from torch import Tensor
 
 RELATIVE, ABSOLUTE = 0.01, 0.5  # those of mdflow.ops.occlusion, which PyTorch comes with
+# Outputs of the core.
+BOTH_WAYS, CONFIDENCES = (
+    ["flow", "backward_flow", "occlusion", "backward_occlusion"],
+    ["confidence", "backward_confidence"],
+)
 
 
 class BothDirections(NamedTuple):
@@ -31,11 +37,23 @@ class JudgedDirections(BothDirections):
     frames: tuple[np.ndarray, np.ndarray] | tuple[Tensor, Tensor]
 
     @classmethod
-    def of(cls, both: BothDirections, image1: np.ndarray | Tensor, image2: np.ndarray | Tensor) -> Self:
-        """The same flows and masks, of frames as mdflow.ops.confidence.confidence_of takes them."""
+    def of(
+        cls, both: BothDirections, image1: np.ndarray | Tensor, image2: np.ndarray | Tensor, *known: np.ndarray | Tensor
+    ) -> Self:
+        """The same flows and masks, of frames as mdflow.ops.confidence.confidence_of takes them.
+
+        `known`: both confidences, if they came with the flows.
+        """
         judged = cls(*both)
         judged.frames = image1, image2
+        vars(judged).update(zip(("confidence1", "confidence2"), known, strict=False))
         return judged
+
+    @classmethod
+    def of_core(cls, outputs: Sequence[np.ndarray], image1: np.ndarray | Tensor, image2: np.ndarray | Tensor) -> Self:
+        """Of the core's outputs BOTH_WAYS, which its CONFIDENCES may follow."""
+        flow12, flow21, hidden1, hidden2, *known = outputs
+        return cls.of(BothDirections(flow12, flow21, hidden1 == 0, hidden2 == 0), image1, image2, *known)
 
     @cached_property
     def confidence1(self) -> np.ndarray | Tensor:

@@ -2,7 +2,7 @@
 
 python -m scripts.make_weights.pack_presets
 
-Run it after a change of the presets' network, of a plan or of a plan's weights. The flows are those of the reference
+Run it after a change of the default's weights or of a preset's stages. The flows are those of the reference
 steps in Python.
 """
 

@@ -25,6 +25,7 @@ from mdflow.system.settings import Settings, build, split_setting
 from scripts.make_weights.students import Stage, check_method
 
 ROADS = "roads"  # the shipped weights of that name
+ROADS_FILE = Path(__file__).parents[2] / "teachers" / "weights" / "fastflownet_roads.safetensors"
 VERBS: dict[str, type[RunConfig]] = {"pretrain": PretrainConfig, "supervise": SuperviseConfig}
 
 
@@ -164,7 +165,7 @@ def checked_flags(kind: type[Settings], settings: dict[str, Any]) -> list[str]:
 def mean(network: str, stage: dict[str, Any], results: dict[str, Path]) -> list[str]:
     """The command of a mean, without its result."""
     options = [word for key, value in stage.get("options", {}).items() for word in ("--option", f"{key}={value}")]
-    parts = [weights(part, results) for part in stage["mean"]]
+    parts = [str(ROADS_FILE) if part == ROADS else weights(part, results) for part in stage["mean"]]
     return program("ship_weights", *parts, network, *options)
 
 

@@ -1,14 +1,12 @@
-"""Train the last step behind the presets' FastFlowNet and their refiner, and behind FastFlowNet's head.
+"""Train the last step of the head with which `distill` starts; train_stages.py trains that of the default.
 
-python -m scripts.make_weights.train_last_step FOLDER --network FILE --videos CLIP... [--start FILE] [--speed SPEED ...]
+python -m scripts.make_weights.train_last_step FOLDER --network FILE --videos CLIP... [--start FILE]
 
-Writes FOLDER/last_step.safetensors, with the weights of the `head` and of each preset but `best`. The folder keeps the
-scenes, so after a stop name only those that are left.
+Writes FOLDER/last_step.safetensors. The folder keeps the scenes.
 """
 
 import argparse
 from collections.abc import Callable, Sequence
-from functools import partial
 from pathlib import Path
 from typing import cast
 
@@ -25,16 +23,14 @@ from mdflow.networks.sizes import at_size
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
 from scripts.make_weights import video_textures
-from scripts.make_weights.refiner.last_step import Example, example_of, last_step_loss
+from scripts.make_weights.refiner.last_step import Example, example_of, last_step_loss, rounded
 from scripts.make_weights.refiner.pipeline import Review
-from scripts.make_weights.refiner.preset import before_last_step, behind_head
+from scripts.make_weights.refiner.preset import behind_head
 from scripts.make_weights.students import Stage
 from scripts.make_weights.students.descent import Losses, descend, soap
 from scripts.make_weights.students.last_step_scenes import scenes
 from teachers import load
 
-# Each starts from the one that it names, unless --start has its weights.
-SPEEDS = {"balanced": "", "fast": "balanced", "fastest": "fast", "head": "balanced"}
 BATCH = 4  # pairs
 
 
@@ -52,12 +48,6 @@ def trained(examples: Sequence[Example], start: np.ndarray | None, stage: Stage)
 
     descend(losses, [soap(step)], stage)
     return rounded(step.packed())
-
-
-def rounded(weights: np.ndarray) -> np.ndarray:
-    """In half precision with a mantissa of 7 bits, which compresses better: the core's wheel stays below 5 MB."""
-    bits = weights.astype(np.float16).view(np.uint16)
-    return ((bits + 4) & 0xFFF8).view(np.float16)
 
 
 def behind_heads(presets_network: Path) -> Callable[[Sequence[np.ndarray]], tuple[Review, Grid]]:
@@ -85,9 +75,8 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("--network", type=Path, required=True, metavar="FILE", help="the presets' FastFlowNet")
     parser.add_argument("--videos", type=Path, nargs="+", required=True, metavar="CLIP", help="none may be a drive")
     parser.add_argument("--start", type=Path, metavar="FILE", help="an earlier result to go on from")
-    parser.add_argument("--speed", action="append", choices=SPEEDS, help="may be repeated (default: all)")
     parser.add_argument("--pairs", type=int, default=2425, help="each takes 4 MB of disk and 1 MB of memory")
-    parser.add_argument("--minutes", type=float, default=4, help="of processor time, for each preset")
+    parser.add_argument("--minutes", type=float, default=4, help="of processor time")
     parser.add_argument("--seed", type=int, default=31)
     arguments = parser.parse_args(words)
     folder, file = arguments.folder, arguments.folder / "last_step.safetensors"
@@ -96,16 +85,12 @@ def main(words: Sequence[str] | None = None) -> None:
     given = {"videos": arguments.videos, "seed": arguments.seed, "minutes": arguments.minutes}
     stage = Stage(textures=folder / "textures", drives=folder / "drives", known=arguments.pairs // 4, **given)
     stage = stage.model_copy(update={"learning_rate": 3e-3, "decay": 0.8})
-    network = load("fastflownet", arguments.network, shrink=2, fine_iterations=0, coarse_passes=0)
-    starts, weights = load_file(arguments.start) if arguments.start else {}, load_file(file) if file.exists() else {}
-    for speed in arguments.speed or SPEEDS:
-        pairs = tqdm(scenes(stage, folder / "scenes", arguments.pairs), speed, arguments.pairs, disable=None)
-        start = behind_heads(arguments.network) if speed == "head" else partial(before_last_step, network, speed)
-        examples = [example_of(*start((pair.image1, pair.image2)), pair.flow12, pair.valid1) for pair in pairs]
-        weights[speed] = trained(examples, starts.get(speed, weights.get(SPEEDS[speed])), stage)
-        del examples
-        write_whole(file, save(weights))
-        print(f"Wrote the weights of {speed} to {file}.", flush=True)
+    pairs = tqdm(scenes(stage, folder / "scenes", arguments.pairs), "pairs", arguments.pairs, disable=None)
+    start = behind_heads(arguments.network)
+    examples = [example_of(*start((pair.image1, pair.image2)), pair.flow12, pair.valid1) for pair in pairs]
+    weights = trained(examples, load_file(arguments.start)["head"] if arguments.start else None, stage)
+    write_whole(file, save({"head": weights}))
+    print(f"Wrote {file}.", flush=True)
 
 
 if __name__ == "__main__":

@@ -36,7 +36,7 @@ def said(line, capsys):
         "predict small --checkpoint mine.safetensors -o out",
         "evaluate --network fastflownet=mine.safetensors --data small --brief",
         "export --network fastflownet=mine.safetensors --data small -o out.mdflow",
-        "track small --checkpoint mine.safetensors --speed balanced -o out",
+        "track small --checkpoint mine.safetensors -o out",
         f"supervise --init mine.safetensors --data {SYNTHETIC} --size 64x64 --steps 1 --batch-size 1 -o out "
         "--set data.workers=0 --set score_pairs=1",
     ],
@@ -66,6 +66,7 @@ def test_an_exported_file_keeps_saying_it(capsys):
     [
         "predict small --fit half -o out",
         "track small --speed fast -o out",
+        "track small --speed balanced -o out",
         "interpolate small --speed fastest -o o.mp4",
     ],
 )

@@ -68,10 +68,10 @@ def test_how_long_in_words(seconds, pairs, said):
 
 
 @pytest.mark.skipif(not has_core(), reason="needs a compiler and AVX2")
-@pytest.mark.parametrize(("flags", "review"), [([], True), (["--refine"], True), (["--no-review"], False)])
+@pytest.mark.parametrize(("flags", "review"), [([], True), (["--fit", "pad"], True), (["--no-review"], False)])
 def test_the_review_can_be_left_out(frames, tmp_path, capsys, flags, review):
     assert main(["predict", frames, "--speed", "fast", *flags, "-o", str(tmp_path / "out")]) == 0
-    assert ("the refiner" in capsys.readouterr().out) == review
+    assert ("candidate fusion" in capsys.readouterr().out) == review
     expected = Predictor(speed="fast", review=review)(*(read_image(f"{frames}/{number}.png") for number in (0, 1)))
     assert np.array_equal(read_flow(tmp_path / "out" / "flow" / "0.flo")[0], expected)
 
@@ -79,7 +79,7 @@ def test_the_review_can_be_left_out(frames, tmp_path, capsys, flags, review):
 def test_weights_that_are_given_at_fast_are_fastflownets(frames, tmp_path):
     flags = ["--checkpoint", str(WEIGHTS / "fastflownet.safetensors")]
     assert main(["predict", frames, "--speed", "fast", *flags, "-o", str(tmp_path / "out")]) == 0
-    predict = Predictor(load("fastflownet", fine_iterations=0), "small", speed="fast", review=has_core())
+    predict = Predictor(load("fastflownet"), speed="fast", review=has_core())
     expected = predict(*(read_image(f"{frames}/{number}.png") for number in (0, 1)))
     assert np.array_equal(read_flow(tmp_path / "out" / "flow" / "0.flo")[0], expected)
     assert main(["evaluate", "--speed", "fast", *flags, "--data", frames]) == 0

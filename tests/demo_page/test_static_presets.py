@@ -296,8 +296,9 @@ def test_a_file_that_is_lost_or_cut_is_named(page, tmp_path):
 
 def test_weights_that_no_speed_takes_are_refused(tmp_path, run, capsys):
     speed_file(run, "fast").unlink()
+    save_network(run / RESULT, create("lightflow"))
     for flags, words in (
-        ([run], "has a fastflownet that the C library cannot compute"),
+        ([run], "has a lightflow that the C library cannot compute"),
         ([tmp_path], "is no .safetensors file"),
         ([run, "--network", "ladderflow"], "--checkpoint is for the presets"),
     ):

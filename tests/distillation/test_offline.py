@@ -20,6 +20,7 @@ from mdflow.distillation.labels.order import PairOrder
 from mdflow.distillation.labels.sources import FromNetwork, RefinedFlow, from_files
 from mdflow.distillation.loss import label_terms
 from mdflow.distillation.renewal import Window
+from mdflow.training.devices import to_device
 
 CONFIG = DistillConfig(offline=True, batch_size=1, data={"frame": (64, 64), "workers": 0}, augment={"crop": (32, 32)})
 mask = partial(masked, CONFIG.confidence, torch.device("cpu"))
@@ -74,6 +75,7 @@ def test_a_batch_depends_on_step_and_turn_alone_and_teaches(tmp_path):
     _, second = islice(stream(2000, 0), 2)
     assert torch.equal(next(stream(2000, 1))["image1"], second["image1"])
     assert not torch.equal(next(stream(3000, 1))["image1"], second["image1"])
+    second = to_device(second, torch.device("cpu"))
     second["flow12"][:] = 3
     assert label_terms(turn, CONFIG, Translation(3, 3), second)["supervised"] < 1e-4
     assert label_terms(turn, CONFIG, Translation(0, 3), second)["supervised"].item() > 2.99

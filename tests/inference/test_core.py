@@ -14,7 +14,7 @@ from mdflow import Predictor
 from mdflow.commands import main
 from mdflow.errors import InputError
 from mdflow.inference.core.plan import packed
-from mdflow.inference.core.preset import given_plan, preset_plan
+from mdflow.inference.core.preset import built_in_plan, given_plan, preset_plan
 from mdflow.inference.matching import behind_ladderflow, shipped_network
 from mdflow.inference.presets import PRESETS, SHRINK
 from mdflow.inference.refiner.plans import (
@@ -96,7 +96,7 @@ def test_a_predictor_computes_by_the_core_what_the_reference_does(speed, size, m
 def test_the_core_refines_the_flow_of_any_network_as_the_reference_does(name, fit):
     one, two = PAIR[0], PAIR[1] // 2  # the network must see the frames after their light was evened
     network = load(name)
-    predict = Predictor._of(replace(resolve("fast", network, fit=fit, review=True), last_step=False), network)
+    predict = Predictor._of(replace(resolve("fast", network, fit=fit, review=True), stages=False), network)
     both = predict.both(one, two)
     for found, pair in ((both.flow12, (one, two)), (both.flow21, (two, one)), (predict(one, two), (one, two))):
         assert apart(found, reviewed("fast", *pair, sketch(predict, *pair)).transpose(1, 2, 0)) < 0.01
@@ -168,7 +168,7 @@ def test_the_pair_before_is_a_start_as_in_the_reference():
 
 
 def test_occlusion_and_confidence_are_those_of_the_reference():
-    context = open_context(pack_presets.WEIGHTS.read_bytes())
+    context = open_context(packed({"own": built_in_plan("balanced", last=False)}))  # which has learned no confidence
     flow, hidden, sure, back, back_hidden, back_sure = context.compute(PAIR, False, list(core_library.binding.OUTPUTS))
     for mask, chance, images, flows in (
         (hidden, sure, PAIR, (flow, back)),
@@ -262,14 +262,12 @@ def test_what_was_learned_is_exported(run, speed):
 @pytest.mark.parametrize(
     ("flags", "said"),
     [
-        ("--speed best --checkpoint . -o a.mdflow", "not this fastflownet"),
         ("--speed fast --network ladderflow --option fine_steps=1 -o a.mdflow", "not this ladderflow"),
         ("--speed fast --network ladderflow --option coarse_steps=99 -o a.mdflow", "99 as coarse steps"),
         ("--speed fast --option fine_iterations=1 -o a.mdflow", "not this fastflownet"),
         ("--speed fast --checkpoint gone -o a.mdflow", "does not exist"),
-        ("--speed fast -o a.onnx", "to a .mdflow file"),
+        ("--speed fast --network ladderflow -o a.onnx", "to a .mdflow file"),
         ("--speed fast --int8 -o a.mdflow", "leave out --int8"),
-        ("-o a.mdflow", "Nothing to export"),
     ],
 )
 def test_what_cannot_be_exported_is_refused(run, flags, said, capsys, monkeypatch):

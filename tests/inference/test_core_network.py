@@ -63,6 +63,7 @@ def test_every_scale_has_the_flow_of_pytorch_at_every_frame_size(shrink, head):
         {"shrink": 1, "coarse_passes": 2},
         {"coarse_passes": 1, "head": False},
         {"preprocessing": "bgr", "activate_costs": False, "head": False},
+        {"preprocessing": "each"},
         {"normalize": False, "head": False},
     ],
     ids=str,
@@ -158,8 +159,11 @@ def test_predict_and_evaluate_run_an_exported_file(tmp_path, capsys):
     for flags in ["--checkpoint", file], ["--network", f"fastflownet={file}"]:
         assert main(["evaluate", *flags, "--data", "synthetic?length=1&texture_count=4"]) == 0
         assert "EPE" in capsys.readouterr().out
-    with pytest.raises(InputError, match="exported for the C library"):
-        Predictor(checkpoint=file)
+    predictor = Predictor(checkpoint=file)
+    assert np.array_equal(predictor(*PAIR), read_flow(tmp_path / "flow/1.flo")[0])
+    assert np.array_equal(predictor.both(*PAIR).flow21, predictor(*PAIR[::-1])) and "C library" in predictor.describe()
+    with pytest.raises(InputError, match="runs as it was exported"):
+        Predictor(checkpoint=file, fit="half")
 
 
 def test_the_binding_keeps_its_network_when_the_file_is_gone(tmp_path, monkeypatch):

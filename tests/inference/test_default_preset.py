@@ -9,13 +9,14 @@ import torch
 
 import mdflow
 from mdflow import DenseFlow, Predictor, open_dataset
-from mdflow.inference.core.preset import last_step_weights, shipped
+from mdflow.inference.core.preset import shipped, shipped_stage_weights
 from mdflow.inference.setup import PRESET_NETWORK
+from mdflow.inference.stages import LAST
 from mdflow.kernels.core_library import has_core
-from mdflow.networks.last_step import FINER, LEAST_SHARE, LastStep
+from mdflow.networks.last_step import FINER, LEAST_SHARE
 from mdflow.ops.geometry import enlarge
 from scripts.make_weights.refiner.last_step import after_last_step, evidence_of
-from scripts.make_weights.refiner.preset import before_last_step
+from scripts.make_weights.refiner.preset import PresetRun
 from teachers import WEIGHTS
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
@@ -81,11 +82,10 @@ def test_a_checkpoint_runs_as_it_was_trained_in_dense_flow_track_and_interpolate
 
 
 def test_the_core_weighs_the_candidates_as_the_training_does(drive):
-    network, weigher = shipped(PRESET_NETWORK), LastStep()
-    weigher.unpack(last_step_weights("balanced"))
-    review, first = before_last_step(
-        network, "balanced", [one[:-5, :-19] for one in (drive[0].image1, drive[0].image2)]
-    )
+    network, weights = shipped(PRESET_NETWORK), shipped_stage_weights()
+    run = PresetRun(network, "balanced", [one[:-5, :-19] for one in (drive[0].image1, drive[0].image2)], weights)
+    run.run_until(LAST, weights)
+    review, first, weigher = run.review, run.first, network.refinement.last_step
     evidence, camera = evidence_of(review, first)
     with torch.no_grad():
         own, its, zero = (weigher(evidence[None]).softmax(1)[0, 1:] - LEAST_SHARE).relu() / (1 - LEAST_SHARE)
@@ -93,5 +93,5 @@ def test_the_core_weighs_the_candidates_as_the_training_does(drive):
     taken = torch.cat([kept[None], FINER * (own * torch.from_numpy(first.flows) + its * camera)])
     refined = review.on(2, review.flow)
     taken = enlarge(taken[None], FINER)[0, :, : refined.shape[1], : refined.shape[2]].numpy()
-    found = after_last_step(review, first, last_step_weights("balanced")).flows
+    found = after_last_step(review, first, weights[LAST]).flows
     assert np.abs(found - (taken[0] * refined + taken[1:])).max() < 0.02 < 0.5 < np.abs(found - refined).mean()

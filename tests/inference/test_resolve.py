@@ -8,7 +8,7 @@ import torch
 
 from mdflow import Predictor
 from mdflow.commands import predict
-from mdflow.deployment.core_file import ShippedPreset
+from mdflow.inference.core.file import ShippedPreset
 from mdflow.inference.matching import shipped_network
 from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.inference.setup import PRESET_LADDERFLOW
@@ -25,28 +25,30 @@ FAST, BALANCED = "run/speeds/fast.safetensors", "run/speeds/balanced.safetensors
 PLAIN, OLD = "run/network.safetensors", "old/network.safetensors"
 FILES = {101: FAST, 102: BALANCED, 103: PLAIN, 104: OLD}  # by the first of their weights
 
-# speed, other arguments: network, weights (None: shipped), fit, the refiner's plan or the plain refinement's steps
+# speed, other arguments: network, weights (None: shipped), the fit or by how much a preset shrinks a FastFlowNet's
+# frames, the refiner's plan or the plain refinement's steps
 TABLE = [
-    (None, {}, ("fastflownet", None, "half", "balanced")),
-    ("fastest", {}, ("fastflownet", None, "eighth", "fastest")),
-    ("fast", {}, ("fastflownet", None, "quarter", "fast")),
-    ("balanced", {}, ("fastflownet", None, "half", "balanced")),
-    ("best", {"refine": True}, ("fastflownet", None, "half", "best")),
-    ("fast", {"review": False}, ("fastflownet", None, "quarter", 1)),
-    ("best", {"review": False, "refine": True}, ("fastflownet", None, "half", 2)),
-    ("fastest", {"refine": False}, ("fastflownet", None, "eighth", 0)),
-    ("fast", {"refine": False, "review": True}, ("fastflownet", None, "quarter", "fast")),
+    (None, {}, ("fastflownet", None, 2, "balanced")),
+    ("fastest", {}, ("fastflownet", None, 8, "fastest")),
+    ("fast", {}, ("fastflownet", None, 4, "fast")),
+    ("fast", {"fit": "pad"}, ("fastflownet", None, 4, "fast")),
+    ("balanced", {}, ("fastflownet", None, 2, "balanced")),
+    ("best", {"refine": True}, ("fastflownet", None, 2, "best")),
+    ("fast", {"review": False}, ("fastflownet", None, 4, 0)),
+    ("best", {"review": False, "refine": True}, ("fastflownet", None, 2, 2)),
+    ("fastest", {"refine": False}, ("fastflownet", None, 8, 0)),
+    ("fast", {"refine": False, "review": True}, ("fastflownet", None, 4, "fast")),
     ("balanced", {"fit": "half"}, ("fastflownet", None, "half", "balanced")),
     ("fast", {"size": (64, 128)}, ("fastflownet", None, "resize", "fast")),
     ("fastest", {"checkpoint": "run"}, ("ladderflow", FAST, "eighth", "fastest")),
     ("balanced", {"checkpoint": "run"}, ("ladderflow", BALANCED, "half", "balanced")),
     ("fast", {"checkpoint": "run", "fit": "pad"}, ("ladderflow", FAST, "pad", "fast")),
     ("fast", {"checkpoint": "run", "compile": True}, ("ladderflow", FAST, "quarter", "fast")),
-    ("fast", {"checkpoint": "old"}, ("fastflownet", OLD, "small", "fast")),
-    ("best", {"checkpoint": PLAIN}, ("fastflownet", PLAIN, "pad", "best")),
+    ("fast", {"checkpoint": "old"}, ("fastflownet", OLD, 4, "fast")),
+    ("best", {"checkpoint": PLAIN}, ("fastflownet", PLAIN, 2, "best")),
     ("fast", {"checkpoint": FAST, "fit": "pad"}, ("ladderflow", FAST, "pad", "fast")),
     ("fast", {"network": "ladderflow"}, ("ladderflow", None, "quarter", "fast")),
-    ("fast", {"network": "fastflownet"}, ("fastflownet", None, "small", "fast")),
+    ("fast", {"network": "fastflownet"}, ("fastflownet", None, 4, "fast")),
     ("fast", {"network": "dis"}, ("dis", None, "small", 1)),
     ("balanced", {"network": "dis", "review": True}, ("dis", None, "pad", "balanced")),
     (None, {"network": "ladderflow"}, ("ladderflow", None, "pad", 0)),
@@ -99,6 +101,9 @@ def what_runs(predictor):
         return what_runs(Predictor(speed=predictor.context.preset))
     mark = next((weight.flatten()[0].item() for weight in predictor.network.parameters()), None)
     fit = next((name for name in FITS if FITS[name] is predictor._fit), "resize")
+    if predictor._setup.preset_scale:
+        assert fit == "pad"
+        fit = predictor.network.input_scale.factor
     return predictor.network.name, FILES.get(mark), fit, predictor.review or predictor.refine
 
 
@@ -142,7 +147,7 @@ def test_a_predictor_says_what_it_runs():
         (None, {"checkpoint": BALANCED}, ("ladderflow", BALANCED, "pad", 0), {}),
         (None, {"option": "fine_iterations=2"}, ("fastflownet", None, "pad", 0), {"fine_iterations": 2}),
         ("best", {"option": "fine_iterations=2"}, ("fastflownet", None, "half", "best"), {"fine_iterations": 2}),
-        ("fast", {"network": f"fastflownet={OLD}"}, ("fastflownet", OLD, "small", "fast"), {"fine_iterations": 0}),
+        ("fast", {"network": f"fastflownet={OLD}"}, ("fastflownet", OLD, 4, "fast"), {"fine_iterations": 0}),
         ("fast", {"network": "LadderFlow"}, ("ladderflow", None, "quarter", "fast"), {}),
     ],
 )
@@ -151,9 +156,9 @@ def test_what_only_flags_can_ask_for(speed, given, expected, options):
     assert what_runs(predictor) == expected and predictor.network.options.items() >= options.items()
 
 
-def test_without_the_core_a_preset_keeps_its_network_and_takes_the_plain_refinement():
+def test_without_the_core_a_preset_keeps_its_network_and_ladderflow_takes_the_plain_refinement():
     with without_kernels():
-        assert what_runs(in_python("fast")) == ("fastflownet", None, "quarter", 1)
+        assert what_runs(in_python("fast")) == ("fastflownet", None, 4, 0)
         with pytest.warns(UserWarning, match="The adapted refiner.* is not used"):
             assert what_runs(in_python("fast", checkpoint="run")) == ("ladderflow", FAST, "quarter", 1)
 

@@ -153,11 +153,11 @@ def test_the_option_draws_no_random_number():
 
 
 @needs_core
-@pytest.mark.parametrize("fine_iterations", [0, 1])
-def test_a_presets_refiner_takes_its_place(fine_iterations):
-    one, two, _ = scene()
-    networks = (load("fastflownet", shrink=2, fine_iterations=fine_iterations, head=head) for head in (False, True))
-    assert np.array_equal(*(Predictor(network, speed="balanced")(one, two) for network in networks))
+def test_a_preset_runs_it_at_its_own_scale():
+    (one, two, _), sizes = scene(), ({"shrink": 4, "fine_iterations": 1}, HALF)
+    flows = [Predictor(load("fastflownet", **size, head=True), speed="balanced")(one, two) for size in sizes]
+    assert np.array_equal(*flows)
+    assert not np.array_equal(flows[0], Predictor(load("fastflownet", **HALF), speed="balanced")(one, two))
 
 
 def test_a_file_carries_the_head_and_has_the_tensors_of_a_plain_network(tmp_path):

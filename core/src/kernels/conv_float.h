@@ -8,15 +8,62 @@
 namespace mdflow {
 namespace {
 
-// The result is made in tiles of side x side cells: 4 with stride 1, and 1 with stride 2. An object is one thread's.
-template <int side> class FloatConvolution {
-    static constexpr int PARTS = PANEL / LANES, TILES = 12 / PARTS;  // registers and tiles whose sums stay in registers
-    static constexpr int BLOCK = 24, PLACES = side == 4 ? 36 : 1;    // BLOCK: tiles for which the weights are read once
-    static constexpr int SLAB = (BLOCK + 1) * PANEL;                 // with a gap, or slabs would evict each other
+constexpr int PARTS = PANEL / LANES, TILES = 12 / PARTS;  // registers, and cells or tiles, whose sums stay in registers
+
+INLINED Lanes activated(Lanes values, Lanes slope) { return larger(values, slope * values); }
+
+// A layer of stride 2 on a map of so many channels, of which `used` are not always zero.
+template <int channels, int used = channels> class StridedConvolution {
+    // TILES cells from the rows under them. Each row begins with the column before the first cell's.
+    __attribute__((noinline)) static void cells(const float *const *rows, Index start, const float *weights,
+                                                const float *biases, float slope, float *to, int count, Index right)
+    {
+        Lanes found[TILES * PARTS] = {};
+        for (int tap = 0; tap < 9; tap++, weights += channels * PANEL) {
+            const float *from = rows[tap / 3] + start + tap % 3 * channels;
+#pragma GCC unroll 3
+            for (int i = 0; i < used; i++)
+#pragma GCC unroll 12
+                for (int j = 0; j < TILES * PARTS; j++)
+                    found[j] += from[j / PARTS * 2 * channels + i] * load(weights + i * PANEL + j % PARTS * LANES);
+        }
+#pragma GCC unroll 12
+        for (int j = 0; j < TILES * PARTS; j++)
+            if (j / PARTS < count)
+                store(to + j / PARTS * right + j % PARTS * LANES,
+                      activated(found[j] + load(biases + j % PARTS * LANES), slope - Lanes{}));
+    }
+
+  public:
+    static Map of(const FloatLayer &layer, const Map &map, float slope)
+    {
+        Map result(parts_of(map.height, 2), parts_of(map.width, 2), layer.panels * PANEL);
+        const Index line = Index(2 * TILES * parts_of(result.width, TILES) + 1) * channels;
+        in_bands(result.height, Index(result.width) * layer.terms * layer.panels, [&](int first, int last) {
+            const Buffer<float> lines = Buffer<float>::zeros(4 * line);  // the last three rows with zeros around, and zeros
+            const auto kept = [&](int y) { return &lines[(y >= 0 && y < map.height ? y % 3 : 3) * line]; };
+            for (int y = first, next = std::max(2 * y - 1, 0); y < last; y++) {
+                for (; next < std::min(2 * y + 2, map.height); next++)
+                    std::copy_n(map.at(next, 0), Index(map.width) * channels, kept(next) + channels);
+                const float *rows[] = {kept(2 * y - 1), kept(2 * y), kept(2 * y + 1)};
+                for (int output = 0; output < result.channels; output += PANEL)
+                    for (int x = 0; x < result.width; x += TILES)
+                        cells(rows, Index(2) * x * channels, layer.weights + output * layer.terms, layer.biases + output,
+                              slope, result.at(y, x) + output, result.width - x, result.channels);
+            }
+        });
+        return result;
+    }
+};
+
+// A layer of stride 1, in tiles of 4x4 cells. An object is one thread's.
+class WinogradConvolution {
+    static constexpr int SIDE = 4, PLACES = 36, BLOCK = 24;  // BLOCK: tiles for which the weights are read once
+    static constexpr int SLAB = (BLOCK + 1) * PANEL;         // with a gap, or slabs would evict each other
     const FloatLayer &layer;
     const Map &map, &result;
     const float slope;
-    const int columns = parts_of(result.width, side), slabs = parts_of(layer.terms, PANEL);  // slabs: of a group
+    const int columns = parts_of(result.width, SIDE), slabs = parts_of(layer.terms, PANEL);  // slabs: of a group
     const Buffer<float> inputs = Buffer<float>(layer.groups * slabs * PLACES * SLAB);        // (slabs, places, tiles, PANEL)
     const Buffer<float> sums = Buffer<float>(PLACES * SLAB), zeros = Buffer<float>::zeros(map.channels);
 
@@ -42,29 +89,19 @@ template <int side> class FloatConvolution {
     void gather(int y, int x, float *to) const
     {
         const size_t channels = map.channels;
-        if constexpr (side == 1) {
-            for (int i = 0; i < 9; i++) {
-                const float *from = cell(2 * y + i / 3 - 1, 2 * x + i % 3 - 1);
-                if (channels == 4) write(to + i / 4 * SLAB + i % 4 * 4, read<Four>(from));
-                for (size_t c = 0; c + PANEL <= channels; c += PANEL, to += SLAB)
-                    std::memcpy(to, from + c, PANEL * sizeof(float));
-            }
-        } else {
-            const float *from[6][6];
-            const bool inside = y > 0 && y + 4 < map.height && x > 0 && x + 4 < map.width;
+        const float *from[6][6];
+        const bool inside = y > 0 && y + 4 < map.height && x > 0 && x + 4 < map.width;
+        for (int i = 0; i < 6; i++)
+            for (int j = 0; j < 6; j++)
+                from[i][j] = inside ? map.at(y + i - 1, x - 1) + j * channels : cell(y + i - 1, x + j - 1);
+        for (size_t c = 0; c < channels; c += LANES) {
+            Lanes half[6][6];
+            float *own = to + c / PANEL * PLACES * SLAB + c % PANEL;
             for (int i = 0; i < 6; i++)
-                for (int j = 0; j < 6; j++)
-                    from[i][j] = inside ? map.at(y + i - 1, x - 1) + j * channels : cell(y + i - 1, x + j - 1);
-            for (size_t c = 0; c < channels; c += LANES) {
-                Lanes half[6][6];
-                float *own = to + c / PANEL * PLACES * SLAB + c % PANEL;
-                for (int i = 0; i < 6; i++)
-                    spread_line([&](int j) { return load(from[i][j] + c); },
-                                [&](int j, Lanes value) { half[i][j] = value; });
-                for (int j = 0; j < 6; j++)
-                    spread_line([&](int i) { return half[i][j]; },
-                                [&](int i, Lanes value) { store(own + (6 * i + j) * SLAB, value); });
-            }
+                spread_line([&](int j) { return load(from[i][j] + c); }, [&](int j, Lanes value) { half[i][j] = value; });
+            for (int j = 0; j < 6; j++)
+                spread_line([&](int i) { return half[i][j]; },
+                            [&](int i, Lanes value) { store(own + (6 * i + j) * SLAB, value); });
         }
     }
 
@@ -92,18 +129,14 @@ template <int side> class FloatConvolution {
         const Lanes bias = load(layer.biases + output), leak = Lanes{} + slope;
         const Index right = result.channels, down = right * result.width, rows = result.height - y, wide = result.width - x;
         const auto put = [&, to = result.at(y, x) + output](int i, int j, Lanes value) {
-            if (i < rows && j < wide) store(to + i * down + j * right, larger(value + bias, leak * (value + bias)));
+            if (i < rows && j < wide) store(to + i * down + j * right, activated(value + bias, leak));
         };
-        if constexpr (side == 1) {
-            put(0, 0, load(from));
-        } else {
-            Lanes half[4][6];
-            for (int j = 0; j < 6; j++)
-                join_line([&](int i) { return load(from + (6 * i + j) * SLAB); },
-                          [&](int i, Lanes value) { half[i][j] = value; });
-            for (int i = 0; i < 4; i++)
-                join_line([&](int j) { return half[i][j]; }, [&](int j, Lanes value) { put(i, j, value); });
-        }
+        Lanes half[4][6];
+        for (int j = 0; j < 6; j++)
+            join_line([&](int i) { return load(from + (6 * i + j) * SLAB); },
+                      [&](int i, Lanes value) { half[i][j] = value; });
+        for (int i = 0; i < 4; i++)
+            join_line([&](int j) { return half[i][j]; }, [&](int j, Lanes value) { put(i, j, value); });
     }
 
     void block(int first, int count) const
@@ -111,7 +144,7 @@ template <int side> class FloatConvolution {
         int ys[BLOCK], xs[BLOCK];
         for (int i = 0; i < TILES / 3 * parts_of(count, TILES / 3); i++) {  // the last tile again, to fill the registers
             const int tile = first + std::min(i, count - 1);
-            gather(ys[i] = tile / columns * side, xs[i] = tile % columns * side, &inputs[i * PANEL]);
+            gather(ys[i] = tile / columns * SIDE, xs[i] = tile % columns * SIDE, &inputs[i * PANEL]);
         }
         for (int panel = 0; panel < layer.panels; panel++) {
             const float *group = &inputs[panel * layer.groups / layer.panels * slabs * PLACES * SLAB];
@@ -128,7 +161,7 @@ template <int side> class FloatConvolution {
         }
     }
 
-    FloatConvolution(const FloatLayer &layer, const Map &map, const Map &result, float slope)
+    WinogradConvolution(const FloatLayer &layer, const Map &map, const Map &result, float slope)
         : layer(layer), map(map), result(result), slope(slope)
     {
     }
@@ -136,20 +169,24 @@ template <int side> class FloatConvolution {
   public:
     static Map of(const FloatLayer &layer, const Map &map, float slope)
     {
-        Map result(parts_of(map.height, layer.stride), parts_of(map.width, layer.stride), layer.panels * PANEL);
-        const int tiles = parts_of(result.height, side) * parts_of(result.width, side);
+        Map result(map.height, map.width, layer.panels * PANEL);
+        const int tiles = parts_of(result.height, SIDE) * parts_of(result.width, SIDE);
         in_bands(parts_of(tiles, BLOCK), BLOCK * PLACES * layer.terms * layer.panels, [&](int first, int last) {
-            const FloatConvolution own(layer, map, result, slope);
+            const WinogradConvolution own(layer, map, result, slope);
             for (int i = first; i < last; i++) own.block(i * BLOCK, std::min(BLOCK, tiles - i * BLOCK));
         });
         return result;
     }
 };
 
-// With a LeakyReLU of this slope behind it. The map has a multiple of PANEL channels, or with stride 2 perhaps 4.
+// With a LeakyReLU of this slope behind it. The map has a multiple of PANEL channels; with stride 2 it has 16 or 32, or
+// is an image.
 inline Map convolved(const FloatLayer &layer, const Map &map, float slope = 0.1f)
 {
-    return (layer.stride == 1 ? FloatConvolution<4>::of : FloatConvolution<1>::of)(layer, map, slope);
+    return (layer.stride == 1    ? WinogradConvolution::of
+            : map.channels == 4  ? StridedConvolution<4, 3>::of
+            : map.channels == 16 ? StridedConvolution<16>::of
+                                 : StridedConvolution<32>::of)(layer, map, slope);
 }
 
 }  // namespace

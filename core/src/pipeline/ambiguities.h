@@ -246,23 +246,32 @@ template <class Visit> void each_staying(const Picture &one, const Picture &two,
 {
     constexpr int CONTRAST = 48;
     const Index width = one.width, stride = width + 2 * REGISTER;
-    const auto lines = Buffer<uint8_t>::zeros(6 * stride);  // the last three rows of green, and of its change
+    // The last three rows of green and of its change; then the least and the most green of each column, and its most change.
+    const auto lines = Buffer<uint8_t>::zeros(9 * stride);
+    uint8_t *const columns = &lines[6 * stride];
+    const auto least = [](Bytes a, Bytes b) { return a < b ? a : b; };
+    const auto most = [](Bytes a, Bytes b) { return a > b ? a : b; };
+    const auto of_three = [](auto join, const uint8_t *at, Index apart) {
+        return join(join(read<Bytes>(at), read<Bytes>(at + apart)), read<Bytes>(at + 2 * apart));
+    };
     for (int y = 0; y < one.height; y++) {
-        uint8_t *green = &lines[y % 3 * stride], *changed = green + 3 * stride;
         const uint32_t *first = one.row(y), *second = two.row(y);
-        for (Index x = 0; x < width; x++) {
-            const uint8_t own = first[x] >> 8, other = second[x] >> 8;
-            green[x] = own, changed[x] = std::max(own, other) - std::min(own, other);
+        for (Index x = 0; x < width; x += REGISTER) {
+            const Bytes own = greens_of(first + x);
+            write(&lines[y % 3 * stride + x], own),
+                write(&lines[(3 + y % 3) * stride + x], distance(own, greens_of(second + x)));
+        }
+        for (Index x = 0; x < width; x += REGISTER) {
+            write(columns + x, of_three(least, &lines[x], stride)),
+                write(columns + stride + x, of_three(most, &lines[x], stride));
+            write(columns + 2 * stride + x, of_three(most, &lines[3 * stride + x], stride));
         }
         for (int x = 1; y > 1 && x < width - 1; x += REGISTER) {
-            Bytes change = {}, low = ~change, high = {};
-#pragma GCC unroll 9
-            for (int i = 0; i < 9; i++) {
-                const uint8_t *at = &lines[i / 3 * stride + x + i % 3 - 1];
-                const Bytes own = read<Bytes>(at), off = read<Bytes>(at + 3 * stride);
-                change = off > change ? off : change, low = own < low ? own : low, high = own > high ? own : high;
-            }
+            const uint8_t *at = columns + x - 1;
+            const Bytes low = of_three(least, at, 1), high = of_three(most, at + stride, 1),
+                        change = of_three(most, at + 2 * stride, 1);
             const Longs found = (Longs)((change <= NOISE_LEVELS) & (high - low >= CONTRAST));
+            if (!any((Ints)found != 0)) continue;
             for (int part = 0; part < REGISTER / 8; part++)
                 for (uint64_t bits = found[part] & 0x0101010101010101; bits; bits &= bits - 1)
                     if (const int column = x + 8 * part + __builtin_ctzll(bits) / 8; column < width - 1)

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "ambiguities.h"
-#include "distilled.h"
 #include "lighting.h"
 #include "refiner.h"
 #include "reliability.h"
@@ -11,33 +10,79 @@
 namespace mdflow {
 namespace {
 
+// The flow of a FastFlowNet and its head as PyTorch has it: on padded frames, and without the presets' rules.
+inline void network_alone(const std::vector<Step> &plan, Frame &one, Frame &two, float *result)
+{
+    const Padding padding(plan, one);
+    const auto network = [&](Frame &from, Frame &to) { return padding.network_flow(from, to); };
+    padding.undo(follow(plan, padding.of(one), padding.of(two), network, nullptr, false).so_far(), result);
+}
+
+// A preset's flow, with the rules around its steps. Returns whether it has also written the `confidence`, which may be null.
+inline bool preset(const Request &request, Frame &one, Frame &two, const float *before, float *result, float *confidence)
+{
+    const Model &model = request.model;
+    auto lit = evenly_lit(one, two);
+    Frame &from = lit[0] ? *lit[0] : one, &to = lit[1] ? *lit[1] : two;
+    const auto network = [&](Frame &first, Frame &second) { return initial_flow(model, first, second); };
+    const Refiner refiner = follow(model.steps, from, to, network, before, confidence);
+    refiner.give(result, final_solve(model.steps));
+    follow_outlines(from.whole(), to.whole(), from.pixels(8), result);
+    hold_overlays(one.whole(), two.whole(), result);
+    (request.still_background ? still_background : moving_background)(one.whole(), two.whole(), result);
+    if (refiner.confidence.planes) give_values(refiner.confidence, one.height, one.width, confidence);
+    return refiner.confidence.planes;
+}
+
+// The outputs of one direction. Its flow is computed when it is first asked for.
+struct Direction {
+    const Request &request;
+    Frame &one, &two;
+    const float *before;
+    float *result;
+    uint8_t *occlusion;
+    float *confidence;  // null once it is written
+    bool has_flow = false;
+    Buffer<float> own{};  // a flow that the caller needs but does not want
+
+    const float *flow()
+    {
+        if (std::exchange(has_flow, true)) return result;
+        if (!result) result = (own = Buffer<float>(Index(2) * one.height * one.width)).get();
+        if (request.model.steps[0].kind == FASTFLOWNET)
+            network_alone(request.model.steps, one, two, result);
+        else if (preset(request, one, two, before, result, confidence))
+            confidence = nullptr;
+        return result;
+    }
+
+    void give(Direction &other)
+    {
+        if (result || occlusion || confidence) flow();
+        if (!occlusion && !confidence) return;
+        const BothWays both{one.whole(), two.whole(), flow(), other.flow()};
+        if (occlusion) both.occlusion(occlusion);
+        if (confidence) both.confidence(confidence);
+    }
+};
+
+// In a video, frame 1 is the last call's frame 2, and so has what the steps made of it then.
+inline std::shared_ptr<Frame> first_frame(const Request &request)
+{
+    auto frame = std::static_pointer_cast<Frame>(std::exchange(request.kept, nullptr));
+    if (frame && is_picture_of(frame->whole(), request.image1)) return frame;
+    frame.reset();
+    return Frame::shared(picture_of(request.image1));
+}
+
 inline void compute(const Request &request)
 {
-    Frame one(request.image1), two(request.image2);
-    const mdflow_outputs &outputs = request.outputs;
-    Buffer<float> own[2];  // flows that the caller needs but does not want
-    std::optional<Distilled> distilled;
-    if (request.model.steps[0].kind == FASTFLOWNET) distilled.emplace(request.model.steps, one.whole(), two.whole());
-    const auto flow_of = [&](Frame &first, Frame &second, const float *before, float *result, Buffer<float> &otherwise) {
-        if (!result) result = (otherwise = Buffer<float>(Index(2) * one.height * one.width)).get();
-        if (distilled) return distilled->give(&first == &two, result), result;
-        auto lit = evenly_lit(first, second);
-        Frame &from = lit[0] ? *lit[0] : first, &to = lit[1] ? *lit[1] : second;
-        follow(request.model, from, to, before, result);
-        follow_outlines(from.whole(), to.whole(), from.pixels(8), result);
-        hold_overlays(first.whole(), second.whole(), result);
-        (request.still_background ? still_background : moving_background)(first.whole(), second.whole(), result);
-        return result;
-    };
-    const bool judged = outputs.occlusion || outputs.confidence || outputs.backward_occlusion || outputs.backward_confidence;
-    const float *forth = judged || outputs.flow ? flow_of(one, two, request.before, outputs.flow, own[0]) : nullptr;
-    const float *back =
-        judged || outputs.backward_flow ? flow_of(two, one, nullptr, outputs.backward_flow, own[1]) : nullptr;
-    const BothWays forward{one.whole(), two.whole(), forth, back}, backward{two.whole(), one.whole(), back, forth};
-    if (outputs.occlusion) forward.occlusion(outputs.occlusion);
-    if (outputs.confidence) forward.confidence(outputs.confidence);
-    if (outputs.backward_occlusion) backward.occlusion(outputs.backward_occlusion);
-    if (outputs.backward_confidence) backward.confidence(outputs.backward_confidence);
+    const std::shared_ptr<Frame> one = first_frame(request), two = Frame::shared(picture_of(request.image2));
+    const mdflow_outputs &to = request.outputs;
+    Direction forward{request, *one, *two, request.before, to.flow, to.occlusion, to.confidence};
+    Direction backward{request, *two, *one, nullptr, to.backward_flow, to.backward_occlusion, to.backward_confidence};
+    forward.give(backward), backward.give(forward);
+    request.kept = two;
 }
 
 }  // namespace

@@ -4,10 +4,49 @@
 
 #include "../kernels/clues.h"
 #include "../kernels/descriptor.h"
+#include "../kernels/map.h"
 #include "picture.h"
 
 namespace mdflow {
 namespace {
+
+// A map of value(sums), where the sums are those of red, green, blue and zero over each side x side pixels. The border is
+// repeated to fill the last ones.
+template <int side, class Value> Map box_sums(const Picture &picture, Value value)
+{
+    Map map(parts_of(picture.height, side), parts_of(picture.width, side), 4);
+    in_bands(map.height, side * picture.width, [&, bytes = Index(4) * picture.width](int first, int last) {
+        const Index end = Index(4) * side * map.width;
+        const Buffer<uint16_t> line(end + FEW);
+        uint16_t *__restrict columns = line.get();
+        for (int y = first; y < last; y++) {
+            const uint8_t *rows[side];
+            for (int i = 0; i < side; i++) rows[i] = reinterpret_cast<const uint8_t *>(picture.row(side * y + i));
+            for (Index x = 0; x < bytes; x++) {
+                uint16_t sum = 0;
+                for (int i = 0; i < side; i++) sum += rows[i][x];
+                columns[x] = sum;
+            }
+            for (Index x = bytes; x < end; x++) columns[x] = columns[x - 4];
+            float *to = map.at(y, 0);
+            for (Index x = 0; x < end; x += 4 * side, to += 4) {
+                Ints sums = {};
+                for (int i = 0; i < 4 * side; i += FEW) sums += widened(columns + x + i);
+                write(to, value(__builtin_convertvector(4 * side < FEW ? read<FourInts>(&sums) : folded(sums), Four)));
+            }
+        }
+    });
+    return map;
+}
+
+// What FastFlowNet has made of a frame.
+struct Features {
+    Index pixels = 0;              // of the picture that it sees,
+    std::array<double, 3> sums{};  // and the sums of their red, green and blue
+    Four mean = {};                // the colour that was subtracted for these maps:
+    Vector<Vector<Map>> pyramids;  // of each pass, the largest images first
+    Map fine;                      // empty without fine iterations
+};
 
 class Frame {
     struct Level {
@@ -15,7 +54,9 @@ class Frame {
         Buffer<uint64_t> looks;
         Buffer<uint8_t> rimmed;
         Buffer<float> gray;
+        Map tints;
     } levels[11];
+    std::shared_ptr<Frame> other_size;
     static_assert(2 * COARSEST < 1 << 11);
 
     Level &level(int cell) { return levels[__builtin_ctz(cell)]; }
@@ -42,9 +83,21 @@ class Frame {
 
   public:
     const int height, width;
+    Features features;
 
     explicit Frame(Picture picture) : height(picture.height), width(picture.width) { level(2).pixels = std::move(picture); }
-    explicit Frame(const mdflow_image &image) : Frame(picture_of(image)) {}
+
+    static std::shared_ptr<Frame> shared(Picture picture)
+    {
+        return std::allocate_shared<Frame>(OnHeap<Frame>(), std::move(picture));
+    }
+
+    // The frame at the one other size that its plan needs; make() gives that picture.
+    template <class Make> Frame &derived(Make make)
+    {
+        if (!other_size) other_size = shared(make());
+        return *other_size;
+    }
 
     const Picture &whole() const { return levels[1].pixels; }
 
@@ -80,16 +133,24 @@ class Frame {
                 const uint32_t *from = picture.row(y - RIM);
                 uint8_t *__restrict to = &kept[Index(y) * stride + RIM];
                 for (int x = 0; x < columns; x += 4 * FEW) {  // up to 31 bytes too many, into the tail
-                    const auto two = [&](int at) {
-                        const Ints both = (Ints)narrowed(gray_of(from + at), gray_of(from + at + FEW));
-                        return (Ints)((Words)(both | both >> 8) << 16) >> 16;
-                    };
-                    write(to + x, narrowed(two(x), two(x + 2 * FEW)));
+                    const auto two = [&](int at) { return narrowed(gray_of(from + at), gray_of(from + at + FEW)); };
+                    write(to + x, bytes_of(two(x), two(x + 2 * FEW)));
                 }
                 std::memset(to - RIM, to[0], RIM), std::memset(to + columns, to[columns - 1], stride - RIM - columns);
             }
         });
         return kept.get();
+    }
+
+    // Of cells of 4 pixels or more: the mean gray level, red less green, blue less green, and zero.
+    const Map &gray_and_tints(int cell)
+    {
+        Map &kept = level(cell).tints;
+        if (kept.cells()) return kept;
+        return kept = box_sums<4>(pixels(cell / 2), [](Four sums) {
+                   return sums[0] * Four{1 / 64.f, 1 / 16.f} + sums[1] * Four{1 / 32.f, -1 / 16.f, -1 / 16.f} +
+                          sums[2] * Four{1 / 64.f, 0, 1 / 16.f};
+               });
     }
 
     // The gray levels of cells.

@@ -1,12 +1,10 @@
-// FastFlowNet's refinement head. Its reference is mdflow/networks/head.py. The frames' sides are multiples of 32.
+// The steps of FastFlowNet's refinement head. Their reference is mdflow/networks/head.py.
 
 #pragma once
 
 #include "../kernels/learned_variational.h"
-#include "camera_step.h"
 #include "frame.h"
 #include "grid.h"
-#include "last_step.h"
 
 namespace mdflow {
 namespace {
@@ -15,10 +13,11 @@ namespace {
 inline Grid variational_step(const Step &step, Frame &one, Frame &two, const Grid &start, const float *camera,
                              const Grid &trend)
 {
-    const Frames frames{one.pixels(2 * step.cell).row(0),
-                        two.pixels(2 * step.cell).row(0),
-                        one.rimmed(step.cell),
-                        two.rimmed(step.cell),
+    const int cell = start.cell;
+    const Frames frames{one.pixels(2 * cell).row(0),
+                        two.pixels(2 * cell).row(0),
+                        one.rimmed(cell),
+                        two.rimmed(cell),
                         start[0],
                         camera,
                         start.rows,
@@ -27,12 +26,6 @@ inline Grid variational_step(const Step &step, Frame &one, Frame &two, const Gri
     const Grid result = start.alike();
     settle_flow(frames, step.weights.data(), step.hidden, step.depth, step.sweeps, result[0]);
     return result;
-}
-
-inline Grid on_finer(const Grid &grid, int cell)
-{
-    const int times = grid.cell / cell;
-    return times == 1 ? grid : enlarged(grid, times * grid.rows, times * grid.columns, cell);
 }
 
 // The mean over 5x5 cells of 32 pixels, on the grid's own cells.
@@ -49,7 +42,7 @@ inline Grid trend_of(const Grid &grid)
             to[x] = sum / 25;
         }
     });
-    return on_finer(blurred, grid.cell);
+    return blurred.cell == grid.cell ? blurred : enlarged(blurred, grid.rows, grid.columns, grid.cell);
 }
 
 // On cells of 8 pixels, in gray levels: the steeper frame's slopes, and the difference between the frames.
@@ -71,6 +64,7 @@ inline Grid texture_and_change(Frame &one, Frame &two)
 }
 
 // A flow on cells of 2 pixels, without motion in blank areas around which the texture stands still.
+// The frames' sides are multiples of 8.
 inline Grid held_still(const Grid &flow, Frame &one, Frame &two, const float *limits)
 {
     const auto ramp = [=](float value, int row) {
@@ -89,32 +83,13 @@ inline Grid held_still(const Grid &flow, Frame &one, Frame &two, const float *li
         const auto around = [&](int part) {
             return 512 * nearby[part][i] + 64 * wider[part][i] + float(sums[part] / kept.cells());
         };
-        kept[0][i] = std::max(kept[0][i], ramp(around(0) / (around(1) + 0x1p-13f), 3)) / 4;  // `on_finer` multiplies by 4
+        kept[0][i] = std::max(kept[0][i], ramp(around(0) / (around(1) + 0x1p-13f), 3)) / 4;  // `enlarged` multiplies by 4
     }
-    const Grid shares = on_finer(kept, 2);
+    const Grid shares = enlarged(kept, flow.rows, flow.columns, 2);
     return flow.alike().filled(1, [&](int plane, int y, float *__restrict to) {
         const float *from = flow.row(plane, y), *share = shares.row(0, y);
         for (int x = 0, end = flow.columns; x < end; x++) to[x] = from[x] * share[x];
     });
-}
-
-// The network's flow after the steps that follow it in a plan. Those on coarser cells than the flow has are left out.
-inline Grid through_head(const std::vector<Step> &plan, Frame &one, Frame &two, Grid flow)
-{
-    if (plan.size() == 1) return flow;
-    Grid trend = trend_of(flow), first = flow;
-    for (auto step = plan.begin() + 1; step != plan.end(); step++) {
-        if (step->kind == LAST_STEP && flow.cell == 2) {
-            while (first.cell < step->cell) first = coarser(first);
-            return last_step(*step->last_step, one, two, flow, on_finer(first, step->cell), step[-1].kind == CAMERA_STEP);
-        }
-        if (step->kind == CAMERA_STEP && flow.cell >= 2) flow = CameraStep::of(flow, one, two, step->cell);
-        if (step->kind >= CAMERA_STEP || step->cell > flow.cell) continue;
-        flow = on_finer(flow, step->cell), trend = on_finer(trend, step->cell);
-        flow = step->kind == STILL ? held_still(flow, one, two, step->weights.data())
-                                   : variational_step(*step, one, two, flow, nullptr, trend);
-    }
-    return flow;
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 
 #include "../failure.h"
 #include "../kernels/ladderflow.h"
-#include "distilled.h"
+#include "fastflownet_flow.h"
 
 namespace mdflow {
 namespace {
@@ -104,30 +104,6 @@ inline Grid ladderflow_flow(const Step &step, const Picture &one, const Picture 
     });
 }
 
-// FastFlowNet sees the means of 2x2 pixels of the frames' `pixels`, which are padded by whole cells of its flow.
-inline Grid fastflownet_flow(const Step &step, Frame &one, Frame &two)
-{
-    int shrink = step.cell;
-    while (shrink > 1 && std::min(one.height, one.width) < step.least_side * shrink) shrink /= 2;
-    const int last = step.options.finest_decoder ? 0 : 1, side = 8 << last;  // pixels of a cell
-    const int height = one.pixels(shrink).height, width = one.pixels(shrink).width;
-    const int top = (-height & 31) / 2 / side, left = (-width & 31) / 2 / side;
-    const auto fitted = [&](Frame &frame) {
-        return padded(frame.pixels(shrink), 32 * parts_of(height, 32), 32 * parts_of(width, 32), side * top, side * left);
-    };
-    const Picture pictures[] = {fitted(one), fitted(two)};
-    Vector<Map> pyramids[2];
-    for_both([&, mean = mean_colour(pictures[0], pictures[1], false)](int which) {
-        const Map image = centred_image<2>(pictures[which], mean);
-        pyramids[which] = pyramid_of(step.fastflownet->encoder, image, FastFlowNet::LEVELS, pooled);
-    });
-    const Map flow = Decoders(step).pass(pyramids[0], pyramids[1], Map(), last);
-    const Grid result(2, parts_of(height, side), parts_of(width, side), shrink * side / 2);
-    return result.filled(2, [&](int part, int y, float *to) {
-        for (int x = 0; x < result.columns; x++) to[x] = DIV_FLOW / (4 << last) * flow.at(top + y, left + x)[part];
-    });
-}
-
 inline Grid given_flow(GivenFlow network, const Picture &one, const Picture &two)
 {
     if (!network) throw Failure(MDFLOW_BAD_WEIGHTS, "These weights have no network; export a preset with `mdflow export`.");
@@ -143,7 +119,7 @@ inline Grid initial_flow(const Model &model, Frame &one, Frame &two)
 {
     const Step &step = model.steps[0];
     if (step.kind == GIVEN) return given_flow(model.given_flow, one.whole(), two.whole());
-    return step.kind == SHRUNK ? fastflownet_flow(step, one, two) : ladderflow_flow(step, one.whole(), two.whole());
+    return step.kind == SHRUNK ? shrunk_flow(step, one, two) : ladderflow_flow(step, one.whole(), two.whole());
 }
 
 // From the second picture to the first, on cells of 2x2 of their pixels.

@@ -57,8 +57,8 @@ inline Map with_means(const Map &map)
     return with_channels(map, map.channels, [&](int, int, float *to) { std::copy_n(means[0], map.channels, to); });
 }
 
-// The logits of the candidates, in a map's first channels.
-inline Map candidate_logits(const LastStepNetwork &network, const Grid &evidence)
+// What the U-Net's last layers read.
+inline Map last_features(const LastStepNetwork &network, const Grid &evidence)
 {
     constexpr int LEVELS = LastStepNetwork::LEVELS;
     Map inputs(evidence.rows, evidence.columns, evidence.planes), levels[LEVELS];
@@ -69,25 +69,37 @@ inline Map candidate_logits(const LastStepNetwork &network, const Grid &evidence
     for (int level = 1; level < LEVELS; level++) levels[level] = convolved(network.down[level], coarser(levels[level - 1]));
     Map map = through(network.whole, with_means(levels[LEVELS - 1]));
     for (int level = LEVELS - 2; level >= 0; level--) map = convolved(network.up[level], with_coarser(levels[level], map));
-    return convolved(network.last, map, 1);
+    return map;
+}
+
+// On cells of a size, the chance that a flow is right within a pixel. Cells of 8, 16 and more pixels have a logit each.
+inline Grid chances_of(const Map &logits, int cell)
+{
+    return Grid(1, logits.height, logits.width, cell).filled(20, [&, which = std::min(cell / 16, 2)](int, int y, float *to) {
+        for (int x = 0; x < logits.width; x++) to[x] = 1 / (1 + std::exp(-within(logits.at(y, x)[which], -30, 30)));
+    });
 }
 
 // The `refined` flow, whose cells are a quarter of the `first` flow's or finer, after the step.
+// A `confidence` that is not null gets that of `chances_of`, if the step has learned it and the frames are not too small.
 inline Grid last_step(const LastStepNetwork &network, Frame &one, Frame &two, const Grid &refined, const Grid &first,
-                      bool takes_camera)
+                      bool takes_camera, bool takes_zero = true, Grid *confidence = nullptr)
 {
     constexpr float LEAST_SHARE = 0.005f;  // a candidate with less has none, so an exact refined flow stays exact
     Grid half = refined;
     while (4 * half.cell < first.cell) half = coarser(half);
     if (std::min(half.rows, half.columns) < LastStepEvidence::FEWEST) return refined;
     const LastStepEvidence evidence(one, two, half, first);
-    const Map logits = candidate_logits(network, evidence.planes);
+    const Map features = last_features(network, evidence.planes), logits = convolved(network.last, features, 1);
+    if (confidence && network.confidence.weights)
+        *confidence = chances_of(convolved(network.confidence, features, 1), first.cell);
     const Grid taken(3, first.rows, first.columns, first.cell);
     for (Index start = 0, count = taken.cells(); start < count; start += LANES) {
         const int lanes = int(std::min<Index>(LANES, count - start));
         Lanes shares[CANDIDATES] = {}, sum = {};
         for (int i = 0; i < lanes; i++)
-            for (int k = 0; k < CANDIDATES; k++) shares[k][i] = k == 2 && !takes_camera ? -1e9f : logits[start + i][k];
+            for (int k = 0; k < CANDIDATES; k++)
+                shares[k][i] = (k == 2 && !takes_camera) || (k == 3 && !takes_zero) ? -1e9f : logits[start + i][k];
         const Lanes most = larger(larger(shares[0], shares[1]), larger(shares[2], shares[3]));
         for (Lanes &share : shares) sum += share = falling(most - share);
         for (Lanes &share : shares) share = larger(share / sum - LEAST_SHARE, Lanes{}) / (1 - LEAST_SHARE);

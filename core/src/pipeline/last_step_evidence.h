@@ -34,34 +34,6 @@ template <int reach> Grid box_mean(const Grid &grid)
     return result;
 }
 
-// Of each 4x4 pixels the mean gray level, red less green, and blue less green.
-inline Map gray_and_tints(const Picture &picture)
-{
-    Map map(parts_of(picture.height, 4), parts_of(picture.width, 4), 4);
-    in_bands(map.height, 4 * picture.width, [&, width = picture.width](int first, int last) {
-        const Buffer<uint32_t> lines(8 * map.width);
-        uint32_t *__restrict outer = lines.get(), *__restrict green = outer + 4 * map.width;
-        for (int y = first; y < last; y++) {
-            const uint32_t *a = picture.row(4 * y), *b = picture.row(4 * y + 1), *c = picture.row(4 * y + 2),
-                           *d = picture.row(4 * y + 3);
-            for (int x = 0; x < width; x++) {
-                outer[x] = (a[x] & TWO) + (b[x] & TWO) + (c[x] & TWO) + (d[x] & TWO);
-                green[x] = (a[x] & 0xff00) + (b[x] & 0xff00) + (c[x] & 0xff00) + (d[x] & 0xff00);
-            }
-            for (int x = width; x < 4 * map.width; x++) outer[x] = outer[width - 1], green[x] = green[width - 1];
-            float *__restrict to = map.at(y, 0);
-            for (Index x = 0, end = 4 * map.width; x < end; x += 4) {
-                const uint32_t both = outer[x] + outer[x + 1] + outer[x + 2] + outer[x + 3];
-                const int red = both & 0xffff, blue = both >> 16,
-                          middle = (green[x] + green[x + 1] + green[x + 2] + green[x + 3]) >> 8;
-                to[x] = (red + 2 * middle + blue) / 64.f, to[x + 1] = (red - middle) / 16.f;
-                to[x + 2] = (blue - middle) / 16.f, to[x + 3] = 0;
-            }
-        }
-    });
-    return map;
-}
-
 class LastStepEvidence {
     Frame &one, &two;
     const Grid half, quarter = coarser(half);  // the refined flow on cells of 2 and of 4 pixels
@@ -85,23 +57,34 @@ class LastStepEvidence {
     Grid changes(const Map &first, const Map &second, const Grid *flow) const
     {
         const Grid result = quarter.alike();
-        in_bands(first.height, 30 * first.width, [&, height = first.height, width = first.width](int from, int last) {
-            for (int y = from; y < last; y++)
-                for (int x = 0; x < width; x++) {
-                    Four seen = read<Four>(second.at(y, x));
-                    if (flow) {
-                        const float column = within(x + flow->row(0, y)[x], 0, width - 1),
-                                    row = within(y + flow->row(1, y)[x], 0, height - 1);
+        in_bands(first.height, 20 * first.width, [&, height = first.height, width = first.width](int from, int last) {
+            const Buffer<float> lines(6 * width);
+            const Buffer<int> places(width);
+            float *__restrict rights = lines.get(), *__restrict downs = rights + width, *__restrict seen = downs + width;
+            for (int y = from; y < last; y++) {
+                if (flow) {
+                    const float *u = flow->row(0, y), *v = flow->row(1, y), *two = second[0];
+                    int *__restrict corners = places.get();
+                    for (int x = 0; x < width; x++) {
+                        const float column = within(x + u[x], 0, width - 1), row = within(y + v[x], 0, height - 1);
                         const int left = std::min(int(column), width - 2), top = std::min(int(row), height - 2);
-                        const auto along = [&](const float *at) {
-                            return read<Four>(at) + (column - left) * (read<Four>(at + 4) - read<Four>(at));
-                        };
-                        const Four above = along(second.at(top, left));
-                        seen = above + (row - top) * (along(second.at(top + 1, left)) - above);
+                        corners[x] = 4 * (top * width + left), rights[x] = column - left, downs[x] = row - top;
                     }
-                    const Four change = read<Four>(first.at(y, x)) - seen;
-                    result.row(0, y)[x] = change[0], result.row(1, y)[x] = std::abs(change[1]) + std::abs(change[2]);
+                    for (int x = 0; x < width; x++) {
+                        const auto along = [&](const float *at) {
+                            return read<Four>(at) + rights[x] * (read<Four>(at + 4) - read<Four>(at));
+                        };
+                        const Four above = along(two + corners[x]);
+                        write(seen + 4 * x, above + downs[x] * (along(two + corners[x] + 4 * width) - above));
+                    }
                 }
+                const float *own = first.at(y, 0), *other = flow ? seen : second.at(y, 0);
+                float *__restrict gray = result.row(0, y), *__restrict tints = result.row(1, y);
+                for (Index x = 0; x < width; x++) {
+                    const auto change = [&](int c) { return own[4 * x + c] - other[4 * x + c]; };
+                    gray[x] = change(0), tints[x] = std::abs(change(1)) + std::abs(change(2)) + change(3);  // the last is 0
+                }
+            }
         });
         return result;
     }
@@ -151,7 +134,7 @@ class LastStepEvidence {
     // The other candidates' mismatches beside the refined flow's. Faint motion shows only in the mean over many cells.
     void add_mismatches()
     {
-        const Map first = gray_and_tints(one.pixels(half.cell)), second = gray_and_tints(two.pixels(half.cell));
+        const Map &first = one.gray_and_tints(quarter.cell), &second = two.gray_and_tints(quarter.cell);
         const Grid own = mismatch(changes(first, second, &quarter)), fine = fine_mismatches();
         const auto compare = [&](const float *other, const float *refined) {
             const Grid more(1, rows, columns, own.cell);

@@ -35,12 +35,26 @@ inline int channel(uint32_t pixel, int which) { return pixel >> 8 * which & 255;
 // Two channels at a time have 16 bits each to be summed in.
 constexpr uint32_t TWO = 0x00ff00ff;
 
+// Two registers of values below 256, in a row.
+INLINED Bytes bytes_of(Shorts a, Shorts b)
+{
+    const auto paired = [](Shorts values) { return (Ints)(((Words)values | (Words)values >> 8) << 16) >> 16; };
+    return (Bytes)narrowed(paired(a), paired(b));
+}
+
 // The gray levels of a register of pixels.
 INLINED Ints gray_of(const uint32_t *pixels)
 {
     const Shorts channels = read<Shorts>(pixels);
     const Words outer = products(channels & 255, (Shorts)(Words{} + (9798 | 3735 << 16)));
     return (Ints)(outer + products(channels >> 8, (Shorts)(Words{} + 19235)) + 16384) >> 15;
+}
+
+// The green of as many pixels as a register has bytes.
+INLINED Bytes greens_of(const uint32_t *pixels)
+{
+    const auto of = [=](int part) { return read<Ints>(pixels + part * FEW) >> 8 & 255; };
+    return bytes_of(narrowed(of(0), of(1)), narrowed(of(2), of(3)));
 }
 
 // Of pixels; up to a register more is written.
@@ -68,13 +82,28 @@ template <int bytes, bool blue_first> void convert(const uint8_t *__restrict fro
     }
 }
 
-inline Picture picture_of(const mdflow_image &image)
+inline void convert_row(const mdflow_image &image, int y, uint32_t *to)
 {
     void (*const BY_FORMAT[])(const uint8_t *, uint32_t *, Index) = {convert<1, false>, convert<3, false>, convert<3, true>,
                                                                      convert<4, false>, convert<4, true>};
-    return Picture::of(image.height, image.width, 1, [&](int y, uint32_t *to) {
-        BY_FORMAT[image.format](image.pixels + y * image.stride, to, image.width);
-    });
+    BY_FORMAT[image.format](image.pixels + y * image.stride, to, image.width);
+}
+
+inline Picture picture_of(const mdflow_image &image)
+{
+    return Picture::of(image.height, image.width, 1, [&](int y, uint32_t *to) { convert_row(image, y, to); });
+}
+
+// Whether a picture is that of an image, to the last bit.
+inline bool is_picture_of(const Picture &picture, const mdflow_image &image)
+{
+    if (picture.height != image.height || picture.width != image.width) return false;
+    const Picture line(1, image.width);
+    for (int y = 0; y < image.height; y++) {
+        convert_row(image, y, line.row(0));
+        if (std::memcmp(line.row(0), picture.row(y), image.width * sizeof(uint32_t))) return false;
+    }
+    return true;
 }
 
 // At a larger size, with its border repeated: by so much above and on the left, and by the rest behind.

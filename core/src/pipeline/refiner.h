@@ -30,8 +30,10 @@ inline int shrink_below_1080p(const Frame &frame)
 // The flow from one frame to another, step by step.
 class Refiner {
     Frame &one, &two;
+    const Step &first_step;
     Grid flow, earlier, network, matches;  // matches: those of image 1, then those of image 2
     Grid unrefined;                        // the network's flow before a PYRAMID has refined it
+    Grid trend;                            // of the flow with which the head begins
     bool takes_camera = false;             // whether a camera step has run: the last step follows a camera only then
     std::optional<Camera> cameras[9];
     static_assert(COARSEST < 1 << 9);
@@ -51,12 +53,19 @@ class Refiner {
         return *kept;
     }
 
+    // Where frames are so small that the network shrinks them less, some plans' cells are smaller by as much.
+    int cell_for(int cell, int least = 2) const
+    {
+        if (!first_step.scales_cells) return cell;
+        return std::max(cell * std::max(shrink_for(first_step, one), 2) / first_step.cell, std::min(cell, least));
+    }
+
     Grid searched(const Step &step, const Grid &start) const
     {
-        const Grid guesses = matches.planes ? on(step.cell, matches, true) : start.alike(2), result = start.alike(2);
+        const Grid guesses = matches.planes ? on(start.cell, matches, true) : start.alike(2), result = start.alike(2);
         for (Index i = 0; !matches.planes && i < 2 * start.cells(); i++)
             guesses[0][i] = start[0][i], guesses[2][i] = -start[0][i];
-        search_matches(one.looks(step.cell), two.looks(step.cell), start[0], guesses[0], result[0], step.sweeps,
+        search_matches(one.looks(start.cell), two.looks(start.cell), start[0], guesses[0], result[0], step.sweeps,
                        step.trials);
         return result;
     }
@@ -71,17 +80,17 @@ class Refiner {
 
     Grid voted(const Step &step, const Grid &start)
     {
-        Grid fields[FIELDS] = {start, on(step.cell, matches, true), camera(start).flow_like(start)};
+        Grid fields[FIELDS] = {start, on(start.cell, matches, true), camera(start).flow_like(start)};
         for (const Candidate &candidate : step.candidates)
             if (const int field = candidate.field; !fields[field].planes)
-                fields[field] = field == PLANAR ? planar(step.cell) : on(step.cell, field == EARLIER ? earlier : network);
+                fields[field] = field == PLANAR ? planar(start.cell) : on(start.cell, field == EARLIER ? earlier : network);
         const float *flows[FIELDS];
         for (int i = 0; i < FIELDS; i++) flows[i] = fields[i].planes ? fields[i][0] : nullptr;
         const Election election{flows, fields[MATCHES][2], step.candidates.data(), int(step.candidates.size()),
-                                step.calm / step.cell};
+                                step.calm / start.cell};
         const Grid result = start.alike();
-        vote_flow({one.looks(step.cell), two.looks(step.cell)}, election, step.weights.data(), step.hidden, result[0]);
-        if (step.cell > 1) return result;
+        vote_flow({one.looks(start.cell), two.looks(start.cell)}, election, step.weights.data(), step.hidden, result[0]);
+        if (start.cell > 1) return result;
         keep_where_exact(one.whole(), two.whole(), start, result);
         return unless_worse(one.gray(1), two.gray(1), start, result);
     }
@@ -89,7 +98,8 @@ class Refiner {
     Grid settled(const Step &step, const Grid &start)
     {
         if (std::min(start.rows, start.columns) < 2) return start;
-        return variational_step(step, one, two, start, camera(start).factors, step.planar ? planar(step.cell) : Grid());
+        if (step.trend) return variational_step(step, one, two, start, nullptr, trend = on(start.cell, trend));
+        return variational_step(step, one, two, start, camera(start).factors, step.planar ? planar(start.cell) : Grid());
     }
 
     static bool solvable(const Grid &start) { return std::min(start.rows, start.columns) >= 16; }
@@ -97,7 +107,7 @@ class Refiner {
     void solve(const Step &step, const Grid &start, float *result, bool by_pixel) const
     {
         constexpr float SMOOTHNESS = 1.2f, EDGE = 10, FLAT_GRADIENT = 0.5f, BEYOND = 1.9f;
-        refine_flow({one.gray(step.cell), two.gray(step.cell), start.rows, start.columns},
+        refine_flow({one.gray(start.cell), two.gray(start.cell), start.rows, start.columns},
                     {SMOOTHNESS, step.softness, EDGE, FLAT_GRADIENT, BEYOND}, start[0], result, step.points, step.sweeps,
                     by_pixel);
     }
@@ -111,17 +121,21 @@ class Refiner {
     }
 
   public:
-    Refiner(Frame &one, Frame &two, const Grid &start)
-        : one(one), two(two), flow(start), earlier(start), network(start), unrefined(start)
+    Grid confidence;  // from a last step that has learned it
+
+    Refiner(const Step &first_step, Frame &one, Frame &two, const Grid &start)
+        : one(one), two(two), first_step(first_step), flow(start), earlier(start), network(start), unrefined(start)
     {
     }
 
     // Goes on from the refiner of frames that are smaller by a factor.
-    Refiner(Frame &one, Frame &two, const Refiner &smaller, int times) : Refiner(one, two, smaller.flow)
+    Refiner(Frame &one, Frame &two, const Refiner &smaller, int times) : Refiner(smaller.first_step, one, two, smaller.flow)
     {
         unrefined = smaller.unrefined;
         for (Grid *grid : {&flow, &earlier, &network, &unrefined}) grid->cell *= times;
     }
+
+    const Grid &so_far() const { return flow; }
 
     // Into the caller's array (height, width, 2), after a `last` solve on single pixels if that is not null.
     void give(float *result, const Step *last) const
@@ -133,15 +147,12 @@ class Refiner {
     // In a video, starts from the flow (height, width, 2) of the pair before where that goes on and fits better.
     void recall(const float *before)
     {
-        const int cell = std::min(flow.cell, 4);
-        const Grid guess =
-            carried(on(cell, Grid(2, one.height, one.width, 1).filled(1, [&](int part, Index y, float *__restrict to) {
-                for (Index x = 0, width = one.width; x < width; x++) to[x] = before[2 * (y * width + x) + part];
-            })));
+        const int cell = std::min(flow.cell, std::max(flow.cell / 2, 4));
+        const Grid guess = carried(on_cells(before, one.height, one.width, cell));
         flow = better_of(one.gray(cell), two.gray(cell), on(cell, flow), guess);
     }
 
-    void advance(const Step &step)
+    void advance(const Step &step, bool wants_confidence = false)
     {
         if (step.kind == CAMERA_STEP) {
             earlier = flow, flow = CameraStep::of(on(std::min(flow.cell, step.cell), flow), one, two, step.cell);
@@ -149,18 +160,24 @@ class Refiner {
             return;
         }
         if (step.kind == LAST_STEP) {
-            const int cell = std::max(step.cell, 8 * shrink_below_1080p(one));
+            const int cell =
+                std::max(cell_for(step.cell, 8), first_step.kind == FASTFLOWNET ? 8 : 8 * shrink_below_1080p(one));
             const Grid refined = on(std::min(flow.cell, cell / 4), flow);
-            earlier = flow, flow = last_step(*step.last_step, one, two, refined, on(cell, unrefined), takes_camera);
+            earlier = flow, flow = last_step(*step.last_step, one, two, refined, on(cell, unrefined), takes_camera,
+                                             !step.without_zero, wants_confidence ? &confidence : nullptr);
             return;
         }
-        const Grid start = on(step.cell, flow);
+        const int cell = cell_for(step.cell);
+        if (step.trend && !trend.planes) trend = trend_of(flow);
+        if (step.trend && cell > flow.cell) return;  // a head never makes the flow coarser
+        const Grid start = on(cell, flow);
         if (step.kind == SEARCH) {
             matches = searched(step, start);
             return;
         }
         const Grid found = step.kind == VOTE     ? voted(step, start)
                            : step.kind == SETTLE ? settled(step, start)
+                           : step.kind == STILL  ? held_still(start, one, two, step.weights.data())
                                                  : solved(step, start);
         earlier = flow, flow = found;
     }
@@ -180,36 +197,49 @@ template <class Sketch> Refiner begun(const std::vector<Step> &plan, Frame &one,
 {
     const auto pyramid = std::find_if(plan.begin(), plan.end(), [](const Step &step) { return step.kind == PYRAMID; });
     const int times = pyramid == plan.end() ? 1 : shrink_below_1080p(one);
-    if (times == 1) return Refiner(one, two, sketch(one, two));
-    const auto smaller = [=](Frame &frame) {
-        const Picture &picture = frame.pixels(2 * times);
-        return Frame(padded(picture, picture.height, picture.width, 0, 0));
+    if (times == 1) return Refiner(plan[0], one, two, sketch(one, two));
+    const auto smaller = [=](Frame &frame) -> Frame & {
+        return frame.derived([&] {
+            const Picture &picture = frame.pixels(2 * times);
+            return padded(picture, picture.height, picture.width, 0, 0);
+        });
     };
-    Frame first = smaller(one), second = smaller(two);
-    Refiner refiner(first, second, sketch(first, second));
+    Frame &first = smaller(one), &second = smaller(two);
+    Refiner refiner(plan[0], first, second, sketch(first, second));
     for (const Step &step : plan) {
-        if (&step == &plan[0] || step.kind == REVERSE) continue;
+        if (&step == &plan[0] || step.kind == REVERSE || step.kind == BACKWARD) continue;
         if (step.cell < pyramid->cell || step.kind > SOLVE) break;
         refiner.advance(step);
     }
     return Refiner(one, two, refiner, times);
 }
 
-// `before`: null, or the flow of the pair before. It may be the `result`; both are (height, width, 2).
-inline void follow(const Model &model, Frame &one, Frame &two, const float *before, float *result)
+// The plan's last step if that is a solve on single pixels, which writes straight into the caller's array; else null.
+inline const Step *final_solve(const std::vector<Step> &plan)
+{
+    return plan.back().kind == SOLVE && plan.back().cell == 1 ? &plan.back() : nullptr;
+}
+
+// The refiner after all steps but a `final_solve`. network(one, two) is the flow of the plan's first step.
+// `before`: null, or the flow (height, width, 2) of the pair before.
+template <class Network>
+Refiner follow(const std::vector<Step> &plan, Frame &one, Frame &two, Network network, const float *before,
+               bool wants_confidence)
 {
     constexpr int MOST_VOTERS = 9000000;  // in larger frames than 4K single pixels have no vote: it would take gigabytes
-    const std::vector<Step> &plan = model.steps;
-    const auto initial = [&](Frame &from, Frame &to) { return initial_flow(model, from, to); };
     const bool keeps_scale = plan[0].kind == GIVEN && !plan[0].takes_pyramid;
-    Refiner forth = keeps_scale ? Refiner(one, two, initial(one, two)) : begun(plan, one, two, initial);
+    const auto start = [&](Frame &from, Frame &to) {
+        return keeps_scale ? Refiner(plan[0], from, to, network(from, to)) : begun(plan, from, to, network);
+    };
+    Refiner forth = start(one, two);
     std::optional<Refiner> back;
     if (before) forth.recall(before);
     for (const Step &step : plan) {
-        if (&step == &plan[0] || step.kind == PYRAMID) continue;
+        if (&step == &plan[0] || &step == final_solve(plan) || step.kind == PYRAMID) continue;
         if (step.cell == 1 && step.kind != SOLVE && one.height * one.width > MOST_VOTERS) continue;
-        if (&step == &plan.back() && step.kind == SOLVE && step.cell == 1) return forth.give(result, &step);
-        if (step.kind == REVERSE) {
+        if (step.kind == BACKWARD) {
+            back.emplace(start(two, one));
+        } else if (step.kind == REVERSE) {
             const auto backward = [&](Frame &from, Frame &to) {
                 return backward_flow(step, to.pixels(step.cell), from.pixels(step.cell));
             };
@@ -218,11 +248,11 @@ inline void follow(const Model &model, Frame &one, Frame &two, const float *befo
             forth.meet(*back, step.cell);
             step.last ? back.reset() : back->meet(forth, step.cell);
         } else {
-            forth.advance(step);
+            forth.advance(step, wants_confidence);
             if (back) back->advance(step);
         }
     }
-    forth.give(result, nullptr);
+    return forth;
 }
 
 }  // namespace

@@ -4,7 +4,7 @@ from typing import Any
 
 from mdflow.inference.core.fastflownet import fastflownet_plan
 from mdflow.inference.core.plan import Plan
-from mdflow.inference.core.preset import built_in_plan, preset_plan
+from mdflow.inference.core.preset import built_in_plan, model_plan, preset_plan, stages_of
 from mdflow.inference.presets import SHRINK
 from mdflow.inference.refiner.stored import plan_of
 from mdflow.inference.setup import Setup
@@ -26,11 +26,12 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
 
     `fit`: how the frames at hand meet the network, if there are any.
     """
-    if setup.built_in and setup.refiner and core_library.has_core():
+    if setup.built_in and setup.refiner and not setup.refine and core_library.has_core():
         return built_in_plan(setup.refiner, setup.camera_step)
     if setup.compile or setup.precision != "float32":
         return f"{'compilation' if setup.compile else setup.precision} was asked for"
-    if isinstance(plan := exported_plan(network, setup.refiner, setup.fit, setup.camera_step), str):
+    plan = exported_preset(network, setup) if setup.refiner else exported_plan(network)
+    if isinstance(plan, str):
         return f"the C library does not compute {plan}"
     reasons: dict[str, object] = {
         "the network is not on the CPU": not plan.tensors[0].is_cpu,
@@ -38,6 +39,7 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
     }
     if not setup.refiner:
         is_padded = fit == pad(fit.original, network.stride_for(fit.original)) if fit else setup.fit in (None, "pad")
+        is_padded = is_padded or setup.preset_scale
         reasons |= {
             "the network has no head": not network.head,  # and so needs no compiled core
             "a variational refinement follows": setup.refine,
@@ -49,9 +51,14 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
 
 def exported_preset(network: Any, setup: Setup) -> Plan | str:
     """The plan of a setup's preset, whose network is open; or else what no core can compute."""
-    if setup.built_in and setup.speed:
-        return built_in_plan(setup.speed, setup.camera_step)
-    return exported_plan(network, setup.speed, setup.fit, setup.camera_step)
+    speed = setup.refiner or setup.speed
+    if not (speed and setup.stages and type(network) is FastFlowNet):
+        return exported_plan(network, speed, setup.fit, setup.camera_step)
+    if not setup.preset_scale:
+        return "a preset with a fit, a size or options of its own"
+    if part := changed_part(network):
+        return f"{part}, which is quantised or otherwise changed"
+    return model_plan(network, speed, stages_of(speed, setup.camera_step, refine=setup.refine))
 
 
 def exported_plan(

@@ -6,11 +6,20 @@ from typing import Any
 import numpy as np
 from torch import Tensor
 
-from mdflow.inference.core.plan import WITH_BINNING, WITH_PLANES, WITH_SEEN_SIDE, Kind, PackedStep, Plan, wholes
+from mdflow.inference.core.plan import (
+    ONE_MODEL,
+    WITH_BINNING,
+    WITH_PLANES,
+    WITH_SEEN_SIDE,
+    Kind,
+    PackedStep,
+    Plan,
+    wholes,
+)
 from mdflow.kernels.core_library import in_a_row
 from mdflow.kernels.ladderflow import convolution_weights
 from mdflow.networks import last_step
-from mdflow.networks.fastflownet import COARSEST, FINEST, FastFlowNet
+from mdflow.networks.fastflownet import COARSEST, FINEST, PREPROCESSINGS, FastFlowNet
 from mdflow.networks.head import HEAD, STILL_LIMITS
 from mdflow.ops.camera_step import CELL
 
@@ -26,14 +35,15 @@ def fastflownet_plan(network: FastFlowNet) -> Plan:
 
     def steps() -> Iterator[PackedStep]:
         *settings, binning, seen_side = options
-        added = {WITH_BINNING: binning, WITH_SEEN_SIDE: seen_side}
+        added = {WITH_BINNING: wholes(binning), WITH_SEEN_SIDE: wholes(seen_side)}
         version = WITH_SEEN_SIDE if seen_side else WITH_BINNING if binning > 1 else 1
+        version = ONE_MODEL if network.preprocessing == "each" else version
         weights = in_a_row(weights_of(network))
         yield PackedStep(Kind.FASTFLOWNET, network.shrink, weights, wholes(*settings), added, version)
         if network.head:
             for step in head.steps:
                 cell, *shape = step.shape
-                yield PackedStep(Kind.SETTLE, cell, step.packed(), wholes(*shape), {WITH_PLANES: True})
+                yield PackedStep(Kind.SETTLE, cell, step.packed(), wholes(*shape), {WITH_PLANES: wholes(True)})
             if follows_camera:
                 yield PackedStep(Kind.CAMERA_STEP, compared)
             elif head.follows_camera():
@@ -41,7 +51,7 @@ def fastflownet_plan(network: FastFlowNet) -> Plan:
             elif head.limits() is not None:
                 yield PackedStep(Kind.STILL, 2, in_a_row([head.limits()]))
         if last is not None:
-            yield PackedStep(Kind.LAST_STEP, last_step.CELL, last.packed())
+            yield PackedStep(Kind.LAST_STEP, last_step.CELL, last.packed(), added={ONE_MODEL: wholes(False)})
 
     tensors = [*network.parameters(), *network.buffers()]
     return Plan(steps, tensors, (network.shrink, network.head, options, follows_camera, compared))
@@ -50,10 +60,11 @@ def fastflownet_plan(network: FastFlowNet) -> Plan:
 def options_of(network: FastFlowNet) -> tuple[int, ...]:
     """The fields of FastFlowNet::Options in core/src/network.h."""
     passes = -1 if network.coarse_passes is None else network.coarse_passes
-    marks = network.normalize, network.activate_costs, network.preprocessing == "bgr", network.border == "replicate"
+    preprocessing = PREPROCESSINGS.index(network.preprocessing)
+    marks = network.normalize, network.activate_costs, preprocessing, network.border == "replicate"
     finest_decoder = network._head_cell() != 2 ** (FINEST + 1) * network.shrink
     seen_side = network.seen_side * network.follows_frames()
-    return *map(bool, marks), passes, network.fine_iterations, finest_decoder, network.binning, seen_side
+    return *map(int, marks), passes, network.fine_iterations, finest_decoder, network.binning, seen_side
 
 
 def weights_of(network: FastFlowNet) -> list[Tensor]:

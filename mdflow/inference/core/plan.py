@@ -14,17 +14,18 @@ if TYPE_CHECKING:  # a .mdflow file runs without PyTorch
 MAGIC = b"MDFLOW\r\n"
 HEADER = len(MAGIC) + 12  # bytes
 # The versions of the format that added a setting to a kind of step.
-WITH_PLANES, WITH_BINNING, WITH_SEEN_SIDE = 2, 4, 6
+WITH_PLANES, WITH_BINNING, WITH_SEEN_SIDE, ONE_MODEL = 2, 4, 6, 8
 
 
 class Kind(IntEnum):
     """The kinds of steps, as the core numbers them."""
 
     INITIAL, SEARCH, VOTE, SETTLE, SOLVE, REVERSE, MEET, FASTFLOWNET, STILL = range(9)
-    CAMERA_STEP, PYRAMID, GIVEN, SHRUNK, LAST_STEP = range(9, 14)
+    CAMERA_STEP, PYRAMID, GIVEN, SHRUNK, LAST_STEP, BACKWARD = range(9, 15)
 
 
-LAST_KINDS = {1: Kind.MEET, 3: Kind.STILL, 5: Kind.CAMERA_STEP, 6: Kind.PYRAMID, 7: Kind.LAST_STEP}  # by version
+# By the version of the format.
+LAST_KINDS = {1: Kind.MEET, 3: Kind.STILL, 5: Kind.CAMERA_STEP, 6: Kind.PYRAMID, 7: Kind.LAST_STEP, 8: Kind.BACKWARD}
 
 
 class PackedStep(NamedTuple):
@@ -34,7 +35,7 @@ class PackedStep(NamedTuple):
     cell: int
     weights: np.ndarray | None = None
     settings: bytes = b""
-    added: Mapping[int, int] = {}  # further settings, by the version of the format that added each
+    added: Mapping[int, bytes] = {}  # further settings, by the version of the format that added each
     version: int = 1  # the first one that can hold the values of its settings
 
 
@@ -58,8 +59,8 @@ def packed(plans: Mapping[str, Plan]) -> bytes:
         parts += struct.pack("16s", name.encode()), wholes(len(own))
         for step in own:
             place = -1 if step.weights is None else arrays.setdefault(stored(step.weights), len(arrays))
-            added = [value for since, value in step.added.items() if since <= version]
-            parts += wholes(step.kind, step.cell, place), step.settings, wholes(*added)
+            added = (settings for since, settings in step.added.items() if since <= version)
+            parts += wholes(step.kind, step.cell, place), step.settings, *added
     body = b"".join([wholes(len(arrays)), *arrays, *parts])
     return MAGIC + struct.pack("<3I", version, HEADER + len(body), zlib.adler32(body)) + body
 

@@ -1,7 +1,7 @@
-"""The core's plan of a preset: a network, the refiner's steps, and behind a FastFlowNet the last step."""
+"""The core's plan of a preset: FastFlowNet and the preset's stages, or another network and the refiner."""
 
-from collections.abc import Callable, Iterator, Sequence
-from functools import cache
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import cache, partial
 from pathlib import Path
 from typing import Any
 
@@ -9,17 +9,20 @@ import numpy as np
 import torch
 from safetensors.numpy import load_file
 
-from mdflow.inference.core.fastflownet import weights_of
-from mdflow.inference.core.plan import WITH_PLANES, Kind, PackedStep, Plan, wholes
+from mdflow.inference.core.fastflownet import options_of, weights_of
+from mdflow.inference.core.plan import ONE_MODEL, WITH_PLANES, Kind, PackedStep, Plan, wholes
 from mdflow.inference.presets import PRESETS, SHRINK
 from mdflow.inference.refiner import plans
-from mdflow.inference.refiner.stored import Refiner, Weights, plan_of
-from mdflow.inference.setup import PRESET_LADDERFLOW, PRESET_NETWORK
+from mdflow.inference.refiner.stored import Refiner, Weights
+from mdflow.inference.setup import PRESET_LADDERFLOW, PRESET_NETWORK, PRESET_STAGES
+from mdflow.inference.stages import FUSION, LAST, STAGES, SWEEPS, Stage
 from mdflow.kernels.core_library import in_a_row
 from mdflow.kernels.ladderflow import convolution_weights
-from mdflow.networks import last_step
 from mdflow.networks.checkpoint import load_network
+from mdflow.networks.head import HEAD
 
+CONFIDENCE = "confidence"  # in PRESET_STAGES, the layer that the last step has beside its own last one
+OVER_RELAXATION = 1.85  # of a sweep that has not learned its own
 KINDS = {
     plans.Search: Kind.SEARCH,
     plans.Vote: Kind.VOTE,
@@ -27,7 +30,7 @@ KINDS = {
     plans.Meet: Kind.MEET,
     plans.CameraStep: Kind.CAMERA_STEP,
     plans.Pyramid: Kind.PYRAMID,
-    plans.LastStep: Kind.LAST_STEP,
+    plans.Backward: Kind.BACKWARD,
 }
 
 
@@ -43,34 +46,67 @@ def backward_network() -> Any:
     return shipped(PRESET_LADDERFLOW, coarse_steps=3)
 
 
-def last_step_weights(speed: str) -> np.ndarray:
-    """Those of a preset. "best" takes those of "balanced", since weights of its own gain nothing."""
-    return load_file(last_step.SHIPPED)["balanced" if speed == "best" else speed]
+def with_sweeps(step: Any, sweeps: int) -> np.ndarray:
+    """The weights of a head's step, which takes further sweeps before its own until it has so many."""
+    return np.concatenate([np.full(2 * (sweeps - step.shape.sweeps), OVER_RELAXATION, np.float32), step.packed()])
+
+
+def stage_weights(head: Any, fusion: np.ndarray, last_step: np.ndarray) -> dict[str, np.ndarray]:
+    """The weights of all stages, by the names that STAGES gives them."""
+    found = {f"head/{number}": with_sweeps(step, SWEEPS[number]) for number, step in enumerate(head.steps)}
+    found |= {f"best/{place}": one for place, one in plans.weights_of("best").items()}
+    return found | {FUSION: fusion, LAST: last_step}
+
+
+def shipped_stage_weights(network: Any = None) -> dict[str, np.ndarray]:
+    """The default's `stage_weights`, with the head of a FastFlowNet that has one. No training changes the others."""
+    default, stored = shipped(PRESET_NETWORK).get_submodule(HEAD), load_file(PRESET_STAGES)
+    head = network.get_submodule(HEAD) if getattr(network, "head", False) else default
+    return stage_weights(head, stored[FUSION], np.concatenate([default.last().packed(), stored[CONFIDENCE]]))
+
+
+def with_weights(stages: Sequence[Stage], weights: Weights) -> Refiner:
+    """The steps of some stages, and by their places the weights that the stages name."""
+    by_place = {str(place): weights[name] for place, (_, name) in enumerate(stages) if name}
+    return tuple(step for step, _ in stages), by_place
+
+
+def stages_of(speed: str, camera_step: bool = True, last: bool = True, refine: int = 0) -> list[Stage]:
+    """A preset's stages with or without the camera step and the `last` step, and a plain step of `refine` points."""
+    left_out = (plans.CameraStep,) * (not camera_step) + (plans.LastStep,) * (not last)
+    kept = [stage for stage in STAGES[speed] if not isinstance(stage.step, left_out)]
+    return [*kept, Stage(plans.Solve(1, refine))] if refine else kept
+
+
+def model_plan(network: Any, speed: str, stages: Sequence[Stage]) -> Plan:
+    """A FastFlowNet at a preset's scale, and behind it some stages."""
+    preset, marks = PRESETS[speed], options_of(network)[:4]
+
+    def first() -> PackedStep:
+        settings, added = wholes(True, preset.least_side), {ONE_MODEL: wholes(*marks)}
+        return PackedStep(Kind.SHRUNK, SHRINK[preset.fit], in_a_row(weights_of(network)), settings, added, ONE_MODEL)
+
+    return stages_plan(first, (speed, marks), network, stages)
 
 
 @cache
-def refiner_of(speed: str, camera_step: bool = True, last: bool = True) -> Refiner:
-    """A preset's refiner as it follows a FastFlowNet, with or without the camera step and the `last` step."""
-    plan, weights = plan_of(speed, camera_step=camera_step)
-    steps = [(step, weights.get(str(place))) for place, step in enumerate(plan)]
-    place = max(place for place, step in enumerate(plan) if isinstance(step, plans.Vote))
-    fusion = steps.pop(place)
-    if (earlier := PRESETS[speed].last_fusion) is not None:
-        steps.insert(place - earlier, fusion)
-    if last:  # before the plain variational step on single pixels
-        steps.insert(-1, (plans.LastStep(PRESETS[speed].last_cell), last_step_weights(speed)))
-    by_place = {str(place): own for place, (_, own) in enumerate(steps) if own is not None}
-    return tuple(step for step, _ in steps), by_place
-
-
 def built_in_plan(speed: str, camera_step: bool = True, last: bool = True) -> Plan:
     """A preset with the shipped weights. No program can change them, so a predictor need not watch them."""
+    return model_plan(shipped(PRESET_NETWORK), speed, stages_of(speed, camera_step, last))._replace(tensors=[])
 
-    def first() -> PackedStep:
-        weights, preset = in_a_row(weights_of(shipped(PRESET_NETWORK))), PRESETS[speed]
-        return PackedStep(Kind.SHRUNK, SHRINK[preset.fit], weights, wholes(True, preset.least_side))
 
-    return refiner_plan(first, speed, *refiner_of(speed, camera_step, last))
+def given_model_plan(network: Any, takes_pyramid: bool, stages: Sequence[Stage]) -> Plan:
+    """Some stages behind a FastFlowNet that runs in PyTorch."""
+    return stages_plan(partial(given_step, takes_pyramid), takes_pyramid, network, stages)
+
+
+def stages_plan(first: Callable[[], PackedStep], settings: object, network: Any, stages: Sequence[Stage]) -> Plan:
+    """Stages with a FastFlowNet's head behind a `first` step, which depends on these `settings`."""
+
+    def steps() -> Iterable[PackedStep]:
+        return refiner_plan(first, settings, *with_weights(stages, shipped_stage_weights(network))).steps()
+
+    return Plan(steps, [*network.parameters(), *network.buffers()], (settings, stages))
 
 
 def preset_plan(network: Any, shrink: int, steps: Sequence[plans.Step], weights: Weights) -> Plan:
@@ -82,7 +118,12 @@ def preset_plan(network: Any, shrink: int, steps: Sequence[plans.Step], weights:
 
 def given_plan(takes_pyramid: bool, steps: Sequence[plans.Step], weights: Weights) -> Plan:
     """A refiner behind a network that runs in PyTorch. One that `takes_pyramid` gets smaller frames from 1080p on."""
-    return refiner_plan(lambda: PackedStep(Kind.GIVEN, 1, None, wholes(takes_pyramid)), takes_pyramid, steps, weights)
+    return refiner_plan(partial(given_step, takes_pyramid), takes_pyramid, steps, weights)
+
+
+def given_step(takes_pyramid: bool) -> PackedStep:
+    """The step that calls a network in PyTorch."""
+    return PackedStep(Kind.GIVEN, 1, None, wholes(takes_pyramid))
 
 
 def refiner_plan(
@@ -101,12 +142,13 @@ def packed_step(step: plans.Step, weights: np.ndarray | None) -> PackedStep:
     """A step of the refiner as the core reads it."""
     if isinstance(step, plans.Reverse):
         return ladderflow_step(Kind.REVERSE, step.cell, backward_network())
+    if isinstance(step, plans.LastStep):  # with the layer for the confidence
+        return PackedStep(Kind.LAST_STEP, step.cell, weights, wholes(True), version=ONE_MODEL)
     settings = plans.settings_of(step)
     if isinstance(step, plans.Settle):
         planes = isinstance(step, plans.PlanarSettle)
-        return PackedStep(
-            Kind.SETTLE, step.cell, weights, settings, {WITH_PLANES: planes}, WITH_PLANES if planes else 1
-        )
+        added = {WITH_PLANES: wholes(planes)}
+        return PackedStep(Kind.SETTLE, step.cell, weights, settings, added, WITH_PLANES if planes else 1)
     planes = isinstance(step, plans.Vote) and any(one.field == plans.PLANAR for one in step.candidates)
     return PackedStep(KINDS[type(step)], step.cell, weights, settings, version=WITH_PLANES if planes else 1)
 

@@ -17,7 +17,7 @@ from av.video.reformatter import ColorRange, Colorspace
 from mdflow.data.io import write_flow, write_image
 from mdflow.inference.outputs.motion_files import MotionFiles
 from mdflow.inference.outputs.visualize import flow_to_colour, gray_image, occlusion_image, panel, typical_speed
-from mdflow.ops.directions import BothDirections, JudgedDirections
+from mdflow.ops.directions import BothDirections
 from mdflow.system.storage import new_file, whole_file, writing
 
 FRAMES_PER_SECOND = 24.0  # of a video that is made of images
@@ -158,11 +158,11 @@ class Results(ExitStack):
         ]
         self._add("figure", name, panel(rows, labels))
 
-    def write_confidence(self, name: str, both: JudgedDirections, backward: bool) -> None:
-        """Write how likely each vector is right as gray pictures, white where it is certain."""
-        self._add("confidence", name, gray_image(both.confidence1)[..., 0], as_files=True)
-        if backward:
-            self._add("confidence_backward", name, gray_image(both.confidence2)[..., 0], as_files=True)
+    def write_confidence(self, name: str, forward: np.ndarray, backward: np.ndarray | None = None) -> None:
+        """Write how likely each vector is right, (H,W) in [0,1], as gray pictures: white where it is certain."""
+        self._add("confidence", name, gray_image(forward)[..., 0], as_files=True)
+        if backward is not None:
+            self._add("confidence_backward", name, gray_image(backward)[..., 0], as_files=True)
 
     def _write_flow(self, direction: str, name: str, flow: np.ndarray) -> np.ndarray:
         if self.form:

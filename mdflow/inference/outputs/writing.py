@@ -62,8 +62,11 @@ def _predict(footage: Footage, predictor: Any, results: Any, disk: DiskUse, outp
     both, confidence = outputs.both or outputs.format == MOTION, outputs.confidence
     count, start, following = 0, 0.0, Following(predictor)
     for name, image1, image2 in tqdm(footage.pairs(), total=footage.pair_count, unit="pair", leave=False):
-        found = predictor.both(image1, image2) if both or confidence else None
-        flow = found.flow12 if found else following(image1, image2)
+        if both:
+            found = predictor.both(image1, image2)
+            flow, *sure = (found.flow12, found.confidence1, found.confidence2) if confidence else (found.flow12,)
+        else:
+            flow, *sure = predictor._with_confidence(image1, image2) if confidence else (following(image1, image2),)
         if outputs.format == GRAY and outputs.bound is None:
             require_within_bound(f"'{name}' of {footage.source}", flow, has_begun=count > 0)
         if not count:
@@ -73,7 +76,7 @@ def _predict(footage: Footage, predictor: Any, results: Any, disk: DiskUse, outp
         else:
             results.write_forward(name, flow)
         if confidence:
-            results.write_confidence(name, found, backward=both)
+            results.write_confidence(name, *sure)
         count += 1
         if count == 1:  # which also made ready what the others find
             disk.folder.require_free(_later_files(disk.folder, name, footage))

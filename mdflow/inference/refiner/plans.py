@@ -1,4 +1,6 @@
-"""The refiner's steps in each preset, and the weights of those that learn. core/src/pipeline/refiner.h takes them.
+"""The kinds of steps behind a network, which core/src/pipeline/refiner.h runs; and the refiner's plans.
+
+The refiner follows LadderFlow and other networks; ../stages.py has what a preset runs behind FastFlowNet.
 
 Stored plans name the steps by their classes: a `Vote` is a candidate fusion, and a `Settle` a learned variational step.
 Weights belong to their plan: after a change, `make refiner` makes new ones.
@@ -70,6 +72,12 @@ class PlanarSettle(Settle):
     """A learned variational step that smooths towards the motion of the local plane, in place of the camera's."""
 
 
+class Backward(NamedTuple):
+    """From here on the backward flow takes every step too. It starts from the plan's own network."""
+
+    cell: int = 4  # which the core does not read
+
+
 class Reverse(NamedTuple):
     """From here on the backward flow takes every step too. It starts from LadderFlow's flow on such cells."""
 
@@ -105,7 +113,8 @@ class LastStep(NamedTuple):
     cell: int = 8
 
 
-Step = Search | Vote | Solve | Settle | Reverse | Meet | CameraStep | Pyramid | LastStep
+StoredStep = Search | Vote | Solve | Settle | Reverse | Meet | CameraStep | Pyramid  # what a checkpoint's plan may have
+Step = StoredStep | Backward | LastStep
 
 
 def settings_of(step: Step) -> bytes:

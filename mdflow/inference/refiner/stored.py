@@ -16,10 +16,10 @@ from mdflow.inference.refiner.plans import (
     PLANS,
     CameraStep,
     Candidate,
-    LastStep,
     PlanarSettle,
     Pyramid,
     Step,
+    StoredStep,
     Vote,
     settings_of,
     weights_of,
@@ -30,7 +30,7 @@ Weights = Mapping[str, np.ndarray]
 Refiner = tuple[tuple[Step, ...], Weights]
 
 PLAN = "plan"  # its key among the places
-KINDS = {kind.__name__: kind for kind in (*get_args(Step), PlanarSettle) if kind is not LastStep}
+KINDS = {kind.__name__: kind for kind in (*get_args(StoredStep), PlanarSettle)}
 MOST_STEPS = 127  # as in core/src/model.cpp
 
 

@@ -1,5 +1,6 @@
 """What the last step learns from, and its loss. The core gives its evidence."""
 
+from collections.abc import Callable
 from typing import NamedTuple
 
 import cv2
@@ -19,6 +20,7 @@ POWER = 0.7  # of an error, so that small ones count too
 # The other candidates' errors count by this share more, and by this amount. So the refined flow wins a tie, since real
 # video has details that the synthetic scenes lack; and it keeps a faint motion, where zero would gain little.
 HANDICAP, LEAST_GAIN = 0.2, 0.15
+CONFIDENCE = 0.5  # the weight of its loss
 AGAINST_SURROUNDINGS = 6  # more weight of a pixel that moves otherwise than those around it
 
 
@@ -77,11 +79,12 @@ def example_of(review: Review, first: Grid, truth: np.ndarray, weight: np.ndarra
     return Example(evidence.half(), others, *fine.half().split([2, 2, 1]))
 
 
-def last_step_loss(step: LastStep, example: Example) -> Tensor:
+def last_step_loss(step: LastStep, example: Example, confidence: Callable[[Tensor], Tensor] | None = None) -> Tensor:
     """The logarithm of the blended flow's error, and a cross-entropy towards each cell's best candidates.
 
     By the logarithm a tenth of the error counts alike in slow and in fast video. Without the cross-entropy, a candidate
     whose share has once fallen to zero would get no gradient any more.
+    `confidence` gives a logit (1,1,h,w) of the step's features, and learns where the blended flow is right.
     """
     evidence, others, missed, truth, weight = (one.float()[None] for one in example)
     weight = weight / weight.mean().clamp(min=1e-3)
@@ -93,17 +96,30 @@ def last_step_loss(step: LastStep, example: Example) -> Tensor:
         )
         least = (errors + handicaps).amin(1, keepdim=True)
         regret = errors + handicaps - least
-    logs = step(evidence).log_softmax(1).clamp(min=-30)
+    logs = step.last(features := step.features(evidence)).log_softmax(1).clamp(min=-30)
     shares = logs.exp()
     taken = torch.cat([shares[:, :1], shares[:, 1:2] * others[:, :2] + shares[:, 2:3] * others[:, 2:]], 1)
     kept, added = enlarge(taken, FINER).split([1, 2], 1)
-    error = (
-        (weight * powered(kept * (missed + truth) + added - truth)).mean() + (shares * handicaps).sum(1).mean() + 0.2
-    )
+    miss = kept * (missed + truth) + added - truth
+    error = (weight * powered(miss)).mean() + (shares * handicaps).sum(1).mean() + 0.2
     matters = ((shares * regret).sum(1) / error).detach().clamp(max=3)
-    return error.log() - 0.1 * (matters * ((-regret / (0.05 + 0.1 * least)).softmax(1) * logs).sum(1)).mean()
+    loss = error.log() - 0.1 * (matters * ((-regret / (0.05 + 0.1 * least)).softmax(1) * logs).sum(1)).mean()
+    return loss if confidence is None else loss + CONFIDENCE * confidence_loss(confidence(features), miss, weight > 0)
+
+
+def confidence_loss(logits: Tensor, miss: Tensor, known: Tensor) -> Tensor:
+    """The cross-entropy against each cell's share of known vectors whose `miss` is below a pixel."""
+    is_right = miss.detach().square().sum(1, keepdim=True) < 1
+    right, count = (F.avg_pool2d(one.float(), FINER) for one in (is_right & known, known))
+    return F.binary_cross_entropy_with_logits(logits, right / count.clamp(min=1e-3), count)
 
 
 def powered(miss: Tensor) -> Tensor:
     """The POWER of the lengths (B,1,H,W) of vectors (B,2,H,W)."""
     return (miss[:, :1].square() + miss[:, 1:].square() + 1e-4).pow(POWER / 2)
+
+
+def rounded(weights: np.ndarray) -> np.ndarray:
+    """In half precision with a mantissa of 7 bits, which compresses better: the core's wheel stays below 5 MB."""
+    bits = weights.astype(np.float16).view(np.uint16)
+    return ((bits + 4) & 0xFFF8).view(np.float16)

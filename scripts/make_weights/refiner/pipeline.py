@@ -24,6 +24,7 @@ from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import (
     CAMERA,
     PLANAR,
+    Backward,
     CameraStep,
     LastStep,
     Meet,
@@ -90,7 +91,7 @@ class Review:
 
     def recall(self, before: np.ndarray) -> None:
         """In a film, start from the flow (2,H,W) of the pair before where that goes on and fits better."""
-        cell = min(self.flow.cell, 4)
+        cell = min(self.flow.cell, max(self.flow.cell // 2, 4))
         guess = carried(self.on(cell, Grid(before, 1)))
         gray1, gray2 = self.grays(cell)
         self.flow = Grid(better_of(gray1, gray2, self.on(cell, self.flow), guess), cell)
@@ -98,7 +99,7 @@ class Review:
     def take(self, step: Step, weights: np.ndarray | None = None) -> None:
         """One step; those that were learned need their weights."""
         assert not isinstance(step, LastStep)  # it needs the whole preset: see preset.py
-        if isinstance(step, Pyramid):  # it has acted on the first flow
+        if isinstance(step, Pyramid | Backward):  # they have acted on the first flow
             return
         if step.cell == 1 and not isinstance(step, Solve) and self.size[0] * self.size[1] > MOST_VOTERS:
             return
@@ -265,7 +266,7 @@ def pyramid_flow(
         one, two = halved(one), halved(two)
     review, finest = Review(one, two, sketch_of(one, two)), next(s.cell for s in plan if isinstance(s, Pyramid))
     for place, step in enumerate(plan):
-        if isinstance(step, Reverse):
+        if isinstance(step, Reverse | Backward):
             continue
         if step.cell < finest or not isinstance(step, Search | Vote | Settle | Solve):
             break

@@ -1,4 +1,4 @@
-"""A whole preset step by step: FastFlowNet, the refiner and the last step. It is the reference of the core."""
+"""A whole preset step by step: FastFlowNet and the preset's stages. It is the reference of the core."""
 
 from collections.abc import Sequence
 
@@ -6,15 +6,17 @@ import cv2
 import numpy as np
 import torch
 
-from mdflow.inference.core.preset import last_step_weights, refiner_of, shipped
+from mdflow.inference.core.preset import shipped, shipped_stage_weights, with_weights
 from mdflow.inference.images import image_tensor
 from mdflow.inference.presets import PRESETS, SHRINK
 from mdflow.inference.refiner.cells import Grid
-from mdflow.inference.refiner.plans import Pyramid
+from mdflow.inference.refiner.plans import Backward, CameraStep, LastStep, Meet, Pyramid, Step
+from mdflow.inference.refiner.stored import Weights
 from mdflow.inference.setup import PRESET_NETWORK
+from mdflow.inference.stages import LAST, STAGES
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import HEAD, on_cells, trend_of
-from mdflow.networks.network import FlowNetwork
+from mdflow.networks.sizes import at_size
 from scripts.make_weights.refiner.last_step import after_last_step
 from scripts.make_weights.refiner.lighting import evenly_lit
 from scripts.make_weights.refiner.pipeline import Review, count_halvings, halved, pyramid_flow
@@ -22,40 +24,71 @@ from scripts.make_weights.refiner.pipeline import Review, count_halvings, halved
 CELL, STRIDE = 8, 32  # pixels of the images that a FastFlowNet with shrink=2 is given
 
 
-def shrunk_flow(network: FlowNetwork, speed: str, image1: np.ndarray, image2: np.ndarray) -> Grid:
-    """The flow that a preset starts from, by a FastFlowNet with shrink=2."""
-    shrink, least_side, images = SHRINK[PRESETS[speed].fit], PRESETS[speed].least_side, [image1, image2]
-    while shrink > 1 and min(image1.shape[:2]) < least_side * shrink:
+def shrink_for(speed: str, size: Sequence[int]) -> int:
+    """By how much a preset shrinks frames of a size (height, width) for its network."""
+    shrink = SHRINK[PRESETS[speed].fit]
+    while shrink > 1 and min(size) < PRESETS[speed].least_side * shrink:
         shrink //= 2
+    return shrink
+
+
+def on_frames_of(size: Sequence[int], speed: str, step: Step) -> Step:
+    """A preset's step with smaller cells, where frames are so small that the network shrinks them less."""
+
+    if isinstance(step, CameraStep | Pyramid | Backward | Meet):
+        return step
+    cell = step.cell * max(shrink_for(speed, size), 2) // SHRINK[PRESETS[speed].fit]
+    return step._replace(cell=max(cell, min(step.cell, CELL if isinstance(step, LastStep) else 2)))
+
+
+def shrunk_flow(network: FastFlowNet, speed: str, image1: np.ndarray, image2: np.ndarray) -> Grid:
+    """The flow that a preset starts from."""
+    shrink, images = shrink_for(speed, image1.shape[:2]), [image1, image2]
     images = [cv2.resize(image, None, fx=2, fy=2) for image in images] if shrink == 1 else images
     for _ in range(shrink.bit_length() - 2):
         images = list(map(halved, images))
     size = np.array(images[0].shape[:2])
     (top, left), (rows, columns) = (before := -size % STRIDE // 2 // CELL), -(-size // CELL)
     margins = [*zip(CELL * before, -size % STRIDE - CELL * before, strict=True), (0, 0)]
+    alone = at_size(network, {"shrink": 2, "head": False, "coarse_passes": 0})
     with torch.no_grad():
-        flow = network.sketch(*(image_tensor(np.pad(image, margins, "edge")) for image in images))[0].numpy()
+        flow = alone.sketch(*(image_tensor(np.pad(image, margins, "edge")) for image in images))[0].numpy()
     return Grid(np.ascontiguousarray(flow[:, top : top + rows, left : left + columns]), CELL * shrink // 2)
 
 
-def before_last_step(network: FlowNetwork, speed: str, images: Sequence[np.ndarray]) -> tuple[Review, Grid]:
-    """A preset's review of two images up to its last step, and the network's flow on that step's cells."""
-    (plan, weights), lit, seen = refiner_of(speed, last=False), evenly_lit(*images), []
+class PresetRun:
+    """A preset on two images. Its `review` has the network's flow at first, and takes the stages as it is told to."""
 
-    def first_flow(image1: np.ndarray, image2: np.ndarray) -> Grid:
-        seen.append(shrunk_flow(network, speed, image1, image2))
-        return seen[0]
+    def __init__(self, network: FastFlowNet, speed: str, images: Sequence[np.ndarray], weights: Weights) -> None:
+        lit, size = evenly_lit(*images), images[0].shape[:2]
+        self.stages = [stage._replace(step=on_frames_of(size, speed, stage.step)) for stage in STAGES[speed]]
+        self.done, (plan, by_place), seen = 0, with_weights(self.stages, weights), []
+        halvings = count_halvings(plan, size)
 
-    size = lit[0].shape[:2]
-    halvings = count_halvings(plan, size)
-    review = Review(*lit, pyramid_flow(lit, first_flow, plan, weights) if halvings else first_flow(*lit))
-    review.follow(plan[:-1], weights)
-    cell = max(PRESETS[speed].last_cell, CELL << count_halvings([Pyramid()], size))
-    return review, Grid(review.on(cell, Grid(seen[0].flows, seen[0].cell << halvings)), cell)
+        def first_flow(image1: np.ndarray, image2: np.ndarray) -> Grid:
+            seen.append(shrunk_flow(network, speed, image1, image2))
+            return seen[-1]
+
+        def begun(one: np.ndarray, two: np.ndarray) -> Review:
+            start = pyramid_flow((one, two), first_flow, plan, by_place) if halvings else first_flow(one, two)
+            return Review(one, two, start)
+
+        self.review = begun(*lit)
+        self.review.back = begun(*lit[::-1]) if Backward() in plan else None
+        cell = max(plan[-1].cell, CELL << count_halvings([Pyramid()], size))
+        # The network's flow on the last step's cells.
+        self.first = Grid(self.review.on(cell, Grid(seen[0].flows, seen[0].cell << halvings)), cell)
+
+    def run_until(self, name: str, weights: Weights) -> Step:
+        """Take the stages before the first one that has the weights of this name, and return its step."""
+        while (stage := self.stages[self.done]).weights != name:
+            self.review.take(stage.step, weights[stage.weights] if stage.weights else None)
+            self.done += 1
+        return stage.step
 
 
 def behind_head(network: FastFlowNet, images: Sequence[np.ndarray]) -> tuple[Review, Grid]:
-    """As `before_last_step`, of a FastFlowNet whose head has no last step."""
+    """The review of a FastFlowNet whose head has no last step, and the network's flow on that step's cells."""
     margins = *((0, -side % network.stride) for side in images[0].shape[:2]), (0, 0)
     padded = [image_tensor(np.pad(image, margins, "edge")) for image in images]
     with torch.no_grad():
@@ -71,7 +104,8 @@ def behind_head(network: FastFlowNet, images: Sequence[np.ndarray]) -> tuple[Rev
 
 def preset_flow(speed: str, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
     """The flow (2,H,W) of a preset with the shipped weights."""
-    review, first = before_last_step(shipped(PRESET_NETWORK), speed, (image1, image2))
-    review.flow = after_last_step(review, first, last_step_weights(speed))
-    review.take(refiner_of(speed)[0][-1])
-    return review.result(given=(image1, image2))
+    weights = shipped_stage_weights()
+    run = PresetRun(shipped(PRESET_NETWORK), speed, (image1, image2), weights)
+    run.run_until(LAST, weights)
+    run.review.flow = after_last_step(run.review, run.first, weights[LAST])
+    return run.review.result(given=(image1, image2))

@@ -104,7 +104,7 @@ def panning_camera(chance: Chance, size: Size) -> list[Layer]:
 
 def faint_motion(chance: Chance, size: Size) -> list[Layer]:
     """A faint part drifts or sways before a fixed camera, or stands still in the distance while the ground passes."""
-    colours = one_of(chance, size, {surfaces.faint: 0.7, surfaces.weave: 0.18, surfaces.hues: 0.12})
+    colours = one_of(chance, size, {surfaces.faint: 0.6, surfaces.weave: 0.2, surfaces.hues: 0.2})
     if chance.odds(0.55):
         rows = np.arange(size[0]) < size[0] * chance.uniform(0.25, 0.7)
         mask = np.tile(rows[:: 1 if chance.odds(0.75) else -1, None], size[1]).astype(np.float32)
@@ -172,6 +172,38 @@ def blank_scene(chance: Chance) -> Pair:
 def faint_scene(chance: Chance) -> Pair:
     """A pair of `faint_motion`."""
     return recorded(chance, composed(faint_motion(chance, drawn_size(chance))), chance.scale(0.4, 2.5), 0.1)
+
+
+def noisy_motion(chance: Chance) -> Pair:
+    """A hand-held camera in a dim room: blank walls move with what hangs on them, under strong noise."""
+    size = drawn_size(chance)
+    room = one_of(chance, size, {surfaces.wall: 0.4, surfaces.hazy: 0.3, surfaces.skyline: 0.15, surfaces.photo: 0.15})
+    way = chance.scale(0.25, 1) * pan(chance, size)
+    layers = [ground(room, way)]
+    for _ in range(chance.count(2, 7)):
+        radii = chance.scale(15, 130) * np.exp(chance.rng.normal(0, 0.5, 2))
+        mask = outline(chance, size, chance.rng.random(2) * size[::-1], radii)
+        look = one_of(chance, size, {surfaces.photo: 0.5, surfaces.wall: 0.5})
+        layers.append(Layer(look, mask, way * np.float32(chance.scale(1, 1.4) if chance.odds(0.5) else 1)))
+    return recorded(chance, composed(layers), chance.scale(2, 20), 0.25)
+
+
+def with_streaks(chance: Chance, pair: Pair) -> Pair:
+    """The pair in a haze, and behind bright streaks that fall too fast to be seen twice, as rain does."""
+    size, images = pair.parts.shape, []
+    count, length = int(pair.parts.size * chance.scale(2e-4, 6e-3)), chance.scale(6, 50)
+    slant, haze = chance.rng.normal(0, 0.25), chance.uniform(0, 0.4)
+    for image in pair.image1, pair.image2:
+        cover = np.zeros(size, np.uint8)
+        starts = chance.rng.random((count, 2)) * size[::-1]
+        ends = starts + length * chance.rng.uniform(0.5, 1.5, (count, 1)) * chance.rng.normal(
+            (slant, 1), 0.05, (count, 2)
+        )
+        for start, end in zip(starts.astype(int).tolist(), ends.astype(int).tolist(), strict=True):
+            cv2.line(cover, start, end, chance.count(20, 160), 1, cv2.LINE_AA)
+        clear = (1 - haze) * (1 - cv2.GaussianBlur(cover, (3, 3), 0.7)[..., None] / np.float32(255))
+        images.append(np.rint(230 + clear * (image - np.float32(230))).astype(np.uint8))
+    return Pair(images[0], images[1], pair.flow12, pair.valid1, pair.parts)
 
 
 def far_clouds(chance: Chance) -> Pair:

@@ -10,6 +10,7 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.data.batches import Batch
+from mdflow.data.sample import Sample
 from mdflow.synthetic.drives.chance import Chance
 from mdflow.synthetic.drives.dashcam import Drive
 from mdflow.synthetic.drives.rendering import Part
@@ -34,6 +35,13 @@ class Pair:
     flow12: np.ndarray
     valid1: np.ndarray
     parts: np.ndarray
+
+    @classmethod
+    def of(cls, sample: Sample, weight: np.ndarray | float = 1) -> Pair:
+        """A labelled sample that is no drive, with a weight (H,W) of its pixels."""
+        assert sample.flow12 is not None  # it is labelled
+        weights = np.asarray(weight * sample.known1, np.float32)
+        return cls(sample.image1, sample.image2, sample.flow12, weights, np.zeros(weights.shape, np.uint8))
 
     def resized(self, height: int, width: int) -> Pair:
         """The pair at another size."""

@@ -1,5 +1,6 @@
 """FastFlowNet's weights for roads and for all video: the shipped ones, trained further on rendered scenes."""
 
+import math
 from collections import deque
 from collections.abc import Iterator
 from itertools import islice
@@ -15,6 +16,7 @@ from mdflow.data.sample import Sample
 from mdflow.networks.head import HEAD
 from mdflow.networks.modes import for_training
 from mdflow.networks.sizes import at_size, set_size
+from mdflow.ops.geometry import enlarge
 from mdflow.training.head import example_of, head_loss
 from scripts.make_weights.students import Stage, head
 from scripts.make_weights.students.all_video import STRIDE, all_video
@@ -23,6 +25,9 @@ from scripts.make_weights.students.drives import Drives, flow_loss
 from scripts.make_weights.students.pairs import batches
 
 LEVEL_WEIGHTS = 0.05, 0.1, 0.2, 0.5, 1.0  # from the coarsest level to the finest
+ALL_VIDEO_WEIGHTS = 0.05, 0.15, 0.4, 1.25, 0.8  # the same for all video
+WITH_FINEST = 0.4  # share of its samples that pass the finest decoder, which takes half of a step's time
+DRIVE_WEIGHT = 1.6  # of a drive among its samples: blank scenes that stand still make it forget the road
 SMALL, LARGE = (45_000, 130_000), (130_000, 330_000)  # pixels of the frames as the network sees them
 SMALL_CROP, LARGE_CROP = 90_000, 180_000
 HEAD_PIXELS = {1: (150_000, 330_000), 2: (200_000, 700_000)}  # of the frames, by the network's `shrink`
@@ -33,6 +38,15 @@ def sample_loss(network: Any, batch: Batch) -> Tensor:
     """The errors of all levels. The root keeps a fast sample from deciding a step."""
     flows = network(batch["image1"], batch["image2"])
     errors = [weight * flow_loss(flow, batch) for weight, flow in zip(LEVEL_WEIGHTS, flows, strict=False)]
+    return (torch.stack(errors).sum() + 0.5).sqrt()
+
+
+def all_video_loss(network: Any, batch: Batch, finest_decoder: bool) -> Tensor:
+    """As `sample_loss`, with or without the finest decoder. Level 3 counts most, and is judged on the finest cells."""
+    levels = islice(network.decode(*network.encode_pair(batch["image1"], batch["image2"]), None), 4 + finest_decoder)
+    flows = [flow * (network.div_flow / 2**level) for level, flow in levels]
+    flows[3] = enlarge(2 * flows[3], 2)
+    errors = [weight * flow_loss(flow, batch) for weight, flow in zip(ALL_VIDEO_WEIGHTS, flows, strict=False)]
     return (torch.stack(errors).sum() + 0.5).sqrt()
 
 
@@ -48,8 +62,16 @@ def train_all_video(network: Any, stage: Stage) -> None:
     set_size(network, {"head": False})
     network.seen_side = network.options["seen_side"] = 0
     for_shrunk_frames(network)
-    steps = all_video(stage)
-    descend(lambda: {name: sample_loss(network, one) for name, one in next(steps).items()}, [soap(network)], stage)
+    network.preprocessing = network.options["preprocessing"] = "each"
+    steps, rng = all_video(stage), np.random.default_rng([stage.seed, 4])
+
+    def losses() -> Losses:
+        samples = next(steps)
+        finest = rng.choice(list(samples), math.ceil(WITH_FINEST * len(samples)), replace=False)
+        found = {name: all_video_loss(network, one, name in finest) for name, one in samples.items()}
+        return {name: DRIVE_WEIGHT * loss if "drive" in name else loss for name, loss in found.items()}
+
+    descend(losses, [soap(network)], stage)
 
 
 def train_roads(network: Any, stage: Stage) -> None:

@@ -1,4 +1,4 @@
-"""The pairs that the last step learns from. For each guess that it may make, some of them prove the guess wrong."""
+"""The pairs that the stages behind the network learn from. For each guess, some of them prove it wrong."""
 
 from collections.abc import Callable, Iterator
 from functools import cached_property
@@ -6,26 +6,32 @@ from pathlib import Path
 
 import numpy as np
 
+from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.synthetic.drives.chance import Chance
+from scripts.make_weights.refiner.noisy_pairs import dots_in_eddies
 from scripts.make_weights.students import Stage, cutouts, head
 from scripts.make_weights.students.all_video import upright
 from scripts.make_weights.students.blank_scenes import (
     birds,
     blank_scene,
     convoy,
+    faint_scene,
     far_clouds,
     fast_camera,
     fast_things,
+    noisy_motion,
     speaker,
     sprites,
     swaying,
     waiting_car,
+    with_streaks,
 )
 from scripts.make_weights.students.drives import Drives, Pair
 
 # The kinds of pairs, and how many of each come in turn. A "general" one is a synthetic scene or real video.
-KINDS = {"general": 20, "blank": 20, "drive": 14, "waiting": 7, "clouds": 7, "speaker": 5, "birds": 4}
-KINDS |= {"fast": 7, "convoy": 4, "swaying": 5, "upright": 2, "sprites": 2, "flat": 12, "flying": 6, "swing": 3}
+KINDS = {"general": 34, "blank": 16, "drive": 22, "waiting": 6, "clouds": 7, "speaker": 6, "birds": 4}
+KINDS |= {"fast": 6, "convoy": 4, "swaying": 5, "upright": 6, "sprites": 3, "flat": 5, "flying": 1, "swing": 3}
+KINDS |= {"noisy": 6, "dots": 7, "rain": 4, "flight": 7, "faint": 24}
 LARGE = 0.2  # share of the drives that are enlarged, to 720p at most
 
 
@@ -101,10 +107,29 @@ class Makers:
 
     def general(self) -> Pair:
         """One of the head's pairs."""
-        pair, weight = self.sources.weighted()
-        assert pair.flow12 is not None  # it is labelled
-        weight = (weight * pair.known1).astype(np.float32)
-        return Pair(pair.image1, pair.image2, pair.flow12, weight, np.zeros(weight.shape, np.uint8))
+        return Pair.of(*self.sources.weighted())
+
+    def faint(self) -> Pair:
+        """Real motion of clouds, of a weave or of colour alone."""
+        return faint_scene(self.chance)
+
+    def noisy(self) -> Pair:
+        """A scene that moves under strong noise."""
+        return noisy_motion(self.chance)
+
+    def dots(self) -> Pair:
+        """Particles in eddies."""
+        return Pair.of(head.as_sample(dots_in_eddies(self.drives.rng)))
+
+    def rain(self) -> Pair:
+        """A scene behind streaks, none of which is in both frames."""
+        return with_streaks(self.chance, self.general() if self.chance.odds(0.5) else noisy_motion(self.chance))
+
+    def flight(self) -> Pair:
+        """A camera that flies through a scene, by up to 250 pixels a frame."""
+        scenes = Synthetic(1, (360, 640), (24, 250), int(self.drives.rng.integers(2**31)), camera=0.8, hard=0.3)
+        scenes.bank = self.drives.bank
+        return Pair.of(scenes[0])
 
 
 def scenes(stage: Stage, folder: Path, count: int) -> Iterator[Pair]:

@@ -25,7 +25,7 @@ from scripts.make_weights.students.pairs import batches
 CPU = torch.device("cpu")
 PLAIN = 0.25  # share of the video's samples that are not augmented
 GAPS = 1, 1, 2, 3, 5  # frames between the two of a pair
-REUSE = 4  # samples for each pair that is labelled
+REUSE = 10  # samples for each pair that is labelled
 
 
 def labelled_pairs(stage: Stage, rng: np.random.Generator) -> Iterator[Sample]:

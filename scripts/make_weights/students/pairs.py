@@ -18,7 +18,7 @@ from mdflow.training.devices import to_device
 from scripts.make_weights.featureless import WithFeatureless
 from scripts.make_weights.students import Stage
 
-REUSE = 4  # times that a synthetic scene is seen on average: making one takes half as long as a step
+REUSE = 10  # times that a synthetic scene is seen on average: making one takes half as long as a step
 PARTS = ("image1", "image2", "flow12", "valid1")
 
 

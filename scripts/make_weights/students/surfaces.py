@@ -19,9 +19,9 @@ def photo(chance: Chance, size: Size) -> np.ndarray:
 
 
 def wall(chance: Chance, size: Size) -> np.ndarray:
-    """One colour, under light that may be uneven."""
+    """One colour, which is mostly pale, under light that may be uneven."""
     light = 1 + chance.scale(0.005, 0.12) * chance.odds(0.75) * chance.noise(size, size[0] / 2.5, size[1] / 2.5)
-    return shaded(chance.colour(15, 245, 0.08), light)
+    return shaded(chance.colour(15, 245, 0.6 if chance.odds(0.25) else 0.08), light)
 
 
 def faint(chance: Chance, size: Size) -> np.ndarray:

@@ -11,6 +11,7 @@ from mdflow.errors import InputError
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.refiner.cells import Grid, grid_of
 from mdflow.inference.refiner.plans import PLANS
+from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.kernels.core_library import has_core
 from mdflow.kernels.native import without_kernels
 from mdflow.ops.padding import FITS
@@ -104,12 +105,11 @@ def test_what_is_given_wins_over_the_speed():
     assert Predictor(load("dis"), review=True).review == "best"
 
 
-def test_without_kernels_a_speed_refines():
+def test_without_kernels_a_speed_is_the_network_and_its_head():
     made_before = Predictor(speed="balanced")
     with without_kernels():
-        refined = Predictor(speed="balanced", review=False)(*crossing(6))
-        assert np.array_equal(Predictor(speed="balanced")(*crossing(6)), refined)
-        same_network = Predictor(made_before.network, "half", speed="balanced", review=False)
-        assert np.array_equal(made_before(*crossing(6)), same_network(*crossing(6)))
+        alone = Predictor(checkpoint=PRESET_NETWORK)(*crossing(6))
+        for predict in made_before, Predictor(speed="balanced"), Predictor(speed="balanced", review=False):
+            assert np.array_equal(predict(*crossing(6)), alone)
         with pytest.raises(InputError, match="needs mdflow's kernels"):
             Predictor(speed="fast", review=True)

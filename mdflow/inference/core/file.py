@@ -7,12 +7,17 @@ from typing import Any
 import numpy as np
 
 from mdflow.data.decoding.arrays import rgb_arrays
-from mdflow.deployment.runtime import ExportedNetwork
 from mdflow.errors import InputError
 from mdflow.inference.core.plan import binning_in
+from mdflow.inference.exported import ExportedNetwork
 from mdflow.kernels import core_library
 from mdflow.kernels.building import PRESETS
-from mdflow.ops.directions import BothDirections, JudgedDirections
+from mdflow.ops.directions import BOTH_WAYS, CONFIDENCES, JudgedDirections
+
+
+def is_core_file(checkpoint: Path | str | None) -> bool:
+    """Whether a checkpoint is named as a .mdflow file."""
+    return Path(checkpoint or "").suffix.lower() == ".mdflow"
 
 
 class CoreFile(ExportedNetwork):
@@ -45,6 +50,8 @@ class ShippedPreset(CoreFile):
     def both(self, image1: Any, image2: Any) -> JudgedDirections:
         """As mdflow.Predictor.both of two arrays, in one call of the core."""
         frames = rgb_arrays(image1, image2)
-        wanted = ["flow", "backward_flow", "occlusion", "backward_occlusion"]
-        flow12, flow21, hidden1, hidden2 = self._compute(frames, wanted)
-        return JudgedDirections.of(BothDirections(flow12, flow21, hidden1 == 0, hidden2 == 0), *frames)
+        return JudgedDirections.of_core(self._compute(frames, BOTH_WAYS + CONFIDENCES), *frames)
+
+    def _with_confidence(self, image1: Any, image2: Any) -> Sequence[np.ndarray]:
+        """The flow of two arrays and its confidence, without a backward flow."""
+        return self._compute(rgb_arrays(image1, image2), ["flow", "confidence"])

@@ -1,0 +1,207 @@
+"""Train what follows the default's FastFlowNet: the candidate fusion, the head, and the last step with the confidence.
+
+python -m scripts.make_weights.train_stages FOLDER --network FILE --videos CLIP... [--minutes FUSION HEAD LAST]
+
+Each learns from what the stages before it make of a pair, and goes on from its shipped weights. FOLDER gets
+fastflownet.safetensors and stages.safetensors, to be copied to mdflow/inference/weights/. It keeps the scenes and what
+was learned, so after a stop give 0 minutes to the stages that are done.
+"""
+
+import argparse
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import NamedTuple, cast
+
+import cv2
+import numpy as np
+import torch
+from safetensors.numpy import load_file, save
+from torch import Tensor
+from torch.utils.data import default_collate
+
+from mdflow.data.augment.head_crops import Example, crop_of
+from mdflow.inference.core.preset import CONFIDENCE, stage_weights
+from mdflow.inference.refiner.cells import Grid
+from mdflow.inference.refiner.plans import Step, Vote
+from mdflow.inference.refiner.stored import Weights
+from mdflow.inference.setup import PRESET_NETWORK, PRESET_STAGES
+from mdflow.inference.stages import FUSION, LAST
+from mdflow.networks.checkpoint import save_network
+from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.head import HEAD, STEPS, TREND_CELL, TREND_CELLS, Head
+from mdflow.networks.last_step import WIDTHS, LastStep, Layer
+from mdflow.networks.mixing import mixed_weights
+from mdflow.system.memory import keep_pages
+from mdflow.system.storage import write_whole
+from mdflow.training.devices import to_device
+from mdflow.training.head import head_loss
+from scripts.make_weights import video_textures
+from scripts.make_weights.refiner import last_step, train
+from scripts.make_weights.refiner.grids import shrunk
+from scripts.make_weights.refiner.preset import CELL, PresetRun
+from scripts.make_weights.students import Stage
+from scripts.make_weights.students.descent import Losses, descend, soap
+from scripts.make_weights.students.drives import Pair
+from scripts.make_weights.students.head import mirrored
+from scripts.make_weights.students.last_step_scenes import scenes
+from teachers import load
+
+SHARES = {"balanced": 0.66, "fast": 0.22, "fastest": 0.12}  # of the pairs
+CONFIDENCES = 3  # logits: for the last step's cells of 8, of 16 and of 32 pixels; as in core/src/network.h
+NEW_FUSION = 0.6  # the share of the trained weights in the fusion that is kept
+CROPS, PAIRS = 3, 4  # of a batch for the head, and for the last step
+
+
+class Lesson(NamedTuple):
+    """A preset under way on a pair, with the true flow (H,W,2) and each pixel's weight (H,W) in half precision."""
+
+    run: PresetRun
+    truth: np.ndarray
+    weight: np.ndarray
+
+
+def lesson_of(pair: Pair, network: FastFlowNet, weights: Weights, rng: np.random.Generator) -> Lesson:
+    """The network's flow of a pair, in one of the presets."""
+    speed = str(rng.choice(list(SHARES), p=list(SHARES.values())))
+    run = PresetRun(network, speed, (pair.image1, pair.image2), weights)
+    truth = np.where(pair.valid1[..., None] > 0, pair.flow12, 0)
+    return Lesson(run, truth.astype(np.float16), pair.valid1.astype(np.float16))
+
+
+def brought_to(name: str, lessons: Sequence[Lesson], weights: Weights) -> Iterator[tuple[Lesson, Step]]:
+    """Each lesson just before the first stage that has the weights of this name, and that stage's step."""
+    for lesson in lessons:
+        yield lesson, lesson.run.run_until(name, weights)
+        lesson.run.review.forget_images()
+
+
+def train_fusion(lessons: Sequence[Lesson], weights: Weights, stage: Stage) -> np.ndarray:
+    """A mix of the fusion's new and old weights. The new ones alone take very small things for their background."""
+    rng, parts = np.random.default_rng(stage.seed), []
+    for (run, truth, weight), vote in brought_to(FUSION, lessons, weights):
+        assert isinstance(vote, Vote)
+        parts.append(train.examples_of(train.Lesson(run.review, truth.transpose(2, 0, 1), weight > 0), vote, 400, rng))
+    evidence, errors, counts = (torch.cat(column) for column in zip(*parts, strict=True))
+    scorer = train.Scorer(evidence[:: len(evidence) // 10_000 + 1].float(), cast(Vote, vote).hidden)
+    scorer.unpack(weights[FUSION])
+
+    def losses() -> Losses:
+        batch = torch.randint(len(evidence), (2 * train.BATCH,))
+        return {FUSION: train.fusion_loss(scorer, evidence[batch], errors[batch], counts[batch]).mean()}
+
+    descend(losses, [soap(scorer)], stage)
+    return np.asarray(NEW_FUSION * scorer.packed() + (1 - NEW_FUSION) * weights[FUSION])
+
+
+def head_example(lesson: Lesson, step: Step) -> Example:
+    """A pair before the head's first step, shrunk until that step's cells have 8 pixels, as they have in the head."""
+    review, times = lesson.run.review, step.cell // STEPS[0].cell
+    images = [image[..., :3] for image in review.pixels(2 * times)]
+    rows, columns = (side // STEPS[0].cell for side in images[0].shape[:2])
+    flow, coarse = (review.on(cell, review.flow) for cell in (step.cell, times * TREND_CELL))
+    blurred = np.stack([cv2.blur(one, (TREND_CELLS,) * 2, borderType=cv2.BORDER_REPLICATE) for one in coarse])
+    start = np.concatenate([flow, review.on(step.cell, Grid(blurred, times * TREND_CELL))])[:, :rows, :columns]
+    truth, weight = (one.astype(np.float32) for one in (lesson.truth, lesson.weight))
+    known = shrunk((weight > 0).astype(np.float32), times) == 1
+    maps = (
+        (shrunk(truth, times) / times).astype(np.float16),
+        (known * shrunk(weight, times)).astype(np.float16)[..., None],
+    )
+    cut = (one[: rows * STEPS[0].cell, : columns * STEPS[0].cell] for one in (*maps, *images))
+    return Example(start.transpose(1, 2, 0).copy(), *(one.copy() for one in cut))
+
+
+def train_head(head: Head, lessons: Sequence[Lesson], weights: Weights, stage: Stage) -> None:
+    """Train the head's variational steps together, on crops, and keep the mean of their new and old weights.
+
+    The new ones alone have learned from still scenes to take faint motion for none.
+    """
+    old = {name: one.clone() for name, one in head.steps.state_dict().items()}
+    found = brought_to("head/0", lessons, weights)
+    examples = [head_example(lesson, step) for lesson, step in found]
+    rng = np.random.default_rng(stage.seed)
+
+    def losses() -> Losses:
+        crops = [mirrored(crop_of(examples[index], rng), rng) for index in rng.integers(len(examples), size=CROPS)]
+        batch = to_device(default_collate(crops), torch.device("cpu"))
+        return {HEAD: head_loss(head, {name: one.float() for name, one in batch.items()})}
+
+    descend(losses, [soap(head.steps)], stage)
+    head.steps.load_state_dict(mixed_weights(head.steps.state_dict(), old, 0.5))
+    head.half().float().requires_grad_(False)
+
+
+def train_last_step(step: LastStep, lessons: Sequence[Lesson], weights: Weights, stage: Stage) -> np.ndarray:
+    """Train the last step, and return the weights of its layer for the confidence."""
+    examples = [
+        (last_step.example_of(run.review, run.first, truth, weight), min(run.first.cell // (2 * CELL), CONFIDENCES - 1))
+        for (run, truth, weight), _ in brought_to(LAST, lessons, weights)
+    ]
+    rng, layer = np.random.default_rng(stage.seed), Layer(WIDTHS[0], CONFIDENCES, slope=1)
+    torch.nn.utils.vector_to_parameters(torch.tensor(weights[CONFIDENCE]).float(), layer.parameters())
+
+    def loss_of(example: last_step.Example, logit: int) -> Tensor:
+        example = example.mirrored() if rng.random() < 0.5 else example
+        return last_step.last_step_loss(step, example, lambda features: layer(features)[:, logit, None])
+
+    def losses() -> Losses:
+        batch = (examples[index] for index in rng.integers(len(examples), size=PAIRS))
+        return {LAST: torch.stack([loss_of(*one) for one in batch]).mean()}
+
+    descend(losses, [soap(step, layer)], stage)
+    step.unpack(last_step.rounded(step.packed())).requires_grad_(False)
+    return torch.cat([one.detach().flatten() for one in layer.parameters()]).half().numpy()
+
+
+def main(words: Sequence[str] | None = None) -> None:
+    """Write the weights."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("folder", type=Path)
+    parser.add_argument("--network", type=Path, required=True, metavar="FILE", help="a FastFlowNet for shrunk frames")
+    parser.add_argument("--videos", type=Path, nargs="+", required=True, metavar="CLIP", help="none may be a drive")
+    parser.add_argument("--pairs", type=int, default=1584, help="each takes 4 MB of disk and 8 MB of memory")
+    parser.add_argument("--minutes", type=float, nargs=3, default=(2, 14, 7), help="of processor time for each stage")
+    parser.add_argument("--seed", type=int, default=31)
+    arguments = parser.parse_args(words)
+    folder, (fusion_minutes, head_minutes, last_minutes) = arguments.folder, arguments.minutes
+    if not (folder / "textures").exists():
+        video_textures.main([str(folder / "textures"), *map(str, arguments.videos)])
+    model_file, stages_file = folder / PRESET_NETWORK.name, folder / PRESET_STAGES.name
+    head = cast(Head, load("fastflownet", model_file if model_file.exists() else PRESET_NETWORK).get_submodule(HEAD))
+    network = cast(FastFlowNet, load("fastflownet", arguments.network, head=False, coarse_passes=None))
+    stored, last = load_file(stages_file if stages_file.exists() else PRESET_STAGES), cast(LastStep, head.last())
+    network._set_head(True, head)
+    network.options["head"] = True
+
+    def weights() -> Weights:
+        return stage_weights(head, stored[FUSION], last.packed()) | {CONFIDENCE: stored[CONFIDENCE]}
+
+    def stage(minutes: float) -> Stage:
+        return sources.model_copy(update={"minutes": minutes, "learning_rate": 1.5e-3, "decay": 0.9})
+
+    def write() -> None:
+        save_network(model_file, network, half=True)
+        write_whole(stages_file, save(stored))
+
+    # Its drives have other numbers than nearly all of those that the network has learned from.
+    sources = Stage(textures=folder / "textures", drives=folder / "drives", known=8000, seed=arguments.seed)
+    sources = sources.model_copy(update={"videos": arguments.videos})
+    torch.manual_seed(arguments.seed)
+    rng, first = np.random.default_rng(arguments.seed), weights()
+    lessons = [lesson_of(pair, network, first, rng) for pair in scenes(sources, folder / "scenes", arguments.pairs)]
+    if fusion_minutes:
+        stored[FUSION] = train_fusion(lessons, weights(), stage(fusion_minutes))
+        write()
+    if head_minutes:
+        train_head(head, lessons, weights(), stage(head_minutes))
+        write()
+    if last_minutes:
+        stored[CONFIDENCE] = train_last_step(last, lessons, weights(), stage(last_minutes))
+    write()
+    print(f"Wrote {model_file} and {stages_file}.")
+
+
+if __name__ == "__main__":
+    keep_pages()
+    torch.set_flush_denormal(True)  # the shares of hopeless candidates would slow every step
+    main()
