@@ -24,6 +24,7 @@ from zipfile import ZipFile
 ROOT = Path(__file__).resolve().parents[1]
 CLIP = ROOT / "data" / "room.mp4"
 NO_COMPILER = {"CXX": "no-compiler"}
+ALL_STAGES = "a search, candidate fusion"  # what `predict` says only where the core runs
 LARGEST_CORE = 5_000_000  # bytes of its wheel
 LATEST_PYTHON = "python3.15"
 
@@ -37,8 +38,8 @@ def main() -> None:
         run([sys.executable, "-c", f"from setuptools import build_meta; build_meta.build_sdist({folder!r})"], ROOT)
         (wheel,), (sdist,) = Path(folder).glob("*-py3-none-linux_x86_64.whl"), Path(folder).glob("*.tar.gz")
         assert len([name for name in ZipFile(wheel).namelist() if "/prebuilt/" in name]) == 6, "libraries are missing"
-        check(Path(folder) / "from_wheel", str(wheel), {"HOME": folder} | NO_COMPILER, "the last step")
-        check(Path(folder) / "from_sdist", str(sdist), {}, "the last step")
+        check(Path(folder) / "from_wheel", str(wheel), {"HOME": folder} | NO_COMPILER, ALL_STAGES)
+        check(Path(folder) / "from_sdist", str(sdist), {}, ALL_STAGES)
         check(Path(folder) / "from_git", f"git+file://{ROOT}", NO_COMPILER, "runs without its refiner")
         check_newest(Path(folder) / "newest", wheel)
         check_core(Path(folder) / "core", [sys.executable, latest])
