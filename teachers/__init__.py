@@ -8,9 +8,18 @@ from mdflow.config import ROADS, SHIPPED
 from mdflow.errors import InputError, hint
 from mdflow.migrations.weights import all_options
 from mdflow.networks import NETWORKS, create, options_of
-from mdflow.networks.checkpoint import described_in, has_head, load_weights, read_network, restore, says_fine_tuned
+from mdflow.networks.checkpoint import (
+    described_in,
+    has_head,
+    load_weights,
+    metadata_of,
+    read_network,
+    restore,
+    says_fine_tuned,
+)
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import is_code, refuse_own
+from mdflow.networks.trained_for import TrainedFor
 from mdflow.system.pickled import read_states
 from mdflow.system.values import named
 from teachers import from_ptlflow, from_raft, from_torchvision, imported, origin, published_weights
@@ -65,6 +74,8 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     is_trained = says_fine_tuned(Path(checkpoint)) if checkpoint else has_shipped(name)
     network._fine_tuned = is_published or knows_roads or is_trained
     network.knows_roads = knows_roads
+    if checkpoint and not options:  # with other options it is not the network that was validated
+        network._trained_for = TrainedFor.of(metadata_of(Path(checkpoint)))
     return network.eval()
 
 

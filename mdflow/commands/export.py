@@ -96,8 +96,9 @@ def run(arguments: argparse.Namespace) -> None:
     if not (arguments.speed or arguments.network or arguments.checkpoint or arguments.option):
         arguments.speed = DEFAULT
     with own_file(arguments.out, arguments.overwrite, inputs_of(arguments, "out")):
-        is_preset = arguments.speed and arguments.out.suffix == ".mdflow"
-        (_export_preset if is_preset else _export_network)(arguments)
+        setup = _setup_of(arguments)
+        is_preset = setup.speed and arguments.out.suffix == ".mdflow"
+        (_export_preset if is_preset else _export_network)(arguments, setup)
 
 
 def _setup_of(arguments: argparse.Namespace) -> Setup:
@@ -107,15 +108,14 @@ def _setup_of(arguments: argparse.Namespace) -> Setup:
     return resolve(arguments.speed, name or None, checkpoint, dict(map(parse_option, arguments.option)), for_core=True)
 
 
-def _export_network(arguments: argparse.Namespace) -> None:
-    setup = _setup_of(arguments)
+def _export_network(arguments: argparse.Namespace, setup: Setup) -> None:
     name, network = setup.network, network_of_setup(setup)
     if setup.speed and not setup.preset_scale:
         raise InputError(
             f"In ONNX a preset is a FastFlowNet with its head and no --option, not this {name}; export the preset to a "
             ".mdflow file, or leave out --speed."
         )
-    if setup.speed:
+    if setup.speed and not setup.trained_for:  # else the file has the scale for its video's frames
         network = at_shrink(network, SHRINK[PRESETS[setup.speed].fit])
     if not arguments.camera_step:
         network = without_camera_step(network)
@@ -159,10 +159,10 @@ def _export_network(arguments: argparse.Namespace) -> None:
         print("It has no coarse pass; to find fast pans from 720p on, export it with --option coarse_passes=1.")
 
 
-def _export_preset(arguments: argparse.Namespace) -> None:
+def _export_preset(arguments: argparse.Namespace, setup: Setup) -> None:
     """Write a preset with the default's weights or with given ones, if the core accepts them."""
     _refuse_onnx_flags(arguments)
-    speed, out, setup = arguments.speed, arguments.out, _setup_of(arguments)
+    speed, out = str(setup.speed), arguments.out
     name, checkpoint = setup.network, setup.weights
     found = exported_preset(network_of_setup(setup), replace(setup, camera_step=arguments.camera_step))
     if isinstance(found, str):

@@ -225,8 +225,8 @@ def choose_predictor(arguments: argparse.Namespace) -> Predictor | ExportedNetwo
         print(say_speed(speed, setup), flush=True)
         return ShippedPreset(speed, setup.background, setup.camera_step)
     predictor = predictor_of(setup, open_setup(setup), arguments.device)
-    if speed and not isinstance(predictor, ExportedNetwork):
-        print(say_speed(speed, predictor._setup), flush=True)
+    if setup.speed and not isinstance(predictor, ExportedNetwork):
+        print(say_speed(setup.speed, predictor._setup), flush=True)
         if is_run(arguments.checkpoint):
             print(f"Its weights are {setup.weights}.", flush=True)
     announce(predictor)

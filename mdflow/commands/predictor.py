@@ -124,7 +124,9 @@ def open_network(name: str, checkpoint: str | None, options: list[str]) -> FlowN
 
 def open_weights(name: str, checkpoint: str | None, options: list[str]) -> FlowNetwork:
     """As open_network, for verbs that make something of the weights; InputError for an ONNX file."""
-    return network_of_setup(resolve(None, name, checkpoint, dict(map(parse_option, options))))
+    network = network_of_setup(resolve(None, name, checkpoint, dict(map(parse_option, options))))
+    network._trained_for = None  # what is made of the weights has no stages of a preset
+    return network
 
 
 def open_setup(setup: Setup) -> FlowNetwork | ExportedNetwork:

@@ -23,7 +23,7 @@ from mdflow.inference.predictor import Predictor, image_tensor
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.quantized import RoundedConvolution
-from mdflow.networks.sizes import size_of
+from mdflow.networks.sizes import in_preset, size_of
 from mdflow.ops.padding import Size
 from mdflow.system.storage import write_whole
 
@@ -205,7 +205,7 @@ def compare(network: FlowNetwork, path: Path, samples: Iterable[Sample]) -> Diff
 @unwatched()
 def difference_on(network: FlowNetwork, exported: Callable[..., np.ndarray], samples: Iterable[Sample]) -> Difference:
     """How far exported(image1, image2) is from the network's flow in PyTorch."""
-    predictor = Predictor(network)
+    predictor = Predictor(in_preset(network, None))
     distances, largest_flow = [], 0.0
     for sample in samples:
         pair = image_tensor(sample.image1), image_tensor(sample.image2)  # arrays might go to the core

@@ -70,7 +70,7 @@ class Predictor:
         device: where the network is moved to; by default it stays. On a GPU a preset is FastFlowNet and its head alone.
         precision: "float32", or "bfloat16" for the convolutions, which pays only on a GPU or with AMX.
         speed: the preset, "fastest", "fast", "balanced" or "best". It settles what the other arguments leave open.
-            Without a network or a checkpoint it is "balanced".
+            Without a network or a checkpoint it is "balanced". A result of `distill` has its own.
         refine: add a plain variational refinement; 2 does more. In a preset, False or a number replaces the refiner.
         review: add the refiner, or leave it out. A preset has it behind LadderFlow, and behind FastFlowNet its stages.
         checkpoint: a file of weights, such as a result of `distill`; with a preset also a folder of `mdflow adapt`. A
@@ -319,7 +319,8 @@ class Predictor:
         takes_pyramid = (self._setup.own_network or name_of(self._running) == "ladderflow") and fit.by_area
         speed, camera_step = self.review, self._setup.camera_step
         if self._setup.stages:
-            plan = given_model_plan(self._running, takes_pyramid, stages_of(speed, camera_step, refine=self.refine))
+            stages = stages_of(speed, camera_step, refine=self.refine, fusion=self._setup.fusion)
+            plan = given_model_plan(self._running, takes_pyramid, stages)
         else:
             plan = given_plan(takes_pyramid, *plan_of(speed, self.network, camera_step))
         return self._core(plan, images, wanted, before, self._first_flows() if len(wanted) > 1 else self.first_flow)

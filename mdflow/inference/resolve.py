@@ -19,6 +19,8 @@ from mdflow.system.values import named
 if TYPE_CHECKING:
     from torch.nn import Module
 
+    from mdflow.networks.trained_for import TrainedFor
+
 LIGHT_NETWORKS = ("fastflownet", "ladderflow")  # those behind which the refiner was trained
 PLAIN_NETWORK = "fastflownet"  # where neither a preset nor the weights name one
 
@@ -52,6 +54,9 @@ def resolve(
         checkpoint = None if str(checkpoint) == SHIPPED and not Path(SHIPPED).exists() else checkpoint
     if network is None and checkpoint is None and not options:
         speed = speed or DEFAULT
+    trained_for = preset_of(checkpoint if network is None or isinstance(network, str) else network)
+    if trained_for and not (speed or options or size) and fit in (None, "pad"):
+        speed = trained_for.speed
     if speed and speed not in PRESETS:
         raise InputError(f"Unknown preset '{speed}'; choose from {', '.join(PRESETS)}.")
     chosen = PRESETS[speed] if speed else Preset("pad")
@@ -81,6 +86,8 @@ def resolve(
         refiner=refiner,
         own_refiner=refiner in adapted,
         stages=stages,
+        trained_for=bool(trained_for and trained_for.speed == speed),
+        fusion=not trained_for or trained_for.speed != speed or trained_for.fusion,
         preset_scale=preset_scale,
         refine=int(refine),
         background=background,
@@ -97,6 +104,18 @@ def resolve(
 def speed_for(speed: str | None, checkpoint: Path | str | None, usual: str) -> str | None:
     """The preset that was asked for, else the `usual` one; but a network's own weights run as they were trained."""
     return speed or (usual if checkpoint is None or is_run(checkpoint) or refiners_in(checkpoint) else None)
+
+
+def preset_of(weights: Module | Path | str | None) -> TrainedFor | None:
+    """The preset that a module or a file of weights was trained for, if it was."""
+    if not isinstance(weights, Path | str):
+        return getattr(weights, "_trained_for", None)
+    if not is_safetensors(weights):
+        return None
+    from mdflow.networks.checkpoint import read_file
+    from mdflow.networks.trained_for import TrainedFor
+
+    return TrainedFor.of(read_file(Path(weights))[0])
 
 
 def name_of(network: str | Module) -> str:

@@ -36,6 +36,8 @@ class Setup:
     binning: int = 1  # of the network; only a predictor's setup has it, since the weights must be open
     camera_step: bool = True  # whether a refiner or a head that has the step takes it
     stages: bool = False  # whether a preset's stages stand for the refiner, as they do behind a FastFlowNet
+    fusion: bool = True  # whether those stages have the candidate fusion
+    trained_for: bool = False  # whether the weights were trained for this preset
     preset_scale: bool = False  # whether the preset alone says at which scale that FastFlowNet runs
     own_network: bool = False  # whether the weights are the default's
     built_in: bool = False  # a preset just as the core has it
@@ -55,9 +57,9 @@ class Setup:
         network = f"{self.network}={self.weights}" if self.weights else self.network
         options = " and ".join(f"{name}={value}" for name, value in self.options)
         parts = [f"{network} with {options}" if options else network]
-        if self.binning > 1 and self.fit in SHRUNK_TO:
+        if self.unused_binning():
             parts.append(f"without its binning of {self.binning}")
-        elif self.binning > 1 and "binning" not in dict(self.options):
+        elif self.binning > 1 and not self.preset_scale and "binning" not in dict(self.options):
             parts.append(f"with a binning of {self.binning}")
         if self.size:
             parts.append(f"on frames resized to {self.size[0]}x{self.size[1]}")
@@ -66,7 +68,7 @@ class Setup:
         parts += [f"in {self.precision}"] if self.precision != "float32" else []
         parts += ["compiled"] if self.compile else []
         if self.refiner and self.stages:
-            parts.append("then a search, candidate fusion and the refinement head")
+            parts.append(f"then {'a search, candidate fusion and ' * self.fusion}the refinement head")
         elif self.refiner:
             plan = "" if self.refiner == self.speed else f" of {self.refiner}"
             parts.append(f"then the refiner{plan}{' as adapted' if self.own_refiner else ''}")
@@ -77,7 +79,7 @@ class Setup:
 
     def unused_binning(self) -> str | None:
         """The warning that the fit shrinks the frames in place of the network's binning, if it does."""
-        if self.binning == 1 or self.fit not in SHRUNK_TO:
+        if self.binning == 1 or self.fit not in SHRUNK_TO or (self.trained_for and self.preset_scale):
             return None
         who = f"preset '{self.speed}'" if self.speed else f"fit '{self.fit}'"
         remedy = f"leave out the {'preset' if self.speed else 'fit'}"

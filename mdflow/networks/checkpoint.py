@@ -36,6 +36,8 @@ def save_network(path: Path, network: FlowNetwork, half: bool = False) -> None:
     """
     state = tensors_of(network, half)
     metadata = network.description() | (_FINE_TUNED if getattr(network, "_fine_tuned", False) else {})
+    if trained_for := getattr(network, "_trained_for", None):
+        metadata |= trained_for.metadata()
     # A head lies in the metadata, so that the file's tensors are those of the published architecture.
     if head := {key: state.pop(key) for key in _head_keys(network, state)}:
         metadata |= {"head": base64.b64encode(save(head)).decode(), "head_sha256": digest(head)}
@@ -71,12 +73,17 @@ def tensors_of(network: FlowNetwork, half: bool = False) -> dict[str, Tensor]:
     return state
 
 
+def metadata_of(path: Path) -> dict[str, str]:
+    """The metadata of a file that could be loaded; empty unless it is a .safetensors file."""
+    if path.suffix != ".safetensors" or not path.is_file():
+        return {}
+    with utf8_name(path) as name, safe_open(name, framework="pt") as file:
+        return file.metadata() or {}
+
+
 def says_fine_tuned(path: Path) -> bool:
     """Whether a file that could be loaded was written of a network that is `_fine_tuned`."""
-    if path.suffix != ".safetensors" or not path.is_file():
-        return False
-    with utf8_name(path) as name, safe_open(name, framework="pt") as file:
-        return _FINE_TUNED.items() <= (file.metadata() or {}).items()
+    return _FINE_TUNED.items() <= metadata_of(path).items()
 
 
 def load_network(path: Path, **options: object) -> FlowNetwork:

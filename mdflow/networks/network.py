@@ -13,6 +13,7 @@ from mdflow.errors import InputError
 from mdflow.networks.calling import called
 from mdflow.networks.modes import MEANT
 from mdflow.networks.scale import Scale
+from mdflow.networks.trained_for import TrainedFor
 from mdflow.ops.layout import in_fast_layout
 
 Features = list[Tensor]
@@ -47,6 +48,7 @@ class FlowNetwork(nn.Module, ABC):
     _trained_on: tuple[str, ...] = ()
     # Whether its weights are shipped or published ones, or were fine-tuned from well-trained ones. Its file says so.
     _fine_tuned = False
+    _trained_for: TrainedFor | None = None  # the preset in which a Predictor runs it unasked. Its file says so.
     _needs_float32 = False  # whether it computes in float32 even if it was cast, as by .half()
     _matches_all_pairs = False  # whether its costs compare all cells of the first maps that `encode` gives
 

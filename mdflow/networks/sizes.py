@@ -11,6 +11,7 @@ from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.one_decoder import has_one_decoder
 from mdflow.networks.scale import FULL
+from mdflow.networks.trained_for import TrainedFor
 
 Size = Mapping[str, int]  # values of these options:
 OPTIONS = "shrink", "fine_iterations", "head"
@@ -90,7 +91,8 @@ def set_size(network: FlowNetwork, size: Size) -> None:
 
 
 def keep_size(network: FlowNetwork) -> None:
-    """Stop a FastFlowNet's size from following the frames, since a training chooses one size and learns at it."""
+    """Stop a FastFlowNet's size from following the frames or a preset: a training chooses one and learns at it."""
+    network._trained_for = None
     if size_of(network) and cast(FastFlowNet, network).seen_side:
         set_size(network, {"seen_side": 0})
 
@@ -103,12 +105,20 @@ def at_size(network: FlowNetwork, size: Size) -> FlowNetwork:
     return other
 
 
+def in_preset(network: FlowNetwork, trained_for: TrainedFor | None) -> FlowNetwork:
+    """The network as a Predictor runs it in a preset, or without any. Both share their weights."""
+    if getattr(network, "_trained_for", None) == trained_for:
+        return network
+    (other := copy.copy(network))._trained_for = trained_for
+    return other
+
+
 def for_shrunk_frames(network: FlowNetwork, shrunk: bool = True) -> FlowNetwork:
     """The network for frames that are smaller than its video's, if they are `shrunk`. Both share their weights.
 
     Its `shrink` and `binning` were chosen for the video's own frames, and would shrink these a second time.
     """
-    return at_size(network, FULL._asdict()) if shrunk else network
+    return at_size(in_preset(network, None), FULL._asdict()) if shrunk else network
 
 
 def at_shrink(network: FlowNetwork, factor: int) -> FlowNetwork:

@@ -58,7 +58,7 @@ def exported_preset(network: Any, setup: Setup) -> Plan | str:
         return "a preset with a fit, a size or options of its own"
     if part := changed_part(network):
         return f"{part}, which is quantised or otherwise changed"
-    return model_plan(network, speed, stages_of(speed, setup.camera_step, refine=setup.refine))
+    return model_plan(network, speed, stages_of(speed, setup.camera_step, refine=setup.refine, fusion=setup.fusion))
 
 
 def exported_plan(

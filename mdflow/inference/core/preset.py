@@ -71,9 +71,11 @@ def with_weights(stages: Sequence[Stage], weights: Weights) -> Refiner:
     return tuple(step for step, _ in stages), by_place
 
 
-def stages_of(speed: str, camera_step: bool = True, last: bool = True, refine: int = 0) -> list[Stage]:
-    """A preset's stages with or without the camera step and the `last` step, and a plain step of `refine` points."""
-    left_out = (plans.CameraStep,) * (not camera_step) + (plans.LastStep,) * (not last)
+def stages_of(
+    speed: str, camera_step: bool = True, last: bool = True, refine: int = 0, fusion: bool = True
+) -> list[Stage]:
+    """A preset's stages, less those that are turned off, and behind them a plain step of `refine` points."""
+    left_out = (plans.CameraStep,) * (not camera_step) + (plans.LastStep,) * (not last) + (plans.Vote,) * (not fusion)
     kept = [stage for stage in STAGES[speed] if not isinstance(stage.step, left_out)]
     return [*kept, Stage(plans.Solve(1, refine))] if refine else kept
 
