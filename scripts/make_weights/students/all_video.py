@@ -21,6 +21,7 @@ from scripts.make_weights.students.blank_scenes import (
     noisy_motion,
     sprites,
     waiting_car,
+    with_streaks,
 )
 from scripts.make_weights.students.drives import Drives, Pair
 from scripts.make_weights.students.mixed import mixed_batches
@@ -31,6 +32,7 @@ LARGE_DRIVE, SMALL_DRIVE, SCENE = (45_000, 230_000), (9_000, 70_000), (14_000, 1
 HALVED = 45_000, 80_000  # a scene as `balanced` shows it
 CROP = 110_000  # pixels of a sample at most
 UPRIGHT, WAITING, SPRITES = 0.2, 0.06, 0.06  # shares of the drives, of the small drives, and of the blank scenes
+RAIN = 0.25  # share of the refiner's scenes; without it the network learns to follow the streaks
 FLIGHT_SIZE, FLIGHT_MOTION = (208, 320), (24, 125)  # as the network sees them; twice that in the frames
 REUSE, DRIVE_REUSE = 12, 5  # samples of each scene that is made, and of each drive
 
@@ -89,7 +91,7 @@ def all_video(stage: Stage) -> Iterator[dict[str, Batch]]:
             "drive": sample(drive(), HALVED),
             "small drive": sample(small, SMALL_DRIVE),
             "general": general,
-            "hard": sample(next(hard), SCENE),
+            "hard": sample(with_streaks(chance, next(hard)) if rng.random() < RAIN else next(hard), SCENE),
             "fast": sample(next(fast if rng.random() < 0.35 else flying), HALVED),
             "blank": sprites(chance).batch(CROP, STRIDE, rng) if kind > 1 - SPRITES else sample(next(slow), SCENE),
         }

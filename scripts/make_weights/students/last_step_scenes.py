@@ -7,8 +7,13 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.datasets.synthetic import Synthetic
+from mdflow.inference.refiner.cells import Grid
 from mdflow.synthetic.drives.chance import Chance
+from scripts.make_weights.refiner.lessons import ADDED, INTRUDED
+from scripts.make_weights.refiner.missed_objects import with_intruder
 from scripts.make_weights.refiner.noisy_pairs import dots_in_eddies
+from scripts.make_weights.refiner.pipeline import Review
+from scripts.make_weights.refiner.train import Lesson
 from scripts.make_weights.students import Stage, cutouts, head
 from scripts.make_weights.students.all_video import upright
 from scripts.make_weights.students.blank_scenes import (
@@ -29,9 +34,9 @@ from scripts.make_weights.students.blank_scenes import (
 from scripts.make_weights.students.drives import Drives, Pair
 
 # The kinds of pairs, and how many of each come in turn. A "general" one is a synthetic scene or real video.
-KINDS = {"general": 34, "blank": 16, "drive": 22, "waiting": 6, "clouds": 7, "speaker": 6, "birds": 4}
-KINDS |= {"fast": 6, "convoy": 4, "swaying": 5, "upright": 6, "sprites": 3, "flat": 5, "flying": 1, "swing": 3}
-KINDS |= {"noisy": 6, "dots": 7, "rain": 4, "flight": 7, "faint": 24}
+KINDS = {"general": 24, "layers": 56, "blank": 14, "drive": 22, "waiting": 5, "clouds": 7, "speaker": 5, "birds": 4}
+KINDS |= {"fast": 6, "convoy": 4, "swaying": 5, "upright": 7, "sprites": 6, "flat": 4, "flying": 1, "swing": 5}
+KINDS |= {"noisy": 6, "dots": 7, "rain": 5, "flight": 9, "faint": 20}
 LARGE = 0.2  # share of the drives that are enlarged, to 720p at most
 
 
@@ -108,6 +113,16 @@ class Makers:
     def general(self) -> Pair:
         """One of the head's pairs."""
         return Pair.of(*self.sources.weighted())
+
+    def layers(self) -> Pair:
+        """One of the refiner's scenes, which have many motion boundaries; some get fast things pasted in."""
+        rng, pair = self.drives.rng, self.sources.scenes.made(next(self.sources.numbers))
+        for add, share in ADDED:
+            pair = add(pair, rng) if rng.random() < share else pair
+        lesson = Lesson(Review(*pair[:2], Grid(pair[2].astype(np.float32), 1)), *pair[2:])
+        for _ in range(rng.integers(1, 4) if rng.random() < INTRUDED else 0):
+            lesson = with_intruder(lesson, self.chance.photo(lesson.known.shape).astype(np.uint8), rng)
+        return Pair.of(head.as_sample((*lesson.review.images, lesson.truth, lesson.known)))
 
     def faint(self) -> Pair:
         """Real motion of clouds, of a weave or of colour alone."""
