@@ -1,17 +1,16 @@
-"""What the size, the shipped head and the training each gave a distillation, beside DIS and the default preset.
+"""What a distillation gave, beside DIS and the untrained presets.
 
-    python -m benchmarks.head RUN=TEST... [--runs 3] [--sizes] [--record]
+    python -m benchmarks.head RUN=TEST... [--runs 3] [--record]
 
 RUN is the folder of a finished `distill`. TEST has other pairs of its camera with ground truth, or is a video, which is
 then only timed. All methods take turns on each pair, on as many threads as OMP_NUM_THREADS says. A time is the median
-and the range of the turns, as a multiple of DIS's; its milliseconds are that median times DIS's. The preset and a
-FastFlowNet with its head run in the C library, called through `Predictor`.
+and the range of the turns, as a multiple of DIS's; its milliseconds are that median times DIS's. The presets and the
+result run in the C library, called through `Predictor`.
 """
 
 import argparse
 import time
 from collections.abc import Sequence
-from itertools import product
 from pathlib import Path
 
 import cv2
@@ -24,24 +23,13 @@ from mdflow import Predictor, open_dataset
 from mdflow.data.sample import Sample, spread
 from mdflow.evaluation.by_reference import as_users_call
 from mdflow.evaluation.reference import FlowOf
-from mdflow.networks.scale import BINNINGS
-from mdflow.networks.sizes import SMALLEST_BINNED, WITH_HEAD, as_flags, binning_of, size_of
+from mdflow.inference.resolve import resolve
 from mdflow.ops.arrays import length
 from mdflow.reports.tables import text_table
 from mdflow.system.memory import keep_pages
 from teachers import load
 
 PAIRS = 16  # at most
-LARGEST = 540  # pixels of the shorter side that a network looks at in `--sizes`
-
-
-def other_sizes(pair: Sample) -> dict[str, FlowOf]:
-    """The shipped weights and head at each binning and input scale that suits the frames."""
-    return {
-        f"binning={binning}, shrink={size['shrink']}": Predictor(load("fastflownet", **size, binning=binning))
-        for binning, size in product(BINNINGS, WITH_HEAD)
-        if SMALLEST_BINNED <= min(pair.image1.shape[:2]) // (binning * size["shrink"]) <= LARGEST
-    }
 
 
 def measured(flow_of: FlowOf, pair: Sample) -> tuple[float, float]:
@@ -52,27 +40,22 @@ def measured(flow_of: FlowOf, pair: Sample) -> tuple[float, float]:
     return seconds, np.nan if pair.flow12 is None else length(flow - pair.flow12)[pair.known1].mean()
 
 
-def figures_of(run: Path, test: str, runs: int, sizes: bool = False) -> results.Figures:
-    """The `size` that a run chose, the `test` with its `frame` (H,W), each method's `epe` and `time`, and `dis_ms`."""
+def figures_of(run: Path, test: str, runs: int) -> results.Figures:
+    """A run's `speed`, the `test` with its `frame` (H,W), each method's `epe` and `time`, and `dis_ms`."""
     keep_pages()
     cv2.setNumThreads(torch.get_num_threads())
-    pairs, trained = spread(open_dataset(test), PAIRS), load("fastflownet", run / "teacher.safetensors")
-    size = size_of(trained) | {"binning": binning_of(trained)}
+    pairs, result = spread(open_dataset(test), PAIRS), run / "teacher.safetensors"
     ways = {
         "DIS": as_users_call(load("dis"), "pad", pairs[0]),
         "balanced": Predictor(speed="balanced"),
-        "shipped": Predictor(load("fastflownet")),
-        "at the chosen size": Predictor(load("fastflownet", **size | {"head": False})),
-        "with the head": Predictor(load("fastflownet", **size)),
-        "roads": Predictor(checkpoint="roads"),
-        "trained": Predictor(trained),
-        **(other_sizes(pairs[0]) if sizes else {}),
+        "fast": Predictor(speed="fast"),
+        "trained": Predictor(checkpoint=result),
     }
     found = [[measured(way, pair) for way in ways.values()] for pair in (pairs[0], *pairs * runs)]
     seconds, errors = np.array(found[1:]).T  # the first turn has warmed them up
     times = np.quantile(seconds / seconds[0], (0.5, 0, 1), axis=1).T
     return {
-        "size": size,
+        "speed": resolve(checkpoint=result).speed,
         "test": Path(test).name,
         "frame": list(pairs[0].image1.shape[:2]),
         "epe": dict(zip(ways, errors.mean(1).round(4).tolist(), strict=True)),
@@ -86,7 +69,6 @@ def main(words: Sequence[str] | None = None) -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("runs_and_tests", nargs="+", metavar="RUN=TEST")
     parser.add_argument("--runs", type=int, default=3, help="turns on each pair")
-    parser.add_argument("--sizes", action="store_true", help="also the shipped weights and head at the other sizes")
     parser.add_argument("--record", action="store_true", help="keep the figures for the README's table")
     arguments = parser.parse_args(words)
     given = [one.partition("=")[::2] for one in arguments.runs_and_tests]
@@ -95,8 +77,8 @@ def main(words: Sequence[str] | None = None) -> None:
     print(machine())
     found = {}
     for run, test in given:
-        found[Path(run).name] = own = figures_of(Path(run), test, arguments.runs, arguments.sizes)
-        print(f"\n'{run}' chose {as_flags(own['size'])}. The frames have {results.frame_size(own)} pixels.")
+        found[Path(run).name] = own = figures_of(Path(run), test, arguments.runs)
+        print(f"\n'{run}' was trained for {own['speed'] or 'no preset'}. The frames are {results.frame_size(own)}.")
         rows = [
             [
                 name,

@@ -31,7 +31,7 @@ HEADLINE = {  # by the names of benchmarks.head
     "trained": "five minutes of `distill`",
 }
 SAMPLES = {"room_test": "sample camera", "drive_test": "sample dashcam"}  # by the folder of their test pairs
-DRIVES = {  # by the names of benchmarks.cameras
+CAMERAS = {  # by the names of benchmarks.cameras
     "bridge": "lane: bridge",
     "night-road": "lane: night",
     "reflections": "lane: reflections",
@@ -41,8 +41,6 @@ DRIVES = {  # by the names of benchmarks.cameras
     "highway": "lane: highway",
     "kitti": "KITTI odometry",
     "kitti_2015": "KITTI-2015",
-}
-CAMERAS = DRIVES | {
     "tum": "hand-held (TUM)",
     "snow": "snowfall",
     "facade": "pan, 1080p",
@@ -99,7 +97,7 @@ def milliseconds(run: Figures, method: str) -> str:
 
 
 def headline(figures: Figures) -> Rows:
-    """The errors and the times on each sample. Each run has chosen its own input scale."""
+    """The errors and the times on each sample."""
     runs = figures.values()
     samples = [f"{SAMPLES.get(run['test'], run['test'])}, {frame_size(run)}" for run in runs]
     yield ["flow by", *samples]
@@ -108,12 +106,12 @@ def headline(figures: Figures) -> Rows:
 
 
 def cameras(figures: Figures) -> Rows:
-    """The errors on each camera, and the time of its result. The weights for roads are meant for drives alone."""
-    yield ["camera", "DIS", "default", "`roads`", "trained", "its time"]
+    """The errors on each camera, and the time of its result."""
+    yield ["camera", "DIS", "default", "trained", "its preset", "its time"]
     for name, run in figures.items():
-        dis, preset, roads, result = (f"{run['epe'][one]:.2f}" for one in ("DIS", "balanced", "roads", "trained"))
-        time = f"{run['time']['trained'][0]:.1f}"
-        yield [CAMERAS.get(name, name), dis, preset, roads if name in DRIVES else "", result, time]
+        errors = (f"{run['epe'][one]:.2f}" for one in ("DIS", "balanced", "trained"))
+        camera = name.rpartition(" ")[0]
+        yield [CAMERAS.get(camera, camera), *errors, f"`{run['speed']}`", f"{run['time']['trained'][0]:.1f}"]
 
 
 def demo(figures: Figures) -> Rows:

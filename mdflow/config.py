@@ -81,6 +81,7 @@ Seed = Annotated[int, Field(ge=0, lt=2**32)]
 # Words for weights to start from, where else a file is named.
 UNTRAINED, SHIPPED, AUTO = "untrained", "shipped", "auto"
 ROADS = "roads"  # the shipped weights for drives
+DEFAULT_MODEL = "default"  # the FastFlowNet and the head of the presets
 FROM_TEACHER = "teacher"
 CLASSICAL = "classical"  # as `reference_flow`
 _Reference = Annotated[Literal["classical"] | bool, WrapValidator(_one_error)]
@@ -423,9 +424,9 @@ class DistillConfig(RunConfig):
     refiner: bool = False
     """Whether pseudo-labels may go through the refiner, which learned from synthetic truth; false: a plain step."""
     complete_labels: OnlyOffline[bool] = False
-    """Whether a drive's pseudo-labels are completed by its ground plane, and other video's by the default preset."""
+    """Whether pseudo-labels are corrected by the default preset, and a drive's completed by its ground plane."""
     road_weights: OnlyOffline[bool] = False
-    """Whether FastFlowNet and RAFT start from the weights `roads` if the camera travels, unless `init` is given."""
+    """Whether RAFT starts from the weights `roads` if the camera travels, unless `init` is given."""
     label_folder: Path | None = None
     """Folder of flow files, named as the frames, that are the pseudo-labels in place of a network's flow."""
     check_labels: bool = True

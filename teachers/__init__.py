@@ -4,8 +4,9 @@ import logging
 from pathlib import Path
 from types import ModuleType
 
-from mdflow.config import ROADS, SHIPPED
+from mdflow.config import DEFAULT_MODEL, ROADS, SHIPPED
 from mdflow.errors import InputError, hint
+from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.migrations.weights import all_options
 from mdflow.networks import NETWORKS, create, options_of
 from mdflow.networks.checkpoint import (
@@ -39,7 +40,8 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     """The network `name` with weights, in evaluation mode.
 
     `checkpoint` is a released file as it was published (.pth, .pt) or one of mdflow's (.safetensors);
-    without it, or with "shipped", the weights that come with mdflow are taken, and with "roads" those for drives.
+    without it, or with "shipped", the weights that come with mdflow are taken, with "roads" those for drives, and with
+    "default" the presets' FastFlowNet.
     "published" or "published:kitti" downloads the authors' once (docs/networks.md). `options` are the constructor's
     keywords and replace those of the release or file.
     Raises InputError for an unknown name and for weights that cannot be had or do not fit.
@@ -48,12 +50,15 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     `file.py:callable` and `package.module:callable` run that code: never pass a name that a stranger chose.
     """
     name = known_name(name)
-    knows_roads = _means_roads(checkpoint)
+    is_default = str(checkpoint) == DEFAULT_MODEL and not Path(DEFAULT_MODEL).is_file()
+    knows_roads = is_default or _means_roads(checkpoint)
     if is_published := published_weights.is_asked_for(checkpoint):
         weights = weights_to_fetch(name, str(checkpoint))
         checkpoint = weights.fetch() if weights else None
     elif str(checkpoint) == SHIPPED and not Path(SHIPPED).is_file():
         checkpoint = None
+    elif is_default:
+        checkpoint = PRESET_NETWORK
     elif knows_roads:
         checkpoint = _road_weights(name)
         options = ({"seen_side": 0} if options.keys() & {"shrink", "binning"} else {}) | options
@@ -77,12 +82,6 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     if checkpoint and not options:  # with other options it is not the network that was validated
         network._trained_for = TrainedFor.of(metadata_of(Path(checkpoint)))
     return network.eval()
-
-
-def start_for_drives(name: str, options: dict[str, object]) -> str | None:
-    """The shipped weights that a training on a drive starts from; None if the network has none for these options."""
-    others = {key: one for key, one in options.items() if key not in ("shrink", "binning")}
-    return ROADS if name in _KNOW_ROADS and fits_shipped(name, others) else None
 
 
 def _means_roads(checkpoint: str | Path | None) -> bool:

@@ -56,6 +56,7 @@ from mdflow.commands import unlabelled
 from mdflow.commands.training import add_training_arguments
 from mdflow.config import DistillConfig, recipes_of
 from mdflow.distillation import distill
+from mdflow.inference.presets import DEFAULT, PRESETS
 from mdflow.training.request import Request
 
 
@@ -70,6 +71,9 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         type=Path,
         metavar="FILE",
         help="initial weights of the student, as --init; or teacher: the teacher's, with more iterations",
+    )
+    parser.add_argument(
+        "--speed", choices=PRESETS, help=f"the preset that the result is trained for and runs in (default {DEFAULT})"
     )
     parser.add_argument("--rounds", type=int, help="most rounds; both networks train in each (default 1)")
     parser.add_argument(
@@ -88,7 +92,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         action="store_true",
         help="look at the video and print the plan; --set student_turn.KEY=VALUE or teacher_turn.KEY=VALUE changes it",
     )
-    add_training_arguments(parser, DistillConfig, "shipped where there are such")
+    add_training_arguments(parser, DistillConfig, "default, the presets' weights, for fastflownet; else shipped")
     unlabelled.add_unlabelled_arguments(parser)
 
 
@@ -100,4 +104,5 @@ def run(arguments: argparse.Namespace) -> None:
 def _request_of(arguments: argparse.Namespace) -> Request:
     flags = {"teacher__name": arguments.teacher, "teacher__init": arguments.init, "rounds": arguments.rounds}
     flags |= {"student__name": arguments.student, "student__init": arguments.student_init}
+    flags["teacher_turn__speed"] = arguments.speed
     return unlabelled.request_of(arguments, **flags, label_folder=arguments.labels)

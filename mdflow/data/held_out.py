@@ -9,6 +9,7 @@ from mdflow.data.sample import Dataset
 SHARE = 10  # one in so many pairs is held out
 STRETCHES, LONGEST = 4, 64  # at most, and the pairs of each
 PAIRS_A_STRETCH = 25  # a video gets one for each so many pairs: a single one may hold only its calmest second
+FEWEST_SHOTS, SHOTS_A_SHOT = 3, 3.5  # from so many shots on, one in so many is held out whole
 MIDDLES = 8, 6, 10, 4, 12, 2, 14, 1, 15  # where a stretch is tried, in sixteenths of its part of the video
 
 
@@ -33,6 +34,20 @@ def split(video: Dataset, is_fit: Callable[[int], bool] = lambda _: True, longes
     held_out = [start + step for start in starts for step in range(length)]
     training = apart_from(video, held_out)
     return Split(training, held_out) if 2 * len(training) >= len(video) else Split(*[range(len(video))] * 2)
+
+
+def split_by_shots(video: Dataset, shots: Sequence[range], longest: int = LONGEST) -> Split | None:
+    """The middles of a few whole shots, and all other shots to learn from; None if there are too few for that.
+
+    Other frames of a trained shot would not show what a network has forgotten of other scenes.
+    """
+    if len(shots) < FEWEST_SHOTS:
+        return None
+    count = min(round(len(shots) / SHOTS_A_SHOT), STRETCHES)
+    chosen = [shots[(2 * number + 1) * len(shots) // (2 * count)] for number in range(count)]
+    training = apart_from(video, [place for shot in chosen for place in shot])
+    held_out = [place for shot in chosen for place in shot[max(len(shot) - longest, 0) // 2 :][:longest]]
+    return Split(training, held_out) if 2 * len(training) >= len(video) else None
 
 
 def apart_from(video: Dataset, held_out: Sequence[int]) -> list[int]:

@@ -17,13 +17,14 @@ import numpy as np
 from torch.utils.data import get_worker_info
 
 from mdflow.data.batches import cut
-from mdflow.data.held_out import LONGEST, split
+from mdflow.data.held_out import LONGEST, split, split_by_shots
 from mdflow.data.large_frames import WIDE_WINDOW, binned, windowed
 from mdflow.data.order import runs_of
 from mdflow.data.previous import WithPrevious, before
 from mdflow.data.repeats import Changes, is_repeat, neighbours
 from mdflow.data.sample import Dataset, PairList, Sample, evenly, spread_order
 from mdflow.data.screening import has_flow
+from mdflow.data.shots import shots_of
 from mdflow.errors import InputError
 from mdflow.system import ranks
 from mdflow.system.settings import warn_once
@@ -92,13 +93,14 @@ def divide(
     other: Dataset | None = None,
     binning: Binning = 1,
     previous: bool = False,
+    by_shots: bool = False,
 ) -> Division:
     """Hold out stretches of each source, and take `count` of their pairs, binned.
 
     With `other` video that validates instead. If all sources are too short to be split, their pairs serve both ends.
-    With `previous` the pairs have the frame before.
+    With `previous` the pairs have the frame before. `by_shots`: whole shots are held out where there are several.
     """
-    training, held_out = split_sources(video) if other is None else (range(len(video)), [])
+    training, held_out = split_sources(video, by_shots) if other is None else (range(len(video)), [])
     source = video if other is None else other
     places, frames, read = held_out or range(len(source)), set[int](), dict[int, Sample]()
     wanted = evenly(len(places), count)
@@ -165,7 +167,7 @@ def has_synthetic_scenes(source: Dataset) -> bool:
     return getattr(source, "name", None) == "synthetic"
 
 
-def split_sources(video: Dataset) -> tuple[list[int], list[int]]:
+def split_sources(video: Dataset, by_shots: bool = False) -> tuple[list[int], list[int]]:
     """The places to learn from and the held-out ones. Synthetic scenes beside a video are only learned from."""
     longest = sorted(filmed_sources(video), key=lambda one: -len(one[0]))[:SOURCES]
     training, held_out = np.ones(len(video), bool), []
@@ -174,7 +176,9 @@ def split_sources(video: Dataset) -> tuple[list[int], list[int]]:
         def is_fit(own: int, first: int = places.start) -> bool:
             return has_flow(video[first + own], video, first + own, moving=True)
 
-        found = split(source, is_fit, LONGEST // len(longest))
+        most = LONGEST // len(longest)
+        shots = shots_of(source, is_fit) if by_shots and not has_synthetic_scenes(source) else []
+        found = split_by_shots(source, shots, most) or split(source, is_fit, most)
         if len(found.held_out) < len(source):
             training[places] = np.isin(np.arange(len(places)) % len(source), found.training)
             held_out += [places[own] for own in found.held_out]

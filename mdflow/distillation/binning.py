@@ -1,4 +1,4 @@
-"""The binning of a run's video: typed, stored in a plan, inherited from the starting weights, or chosen."""
+"""The binning of a run's video: typed, stored in a plan, that of the starting weights, or by the frames' size."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -9,35 +9,33 @@ from mdflow.data.large_frames import WIDE_WINDOW, binned, stays_whole, windowed
 from mdflow.data.sample import PairList, Sample
 from mdflow.data.split import Division, checksums
 from mdflow.distillation.turn import Size, Turn
-from mdflow.evaluation.binning import PAIRS, best_scale, try_scales
+from mdflow.inference import presets
 from mdflow.networks.network import FlowNetwork
-from mdflow.networks.scale import BINNINGS, LARGE, Scale
+from mdflow.networks.scale import BINNINGS, LARGE
 from mdflow.networks.sizes import binning_of, size_of
 from mdflow.system.settings import warn_once
+
+PAIRS = 3  # of the usual size, that take the place of held-out pairs of another one
 
 
 @dataclass
 class Chooser:
-    """Chooses a binning by held-out pairs, and keeps the errors that it `tried`. Most of the `frames` decide."""
+    """Chooses a binning by the size that most of the `frames` have, and held-out pairs of that size."""
 
-    classical: bool
     frames: FrameSizes
-    tried: dict[Scale, float] = field(default_factory=dict)
+    whole: bool = False  # whether the frames must be small enough to be labelled whole
     usual: list[Sample] = field(default_factory=list)  # in place of the held-out pairs, if some have another size
 
     def __call__(self, pairs: Sequence[Sample]) -> int:
-        """The binning; 1 below 720p."""
+        """The binning; from 1080p on that at which the presets run their network."""
         frames = self.frames
         shapes = [*(clip.shape for clip in frames.clips), *(pair.image1.shape[:2] for pair in pairs)]
         others = [shape for shape in shapes if not frames.is_usual(shape)]
         if others and max(height * width for height, width in shapes) >= LARGE:
             warn_once(mixed_sizes(frames.usual.shape, others))
             if not all(frames.is_usual(pair.image1.shape) for pair in pairs):
-                pairs = self.usual = frames.usual_pairs(pairs, PAIRS)
-        if frames.pixels < LARGE:
-            return 1
-        self.tried = try_scales(pairs, self.classical)
-        return best_scale(self.tried).binning
+                self.usual = frames.usual_pairs(pairs, PAIRS)
+        return for_whole_frames(frames) if self.whole or frames.pixels >= presets.LARGE else 1
 
     def on_usual_pairs(self, division: Division) -> Division:
         """The division, validating on frames of the size that most of the video has."""

@@ -181,7 +181,7 @@ def why_without_effect(key: str, turn: Turn, network: FlowNetwork, config: Disti
     """Why the recipe, the network or other values leave a key of the turn no effect; empty if they do not."""
     if key in only_in("offline", Turn) and not config.offline:
         return "only the recipe offline has it"
-    if key.startswith(("size", "one_decoder", "head_rate")) and not size_of(network):
+    if key.startswith(("size", "speed", "one_decoder", "head_rate")) and not size_of(network):
         return f"only FastFlowNet has it, and this is {turn.network}"
     has_norm, optimiser = any(isinstance(one, _BatchNorm) for one in network.modules()), config.optimiser
     may_add = turn.size == "auto" and config._may_add_head and "head" not in getattr(config, turn.role).options

@@ -1,25 +1,23 @@
 """From the facts of a video to turns without `auto`. Nothing here reads a frame or runs a network."""
 
 import math
-from collections.abc import Collection, Sequence
-
-import numpy as np
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
 
 from mdflow.distillation.facts import Facts
 from mdflow.distillation.recipe import shared_out
 from mdflow.distillation.turn import CROP, Size, Turn
-from mdflow.networks.scale import LARGE
-from mdflow.networks.sizes import best_trade, first_near_best
+from mdflow.inference.presets import DEFAULT, input_scale
 
 # 34 public clips had up to 0.11, and real snowfall 0.07. Simulated night, heavy rain and dense snow had 0.21 to 0.38.
 NOISY = 0.125
-PANORAMA = 2.5  # times as wide as high; KITTI's frames have 3.3
+OWN_SCALE = {"binning", "shrink", "coarse_passes", "finest_iterations"}  # options that a preset would not follow
 
 
-def decide(turns: Sequence[Turn], facts: Facts, on_roads: Collection[str] = ()) -> list[Turn]:
+def decide(turns: Sequence[Turn], facts: Facts, sized: Callable[[Turn], Turn]) -> list[Turn]:
     """The turns with the facts in place of each `auto`, and with the recipe's rows for that kind of video.
 
-    `on_roads` are the roles whose starting weights know roads.
+    `sized` gives a turn its network's size.
     """
     decided, shares = [], []
     for turn in turns:
@@ -30,33 +28,39 @@ def decide(turns: Sequence[Turn], facts: Facts, on_roads: Collection[str] = ()) 
         if (share := turn.row().get("share")) is not None:
             shares.append(share if turn.role == "student" else 1 - share)
         has_crop, turn = CROP in turn.row(), turn.with_row()
-        if turn.size == "auto":
-            turn = turn.model_copy(update={"size": best_size(facts, turn.role, turn.seen_side, turn.role in on_roads)})
-        decided.append(within_frames(turn, facts) if has_crop else turn)
+        turn = sized(turn)
+        decided.append(within_frames(turn, facts) if has_crop or further_binning(turn, facts) > 1 else turn)
     return shared_out(decided, shares[0]) if shares else decided
 
 
 def within_frames(turn: Turn, facts: Facts) -> Turn:
     """The turn with its crop cut to the frames as its network sees them. Low frames give a wider one."""
     shrink, (high, wide) = turn.options().get("shrink", 1), turn.values()[CROP]
-    height, width = (max(side // (facts.binning * shrink), 1) for side in facts.frame)
+    height, width = (max(side // (facts.binning * further_binning(turn, facts) * shrink), 1) for side in facts.frame)
     wide = min(high * wide // min(high, height), width)
     if shrink == 2:  # A coarse level of odd width is pooled otherwise, and a road learned without that has holes.
         wide -= (wide - 32 * math.ceil(width / 32)) % 64
     return turn.changed({CROP: [min(high, height), max(wide, 1)]})
 
 
-def best_size(facts: Facts, role: str, seen_side: int = 0, knows_roads: bool = False) -> Size:
-    """Below 720p the first of a role's sizes whose error is near the least; from there on the best trade for time."""
-    sizes, side = facts.sizes[role], min(facts.frame) / facts.binning
-    if seen_side:  # the road's errors before training do not tell which scale can learn it
-        fitting = [one for one in sizes if side / (one.size.shrink or 1) <= seen_side] or sizes[:1]
-        # The weights for roads are about as accurate on halved frames, but a panorama would keep too few lines.
-        halved = [one for one in fitting if one.size.shrink == 2 and max(facts.frame) < PANORAMA * min(facts.frame)]
-        fitting = halved if knows_roads and halved else fitting
-        return min(fitting, key=lambda one: one.size.shrink or 1).size
-    errors, is_large = [one.error for one in sizes], math.prod(facts.frame) >= LARGE
-    # A tenth of a pixel could be all of a fixed camera's small things. Only the errors of `binnings` guard those.
-    if is_large and len(sizes) > 1 and (facts.camera != "fixed" or sizes[0] in facts.binnings):
-        return sizes[best_trade(errors, [one.work for one in sizes])].size
-    return sizes[first_near_best(list(np.c_[errors]))].size
+def with_size(turn: Turn, facts: Facts, own: Mapping[str, int], typed: Mapping[str, Any], may_add_head: bool) -> Turn:
+    """The turn with a size in place of `auto`: its preset's input scale and a head, but for options that were `typed`.
+
+    `own` is the network's size, and empty unless it is a FastFlowNet. At another size than the preset's the turn has
+    no preset, and without a head its network keeps its size.
+    """
+    shrink = max(min(input_scale(turn.speed or DEFAULT, facts.frame) // facts.binning, 2), 1)
+    usual = {"shrink": shrink, "fine_iterations": 0, "head": True}
+    if turn.size == "auto":
+        has_head = own and typed.get("head", own["head"] or may_add_head)
+        size = (usual if has_head else dict(own)) | {name: own[name] for name in own if name in typed}
+        size |= {"binning": facts.binning} if own and facts.binning > 1 else {}
+        turn = turn.model_copy(update={"size": Size.model_validate(size)})
+    is_usual = own and dict(own) | turn.options() == usual and not typed.keys() & OWN_SCALE
+    return turn if is_usual else turn.model_copy(update={"speed": None})
+
+
+def further_binning(turn: Turn, facts: Facts) -> int:
+    """By how much a turn's preset shrinks the run's frames before the network's `shrink` does."""
+    seen = facts.binning * turn.options().get("shrink", 2)
+    return max(input_scale(turn.speed, facts.frame) // seen, 1) if turn.speed else 1

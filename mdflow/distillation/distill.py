@@ -2,7 +2,7 @@
 
 import copy
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from functools import partial
 
 from mdflow.config import UNTRAINED, DistillConfig
@@ -21,7 +21,9 @@ from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import Turn
 from mdflow.errors import InputError
 from mdflow.networks.one_decoder import start_with_one_decoder
-from mdflow.networks.sizes import set_size
+from mdflow.networks.scale import BINNINGS
+from mdflow.networks.sizes import on_binned_video, set_size
+from mdflow.networks.trained_for import TrainedFor
 from mdflow.reports.completed import completed_picture, missed_road
 from mdflow.reports.last_table import Learned
 from mdflow.system import local_ranks, ranks
@@ -70,7 +72,7 @@ def dry_run(request: Request) -> None:
     warn_of_new_student(plan.starts)
     say(" ".join(f"The {role} starts {origin_of(getattr(plan.starts, role))}." for role in plan.networks))
     if any(is_downloaded(getattr(plan.starts, role)) for role in plan.networks):
-        warn("a dry run downloads no weights, so the run may find another input scale and noise.")
+        warn("a dry run downloads no weights, so the run may find another noise.")
     processes = session.processes_of(plan.config, request, plan.turns)
     if video:
         local_ranks.run_on(processes, partial(print_plan, plan, video))
@@ -123,7 +125,8 @@ def begun(
     """Measure the video and print the plan; the run, its decided turns, and each network with a copy of its start."""
     on_roads = [role for role, network in plan.networks.items() if network.knows_roads]
     networks = dict(zip(plan.networks, folder.keep_start(**plan.networks), strict=True))
-    with material.binned_for(networks, plan.turns):
+    with ExitStack() as stack:
+        stack.enter_context(material.binned_for(networks, plan.turns))
         say_data(video.dataset)
         session.say_split(material, binning_role(networks, plan.turns) or "teacher")
         survey = video.survey if video.travel else None
@@ -135,8 +138,12 @@ def begun(
             fit = run.validation.fit(is_halved) if run.validation else "pad"
             learned[role] = Learned(copy.deepcopy(network), network, fit)
             set_size(network, own[0].options() if own else {})
+            if own and (speed := own[-1].speed):
+                network._trained_for = TrainedFor(speed)
+                binning = min(material.division.binning * run.further_binning(own[-1]), BINNINGS[-1])
+                stack.enter_context(on_binned_video([network], binning))
         if ranks.number() == 0 and run.facts:
-            say(facts_lines(run.facts, plan.turns, turns, networks, material))
+            say(facts_lines(run.facts, plan.turns, turns, networks))
         say_plan(plan, turns)
         yield run, turns, learned
 

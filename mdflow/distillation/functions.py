@@ -64,6 +64,7 @@ def distill(
     student_init: AnyPath | None = None,
     labels: AnyPath | None = None,
     rounds: int | None = None,
+    speed: str | None = None,
     init: AnyPath | None = None,
     steps: int | None = None,
     recipe: str | None = None,
@@ -86,7 +87,7 @@ def distill(
     """
     flags: dict[str, Any] = {"out": out, "minutes": minutes, "steps": steps, "augment__crop": size, "seed": seed}
     flags |= {"batch_size": batch_size, "device": device and str(device), "data__sources": as_sources(sources)}
-    flags |= {"label_folder": labels, "rounds": rounds}
+    flags |= {"label_folder": labels, "rounds": rounds, "teacher_turn__speed": speed}
     request = Request(flags, recipe, Path(config) if config else None, as_overrides(settings), resume, overwrite)
     return run_distillation(completed(request, judge or {}, teacher=(teacher, init), student=(student, student_init)))
 

@@ -11,6 +11,7 @@ from functools import partial
 
 from mdflow.data.batches import batches
 from mdflow.data.sample import Sample
+from mdflow.distillation.labels.labels import FORWARD
 from mdflow.distillation.labels.sources import RefinedFlow
 from mdflow.distillation.labels.stages import stages_of, through
 from mdflow.distillation.loss import label_terms
@@ -19,6 +20,7 @@ from mdflow.distillation.rollback import settle
 from mdflow.distillation.run import Run
 from mdflow.distillation.turn import Turn
 from mdflow.evaluation.reference import GAIN
+from mdflow.evaluation.validation import digest_of
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import set_size
 from mdflow.system import ranks
@@ -27,7 +29,7 @@ from mdflow.training.runs.kept import kept
 
 
 def follow(run: Run, turns: Sequence[Turn]) -> None:
-    """Take the turns, until the teacher gains nothing in one."""
+    """Take the turns, until the teacher gains nothing in one; then choose whether its preset keeps the fusion."""
     saved = ranks.from_first([any(run.folder.path.glob(f"checkpoints/last_{one.stage}*")) for one in turns])
     for index, turn in enumerate(turns):
         set_size(run.networks[turn.role], turn.options())
@@ -35,6 +37,7 @@ def follow(run: Run, turns: Sequence[Turn]) -> None:
         may_end = turn.role == "teacher" and not any(saved[index + 1 :])
         if not was_left_out and not take(run, turn) and may_end:
             break
+    run.settle_fusion()
 
 
 def take(run: Run, turn: Turn) -> bool:
@@ -48,27 +51,28 @@ def take(run: Run, turn: Turn) -> bool:
         learner.load_state_dict(source.state_dict())
     set_holding(learner, turn.held_still)
     (learn_offline if run.config.offline else learn_as_in_paper)(run, turn, by, before)
-    return validate(run, turn, before, earlier)
+    has_gained = validate(run, turn, before, earlier)
+    run.trained |= {turn.role} if digest_of(learner) != digest_of(before) else set()
+    return has_gained
 
 
 def learn_offline(run: Run, turn: Turn, by: str, before: FlowNetwork) -> None:
     """Label and mask pairs as the turn goes on, make augmented samples of them, and train on those."""
     config, learner = turn.config(run.config), run.networks[turn.role]
     flow_of = RefinedFlow(run.networks[by], config.refiner)
-    misleads = bool(run.validation and run.validation.completed)  # on the held-out pairs
-    *completion, mask = stages_of(config, turn.camera, run.survey, run.device, run.road_student, misleads)
-    source = run.source(turn, flow_of, before, context=bool(completion))
+    *completion, mask = stages_of(config, turn.camera, run.survey, run.device, run.road_student)
+    source = run.source(turn, flow_of, before, context=bool(completion) and turn.camera == "travels")
 
     def label(index: int) -> Sample:
         completed = through(completion, source(run.material.order.own_video(), index))
-        run.completed += [completed] if completion else []
+        run.completed += [completed] if completed.labels[FORWARD].added().any() or run.survey else []
         run.examples[turn.role] = masked = mask(completed).sample()
         if turn.trains_head(before):
             run.keep_for_head(turn, before.eval(), index, completed.sample(), masked)
         return masked
 
     with closing(run.window(turn, before, label)) as window:
-        augmented = partial(window.batches, turn, learner)
+        augmented = partial(window.batches, turn, learner, run.further_binning(turn))
         run.train(turn, before, partial(label_terms, turn, config, learner), augmented)
     run.note(turn, by, flow_of.refiner)
 
@@ -91,9 +95,8 @@ def validate(run: Run, turn: Turn, before: FlowNetwork, earlier: FlowNetwork | N
                 "hide one. Compare the pictures in report.html, or train for longer."
             )
         return True
-    run.remarks += settle(
-        turn, learner, before, earlier, partial(run.compared, turn), run.folder, turn.role in run.on_roads
-    )
+    knows_road = turn.role in run.on_roads and turn.camera == "travels"
+    run.remarks += settle(turn, learner, before, earlier, partial(run.compared, turn), run.folder, knows_road)
     ratio = run.ratio(turn, learner, before)
     run.student_start = before if turn.role == "student" and ratio >= GAIN else None
     return ratio < 1

@@ -1,22 +1,14 @@
 """The facts of a training's video and its plan, each in a few lines."""
 
-import copy
-import math
-import timeit
 from collections.abc import Mapping, Sequence
-
-import torch
 
 from mdflow.config import DistillConfig
 from mdflow.distillation.decide import NOISY
 from mdflow.distillation.facts import Facts
-from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import Turn
-from mdflow.evaluation.by_reference import ByReference, is_on_cuda
-from mdflow.inference.predictor import Predictor
+from mdflow.evaluation.by_reference import ByReference
 from mdflow.networks.network import FlowNetwork
-from mdflow.networks.scale import LARGE
-from mdflow.networks.sizes import Size, as_flags, at_size, binning_of, size_of
+from mdflow.networks.sizes import Size, as_flags, size_of
 from mdflow.reports.last_table import Learned
 from mdflow.system.settings import flat
 from mdflow.training.unsupervised import PHOTOMETRIC
@@ -70,7 +62,7 @@ def listed(values: Mapping[str, object]) -> str:
 
 
 def facts_lines(
-    facts: Facts, wanted: Sequence[Turn], turns: Sequence[Turn], networks: Mapping[str, FlowNetwork], material: Material
+    facts: Facts, wanted: Sequence[Turn], turns: Sequence[Turn], networks: Mapping[str, FlowNetwork]
 ) -> str:
     """What a run has found of its video, and what follows for each role. `wanted`: the turns before that."""
     found = [f"frames of {facts.frame[1]}x{facts.frame[0]} pixels (width x height)"]
@@ -82,8 +74,7 @@ def facts_lines(
         lines += [f"  The noise is {facts.noise:.3f} of the contrast, and noisy video has more than {NOISY:g}."]
     for role, (before, turn) in {one.role: (old, one) for old, one in zip(wanted, turns, strict=True)}.items():
         lines += [f"  {line}" for line in consequences(facts, before, turn, networks[role])]
-    last = turns and choice_line(turns[-1].role, networks[turns[-1].role], facts, material)
-    return "\n".join([*lines, *([f"  {last}"] if last else [])])
+    return "\n".join(lines)
 
 
 def consequences(facts: Facts, before: Turn, turn: Turn, network: FlowNetwork) -> list[str]:
@@ -105,6 +96,8 @@ def consequences(facts: Facts, before: Turn, turn: Turn, network: FlowNetwork) -
             f"The {role} keeps the rates of clear video, which spare a fixed camera's small things; --set "
             f"{role}_turn.noisy=true raises them."
         ]
+    if turn.speed:
+        return [*lines, f"The {role} is trained for the preset {turn.speed}, and runs in it; --speed chooses another."]
     return lines + (size_line(role, turn.options()).splitlines() if turn.options() and size_of(network) else [])
 
 
@@ -119,40 +112,8 @@ def size_line(role: str, size: Size) -> str:
 def binning_line(binning: int, role: str) -> str:
     """What it means that a run bins its video."""
     return (
-        f"The frames are binned: {binning}x{binning} pixels become one before all else. The result does that "
+        f"The frames are binned for training: {binning}x{binning} pixels become one. The result shrinks them "
         f"itself, and its flow has the video's size.\n--set {role}.options.binning=1 keeps whole frames."
-    )
-
-
-def choice_line(role: str, network: FlowNetwork, facts: Facts, material: Material) -> str:
-    """The size that was chosen for a large video, its speed, and the settings for the most accurate one; else empty."""
-    sizes = [one for one in facts.sizes.get(role, ()) if one.error]
-    if (
-        not sizes
-        or facts.travel
-        or math.prod(facts.frame) < LARGE
-        or "shrink" in getattr(material.config, role).options
-    ):
-        return ""
-    size = {"binning": binning_of(network), **size_of(network)}
-    pair = material.frames.video[material.frames.usual.places[0]]
-    best = min(facts.binnings or sizes, key=lambda one: one.error).size
-    if best.binning in (None, size["binning"]):  # there the network's own errors tell more than the shipped one's
-        accurate = {"binning": size["binning"], **min(sizes, key=lambda one: one.error).size.options()}
-    else:
-        accurate = {name: getattr(best, name) for name in ("binning", "shrink")}
-    flow_of = Predictor(at_size(copy.deepcopy(network), size))
-    seconds = min(timeit.repeat(lambda: flow_of(pair.image1, pair.image2), number=1, repeat=2))
-    threads, (height, width) = torch.get_num_threads(), pair.image1.shape[:2]
-    where = "this GPU" if is_on_cuda(network) else f"{threads} thread{'s' * (threads != 1)} of this machine"
-    needed = {name: value for name, value in accurate.items() if name in ("binning", "shrink") or size[name] != value}
-    settings = " ".join(f"--set {role}.options.{name}={str(value).lower()}" for name, value in needed.items())
-    verdict = (
-        "it is also the most accurate size:" if needed.items() <= size.items() else "for the most accurate size give"
-    )
-    return (
-        f"Chose binning={size['binning']} and shrink={size['shrink']}: {1 / seconds:.1f} pairs a second of "
-        f"{width}x{height} on {where}; {verdict} {settings}"
     )
 
 

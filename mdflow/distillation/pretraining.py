@@ -1,7 +1,7 @@
 """A whole pretraining, from what was asked for to weights and a report."""
 
 import copy
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from contextlib import ExitStack
 from dataclasses import replace
 from functools import partial
@@ -13,15 +13,14 @@ from mdflow.data.sample import Sample
 from mdflow.distillation import session
 from mdflow.distillation.binning import binning_for
 from mdflow.distillation.checks import long_with_one_decoder
-from mdflow.distillation.decide import best_size
-from mdflow.distillation.facts import measure
-from mdflow.distillation.plan_text import choice_line, lost_head
+from mdflow.distillation.plan_text import lost_head
+from mdflow.evaluation.by_reference import ByReference
 from mdflow.evaluation.validation import affordable_pixels
 from mdflow.migrations.configs import migrated
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.one_decoder import has_one_decoder, start_with_one_decoder
 from mdflow.networks.raft_start import start_as_matcher
-from mdflow.networks.sizes import binning_of, on_binned_video, set_size, size_of
+from mdflow.networks.sizes import Size, binning_of, candidate_sizes, first_near_best, on_binned_video, set_size, size_of
 from mdflow.reports.last_table import Learned
 from mdflow.system import local_ranks, ranks
 from mdflow.system.settings import overlay
@@ -107,10 +106,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         finally:
             list_left_out(folder, dataset)
         if validation and chooses_size:
-            facts = measure(material, validation, {"network": network})
-            set_size(network, best_size(facts, "network").options())
-            if folder.writes and (line := choice_line("network", network, facts, material)):
-                print(line)
+            set_size(network, best_size(network, validation, config.network.options))
         write_results(folder, {"network": network}, request)
         remarks = lost_head("network", learned, validation)
         if validation and not validation.ratio(network, learned.resized) < 1:
@@ -118,6 +114,12 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         held_out = validation or material.division.pairs
         session.conclude(folder, config, lead, remarks, {"network": learned}, held_out, request.judges, (), binning)
     return session.Trained(config.out, network, remarks)
+
+
+def best_size(network: FlowNetwork, validation: ByReference, typed: Container[str]) -> Size:
+    """The first of the network's sizes whose error is near the least. A preset cannot say: there is no head."""
+    sizes = candidate_sizes(network, validation.sizes(network), typed)
+    return sizes[first_near_best(list(np.c_[validation.by_size(network, sizes)])) if len(sizes) > 1 else 0]
 
 
 def loses_head(network: FlowNetwork, config: PretrainConfig) -> bool:

@@ -48,15 +48,18 @@ class Window:
         self.coming: dict[int, Future[None]] = {}
         self.output = OutputFolder(cache.folder, RUN, exclusive=False)  # only the first rank has the run's record
 
-    def batches(self, turn: Turn, learner: FlowNetwork, start: int) -> Iterator[Batch]:
-        """The endless stream from step `start` on, at the sizes at which the learner will see the video."""
+    def batches(self, turn: Turn, learner: FlowNetwork, binning: int, start: int) -> Iterator[Batch]:
+        """The endless stream from step `start` on, at the sizes at which the learner will see the video.
+
+        Its preset shrinks the frames by a `binning` before the learner shrinks them itself.
+        """
         for_head = turn.trains_head(learner)
         samples = LabelSamples(
             self.cache,
             self.config.augment,
             self.config.seed,
             enlarged=turn.enlarged if learner._skips_fine_iterations() else 0,
-            shrink=None if turn.halved and self.config.refiner else size_of(learner).get("shrink", 1),
+            shrink=None if turn.halved and self.config.refiner else binning * size_of(learner).get("shrink", 1),
             for_head=for_head,
             head_cell=cast(FastFlowNet, learner)._head_cell() if for_head else None,
             fixed_camera=turn.camera == "fixed",

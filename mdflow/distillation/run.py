@@ -12,8 +12,9 @@ import torch
 
 from mdflow.config import CLASSICAL, FROM_TEACHER, DistillConfig
 from mdflow.data.batches import Batch
+from mdflow.data.large_frames import binned
 from mdflow.data.sample import Sample
-from mdflow.distillation.decide import decide
+from mdflow.distillation.decide import decide, further_binning, with_size
 from mdflow.distillation.drives.travel import Survey, Travel
 from mdflow.distillation.facts import Facts, measure
 from mdflow.distillation.labels.cache import LabelCache
@@ -29,20 +30,20 @@ from mdflow.distillation.turn import CROP, Turn
 from mdflow.errors import InputError
 from mdflow.evaluation.by_reference import ByReference
 from mdflow.evaluation.examine import Examination
-from mdflow.evaluation.reference import REFERENCE, is_clearly_worse, ratio_of
-from mdflow.evaluation.validation import examiner_of
+from mdflow.evaluation.reference import GAIN, REFERENCE, is_clearly_worse, ratio_of
+from mdflow.evaluation.validation import digest_of, examiner_of
 from mdflow.networks.modes import frozen_update
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.one_decoder import one_decoder
 from mdflow.networks.raft import RAFT
-from mdflow.networks.sizes import WITH_HEAD, at_size, size_of
+from mdflow.networks.sizes import in_preset, size_of
 from mdflow.system import ranks
 from mdflow.system.ownership import OutputFolder
 from mdflow.training.clock import Clock
 from mdflow.training.devices import pick_device
 from mdflow.training.head import camera_example, learning_head
 from mdflow.training.loop import Step, train
-from mdflow.training.new_head import add_new_head, add_road_head, views_of
+from mdflow.training.new_head import add_default_head, add_new_head, views_of
 from mdflow.training.optimiser import with_rates
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.layout import RUN
@@ -67,6 +68,7 @@ class Run:
     examples: dict[str, Sample] = field(default_factory=dict)  # a labelled pair of each role, for the report
     completed: deque[LabelledPair] = field(default_factory=lambda: deque(maxlen=3))  # for the report too
     labelled: int = 0  # pairs of this rank in the turns so far: the next one goes on behind them
+    trained: set[str] = field(default_factory=set)  # the roles whose weights a turn has changed
     student_start: FlowNetwork | None = None  # of the turn that has just ended, if that hardly changed the student
 
     def begin(self, turns: Sequence[Turn], travel: Travel | None, stored: Facts | None) -> list[Turn]:
@@ -74,21 +76,23 @@ class Run:
         if self.config.reference_flow:
             *stages, _mask = stages_of(self.config, "travels" if travel else "auto", self.survey, self.device)
             self.validation = self.material.validation(self.networks.values(), stages)
-        open_roles: set[str] = {one.role for one in turns if one.size == "auto"}
-        open_sizes = {role: self.to_size(role) for role in sorted(open_roles)}
-        self.facts = (
-            stored if stored and not open_sizes else measure(self.material, self.validation, open_sizes, travel)
-        )
-        decided = [self.fitted(turn) for turn in decide(turns, self.facts, self.on_roads)]
+        self.facts = stored or measure(self.material, self.validation, travel)
+        decided = [self.fitted(turn) for turn in decide(turns, self.facts, self.sized)]
         store_plan(self.folder, self.config, decided, self.material.division, self.facts)
         return decided
 
-    def to_size(self, role: str) -> FlowNetwork:
-        """The network whose sizes are measured. With a new head, the size that it came with is not preferred."""
-        network, typed = self.networks[role], getattr(self.config, role).options
-        if self.validation and "head" not in typed and self.start_head(network):
-            return at_size(network, {name: value for name, value in WITH_HEAD[-1].items() if name not in typed})
-        return network
+    def sized(self, turn: Turn) -> Turn:
+        """`with_size` of the turn's network. Without the refiner there is no preset, which is supervised too."""
+        assert self.facts is not None
+        config, network = self.config, self.networks[turn.role]
+        has_preset = config.offline and config.refiner and not self.is_classical
+        turn = turn if has_preset else turn.model_copy(update={"speed": None})
+        may_add_head = config.offline and config._may_add_head
+        return with_size(turn, self.facts, size_of(network), getattr(config, turn.role).options, may_add_head)
+
+    def further_binning(self, turn: Turn) -> int:
+        """By how much the turn's preset shrinks the run's frames before its network does."""
+        return further_binning(turn, self.facts) if self.facts else 1
 
     def fitted(self, turn: Turn) -> Turn:
         """Fit a turn and its network to each other. The recipe paper takes off a head that nobody has asked for."""
@@ -99,14 +103,14 @@ class Run:
             turn = turn.changed({"size.head": False})
         return turn.fitted(network)
 
-    def start_head(self, network: FlowNetwork) -> bool:
-        """Add a head from random weights, or the one for roads, where the usual one is not meant; whether it did."""
-        is_missing = not size_of(network).get("head", True)
-        if is_missing and self.is_classical:
+    def start_head(self, network: FlowNetwork) -> None:
+        """Give a FastFlowNet without a head the default's, or one from random weights if no shipped ones are opened."""
+        if size_of(network).get("head", True):
+            return
+        if self.is_classical:
             add_new_head(network, self.material.division.pairs, self.config.seed)
-        elif is_missing and self.survey and self.config.road_weights and self.config._may_add_head:
-            add_road_head(network)
-        return is_missing and bool(size_of(network)["head"])
+        elif self.config._may_add_head:
+            add_default_head(network)
 
     @property
     def shares_weights(self) -> bool:
@@ -131,7 +135,24 @@ class Run:
     def compared(self, turn: Turn, network: FlowNetwork, other: FlowNetwork) -> tuple[float, float]:
         """Validation's figures of two sets of weights, at the size at which they learn in a turn."""
         assert self.validation is not None
+        network = network if digest_of(network) == digest_of(other) else self.with_best_stages(network)
         return self.validation.compared(network, other, self.validation.fit(turn.halved))
+
+    def with_best_stages(self, network: FlowNetwork) -> FlowNetwork:
+        """The network in its preset without the fusion, if that is clearly better; else as it is.
+
+        The fusion finds motion that a network has never seen, so it stays in a close case.
+        """
+        if not (self.validation and self.decides and network._trained_for):
+            return network
+        without = in_preset(network, network._trained_for._replace(fusion=False))
+        return without if self.validation.ratio(without, network) < GAIN else network
+
+    def settle_fusion(self) -> None:
+        """Leave the fusion out of each trained network's preset where validation finds that better."""
+        for role, network in self.networks.items():
+            if role in self.trained:
+                network._trained_for = self.with_best_stages(network)._trained_for
 
     def ratio(self, turn: Turn, network: FlowNetwork, other: FlowNetwork) -> float:
         """Validation's figure of a network as a share of the other's."""
@@ -203,7 +224,7 @@ class Run:
         if files := self.material.order.files:
             self.material.order.index_of(0)  # which checks how the files are numbered
             return partial(from_files, files)
-        shrink, (height, width) = size_of(learner).get("shrink", 1), turn.values()[CROP]
+        shrink, (height, width) = self.further_binning(turn) * size_of(learner).get("shrink", 1), turn.values()[CROP]
         return FromNetwork(flow_of, (shrink * height, shrink * width), context)
 
     def cache(self, turn: Turn) -> LabelCache:
@@ -216,6 +237,7 @@ class Run:
         views = views_of(network, masked, turn.config(self.config).augment, rng) if self.is_classical else []
         # In noisy video the unmasked pseudo-labels have blotches, which a fast head learns to repeat.
         pair = masked if self.is_classical or turn.noisy else unmasked
+        pair = binned(pair, self.further_binning(turn))
         example = camera_example(network, pair, turn.camera == "fixed", rng)
         self.cache(turn).write(f"{index}.head", packed([example, *views]))
 

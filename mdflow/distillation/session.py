@@ -177,9 +177,9 @@ def conclude(
         shown: dict[str, Dataset] = {"your video": video}
         shown |= {name: Binned(one, binning) for name, one in judges.items()}
         supervision = supervision_of(config, networks)
-        write_report(folder.path, lead, remarks, networks, figures, examiner, shown, examples, supervision)
+        verdict = write_report(folder.path, lead, remarks, networks, figures, examiner, shown, examples, supervision)
         print("", table_of(figures), "", *legend_of(figures), "", sep="\n")
         if isinstance(validation, ByReference) and pick_device(config.device).type != "cpu":
             print(GPU_TIMES)
         outcome = outcome_of(figures, folder.path / f"{list(networks)[-1]}.safetensors")
-        print(*remarks, outcome, f"Wrote {folder.path / 'report.html'}.", sep="\n")
+        print(*remarks, outcome, verdict, f"Wrote {folder.path / 'report.html'}.", sep="\n")

@@ -5,7 +5,17 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from mdflow.config import AUTO, CLASSICAL, FROM_TEACHER, SHIPPED, UNTRAINED, DistillConfig, NetworkConfig
+from mdflow.config import (
+    AUTO,
+    CLASSICAL,
+    DEFAULT_MODEL,
+    FROM_TEACHER,
+    ROADS,
+    SHIPPED,
+    UNTRAINED,
+    DistillConfig,
+    NetworkConfig,
+)
 from mdflow.distillation.asked import Asked
 from mdflow.distillation.recipe import OTHER, steps_of
 from mdflow.errors import InputError
@@ -14,7 +24,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import is_code
 from mdflow.training.request import Request, network_of
 from mdflow.training.start import start_of
-from teachers import fits_shipped, has_publisher, published_weights, start_for_drives
+from teachers import fits_shipped, has_publisher, published_weights
 
 STUDENTS = "raft", "pwcnet", "lightflow"  # the paper trains them from nothing, and so do options that spoil weights
 DEEPER = {"coarse_steps": 1, "finest_steps": 1, "coarse_passes": 1, "iterations": 4}  # of a student than its teacher
@@ -33,8 +43,10 @@ def starts_for(asked: Asked, on_drive: bool) -> dict[str, dict[str, Any]]:
             )
             if name in STUDENTS and not (may_ship and fits_shipped(name, own.options)):
                 start = UNTRAINED
-            elif wants_roads:
-                start = start_for_drives(name, own.options) or start
+            elif name == "fastflownet" and may_ship and config.refiner and own.options.get("head", True):
+                start = DEFAULT_MODEL
+            elif name == "raft" and wants_roads and fits_shipped(name, own.options):
+                start = ROADS
             start = next((turn.start for turn in asked.resumed or () if turn.role == role), start)
         starts[role] = {"name": name, "init": Path(start)}
     return starts

@@ -4,7 +4,7 @@ import logging
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 
@@ -12,7 +12,7 @@ from mdflow.config import CLASSICAL, DistillConfig, RunConfig
 from mdflow.data.frame_sizes import FrameSizes
 from mdflow.data.sample import Dataset
 from mdflow.data.split import Binning, Division, ForTraining, divide, read_division, sources_of
-from mdflow.distillation.binning import Chooser, for_whole_frames
+from mdflow.distillation.binning import Chooser
 from mdflow.distillation.labels.cache import HEAD_BYTES, PIXEL_BYTES, room_at
 from mdflow.distillation.labels.labels import Stage
 from mdflow.distillation.labels.order import PairOrder
@@ -22,8 +22,7 @@ from mdflow.errors import InputError
 from mdflow.evaluation.by_reference import ByReference
 from mdflow.evaluation.classical import ByClassicalReference
 from mdflow.networks.network import FlowNetwork
-from mdflow.networks.scale import Scale
-from mdflow.networks.sizes import binning_of, on_binned_video, size_of
+from mdflow.networks.sizes import on_binned_video, size_of
 from mdflow.system import ranks
 from mdflow.system.memory import release_pages
 from mdflow.training.devices import pick_device
@@ -43,8 +42,6 @@ class Material:
     video: Dataset  # to learn from
     division: Division
     frames: FrameSizes
-    tried: dict[Scale, float] = field(default_factory=dict)  # the sizes by whose errors the binning was chosen
-    is_rebinned: bool = False  # whether the binning is another than that of a network's starting weights
 
     @cached_property
     def order(self) -> PairOrder:
@@ -61,7 +58,6 @@ class Material:
         """`on_binned_video` of a distillation's networks. On whole frames, one that only labels keeps its binning."""
         roles = networks if self.division.binning > 1 else {turn.role for turn in turns}
         own = [networks[role] for role in roles if size_of(networks[role])]
-        self.is_rebinned = any(binning_of(network) != self.division.binning for network in own)
         return on_binned_video(own, self.division.binning)
 
     def within_disk(self, turn: Turn, config: DistillConfig, learner: FlowNetwork, cache: Path) -> DistillConfig:
@@ -109,19 +105,18 @@ def set_up(
     whole, and held-out pairs have the frame before.
     """
     found, frames = None, FrameSizes(other if other is not None and is_synthetic(video) else video)
-    chooser = Chooser(getattr(config, "reference_flow", True) == CLASSICAL, frames)
+    chooser = Chooser(frames, whole=travels)
     if ranks.number() == 0 and resumed and (resumed / DIVISION).exists():
         found = read_division(resumed / DIVISION, video)
     elif ranks.number() == 0:
         has_begun = resumed is not None and begun(resumed)  # in a release that stored no split
         way: Binning = binning or (1 if has_begun else chooser)
-        way = for_whole_frames(frames) if travels and way is chooser else way
-        found = divide(video, config.score_pairs, other, way, travels)
+        found = divide(video, config.score_pairs, other, way, travels, by_shots=getattr(config, "offline", False))
         found = chooser.on_usual_pairs(found) if other is None else found
     release_pages()  # of the whole frames
-    division, tried = ranks.from_first((found, chooser.tried))
+    division = ranks.from_first(found)
     assert division is not None
-    return Material(config, ForTraining(video, division), division, frames, tried)
+    return Material(config, ForTraining(video, division), division, frames)
 
 
 def is_synthetic(video: Dataset) -> bool:

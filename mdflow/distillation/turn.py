@@ -90,9 +90,9 @@ class Turn(Settings):
     warm_up_steps: Count = 1
     """Fewest steps in which the learning rate rises, unless `optimiser.warm_up` is 0."""
     size: OfNetwork[Literal["auto"] | Size] = Size()
-    """FastFlowNet's options below; auto: they are chosen on the held-out pairs."""
-    seen_side: OnlyOffline[OfWeights[NonNegativeInt]] = 0
-    """`size: auto` takes an input scale that shrinks the frames' shorter side to this or less; 0: any."""
+    """FastFlowNet's options below; auto: the input scale of the preset `speed`, and a head."""
+    speed: OnlyOffline[OfNetwork[Literal["fastest", "fast", "balanced", "best"] | None]] = None
+    """The preset that a FastFlowNet with a head is trained for, and then runs in; none: it runs as a network alone."""
     head_rate: OnlyOffline[OfNetwork[Weight]] = 0
     """Learning rate of FastFlowNet's refinement head; 0: the head does not learn."""
     held_still: OnlyOffline[OfWeights[Annotated[float, Field(gt=0, le=1)]]] = 1

@@ -1,11 +1,12 @@
 """How `pretrain` and `distill` validate networks: by their distance from a reference flow on held-out pairs.
 
-The reference is the median of `fast`, `balanced`, and a network's pseudo-labels. It ranks input scales well. But on
-blank surfaces it errs as the shipped weights do, and so takes a gain there for a loss. Trained weights are therefore
-judged where it is reliable, and in close cases also by the distance from their own flow on mirrored frames.
+The reference is the median of a network's pseudo-labels and of two refined flows of LadderFlow, which shares no weights
+with the default or a result. On blank surfaces it errs as the shipped weights do, and so takes a gain there for a loss.
+Trained weights are therefore judged where it is reliable, and in close cases also by the distance from their own flow
+on mirrored frames.
 
-Before a camera that travels, all three read the road as standing. The reference is then completed as the pseudo-labels
-are. Its completed pixels and the others count equally by their relative errors, so the road hides no harm beside it.
+All three go by matching alone, so they are corrected and completed as the pseudo-labels are. Completed pixels and the
+others count equally by their relative errors, so a road hides no harm beside it.
 """
 
 import time
@@ -19,6 +20,7 @@ import numpy as np
 
 from mdflow.data.large_frames import WHOLE
 from mdflow.data.sample import Sample
+from mdflow.distillation.labels.default_flow import WithDefault
 from mdflow.distillation.labels.labels import FORWARD, LabelledPair, Labels, Stage
 from mdflow.distillation.labels.scale import FITS, labelling_shrink
 from mdflow.distillation.labels.sources import RefinedFlow, both_ways
@@ -89,7 +91,10 @@ class ByReference:
         least = min(*self.label_errors.values(), mean_distance(balanced[self.few], self.views)) if labels else 0
         self.labeller = next((one for one in labels if not is_clearly_worse(self.label_error(one), least)), None)
         good = labels[self.labeller] if self.labeller is not None else None
-        self.references, self.reliable = self.vote(balanced, visible, good)
+        flows = list(zip(*self.voters(balanced, good), strict=True))
+        for default in (one for one in stages if isinstance(one, WithDefault)):
+            flows = ranks.divided_among(partial(corrected, default), list(zip(pairs, flows, strict=True)))
+        self.references, self.reliable = self.vote(flows, visible)
         for place, one in enumerate(self.completed):
             self.references[place] = reference.with_added(self.references[place], one)
             self.reliable[place] = self.reliable[place] & one.own()
@@ -105,10 +110,9 @@ class ByReference:
         return [self.flows(behind_ladderflow("fast")), own, labels]
 
     def vote(
-        self, balanced: Sequence[np.ndarray], visible: Sequence[np.ndarray], labels: Sequence[np.ndarray] | None
+        self, flows: Sequence[Sequence[np.ndarray]], visible: Sequence[np.ndarray]
     ) -> tuple[list[Sample], list[np.ndarray]]:
-        """For each pair the median of the `voters`, and the mask of its reliable pixels."""
-        flows = list(zip(*self.voters(balanced, labels), strict=True))
+        """For each pair the median of its voters' `flows`, and the mask of its reliable pixels."""
         references = list(map(reference.inside_frame, map(reference.with_median, self.pairs, flows, strict=False)))
         return references, list(map(reference.reliable, references, visible, flows, strict=False))
 
@@ -226,10 +230,10 @@ class ByReference:
         """The held-out pairs, first those with the most pixels of small moving things."""
         return [self.pairs[place] for place in sorted(range(len(self.pairs)), key=lambda one: -self.moving(one).sum())]
 
-    def sizes(self, network: FlowNetwork, head: bool = False) -> list[Size]:
-        """A FastFlowNet's sizes on these frames, the fastest first; with the head if it has one, or is to get one."""
+    def sizes(self, network: FlowNetwork) -> list[Size]:
+        """A FastFlowNet's sizes on these frames, the fastest first; with the head if it has one."""
         side = min(min(pair.image1.shape[:2]) for pair in self.pairs)
-        return sizes_for(network, side, head or bool(size_of(network).get("head")))
+        return sizes_for(network, side, bool(size_of(network).get("head")))
 
     def by_size(self, network: FlowNetwork, sizes: Sequence[Size]) -> list[float]:
         """Each size's error, in the geometric mean over the pairs.
@@ -261,6 +265,11 @@ def completed(preset: Predictor, stages: Sequence[Stage], pair: Sample) -> Label
     return through(stages, replace(labelled, labels={FORWARD: labelled.labels[FORWARD]})).labels[FORWARD]
 
 
+def corrected(default: WithDefault, voted: tuple[Sample, Sequence[np.ndarray]]) -> Sequence[np.ndarray]:
+    """The flows of a pair, as the default preset corrects them."""
+    return default.corrected(voted[0].image1, voted[0].image2, *voted[1])
+
+
 def mean_over(errors: np.ndarray, mask: np.ndarray, weights: np.ndarray) -> float:
     """The weighted mean of errors (H,W) within a mask; 0 if the mask is empty."""
     return float(np.average(errors[mask], weights=weights[mask])) if mask.any() else 0
@@ -273,7 +282,7 @@ def photometric_error(pair: Sample, flow: np.ndarray, mask: np.ndarray) -> float
 
 def kind_of(network: FlowNetwork) -> str:
     """A text of all that decides a network's time."""
-    return f"{network.description()}{list(network.children())}"
+    return f"{network.description()}{getattr(network, '_trained_for', None)}{list(network.children())}"
 
 
 def as_users_call(network: FlowNetwork, fit: str, pair: Sample) -> FlowOf:

@@ -38,7 +38,7 @@ def digest_of(network: FlowNetwork) -> bytes:
     """A hash of all that decides a network's or a preset's flow."""
     if isinstance(network, AtSpeed):
         return network.speed.encode()
-    digest = hashlib.sha256(str(network.description()).encode())
+    digest = hashlib.sha256(f"{network.description()}{getattr(network, '_trained_for', None)}".encode())
     for weights in network.state_dict().values():
         digest.update(zlib.crc32(weights.float().cpu().numpy().tobytes()).to_bytes(4))  # SHA-256 of all is slow
     return digest.digest()

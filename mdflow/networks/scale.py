@@ -1,7 +1,7 @@
 """FastFlowNet's input scale: how much smaller than the video's frames are those that its encoder sees.
 
 A file of weights stores the scale as two numbers, or else a `seen_side`, from which `Scale.for_side` gives them. A
-training chooses it once: distillation/binning.py before the video is split, and distillation/decide.py after that.
+distillation takes that of the preset which it trains for.
 """
 
 from typing import NamedTuple, Self

@@ -21,8 +21,6 @@ WITH_HEAD = [dict(zip(OPTIONS, (shrink, 0, True), strict=True)) for shrink in (4
 SMALLEST = 160  # pixels of the shorter side, below which no frame is shrunk: the coarsest level would be all border
 SMALLEST_BINNED = 128  # the same for binned frames, since 1080p often does as well or better at an eighth of its size
 NEAR = 1.05  # times the least error, within which the faster size is taken
-# From 720p on, a size that takes a third of the time may have this many times the error, or these pixels more.
-WORTH, WORTH_PIXELS = 1.12, 0.1
 RESIZING = 0.016  # the work of reading whole frames and of enlarging a flow to them, which no binning saves
 
 
@@ -69,17 +67,6 @@ def first_near_best(errors: Sequence[np.ndarray]) -> int:
     """
     logs = np.log(np.nan_to_num(errors, nan=1e9).clip(1e-9, 1e9)).mean(1)
     return int(np.argmax(logs <= logs.min() + np.log(NEAR)))
-
-
-def best_trade(errors: Sequence[float] | np.ndarray, works: Sequence[float]) -> int:
-    """The place of the size to take from 720p on, by each size's error in the video's pixels and its `work_at`.
-
-    Errors are counted in steps of WORTH_PIXELS, and of the factor WORTH where that is the larger step. Three times the
-    work counts as one step. Of equals the first is taken.
-    """
-    knee, errors = WORTH_PIXELS / (WORTH - 1), np.nan_to_num(errors, nan=1e9, posinf=1e9)
-    steps = errors.clip(max=knee) / WORTH_PIXELS + np.log(errors.clip(knee) / knee) / np.log(WORTH)
-    return int(np.argmin(steps + np.log(works) / np.log(3)))
 
 
 def set_size(network: FlowNetwork, size: Size) -> None:

@@ -1,13 +1,15 @@
-"""The report's first table: where a run's gain came from, and which of its parts learned from ground truth."""
+"""The report's tables: each preset with and without training, and where the gain came from."""
 
 from collections.abc import Mapping
 from typing import NamedTuple
 
 from mdflow.evaluation.reference import REFERENCE
 from mdflow.evaluation.validation import Figures
+from mdflow.inference.presets import PRESETS
 from mdflow.reports import page, sections
 from mdflow.reports.conclusion import TRUE_ERROR, start_and_result
-from mdflow.reports.last_table import CLASSICAL, DECIDING, DIS, FAST, MEANINGS, columns_of
+from mdflow.reports.last_table import CLASSICAL, DECIDING, DIS, MEANINGS, MILLISECONDS, SPEED, columns_of, has_presets
+from mdflow.reports.tables import Column
 
 BRIEFLY = {
     DECIDING: "Validation is the label-free score by which the run compares a network before and after its turn.",
@@ -37,6 +39,19 @@ class Supervision(NamedTuple):
         return ", ".join(start + added + ["the refiner of the pseudo-labels"] * (is_trained and self.refiner)) or "none"
 
 
+def preset_table(figures: Mapping[str, Figures], speed: str) -> list[str]:
+    """The error and the time of DIS, and of each preset without and with the result that was trained for `speed`."""
+    result = start_and_result(figures)[1]
+    rows = {DIS: figures[DIS]} if DIS in figures else {}
+    for one in PRESETS:
+        rows[f"{one}, untrained"] = figures[SPEED + one]
+        rows[f"{one}, trained"] = figures[result if one == speed else f"{result}, {SPEED}{one}"]
+    errors = [column for column in columns_of(figures) if column.key == REFERENCE or column.key.startswith(TRUE_ERROR)]
+    columns, marked = [*errors, Column(MILLISECONDS, "ms a pair", ".0f")], list(rows).index(f"{speed}, trained")
+    note = f"{BRIEFLY[REFERENCE]} The result runs in the marked preset, unless you give it another by --speed."
+    return [sections.figure_table(rows, columns, marked), page.note(note)]
+
+
 def gain_rows(figures: Mapping[str, Figures], supervision: Supervision) -> dict[str, tuple[str, str]]:
     """For each row of the table, the name of its figures and its supervised parts; the result is the last."""
     *others, role = supervision.starts
@@ -61,7 +76,7 @@ def gain_table(figures: Mapping[str, Figures], supervision: Supervision) -> list
     rows = gain_rows(figures, supervision)
     result = figures[start_and_result(figures)[1]]
     meanings = [meaning for key, meaning in BRIEFLY.items() if key in result]
-    if REFERENCE in result and FAST not in figures:
+    if REFERENCE in result and not has_presets(figures):
         meanings.append(CLASSICAL)
     if any(key.startswith(TRUE_ERROR) for key in result):
         meanings.append("The EPE on a named set is the true error in pixels.")

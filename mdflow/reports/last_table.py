@@ -14,18 +14,20 @@ from mdflow.evaluation.reference import REFERENCE
 from mdflow.evaluation.validation import Figures
 from mdflow.inference.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.presets import SHRINK
+from mdflow.inference.presets import DEFAULT, PRESETS, SHRINK
 from mdflow.networks import create
 from mdflow.networks.dis import SMALLEST
 from mdflow.networks.network import FlowNetwork
-from mdflow.networks.sizes import as_flags, at_size, size_of, work_at
+from mdflow.networks.sizes import Size, as_flags, at_size, in_preset, size_of, work_at
+from mdflow.networks.trained_for import TrainedFor
 from mdflow.reports import tables
 from mdflow.reports.sections import SHOWN_PAIRS
 from mdflow.reports.tables import Column
 from mdflow.system import ranks
 from mdflow.training.new_head import has_new_head
 
-DECIDING, TIME, DIS, FAST = "deciding", "time", "OpenCV's DIS", "--speed fast"
+DECIDING, TO_PRESET, TIME, MILLISECONDS, DIS = "deciding", "to preset", "time", "ms", "OpenCV's DIS"
+SPEED = "--speed "  # how the row of an untrained preset begins
 COLUMNS = (
     Column(DECIDING, "validation", ".3f"),
     Column(REFERENCE, "EPE to reference", ".3f"),
@@ -36,7 +38,7 @@ ON_MOVING = Column("moving", "EPE to reference on small moving things", ".3f")  
 MEANINGS = {
     REFERENCE: (
         "EPE to reference is the distance in pixels from an estimate of the flow on held-out pairs, not a true error.",
-        "That estimate is the median of pseudo-labels and of two presets' refiners, so fast may look too good.",
+        "That estimate is the median of pseudo-labels and of two flows by LadderFlow, each corrected by the default.",
     ),
     DECIDING: (
         "The column validation is the score that compares a network before and after training.",
@@ -46,6 +48,8 @@ MEANINGS = {
 }
 CLASSICAL = "That estimate is made of DIS's flow, so DIS looks too good, and a gain beyond DIS can even show as a loss."
 OTHER_SIZES = "A row with --option shows the result with that flag, which predict, evaluate and export take."
+PRESET_ROWS = "A row that begins with --speed is that preset without training."
+ALL_PRESETS = 9  # times the default preset's time that all presets take, trained and untrained
 
 
 class Learned(NamedTuple):
@@ -57,8 +61,19 @@ class Learned(NamedTuple):
 
     @property
     def resized(self) -> FlowNetwork:
-        """The start at the result's size."""
-        return at_size(self.start, size_of(self.result))
+        """The start at the result's size, and in its preset with all stages."""
+        preset = getattr(self.result, "_trained_for", None)
+        return in_preset(at_size(self.start, size_of(self.result)), preset and TrainedFor(preset.speed))
+
+    @property
+    def speed(self) -> str | None:
+        """The preset that the result was trained for, if any."""
+        return (preset := getattr(self.result, "_trained_for", None)) and preset.speed
+
+
+def has_presets(figures: Mapping[str, Figures]) -> bool:
+    """Whether the run has measured an untrained preset. One that opens no shipped weights has not."""
+    return any(name.startswith(SPEED) for name in figures)
 
 
 def rows_of(networks: Mapping[str, Learned], validation: ByReference) -> dict[str, tuple[FlowNetwork, str]]:
@@ -66,23 +81,33 @@ def rows_of(networks: Mapping[str, Learned], validation: ByReference) -> dict[st
     rows = (
         {DIS: (create("dis"), "pad")} if all(min(one.image1.shape[:2]) >= SMALLEST for one in validation.pairs) else {}
     )
+    deployed = list(networks.values())[-1]
     if not isinstance(validation, ByClassicalReference):
-        rows[FAST] = AtSpeed("fast"), "pad"
+        rows |= {SPEED + speed: (AtSpeed(speed), "pad") for speed in (PRESETS if deployed.speed else [DEFAULT])}
     for role, one in networks.items():
         first, last = ("start", "trained") if role == "network" else (f"{role} at the start", role)
         flag = "" if one.fit == "pad" else f", --fit {one.fit}"
         start = at_size(one.start, {"head": False}) if has_new_head(one.start) else one.start
+        start = one.resized if start is one.start and size_of(start) == size_of(one.result) else start
         rows[first + flag] = start, one.fit
         gets_head = size_of(one.result).get("head") and not size_of(start)["head"]
-        if size_of(resized := at_size(one.resized, {"head": False}) if gets_head else one.resized) != size_of(start):
+        if size_of(resized := alone(one.resized, {"head": False}) if gets_head else one.resized) != size_of(start):
             rows[f"{first}, at the chosen size"] = resized, one.fit
         if gets_head:
             rows[f"{first}, with the {'shipped' if start is one.start else 'untrained'} head"] = one.resized, one.fit
         rows[last + flag] = one.result, one.fit
+    if one.speed:
+        others = (speed for speed in PRESETS if speed != one.speed)
+        return rows | {f"{last}, {SPEED}{speed}": (in_preset(one.result, TrainedFor(speed)), "pad") for speed in others}
     for size in (*validation.sizes(one.result), *[{"head": False}] * bool(size_of(one.result).get("head"))):
         if other := {name: value for name, value in size.items() if size_of(one.result)[name] != value}:
             rows[f"{last}, {as_flags(other)}"] = at_size(one.result, size), "pad"
     return rows
+
+
+def alone(network: FlowNetwork, size: Size) -> FlowNetwork:
+    """The network at a size, without the stages of a preset."""
+    return at_size(in_preset(network, None), size)
 
 
 def figures_of(
@@ -100,10 +125,14 @@ def figures_of(
     for one in networks.values():
         before, after = next(names for names in pairwise(rows) if rows[names[1]][0] is one.result)
         figures[after][DECIDING], figures[before][DECIDING] = validation.compared(one.result, one.resized, one.fit)
-    for name, row in rows.items() if DIS in rows else ():
-        figures[name][TIME] = validation.seconds(*row) / validation.seconds(*rows[DIS])
+    if (preset := SPEED + (one.speed or DEFAULT)) in rows and one.fit == "pad":
+        figures[after][TO_PRESET] = validation.ratio(one.result, rows[preset][0])
+    for name, row in rows.items():
+        figures[name][MILLISECONDS] = 1000 * validation.seconds(*row)
+        if DIS in rows:
+            figures[name][TIME] = validation.seconds(*row) / validation.seconds(*rows[DIS])
     for name, row in rows.items() if ranks.number() == 0 else ():
-        figures[name] |= true_errors(judges, *row, 1 if name in (DIS, FAST) else binning)
+        figures[name] |= true_errors(judges, *row, 1 if name == DIS or name.startswith(SPEED) else binning)
     return dict(figures)
 
 
@@ -113,6 +142,7 @@ def seconds_to_conclude(networks: Mapping[str, Learned], validation: ByReference
     validation.measured(last.start, last.fit)  # now, since at its own size it may take longer than all the rest
     own, pairs = validation.seconds(last.resized, last.fit), len(validation.pairs)
     works = [work_at(size) / work_at(size_of(last.result)) for size in validation.sizes(last.result)]
+    works = [ALL_PRESETS * validation.seconds(AtSpeed(DEFAULT)) / own] if last.speed else works
     table = ((sum(works) or 1) + 2 + 4 * size_of(last.result).get("head", 0)) * 1.1 * math.ceil(pairs / ranks.count())
     pictures = 4 * min(pairs, SHOWN_PAIRS) + 2
     return own * (table + pictures) + 2 * sum(validation.seconds(one.start, one.fit) for one in others)
@@ -143,8 +173,9 @@ def legend_of(figures: Mapping[str, Figures]) -> list[str]:
     """Sentences that explain the columns and rows which this table has."""
     shown = [key for key in MEANINGS if any(key in row for row in figures.values())]
     has_sizes = any("--option" in name for name in figures)
-    meanings = MEANINGS if FAST in figures else MEANINGS | {REFERENCE: (MEANINGS[REFERENCE][0], CLASSICAL)}
-    return ["Lower is better.", *(line for key in shown for line in meanings[key]), *[OTHER_SIZES] * has_sizes]
+    meanings = MEANINGS if has_presets(figures) else MEANINGS | {REFERENCE: (MEANINGS[REFERENCE][0], CLASSICAL)}
+    rows = [PRESET_ROWS] * has_presets(figures) + [OTHER_SIZES] * has_sizes
+    return ["Lower is better.", *(line for key in shown for line in meanings[key]), *rows]
 
 
 def outcome_of(figures: Mapping[str, Figures], file: Path) -> str:

@@ -4,15 +4,16 @@ from collections.abc import Callable, Mapping, Sequence
 from itertools import accumulate
 from operator import itemgetter
 
+import cv2
 import numpy as np
 
 from mdflow.data.sample import Dataset, Sample
-from mdflow.evaluation.examine import image_planes, shrunk
+from mdflow.evaluation.examine import shrunk
 from mdflow.evaluation.metrics import endpoint_error
-from mdflow.evaluation.quality import CENSUS_OF_UNRELATED, unexplained
 from mdflow.inference.outputs.visualize import error_image, flow_to_colour, panel, typical_speed
-from mdflow.inference.predictor import Predictor, image_tensor
+from mdflow.inference.predictor import Predictor
 from mdflow.networks.network import FlowNetwork
+from mdflow.ops.arrays import sampled, stays_inside
 from mdflow.reports import page
 from mdflow.reports.chart import Line, line_chart
 from mdflow.reports.tables import Column
@@ -21,9 +22,10 @@ from mdflow.training.runs.history import Curve, loss_in
 SHOWN_PAIRS = 3
 LARGEST_ERROR = 5.0
 FEWEST_POINTS = 3  # of a curve
+LARGEST_DIFFERENCE, BLUR = 48.0, 1.5  # gray levels that are shown as white, and pixels over which noise is averaged
 UNEXPLAINED = (
-    "Unexplained: the difference between frame 1 and frame 2 warped by the flow. Black is none; white is that of "
-    "unrelated texture, as where frame 2 hides the pixel."
+    "Unexplained: the difference between frame 1 and frame 2 warped by the flow. Black is none, and white is "
+    f"{LARGEST_DIFFERENCE:g} gray levels or more. Where frame 2 hides a pixel, a right flow leaves some too."
 )
 Figures = Mapping[str, float]
 
@@ -100,6 +102,6 @@ def comparison(sample: Sample, flows: Sequence[np.ndarray]) -> tuple[np.ndarray,
 
 
 def unexplained_picture(sample: Sample, flow: np.ndarray) -> np.ndarray:
-    """The census distance that a flow leaves: black is explained, white is as far as unrelated texture."""
-    distance = unexplained(image_tensor(sample.image1), image_tensor(sample.image2), image_planes(flow))
-    return error_image(distance[0, 0].numpy(), largest=CENSUS_OF_UNRELATED)
+    """The difference that a flow leaves between the frames, without their noise; none where it leaves the frame."""
+    difference = cv2.GaussianBlur(sample.image1.astype(np.float32) - sampled(sample.image2, flow), (0, 0), BLUR)
+    return error_image(np.abs(difference).mean(2) * stays_inside(flow), largest=LARGEST_DIFFERENCE)

@@ -4,21 +4,26 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 import numpy as np
+from torch import Tensor
 
 from mdflow.data.io import read_image, write_image
 from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
 from mdflow.evaluation.examine import Examiner, shrunk
 from mdflow.evaluation.validation import Figures
+from mdflow.inference.core.preset import shipped
 from mdflow.inference.outputs.visualize import SMALLEST_CAPTION, flow_to_colour, panel, typical_speed
+from mdflow.inference.presets import DEFAULT
+from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports import page, sections
 from mdflow.reports.conclusion import ROAD_MISSED, Ending, conclusion, start_and_result
-from mdflow.reports.gains import Supervision, gain_table
+from mdflow.reports.gains import Supervision, gain_table, preset_table
 from mdflow.reports.last_table import (
     ON_MOVING,
     Learned,
     columns_of,
+    has_presets,
     legend_of,
     true_errors,
 )
@@ -65,14 +70,19 @@ def write_report(
     shown: Mapping[str, Dataset],
     examples: Sequence[tuple[str, Sample]],
     supervision: Supervision,
-) -> None:
-    """Write report.html and before_after.png.
+) -> str:
+    """Write report.html and before_after.png; the report's first sentence.
 
     `lead` says what was trained. `examiner` has made the curves. The first set `shown` is the video.
     """
     (*others, last), first = networks.values(), next(iter(shown.values()))[0]
     flows = sections.flows_of(first, last.resized, last.result)
-    body = [flow_picture(first, flows), *gain_table(figures, supervision), *completed_labels(folder)]
+    body, gains = [flow_picture(first, flows)], gain_table(figures, supervision)
+    if last.speed and has_presets(figures):
+        body += [*preset_table(figures, last.speed), page.folded("Where the gain came from", *gains)]
+    else:
+        body += gains
+    body += completed_labels(folder)
     body.append(page.folded("What the run did", *map(page.note, [lead, *remarks])))
     body.append(page.folded("All figures", *all_figures(figures)))
     stages = read_metrics(folder) if (folder / "metrics.jsonl").exists() else {}
@@ -87,18 +97,27 @@ def write_report(
     write_image(folder / "before_after.png", sections.comparison(first, flows)[0])
     sentence = conclusion(figures, ending_of(folder, list(networks)[-1], last, remarks))
     page.write_page(folder / "report.html", "Flow learned from unlabelled video", sentence, body)
+    return sentence
 
 
 def ending_of(folder: Path, role: str, network: Learned, remarks: Sequence[str]) -> Ending:
     """What became of the network that the run gives to deploy."""
     before, after = network.resized.state_dict(), network.result.state_dict()
+    is_default = bool(network.speed) and are_equal(before, shipped(PRESET_NETWORK).state_dict())
     return Ending(
         file=f"{role}.safetensors",
-        is_unchanged=before.keys() == after.keys() and all(before[key].cpu().equal(after[key].cpu()) for key in after),
+        is_unchanged=are_equal(before, after),
         was_refused=any(folder.glob(f"checkpoints/refused_*_{role}.safetensors")),
         finds_no_motion=any(LIKE_ZERO_FLOW in remark for remark in remarks),
         misses_road=any(remark.startswith(ROAD_MISSED) for remark in remarks),
+        speed=network.speed or DEFAULT,
+        from_default=is_default,
     )
+
+
+def are_equal(one: Mapping[str, Tensor], other: Mapping[str, Tensor]) -> bool:
+    """Whether two state dicts have the same weights."""
+    return one.keys() == other.keys() and all(one[key].cpu().equal(other[key].cpu()) for key in one)
 
 
 def flow_picture(pair: Sample, flows: Sequence[np.ndarray]) -> str:

@@ -12,7 +12,7 @@ import numpy as np
 import torch
 from torch.utils.data import default_collate
 
-from mdflow.config import ROADS, AugmentConfig
+from mdflow.config import DEFAULT_MODEL, AugmentConfig
 from mdflow.data.augment.copy_paste import outlines_of
 from mdflow.data.augment.hard_views import HardViews
 from mdflow.data.augment.head_crops import Example, crop_of
@@ -41,10 +41,10 @@ class _Views(HardViews):
         return outlines_of(0)
 
 
-def add_road_head(network: FlowNetwork) -> None:
-    """Give a FastFlowNet without a head that of the weights for roads, which keeps a road that the network sees."""
+def add_default_head(network: FlowNetwork) -> None:
+    """Give a FastFlowNet without a head the default's, with which the presets' other stages were trained."""
     with torch.random.fork_rng(devices=[]):
-        cast(FastFlowNet, network)._set_head(True, cast(Head, load("fastflownet", ROADS).get_submodule(HEAD)))
+        cast(FastFlowNet, network)._set_head(True, cast(Head, load("fastflownet", DEFAULT_MODEL).get_submodule(HEAD)))
     network.options["head"] = True
 
 

@@ -163,6 +163,7 @@ def network_of(role: str, config: RunConfig, request: Request) -> FlowNetwork:
     """The network in a role, on the run's device: the given module, or the one that the config names."""
     if role in request.modules:
         network = request.modules[role].to(pick_device(config.device))
+        network._trained_for = None
         if not any(weight.requires_grad and not weight.is_inference() for weight in network.parameters()):
             raise InputError(
                 f"The {role} has no weights to train; make it outside inference_mode, and call its requires_grad_()."

@@ -5,7 +5,17 @@ from collections.abc import Sequence
 
 import torch
 
-from mdflow.config import AUTO, FROM_TEACHER, ROADS, SHIPPED, UNTRAINED, NetworkConfig, RunConfig, SuperviseConfig
+from mdflow.config import (
+    AUTO,
+    DEFAULT_MODEL,
+    FROM_TEACHER,
+    ROADS,
+    SHIPPED,
+    UNTRAINED,
+    NetworkConfig,
+    RunConfig,
+    SuperviseConfig,
+)
 from mdflow.data import open_datasets
 from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset
@@ -65,6 +75,7 @@ def origin_of(config: NetworkConfig) -> str:
     start = start_of(config)
     words = {UNTRAINED: "scratch", SHIPPED: "the shipped weights", FROM_TEACHER: "the teacher's weights"}
     words |= {"published": "the published weights", ROADS: "the shipped weights for roads"}
+    words[DEFAULT_MODEL] = "the default's weights"
     if has_publisher(config.name):
         words[SHIPPED] = "the published weights"
     elif is_code(config.name):

@@ -1,4 +1,4 @@
-"""The benchmark of what the size, the head and the training gave."""
+"""The benchmark of what a training gave."""
 
 import numpy as np
 import pytest
@@ -7,17 +7,19 @@ from noisy import panning, written
 import mdflow
 from benchmarks import cameras, head, results
 from mdflow.networks.checkpoint import save_network
+from mdflow.networks.sizes import in_preset
+from mdflow.networks.trained_for import TrainedFor
 from teachers import load
 
 
-def test_an_untrained_result_has_the_error_of_the_shipped_head(tmp_path, monkeypatch):
+def test_an_untrained_result_has_the_error_of_its_preset(tmp_path, monkeypatch):
     monkeypatch.setattr(head, "keep_pages", lambda: None)
     written(tmp_path / "test", panning(2, step=3, noise=4, size=(128, 192)))
     mdflow.write_flow(tmp_path / "test/0000.flo", np.full((128, 192, 2), (-3, 0), np.float32))
-    save_network(tmp_path / "teacher.safetensors", load("fastflownet", shrink=2, fine_iterations=0, head=True))
+    save_network(tmp_path / "teacher.safetensors", in_preset(load("fastflownet", "default"), TrainedFor("fast")))
     found = head.figures_of(tmp_path, str(tmp_path / "test"), runs=1)
-    assert found["epe"]["trained"] == found["epe"]["with the head"] < found["epe"]["at the chosen size"]
-    assert found["size"]["shrink"] == 2 and found["time"]["DIS"] == [1, 1, 1]
+    assert found["epe"]["trained"] == found["epe"]["fast"] != found["epe"]["balanced"]
+    assert found["speed"] == "fast" and found["time"]["DIS"] == [1, 1, 1]
     assert next(results.headline({"run": found})) == ["flow by", "test, 192×128"]
 
 
@@ -33,7 +35,7 @@ def test_the_headline_gives_each_samples_error_milliseconds_and_frame_size():
 @pytest.mark.parametrize("video", ["clips", "learn"])
 def test_a_camera_is_trained_once_with_the_defaults_and_has_a_row_for_each_set(tmp_path, monkeypatch, video):
     run, commands, recorded = results.read_records()["headline"]["figures"]["room"], [], {}
-    run["epe"] |= {"roads": 7.77, "trained": 1.11}
+    run["epe"] |= {"balanced": 7.77, "trained": 1.11}
     run["time"]["trained"] = [0.7, 0.1, 0.9]
     for folder in f"kitti/{video}", "kitti/test", "kitti/test_2015", f"mine/{video}", "mine/test":
         (tmp_path / folder).mkdir(parents=True)
@@ -42,10 +44,11 @@ def test_a_camera_is_trained_once_with_the_defaults_and_has_a_row_for_each_set(t
     monkeypatch.setattr(results, "record", recorded.__setitem__)
     cameras.main([str(tmp_path / "kitti"), str(tmp_path / "mine"), "-o", str(tmp_path), "--record"])
     assert commands == [
-        ("distill", "--data", tmp_path / name / video, "--minutes", 5, "--seed", 0) for name in ("kitti", "mine")
+        ("distill", "--data", tmp_path / name / video, "--minutes", 5, "--seed", 0, "--speed", "balanced")
+        for name in ("kitti", "mine")
     ]
-    rows = [(row[0], *row[3:5]) for row in results.cameras(recorded["cameras"])][1:]
-    assert rows == [("KITTI odometry", "7.77", "1.11"), ("KITTI-2015", "7.77", "1.11"), ("mine", "", "1.11")]
+    rows = [(row[0], *row[2:4]) for row in results.cameras(recorded["cameras"])][1:]
+    assert rows == [("KITTI odometry", "7.77", "1.11"), ("KITTI-2015", "7.77", "1.11"), ("mine", "7.77", "1.11")]
     assert [row[-1] for row in results.cameras(recorded["cameras"])] == ["its time", "0.7", "0.7", "0.7"]
 
 

@@ -10,7 +10,8 @@ from planning import planned
 
 from mdflow.config import _installed
 from mdflow.data.split import Division
-from mdflow.distillation.decide import decide
+from mdflow.distillation.decide import decide as decide_turns
+from mdflow.distillation.decide import further_binning, with_size
 from mdflow.distillation.facts import Facts
 from mdflow.distillation.stored_plan import store_plan, stored_facts
 from mdflow.distillation.turn import CROP, RATE
@@ -32,15 +33,23 @@ def row_with_a_share(monkeypatch):
     monkeypatch.setattr("mdflow.config._installed", lambda _: (offline, paper))
 
 
-def facts(camera="turns", noise=0.02, frame=(512, 1280), errors=(0.15, 0.102, 0.1)):
-    sizes = [
-        {"size": {"shrink": by}, "error": one, "work": 1 / by**2} for by, one in zip((4, 2, 1), errors, strict=True)
-    ]
-    return Facts(frame=frame, camera=camera, noise=noise, sizes={"teacher": sizes})
+def facts(camera="turns", noise=0.02, frame=(512, 1280), binning=1):
+    return Facts(frame=frame, camera=camera, noise=noise, binning=binning)
+
+
+def decide(turns, found, typed=()):
+    """For a teacher that is the default's FastFlowNet, but for the `typed` options."""
+    own = {"shrink": 2, "fine_iterations": 0, "head": True} | {key: typed[key] for key in typed if key != "binning"}
+
+    def sized(turn):
+        return with_size(turn, found, own if turn.network == "fastflownet" else {}, dict(typed), True)
+
+    return decide_turns(turns, found, sized)
 
 
 def decided(found, settings="", file=None):
-    return decide(planned(Request({"device": "cpu"}, file=file, overrides=settings.split()))[1], found)
+    config, turns = planned(Request({"device": "cpu"}, file=file, overrides=settings.split()))
+    return decide(turns, found, config.teacher.options)
 
 
 def stored(found, settings=""):
@@ -69,11 +78,35 @@ def test_a_moving_cameras_noise_raises_the_rates(camera, noise, settings, expect
 
 
 @pytest.mark.parametrize(
-    ("frame", "camera", "shrink"), [((480, 640), "turns", 2), ((720, 1280), "turns", 4), ((720, 1280), "fixed", 2)]
+    ("frame", "binning", "speed", "scale", "crop"),
+    [
+        ((480, 640), 1, "balanced", (2, 1), [256, 320]),
+        ((128, 192), 1, "balanced", (1, 1), [256, 320]),
+        ((480, 640), 1, "fast", (2, 2), [120, 160]),
+        ((480, 640), 1, "fastest", (2, 4), [60, 32]),
+        ((1080, 1920), 2, "balanced", (2, 1), [256, 320]),
+        ((1080, 1920), 2, "fast", (2, 2), [135, 192]),
+        ((900, 1600), 2, "balanced", (1, 1), [256, 320]),
+    ],
 )
-def test_only_a_large_video_of_a_moving_camera_trades_error_for_time(frame, camera, shrink):
-    assert decided(facts(camera, frame=frame))[1].size.shrink == shrink
-    assert decided(facts(camera, frame=frame), "teacher_turn.size.shrink=1")[1].size.shrink == 1
+def test_the_network_learns_at_the_scale_at_which_its_preset_runs_it(frame, binning, speed, scale, crop):
+    turn = decided(found := facts(frame=frame, binning=binning), f"teacher_turn.speed={speed}")[1]
+    assert (turn.speed, turn.size.head, turn.values()[CROP]) == (speed, True, crop)
+    assert (turn.size.shrink, further_binning(turn, found)) == scale
+
+
+@pytest.mark.parametrize(
+    "setting",
+    [
+        "teacher_turn.size.shrink=1",
+        "teacher.options.shrink=1",
+        "teacher.options.binning=1",
+        "teacher.options.head=false",
+    ],
+)
+def test_a_size_of_ones_own_has_no_preset(setting):
+    turn = decided(facts(), setting)[1]
+    assert turn.speed is None and further_binning(turn, facts()) == 1
 
 
 @pytest.mark.parametrize(
@@ -133,7 +166,7 @@ def test_a_wrong_row_is_refused_before_the_video_is_read():
 
 
 def test_the_plan_stores_the_facts():
-    found = facts("fixed", errors=(math.inf, 0.2, 0.1)).model_copy(update={"picture": (0, 80, 480, 480)})
+    found = facts("fixed").model_copy(update={"picture": (0, 80, 480, 480)})
     assert stored_facts(stored(found)[0]) == found
 
 

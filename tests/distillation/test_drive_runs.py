@@ -99,7 +99,6 @@ def test_a_large_drive_is_binned_until_its_frames_are_labelled_whole(monkeypatch
         pair = run.source(turn, flow_of, run.networks["teacher"], context=True)(run.material.order.own_video(), 0)
         sizes.append(pair.labels[FORWARD].flow.shape[:2])
 
-    monkeypatch.setattr("mdflow.distillation.binning.try_scales", lambda *_: pytest.fail("errors chose the binning"))
     monkeypatch.setattr(method, "learn_offline", label_one)
     monkeypatch.setattr("mdflow.distillation.training_data.Material.validation", lambda *_: None)
     facts = run("--steps 1")["facts"]
@@ -114,7 +113,7 @@ def test_a_dry_run_prints_the_plan_that_a_drive_runs_and_writes_nothing(monkeypa
     dry = capsys.readouterr().out
     assert main(command.split()) == 0
     assert dry[dry.index("The video has") :] in capsys.readouterr().out
-    assert "teacher starts from the shipped weights for roads" in dry and "Samples: 1 crop of" in dry
+    assert "teacher starts from the default's weights" in dry and "Samples: 1 crop of" in dry
 
 
 @pytest.mark.parametrize("start", ["--student ladderflow", "--student fastflownet --student-init teacher"])
@@ -172,13 +171,13 @@ def starts_of(plan):
 @pytest.mark.parametrize(
     ("flags", "teacher", "student"),
     [
-        ("", "roads", "roads"),
+        ("", "default", "roads"),
         ("--init shipped", "shipped", "roads"),
-        ("--set road_weights=false", "shipped", "shipped"),
-        ("--set teacher_turn.camera=turns", "shipped", "roads"),
+        ("--set road_weights=false", "default", "shipped"),
+        ("--set teacher_turn.camera=turns", "default", "roads"),
     ],
 )
-def test_a_drive_starts_from_the_weights_for_roads_unless_others_are_given(flags, teacher, student, monkeypatch):
+def test_a_drive_starts_from_the_default_and_from_raft_for_roads(flags, teacher, student, monkeypatch):
     clip(count=5)
     taken = []
     monkeypatch.setattr(method, "take", lambda run, _: taken.append(run) or False)
@@ -192,16 +191,12 @@ def test_a_drive_starts_from_the_weights_for_roads_unless_others_are_given(flags
     assert all(turn["held_still"] == 1 for turn in plan["turns"])
 
 
-def test_a_stored_plan_keeps_its_start_and_a_config_without_the_key_the_usual_one(monkeypatch):
+def test_a_stored_plan_keeps_its_start(monkeypatch):
     clip(count=5)
     monkeypatch.setattr(method, "take", lambda *_: False)
-    run("--steps 1 --set reference_flow=false")
-    config = yaml.safe_load(Path("run/config.yaml").read_text())
-    del config["road_weights"], config["recipe_values"][0]["road_weights"]
-    Path("old.yaml").write_text(yaml.safe_dump(config))
-    for file, start in ("run/plan.yaml", "roads"), ("old.yaml", "shipped"):
-        assert main(f"distill --config {file} -o again --overwrite".split()) == 0
-        assert starts_of(yaml.safe_load(Path("again/plan.yaml").read_text())) == {"teacher": start}
+    run("--steps 1 --set reference_flow=false --init roads")
+    assert main(["distill", "--config", "run/plan.yaml", "-o", "again"]) == 0
+    assert starts_of(yaml.safe_load(Path("again/plan.yaml").read_text())) == {"teacher": "roads"}
 
 
 def test_a_run_without_shipped_weights_opens_none_on_a_drive_and_says_why_it_labels_no_ground(monkeypatch, capsys):

@@ -35,6 +35,7 @@ OTHERS = {
     "iterations": [2, 3],
     "noisy": [True, False],
     "camera": ["fixed", "travels"],
+    "speed": ["fast", "best"],
     "size": [{"shrink": 2, "fine_iterations": 0, "head": True}],
     "size.shrink": [2, 4],
     "size.fine_iterations": [0, 1],

@@ -1,6 +1,5 @@
-"""Video of 720p and more: the choice of a binning, what a run stores of it, and the windows of whole frames."""
+"""Video of 720p and more: the binning, what a run stores of it, and the windows of whole frames."""
 
-import re
 from pathlib import Path
 
 import cv2
@@ -17,8 +16,6 @@ from mdflow.data.large_frames import windowed
 from mdflow.data.sample import PairList, Sample
 from mdflow.distillation.binning import Chooser
 from mdflow.distillation.training_data import set_up
-from mdflow.evaluation.binning import Judge, best_scale, reference_of, try_scales, work_with_head
-from mdflow.networks.scale import Scale
 from mdflow.system.settings import warn_once
 from teachers import load
 
@@ -32,8 +29,8 @@ def here(tmp_path, monkeypatch):
 
 
 def soft(count):
-    """A pan by 8 px at 720p, with the detail of a much smaller video under its noise."""
-    frames = np.stack([cv2.resize(one, (1280, 720)) for one in panning(count, step=1, size=(90, 160))])
+    """A pan by 12 px at 1080p, with the detail of a much smaller video under its noise."""
+    frames = np.stack([cv2.resize(one, (1920, 1080)) for one in panning(count, step=1, size=(90, 160))])
     return np.random.default_rng(0).normal(frames / 4 + 90, 4).astype(np.uint8)
 
 
@@ -50,37 +47,19 @@ def binning_in(file):
     return load("fastflownet", file).binning
 
 
-@pytest.mark.parametrize("classical", [False, True])
-def test_soft_video_is_binned_but_neither_small_things_nor_small_frames(classical, monkeypatch):
-    if classical:
-        monkeypatch.setattr("mdflow.evaluation.binning.load", None)
-    pairs = Sample("", *soft(2)), small_things((720, 1280)), Sample("", *soft(2)[:, :640, :640])
-    assert [Chooser(classical, FrameSizes(PairList([pair])))([pair]) for pair in pairs] == [2, 1, 1]
-
-
-def test_a_sharp_pan_takes_a_fast_size_that_is_nearly_as_accurate():
-    frames = panning(2, step=3, size=(1080, 1920))
-    taken = best_scale(try_scales([Sample("", *frames)], classical=False))
-    flow = mdflow.Predictor(load("fastflownet", head=True, fine_iterations=0, **taken._asdict()))(*frames)
-    assert (
-        work_with_head(taken) < work_with_head(Scale(1, 2)) / 3
-        and np.linalg.norm(flow - (-3, 0), axis=-1).mean() < 0.25
-    )
-
-
-def test_the_reference_follows_whole_frames_that_agree_and_else_the_median():
-    voters = np.array([[10, 10, 40, 40], [4, 16, 9, 9.5]], np.float32).T
-    assert reference_of(voters) == pytest.approx([10.25, 9.25])
-
-
-def test_halved_frames_decide_for_4k_and_their_errors_count_twice(monkeypatch):
-    def at(_, scale):
-        return lambda pair: np.full((*pair.image1.shape[:2], 2), (5 + errors[scale.binning], 0), np.float32)
-
-    errors = {1: 0.1, 2: 0.1, 4: 0.115}  # the last would be worth its time if 0.015 px were not 0.03 of the video
-    monkeypatch.setattr(Judge, "at", at)
-    monkeypatch.setattr(Judge, "voters", lambda _: [lambda _: np.full((1080, 1920, 2), (5, 0), np.float32)] * 4)
-    assert best_scale(try_scales([Sample("", *np.zeros((2, 2160, 3840, 3), np.uint8))], classical=False)) == (4, 4)
+@pytest.mark.parametrize(
+    ("size", "whole", "binning"),
+    [
+        ((720, 1280), True, 1),
+        ((900, 1600), False, 1),
+        ((900, 1600), True, 2),
+        ((1080, 1920), False, 2),
+        ((2160, 3840), False, 4),
+    ],
+)
+def test_the_size_of_the_frames_decides_the_binning(size, whole, binning):
+    pair = Sample("", *np.zeros((2, *size, 3), np.uint8))
+    assert Chooser(FrameSizes(PairList([pair])), whole)([pair]) == binning
 
 
 @pytest.mark.parametrize(("large", "small", "binning"), [(3, 4, 2), (1, 9, 1)])
@@ -97,11 +76,11 @@ def test_most_of_the_video_decides_the_binning_and_validates(large, small, binni
         None,
     )
     assert material.division.binning == binning
-    assert {pair.image1.shape[:2] for pair in material.division.pairs} == {(360, 640) if binning > 1 else (96, 128)}
+    assert {pair.image1.shape[:2] for pair in material.division.pairs} == {(540, 960) if binning > 1 else (96, 128)}
     held_out = {pair.name for pair in material.division.pairs}
     assert held_out.isdisjoint(material.video[place].name for place in range(len(material.video)))
     said = capsys.readouterr().err
-    assert "sizes differ" in said and "1280x720" in said and "128x96" in said
+    assert "sizes differ" in said and "1920x1080" in said and "128x96" in said
 
 
 @pytest.mark.parametrize("size", [(1080, 1920), (1920, 1080), (300, 4000)])
@@ -110,29 +89,26 @@ def test_a_window_has_as_many_pixels_in_any_frame_and_shows_what_moves(size):
     assert window.image1[..., 0].size == 480 * 640 and (window.image1 != window.image2).any()
 
 
-def test_distill_stores_its_choice_and_an_older_plan_keeps_whole_frames(monkeypatch, capsys):
+def test_distill_stores_its_binning_and_an_older_plan_keeps_whole_frames(monkeypatch, capsys):
     written(Path("clip"), frames := soft(3))
     assert main(f"distill {SMALL} --set student_steps=0 -o run --steps 1".split()) == 0
-    shrink, said = load("fastflownet", "run/teacher.safetensors").shrink, capsys.readouterr().out
-    settings = r"--set teacher.options.binning=\d --set teacher.options.shrink=\d"
-    assert re.search(rf"Chose binning=2 and shrink={shrink}: [\d.]+ pairs a second of 1280x720 .*{settings}", said)
+    assert "2x2 pixels become one" in capsys.readouterr().out
     flow = mdflow.Predictor(checkpoint="run/teacher.safetensors")(*frames[:2])
-    assert flow.shape == (720, 1280, 2) and np.abs(flow - (-8, 0)).mean() < 0.5
-    assert np.load("run/checkpoints/start_held_out.npz")["0_image1"].shape == (360, 640, 3)
+    assert flow.shape == (1080, 1920, 2) and np.abs(flow - (-12, 0)).mean() < 0.75
+    assert np.load("run/checkpoints/start_held_out.npz")["0_image1"].shape == (540, 960, 3)
 
-    monkeypatch.setattr("mdflow.distillation.binning.try_scales", lambda *_, **__: pytest.fail("it chose again"))
     monkeypatch.setattr("mdflow.distillation.session.conclude", lambda *_: None)
     assert main(["distill", "-o", "run", "--resume", "--steps", "2"]) == 0
     assert [binning_in(f"run/{name}.safetensors") for name in ("teacher", "checkpoints/best_round1_teacher")] == [2, 2]
     plan = yaml.safe_load(Path("run/plan.yaml").read_text())
-    assert plan["turns"][0]["size"].pop("binning") == 2
+    assert (plan["turns"][0]["size"].pop("binning"), plan["turns"][0].pop("speed")) == (2, "balanced")
     Path("older.yaml").write_text(yaml.safe_dump(plan))
     for flags, binning in ("run/plan.yaml", 2), ("older.yaml", 1), ("run/plan.yaml --set teacher.options.binning=4", 4):
         assert main(f"distill --config {flags} -o again --overwrite --steps 1 --set reference_flow=false".split()) == 0
         assert binning_in("again/teacher.safetensors") == binning
 
 
-def test_pretrain_chooses_too_and_drops_an_inherited_binning_on_small_video(monkeypatch):
+def test_pretrain_bins_too_and_drops_an_inherited_binning_on_small_video(monkeypatch):
     monkeypatch.setattr("mdflow.distillation.session.conclude", lambda *_: None)
     written(Path("clip"), soft(2))
     written(Path("small"), panning(2, size=(64, 64)))

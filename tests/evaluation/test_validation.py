@@ -1,7 +1,6 @@
 import math
 from dataclasses import replace
 from itertools import pairwise, permutations
-from types import SimpleNamespace
 
 import numpy as np
 import pytest
@@ -10,11 +9,8 @@ from noisy import panning
 from toy import Pairs, Translation
 
 from mdflow import Predictor
-from mdflow.config import DistillConfig
 from mdflow.data.sample import Sample
-from mdflow.distillation.decide import best_size
-from mdflow.distillation.facts import Facts, candidates
-from mdflow.distillation.training_data import Material
+from mdflow.distillation.pretraining import best_size
 from mdflow.evaluation.by_reference import ByReference, Measured
 from mdflow.evaluation.reference import VIEWS, flow_in_view, inside_frame, reliable, with_median
 from mdflow.evaluation.validation import digest_of
@@ -22,14 +18,6 @@ from mdflow.inference.at_speed import AtSpeed
 from mdflow.networks import create
 from mdflow.networks.sizes import SIZES, size_of
 from teachers import load
-
-
-def size_for(validation, network, typed, head=False):
-    """The size that a run chooses for small frames."""
-    config = DistillConfig(refiner=head, teacher={"options": typed})
-    material = Material(config, None, SimpleNamespace(binning=1), None)
-    sizes = candidates(material, validation, "teacher", network)
-    return best_size(Facts(frame=(480, 640), sizes={"teacher": sizes}), "teacher").options()
 
 
 @pytest.fixture(scope="module")
@@ -100,42 +88,7 @@ def test_the_fastest_size_near_the_least_error_is_chosen(validation, monkeypatch
     found = [Measured(0, np.broadcast_to(one, 8), None, np.zeros(8), []) for one in errors]
     monkeypatch.setattr(validation, "measured", lambda one: found[SIZES.index(size_of(one))])
     network = create("fastflownet", shrink=start[0], fine_iterations=start[1])
-    assert tuple(size_for(validation, network, dict.fromkeys(typed)).values()) == (*chosen, False)
-
-
-@pytest.mark.parametrize(
-    ("errors", "start", "typed", "side", "chosen"),
-    [  # the errors are those of a shrink of 4, 2 and 1 with the head, and of every size without it
-        ([9, 1.04, 1, 1], (1, 1, False), [], 480, (2, 0, True)),
-        ([1, 1, 1, 1], (1, 1, False), [], 720, (4, 0, True)),
-        ([1, 1, 1.04, 1], (1, 1, False), [], 240, (1, 0, True)),
-        ([2, 2, 2, 1], (1, 1, False), [], 480, (1, 1, False)),
-        ([1, 1, 1, 1], (2, 1, False), [], 480, (2, 0, True)),
-        ([1, 1, 1, 1], (2, 0, True), [], 720, (2, 0, True)),
-        ([1, 1, 1, 2], (1, 1, False), ["shrink"], 480, (1, 0, True)),
-        ([1, 1, 1, 2], (1, 1, False), ["head"], 480, (2, 0, False)),
-    ],
-)
-def test_the_head_is_taken_unless_it_is_clearly_worse(validation, monkeypatch, errors, start, typed, side, chosen):
-    def measured(one):
-        error = errors[(4, 2, 1).index(one.shrink) if one.head else 3]
-        return Measured(0, np.full(3, error), None, np.zeros(3), [])
-
-    monkeypatch.setattr(validation, "pairs", [Sample("", np.zeros((side, 999, 3)), None)])
-    monkeypatch.setattr(validation, "measured", measured)
-    network = create("fastflownet", shrink=start[0], fine_iterations=start[1], head=start[2])
-    assert tuple(size_for(validation, network, dict.fromkeys(typed), head=True).values()) == chosen
-
-
-@pytest.mark.parametrize(("on_cuda", "error", "head"), [(False, 1, True), (True, 1, True), (True, 2, True)])
-def test_a_gpus_times_do_not_decide_the_size(validation, monkeypatch, on_cuda, error, head):
-    def measured(one):
-        return Measured(0, np.full(3, 1 if one.head else error), None, np.zeros(3), [])
-
-    monkeypatch.setattr("mdflow.evaluation.by_reference.is_on_cuda", lambda _: on_cuda)
-    monkeypatch.setattr(validation, "measured", measured)
-    monkeypatch.setattr(validation, "seconds", lambda one: 1 + one.head)
-    assert size_for(validation, create("fastflownet", fine_iterations=1), {}, head=True)["head"] == head
+    assert tuple(best_size(network, validation, typed).values()) == (*chosen, False)
 
 
 def walkers(count):
@@ -149,7 +102,7 @@ def walkers(count):
 
 
 def test_no_size_is_chosen_that_loses_small_moving_things():
-    assert size_for(ByReference(walkers(3)), load("fastflownet"), {})["shrink"] == 1
+    assert best_size(load("fastflownet"), ByReference(walkers(3)), [])["shrink"] == 1
 
 
 def test_the_error_on_small_moving_things_is_given_apart_and_their_pair_is_shown_first():

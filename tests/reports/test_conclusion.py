@@ -3,45 +3,52 @@
 import pytest
 
 from mdflow.reports.conclusion import Ending, conclusion
-from mdflow.reports.last_table import DIS, FAST
+from mdflow.reports.last_table import DIS, TO_PRESET
 
 FILE = Ending("run/teacher.safetensors")
-START = "teacher at the start, with the shipped head"
+START, PRESET = "teacher at the start, with the shipped head", "--speed balanced"
 
 
-def figures(before, after, fast=0.1, dis=9.0):
-    """A last table, in which neither the student, the head nor another size must be taken for the training."""
+def figures(before, after, to_preset=0.5):
+    """A last table, in which neither the student, the head, a size nor a preset must be taken for the training."""
     rows = {"student at the start": 7, "student": 1, "teacher at the start": 8, START: before, "teacher": after}
-    return {
-        DIS: {"reference": dis},
-        FAST: {"reference": fast},
-        **{name: {"reference": value, "deciding": value} for name, value in rows.items()},
-        "teacher, --option shrink=2": {"reference": 0.01},
-    }
+    table = {name: {"reference": value, "deciding": value} for name, value in rows.items()}
+    table["teacher"][TO_PRESET] = to_preset
+    others = {"teacher, --option shrink=2": {"reference": 0.01}, "teacher, --speed best": {"reference": 0.01}}
+    return {DIS: {"reference": 9.0}, PRESET: {"reference": 0.1}, **table, **others}
 
 
-def with_truth(table, before, after, fast=9.0, dis=9.0, name="test"):
-    errors = {START: before, "teacher": after, FAST: fast, DIS: dis}
+def with_truth(table, before, after, preset=9.0, dis=9.0, name="test"):
+    errors = {START: before, "teacher": after, PRESET: preset, DIS: dis}
     return {row: found | {f"EPE, {name}": errors.get(row, 0.01)} for row, found in table.items()}
+
+
+BEHIND = "use the default preset, since the result is not clearly better than it."
 
 
 @pytest.mark.parametrize(
     ("table", "opening", "end"),
     [
-        (figures(4, 2, fast=3), "Training gained: ", "from 4.00 to 2.00; use run/teacher.safetensors."),
-        (figures(4, 2), "Training gained: ", "though validation cannot tell whether it beats a preset."),
-        (figures(4, 2, dis=1), "Training gained: ", "use a preset, since even DIS is nearer to the reference flow."),
-        (figures(0.3, 0.27), "Training gained little: ", "whether it beats a preset."),
-        (figures(4, 3.9), "Training brought no clear gain: ", "or a preset, which needs no training."),
-        (figures(0, 0), "Training brought no clear gain: ", "or a preset, which needs no training."),
-        (figures(4, 5), "Training seems to have done harm: ", "use the weights that it started from, or a preset."),
-        (figures(4, float("nan")), "Training seems to have done harm: ", "it started from, or a preset."),
+        (figures(4, 2), "Training gained: ", "from 4.00 to 2.00; use run/teacher.safetensors."),
+        (figures(4, 2, to_preset=2), "Training gained: ", BEHIND),
+        (figures(4, 2, to_preset=0.98), "Training gained: ", BEHIND),
+        (figures(0.3, 0.27), "Training gained little: ", "use run/teacher.safetensors."),
+        (figures(4, 3.9), "Training brought no clear gain: ", "use run/teacher.safetensors."),
+        (figures(0, 0, to_preset=1), "Training brought no clear gain: ", BEHIND),
+        (figures(4, 5), "Training seems to have done harm: ", "use the weights that it started from."),
+        (figures(4, float("nan"), float("nan")), "Training seems to have done harm: ", BEHIND),
     ],
 )
 def test_without_ground_truth_it_goes_by_validation_and_says_so(table, opening, end):
     sentence = conclusion(table, FILE)
     assert sentence.startswith(f"{opening}the validation score, which is not the true error,")
-    assert sentence.endswith(end) and sentence.count("true error") == 1
+    assert sentence.endswith(end) and sentence.count("true error") == sentence.count("use ") == 1
+
+
+def test_a_run_from_the_default_that_gained_nothing_says_that_the_video_needs_no_training():
+    ending = FILE._replace(is_unchanged=True, was_refused=True, from_default=True)
+    assert conclusion(figures(4, 4), ending).endswith("this video needs no training; use the default preset.")
+    assert conclusion(figures(4, 4), ending._replace(speed="fast")).endswith("use the untrained preset fast.")
 
 
 def test_ground_truth_overrules_validation():
@@ -55,9 +62,9 @@ def test_a_method_with_less_true_error_is_the_one_to_use():
     def said(*errors, **rivals):
         return conclusion(with_truth(figures(4, 2), *errors, **rivals), FILE)
 
-    assert said(2, 1, fast=0.5, dis=0.7).endswith("use the preset fast, whose true error is lower, at 0.50 px.")
+    assert said(2, 1, preset=0.5, dis=0.7).endswith("use the default preset, whose true error is 0.50 px.")
     assert "use OpenCV's DIS" in said(2, 1, dis=0.7)
-    assert "use the weights that it started from" in said(1, 3, fast=2)
+    assert "use the weights that it started from" in said(1, 3, preset=4)
 
 
 def test_unchanged_weights_are_taken_back_only_if_trained_ones_were_refused():
@@ -73,7 +80,8 @@ def test_the_label_free_score_alone_proves_no_gain():
 
 
 def test_a_reference_made_of_dis_does_not_speak_for_dis():
-    table = {name: row for name, row in figures(4, 2, dis=0.1).items() if name != FAST}
+    table = {name: row for name, row in figures(4, 2).items() if name != PRESET} | {DIS: {"reference": 0.1}}
+    del table["teacher"][TO_PRESET]
     assert "rests on DIS's flow" in conclusion(table, FILE) and "use run/teacher.safetensors" in conclusion(table, FILE)
 
 

@@ -13,12 +13,12 @@ from mdflow.distillation.session import NO_MOTION
 from mdflow.networks import create
 from mdflow.reports import training
 from mdflow.reports.gains import Supervision, gain_rows
-from mdflow.reports.last_table import DIS, FAST, Learned
+from mdflow.reports.last_table import DIS, Learned
 
 SHIPPED = Supervision({"teacher": True})
 FIGURES = {
     DIS: {"reference": 7.0},
-    FAST: {"reference": 6.0},
+    "--speed balanced": {"reference": 6.0},
     "teacher at the start": {"reference": 5.0},
     "teacher at the start, with the shipped head": {"reference": 4.0, "deciding": 4.5},
     "teacher": {"reference": 2.0, "deciding": 2.5},

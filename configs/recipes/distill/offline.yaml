@@ -33,8 +33,8 @@ turns:
 
   roles:
     teacher:
-      new: {photometric: true, size: auto, plain: 0.125}
-      trained: {photometric: true, size: auto}
+      new: {photometric: true, size: auto, speed: balanced, plain: 0.125}
+      trained: {photometric: true, size: auto, speed: balanced}
     student:
       trained: {frozen_norm: true, halved: true, first_pairs: 4, pair_every: 4, share: 0.12, cpu: {default_steps: 50}}
     student_alone:  # the teacher has no turn, or no weights of its own
@@ -64,14 +64,13 @@ turns:
         videos:
           noisy: {noise_factor: 4}  # on clear video such rates raise the error
           travels:  # wide crops that hold the lower edge and the horizon; the decoders have to learn the road
-            seen_side: 400
             plain: 0.75
             lower_edge: 0.5
             faster: 0.5
             encoder_factor: 2
             augment: {crop: [320, 576], flip_vertical: 0.0}
             rate_share: 0.3
-        least_gain: 0.05  # with less, it has only learned the errors that the pseudo-labels share with the reference
+        least_gain: 0.01  # with less, it has only learned the errors that the pseudo-labels share with the reference
         head_rate: 1.0e-3
         plain: 0.25
         enlarged: 0.5

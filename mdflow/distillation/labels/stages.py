@@ -18,9 +18,9 @@ from mdflow.distillation.drives.frame_before import from_frame_before
 from mdflow.distillation.drives.ground import from_ground, with_still_bonnet
 from mdflow.distillation.drives.road_network import RoadNetwork
 from mdflow.distillation.drives.travel import Survey, with_ego_motion
+from mdflow.distillation.labels.default_flow import WithDefault
 from mdflow.distillation.labels.labels import LabelledPair, Stage
 from mdflow.distillation.labels.mask import masked
-from mdflow.distillation.labels.misleading import FromPreset
 from mdflow.kernels.core_library import has_core
 from mdflow.networks.raft import RAFT
 
@@ -31,22 +31,21 @@ def stages_of(
     survey: Survey | None,
     device: torch.device,
     student: RAFT | None = None,
-    may_mislead: bool = True,
 ) -> list[Stage]:
     """The stages of a turn with this config and `camera`, in their order. The confidence mask is always the last.
 
     Without a `survey` the ground is not known, and only the frame before completes a travelling camera's labels. A
-    `student` that knows roads says where the ground is, or else the shipped RAFT does. Before any other camera the
-    default preset completes the labels, if the frames `may_mislead` and the run may use the refiner.
+    `student` that knows roads says where the ground is, or else the shipped RAFT does. The default preset corrects
+    the labels first, if the run may use the refiner.
     """
     stages: list[Stage] = []
     completes = config.complete_labels and not config.label_folder
+    if completes and config.refiner and config.reference_flow is True and has_core():
+        stages += [WithDefault()]
     if completes and camera == "travels":
         if survey:
             stages += [partial(with_ego_motion, survey, RoadNetwork(student, device) if student else survey.network)]
         stages += [from_frame_before, from_ground, with_still_bonnet]
-    elif completes and may_mislead and config.refiner and config.reference_flow is True and has_core():
-        stages += [FromPreset()]
     return [*stages, partial(masked, config.confidence, device)]
 
 

@@ -1,0 +1,94 @@
+"""A distillation starts from the default, trains for a preset, and never ends behind it."""
+
+import re
+from html import unescape
+from pathlib import Path
+
+import numpy as np
+import pytest
+from noisy import panning, written
+
+import mdflow
+from mdflow import Predictor
+from mdflow.commands import main
+from mdflow.distillation.labels.default_flow import WithDefault
+from mdflow.distillation.run import Run
+from mdflow.evaluation.by_reference import ByReference
+from mdflow.kernels.core_library import has_core, open_context
+from mdflow.networks.checkpoint import save_network
+from mdflow.networks.sizes import in_preset
+from mdflow.networks.trained_for import TrainedFor
+from mdflow.ops.arrays import length
+from teachers import load
+
+pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
+DATA = Path(__file__).parents[2] / "data"
+BRIEF = {"student_steps": 0, "score_pairs": 1, "batch_size": 1, "augment.crop": [64, 64]}
+FRAMES = panning(4, step=3, noise=3, size=(256, 320))
+
+
+@pytest.fixture(autouse=True)
+def clip(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    written(tmp_path / "clip", FRAMES)
+
+
+def distilled(**more):
+    return mdflow.distill("clip", "run", steps=1, student="ladderflow", settings=BRIEF, **more)
+
+
+def report():
+    return unescape(re.sub(r"<[^>]+>", " ", Path("run/report.html").read_text(encoding="utf-8")))
+
+
+@pytest.mark.parametrize("speed", [None, "fast"])
+def test_a_training_that_does_harm_gives_the_default_back_and_says_so(speed, monkeypatch):
+    def spoil(run, *_):
+        run.networks["teacher"].decoder3.conv7.bias.data += 0.5
+
+    monkeypatch.setattr(Run, "train", spoil)
+    result, untrained = distilled(speed=speed), Predictor(speed=speed)(*FRAMES[:2])
+    for predict in Predictor(checkpoint="run/teacher.safetensors"), Predictor(result.network):
+        assert np.array_equal(predict(*FRAMES[:2]), untrained)
+    assert "this video needs no training" in report() and "use teacher" not in report()
+    assert all(f"{one}, {state}" in report() for one in ("fastest", "best") for state in ("untrained", "trained"))
+
+
+@pytest.mark.parametrize(("without_fusion", "keeps_it"), [(0.5, False), (0.59, True)])
+def test_validation_decides_whether_a_result_that_gained_keeps_the_fusion(without_fusion, keeps_it, monkeypatch):
+    start = load("fastflownet", "default").decoder3.conv7.bias
+
+    def figure(network):
+        is_trained = hasattr(network, "decoder3") and not network.decoder3.conv7.bias.equal(start)
+        return (0.6 if network._trained_for.fusion else without_fusion) if is_trained else 1
+
+    monkeypatch.setattr(ByReference, "compared", lambda _, one, other, *__: (figure(one), figure(other)))
+    distilled(speed="fast")
+    assert load("fastflownet", "run/teacher.safetensors")._trained_for == TrainedFor("fast", keeps_it)
+    assert re.search(r"Training gained: [^;]*; use teacher.safetensors\.", report())
+
+
+def test_a_result_runs_in_its_preset_wherever_it_is_given(capsys):
+    pair = mdflow.open_dataset(DATA / "room_test")[0]
+    frames, file = (pair.image1, pair.image2), "result.safetensors"
+    save_network(Path(file), in_preset(load("fastflownet", "default"), TrainedFor("fast", fusion=False)))
+    flow = Predictor(checkpoint=file)(*frames)
+    assert 0 < length(flow - Predictor(speed="fast")(*frames)).mean() < 0.3
+    assert np.array_equal(flow, Predictor(load("fastflownet", file))(*frames))
+    assert np.array_equal(Predictor(checkpoint=file, speed="balanced")(*frames), Predictor()(*frames))
+    assert main(["export", "--network", f"fastflownet={file}", "-o", "mine.mdflow"]) == 0
+    assert np.array_equal(flow, open_context(Path("mine.mdflow")).compute(frames, False)[0])
+    assert main(["predict", "clip", "--checkpoint", file, "-o", "flow"]) == 0
+    assert "Preset fast" in capsys.readouterr().out
+
+
+def test_pseudo_labels_keep_the_defaults_road_and_still_ground_but_their_own_detail():
+    pair, default = mdflow.open_dataset(DATA / "drive_test")[0], WithDefault()
+    lane, standing = np.s_[250:310, 240:400], pair.flow12.copy()
+    standing[230:] = 0
+    mended, exact = default.corrected(pair.image1, pair.image2, standing, pair.flow12)
+    assert length(mended - pair.flow12)[lane].mean() < 0.35 * length(pair.flow12[lane]).mean()
+    own = Predictor()(pair.image1, pair.image2)
+    assert length(exact - pair.flow12)[pair.known1].mean() < 0.8 * length(own - pair.flow12)[pair.known1].mean()
+    noise = np.random.default_rng(0).normal(50, 14, (2, 300, 400, 3)).clip(0, 255).astype(np.uint8)
+    assert length(*default.corrected(*noise, np.full((300, 400, 2), 3, np.float32))).mean() < 0.5
