@@ -7,7 +7,7 @@ Flicker is the mean change, in pixels, of the error of a point that is followed 
 
 import argparse
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from itertools import pairwise
 
 import numpy as np
@@ -16,7 +16,6 @@ from mdflow import Predictor
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Sample
 from mdflow.inference.presets import PRESETS
-from mdflow.inference.refiner.carrying import Following
 from mdflow.ops.directions import warp
 from mdflow.reports.tables import text_table
 from teachers import load
@@ -24,10 +23,10 @@ from teachers import load
 PAIRS = 4  # of a film
 
 
-def measure(predict: Callable[..., np.ndarray], film: Sequence[Sample]) -> tuple[float, float, float]:
+def measure(predict: Predictor, as_video: bool, film: Sequence[Sample]) -> tuple[float, float, float]:
     """Flicker, EPE and the processor's seconds for the pairs of one film."""
     frames, began = [film[0].image1, *(pair.image2 for pair in film)], time.process_time()
-    flows = [predict(*two) for two in pairwise(frames)]
+    flows = [pair.flow for pair in predict.video(frames)] if as_video else [predict(*two) for two in pairwise(frames)]
     seconds = time.process_time() - began
     errors = [(flow - pair.flow12) * pair.known1[..., None] for flow, pair in zip(flows, film, strict=True)]
     changes = [
@@ -46,10 +45,10 @@ def main() -> None:
     arguments = parser.parse_args()
     scenes = Synthetic(arguments.films, motion=(1, 12), seed=900 + arguments.seed, frames=PAIRS + 1, texture_count=24)
     films = [[scenes[PAIRS * film + pair] for pair in range(PAIRS)] for film in range(arguments.films)]
-    ways: dict[str, Callable] = {"dis": Predictor(load("dis"))}
+    ways = {"dis": (Predictor(load("dis")), False)}
     for speed in PRESETS:
-        ways |= {speed: Predictor(speed=speed), f"{speed}, in a film": Following(Predictor(speed=speed))}
-    figures = np.mean([[measure(way, film) for way in ways.values()] for film in films], axis=0)
+        ways |= {speed: (Predictor(speed=speed), False), f"{speed}, in a film": (Predictor(speed=speed), True)}
+    figures = np.mean([[measure(*way, film) for way in ways.values()] for film in films], axis=0)
     rows = [[name, *(f"{one:.3f}" for one in row)] for name, row in zip(ways, figures, strict=True)]
     print(text_table(["way", "flicker px", "EPE px", "s a film"], rows))
 

@@ -18,7 +18,8 @@ from benchmarks.plain import SAMPLER, released_forward
 from benchmarks.timing import add_options, machine, prepare, print_times
 from mdflow import Predictor
 from mdflow.data.datasets.synthetic import Synthetic
-from mdflow.inference.predictor import PRECISIONS, image_tensor
+from mdflow.inference.images import image_tensor
+from mdflow.inference.in_pytorch import PRECISIONS
 from mdflow.kernels.native import without_kernels
 from mdflow.networks import create
 from mdflow.networks.network import FlowNetwork

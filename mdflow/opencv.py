@@ -18,6 +18,7 @@ import numpy as np
 from mdflow.data.limits import check_pixels
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
+from mdflow.inference.predictor import Predictor
 from mdflow.inference.resolve import DEFAULT, speed_for
 
 FAR = 16  # pixels: motion that a network finds more surely if it is told of it
@@ -52,8 +53,6 @@ class DenseFlow:
         if onnx is not None:
             self.predict = OnnxPredictor(onnx)
         else:
-            from mdflow.inference.predictor import Predictor  # PyTorch, which an ONNX file does without
-
             self.predict = Predictor(
                 speed=speed_for(speed, checkpoint, DEFAULT),
                 device=device,

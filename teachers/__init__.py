@@ -12,14 +12,14 @@ from mdflow.networks.checkpoint import (
     described_in,
     has_head,
     load_weights,
-    metadata_of,
     read_network,
     restore,
     says_fine_tuned,
 )
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import is_code, refuse_own
-from mdflow.networks.trained_for import TrainedFor
+from mdflow.stored.trained_for import TrainedFor
+from mdflow.stored.weights import metadata_of
 from mdflow.system.pickled import read_states
 from mdflow.system.values import named
 from teachers import from_ptlflow, from_raft, from_torchvision, imported, origin, published_weights

@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from functools import cached_property
 from numbers import Real
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import cv2
 import numpy as np
@@ -18,19 +18,17 @@ from mdflow.applications.inputs import Predict, checked_frame, open_predictor
 from mdflow.applications.warp import sample, targets
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.errors import InputError
+from mdflow.inference.stream import stream_of
 
 ToRGB = Callable[[np.ndarray, np.ndarray], list[np.ndarray]]
 
 SPEED = "balanced"  # the faster presets lose small things that fly
-CELL, CUT_CELL = 2, 4  # pixels a side, for the motion and for finding cuts
-NOISE = 2.0  # gray levels
+CELL = 2  # pixels a side, for the motion
 MISS, RELATIVE_MISS = 0.4, 0.12  # the difference of two vectors that is tolerated: in cells, and of their length
 UNLIKE = 30.0  # gray levels between a cell and its match that halve the trust in its vector
 SURROUNDINGS, APART = 24, 4.0  # in cells: how far a background reaches, and how a thing's motion differs from it
 FRONT = 14.0  # the logarithm of such a thing's weight over its background's
 REGION, DOUBTFUL = 8, 0.06  # cells over which trust is averaged, and the mean at which half of a plain blend is taken
-EDGE = 1.0  # gray levels by which a cell must differ from those around it to tell of a cut
-CUT = 0.1  # the share of such cells that flow matches, below which two frames are of different shots
 
 
 def interpolate(
@@ -64,22 +62,22 @@ class Side(NamedTuple):
 
 
 class Interpolator:
-    """The flows of two frames, computed once for any number of frames between them."""
+    """The flows of two frames, computed once for any number of frames between them.
 
-    def __init__(self, image1: np.ndarray, image2: np.ndarray, predict: Predict, to_rgb: ToRGB = rgb_arrays) -> None:
+    `stream`: in a video, the predictor's stream that the pair before went through.
+    """
+
+    def __init__(
+        self, image1: np.ndarray, image2: np.ndarray, predict: Predict, to_rgb: ToRGB = rgb_arrays, stream: Any = None
+    ) -> None:
         self.images, self.rgb = (image1, image2), to_rgb(image1, image2)
-        self.flows = predict(*self.rgb), predict(*self.rgb[::-1])
+        self.pair = (stream or stream_of(predict))(*self.rgb, "backward_flow")
+        self.flows = self.pair.flow, self.pair.output("backward_flow")
 
-    @cached_property
+    @property
     def is_cut(self) -> bool:
-        """Whether the flows match next to nothing, as between two shots; a motion beyond their reach looks the same."""
-        small1, small2 = (_shrink(rgb, CUT_CELL) for rgb in self.rgb)
-        flow12, flow21 = (_shrink(flow, CUT_CELL) / _cell(flow, small1) for flow in self.flows)
-        return (
-            float(cv2.absdiff(small1, small2).mean()) > 2 * NOISE  # noise on a blank wall matches nothing
-            and _matched(small1, small2, flow12, flow21) < CUT
-            and _matched(small2, small1, flow21, flow12) < CUT
-        )
+        """Whether the frames are of different shots."""
+        return bool(self.pair.is_cut)
 
     @cached_property
     def sides(self) -> tuple[Side, Side]:
@@ -164,23 +162,6 @@ def _cell(image: np.ndarray, small: np.ndarray) -> np.ndarray:
 
 def _length(flow: np.ndarray) -> np.ndarray:
     return cv2.magnitude(*cv2.split(flow))
-
-
-def _matched(image1: np.ndarray, image2: np.ndarray, flow12: np.ndarray, flow21: np.ndarray) -> float:
-    """The share of image 1's detail that the flow finds again in image 2, and the backward flow confirms."""
-    gray1, gray2 = (cv2.cvtColor(image, cv2.COLOR_RGB2GRAY).astype(np.float32) for image in (image1, image2))
-    places = targets(flow12)
-    detail1, detail2 = _detail(gray1), sample(_detail(gray2), places)
-    alike = _blur(detail1 * detail2, 2) > 0.7 * np.sqrt(_blur(detail1**2, 2) * _blur(detail2**2, 2))
-    edge = min(EDGE, np.abs(detail1).max() / 4)  # less in a dim or blurred frame
-    matched = (alike & (_miss(flow12, sample(flow21, places)) < 1))[np.abs(detail1) >= edge]
-    return float(matched.mean())
-
-
-def _detail(gray: np.ndarray) -> np.ndarray:
-    """What changes both across and down: the edges of black bars, which outlast a cut, do not."""
-    across = gray - cv2.blur(gray, (9, 1))
-    return across - cv2.blur(across, (1, 9))
 
 
 def _miss(forward: np.ndarray, backward: np.ndarray) -> np.ndarray:

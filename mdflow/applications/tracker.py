@@ -6,7 +6,7 @@ moves with its neighbours.
 """
 
 from collections import deque
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import cv2
 import numpy as np
@@ -18,6 +18,7 @@ from mdflow.applications.warp import inside, sample
 from mdflow.data.decoding.arrays import pixels_of
 from mdflow.data.decoding.levels import Levels, choose_levels, full_range, to_8_bits
 from mdflow.data.io import in_colour
+from mdflow.inference.stream import stream_of
 
 GAPS = (1, 4, 16)  # frames; the frame in which a point was given is a source too
 QUERY_FRAMES = 8  # how many of those are kept; each costs two flows a frame
@@ -48,6 +49,7 @@ class Tracker:
 
     def __init__(self, queries: Queries, predict: Predict) -> None:
         self.queries, self.predict, self.count = queries, predict, queries.track_count
+        self.stream = stream_of(predict)  # of the links between consecutive frames
         self.recent: deque[Tracked] = deque(maxlen=max(GAPS))
         self.query_frames: list[Tracked] = []
         self.grids: dict[int, np.ndarray] = {}  # where the support was when points were given
@@ -104,7 +106,8 @@ class Tracker:
         levels = Levels(min(source.levels.black, now.levels.black), max(source.levels.white, now.levels.white))
         image1, image2 = (in_colour(to_8_bits(each.pixels, levels)) for each in (source, now))
         positions, cost = source.positions.copy(), np.full_like(source.cost, np.inf)
-        positions[points], cost[points] = _link(image1, image2, positions[points], self.predict)
+        stream = self.stream if source is self.recent[-1] else stream_of(self.predict)
+        positions[points], cost[points] = _link(stream(image1, image2, "backward_flow"), positions[points])
         return positions, source.visible & (cost < OCCLUDED) & inside(positions, image2, 0.5), source.cost + cost
 
     def _move_hidden(self, now: Tracked) -> None:
@@ -127,15 +130,15 @@ def _lengths(vectors: np.ndarray) -> np.ndarray:
     return np.sqrt(vectors[..., 0] ** 2 + vectors[..., 1] ** 2)  # np.linalg.norm is slow along so short an axis
 
 
-def _link(image1: np.ndarray, image2: np.ndarray, start: np.ndarray, predict: Predict) -> tuple[np.ndarray, np.ndarray]:
-    """Where the flow takes points (N,2), and at what cost (N)."""
-    forward, backward = predict(image1, image2), predict(image2, image1)
+def _link(pair: Any, start: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    """Where the flow of a stream's pair takes points (N,2), and at what cost (N)."""
+    forward, backward = pair.flow, pair.output("backward_flow")
     step = sample(forward, start[:, None])[:, 0]
     positions = start + step
     round_trip = step + sample(backward, positions[:, None])[:, 0]
     miss = np.square(round_trip).sum(1)
     positions -= (miss < AGREE)[:, None] * round_trip / 2
-    smooth1, smooth2 = (cv2.GaussianBlur(each, (3, 3), 0) for each in (image1, image2))
+    smooth1, smooth2 = (cv2.GaussianBlur(each, (3, 3), 0) for each in pair.frames)
     patches = (points[:, None] + PATCH for points in batches(start))
     unlike = [_unlike(sample(smooth1, at), sample(smooth2, at + sample(forward, at))) for at in patches]
     return positions, LINK_COST + miss + PATCH_COST * np.concatenate(unlike)

@@ -8,8 +8,8 @@ Other weights:
 Presets:
     A preset runs in the C library, whatever --device and --precision say. With --option, --fit, --size or --compile its
     network runs in PyTorch. So it does with --no-refine or --no-review, which leave out the refiner and the last step.
-    In a video each flow starts the next pair, except with --both or --confidence. The refiner sees frames in 8 bits and
-    brightens dim ones, and it can make the flow of a much stronger network worse.
+    In a video each flow starts the next pair. The refiner sees frames in 8 bits and brightens dim ones, and it can make
+    the flow of a much stronger network worse.
 
 Many clips:
     clips.jsonl records what is done. A clip whose content has changed, or of whose results one is missing, is done
@@ -40,7 +40,6 @@ import os
 from dataclasses import fields
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from mdflow.commands.binned import announce
 from mdflow.commands.flags import add_speed_argument, parse_quantity
@@ -48,7 +47,6 @@ from mdflow.commands.predictor import (
     STAGES,
     add_predictor_arguments,
     name_and_checkpoint,
-    open_setup,
     predictor_of,
     refuse_flags_of_networks,
     setup_of,
@@ -62,18 +60,15 @@ from mdflow.data.reading.piped import PIPE, PipedFootage
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
 from mdflow.inference import presets
-from mdflow.inference.core.file import ShippedPreset
 from mdflow.inference.exported import ExportedNetwork
 from mdflow.inference.outputs.clips import Clips, content_of
 from mdflow.inference.outputs.formats import FORMATS, GRAY, MOTION, STACK, Outputs
 from mdflow.inference.outputs.gray_flow import BOUND
 from mdflow.inference.outputs.writing import write_footage
+from mdflow.inference.predictor import Predictor
 from mdflow.inference.setup import Setup
 from mdflow.kernels.building import PRESETS
 from mdflow.migrations.adapted import is_run
-
-if TYPE_CHECKING:
-    from mdflow.inference.predictor import Predictor
 
 OF_FILES = {*(f".{form}" for form in FORMATS), *IMAGE_SUFFIXES, *VIDEO_SUFFIXES}
 
@@ -189,11 +184,13 @@ def weights_of(predictor: Predictor | ExportedNetwork, arguments: argparse.Names
     """Hashes of the files that the flags name, or else of the network's weights."""
     named = [arguments.onnx, arguments.checkpoint, (arguments.network or "").partition("=")[2]]
     hashes = [content_of(Path(file)) for file in named if file and Path(file).is_file()]
-    if isinstance(predictor, ExportedNetwork):
-        return [content_of(PRESETS)] if isinstance(predictor, ShippedPreset) else hashes
+    if hashes or isinstance(predictor, ExportedNetwork):
+        return hashes
+    if predictor._setup.built_in:
+        return [content_of(PRESETS)]
     from mdflow.networks.checkpoint import digest
 
-    return hashes or [digest({name: one.cpu() for name, one in predictor.network.state_dict().items()})]
+    return [digest({name: one.cpu() for name, one in predictor.network.state_dict().items()})]
 
 
 def choose_pairs(footage: Footage, arguments: argparse.Namespace) -> None:
@@ -221,10 +218,7 @@ def choose_predictor(arguments: argparse.Namespace) -> Predictor | ExportedNetwo
         name, checkpoint = name_and_checkpoint(name, checkpoint)
         name = name if checkpoint else with_weights(name)
     setup = setup_of(arguments, speed, name, stage_file(checkpoint, arguments.stage))
-    if setup.built_in and arguments.device in ("auto", "cpu"):  # the core needs no PyTorch, and no GPU
-        print(say_speed(speed, setup), flush=True)
-        return ShippedPreset(speed, setup.background, setup.camera_step)
-    predictor = predictor_of(setup, open_setup(setup), arguments.device)
+    predictor = predictor_of(setup, None, arguments.device)
     if setup.speed and not isinstance(predictor, ExportedNetwork):
         print(say_speed(setup.speed, predictor._setup), flush=True)
         if is_run(arguments.checkpoint):

@@ -14,17 +14,17 @@ import yaml
 from mdflow.commands.flags import add_camera_step_argument, add_option_argument, parse_size
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
-from mdflow.inference.core.file import CoreFile, is_core_file
+from mdflow.inference.core.file import in_core
 from mdflow.inference.exported import ExportedNetwork
+from mdflow.inference.predictor import Predictor
 from mdflow.inference.resolve import resolve
-from mdflow.inference.setup import Setup
+from mdflow.inference.setup import Setup, is_core_file
 
 if TYPE_CHECKING:
-    from mdflow.inference.predictor import Predictor
     from mdflow.networks.network import FlowNetwork
 
 FITS = ("pad", "pad-bottom", "resize", "own", "half", "small", "quarter", "eighth")  # mdflow.ops.padding.FITS
-PRECISIONS = ("float32", "bfloat16")  # mdflow.inference.predictor.PRECISIONS
+PRECISIONS = ("float32", "bfloat16")  # mdflow.inference.in_pytorch.PRECISIONS
 STAGES = {
     "float": "float.safetensors",
     "calibration": "calibration.safetensors",
@@ -99,9 +99,7 @@ def setup_of(
     """What runs for a preset or a network under the flags; `options` in place of --option."""
     if is_core_file(checkpoint):
         _refuse_flags("A .mdflow file", arguments)
-        flags = {"refine": int(bool(arguments.refine)), "background": arguments.background}
-        return Setup("exported", weights=checkpoint, speed=speed, camera_step=arguments.camera_step, **flags)
-    if is_exported(checkpoint):
+    elif is_exported(checkpoint):
         refuse_flags_of_networks(arguments, speed)
     names = ("fit", "refine", "review", "compile", "precision", "background", "camera_step")
     flags = {name: getattr(arguments, name) for name in names} | {"on_gpu": arguments.device not in ("auto", "cpu")}
@@ -130,8 +128,9 @@ def open_weights(name: str, checkpoint: str | None, options: list[str]) -> FlowN
 
 
 def open_setup(setup: Setup) -> FlowNetwork | ExportedNetwork:
-    if is_core_file(setup.weights):
-        return CoreFile(Path(str(setup.weights)), setup.speed, setup.background, setup.camera_step)
+    """The exported file of a setup, or else its network."""
+    if setup.is_core_file and (file := in_core(setup)):
+        return file
     return OnnxPredictor(str(setup.weights)) if is_exported(setup.weights) else network_of_setup(setup)
 
 
@@ -185,17 +184,21 @@ def stage_file(folder: str | None, stage: str | None) -> str | None:
 
 
 def predictor_of(
-    setup: Setup, network: FlowNetwork | ExportedNetwork, device: str, fit: str | None = None
+    setup: Setup, network: FlowNetwork | ExportedNetwork | None, device: str, fit: str | None = None
 ) -> Predictor | ExportedNetwork:
-    """The predictor of a setup whose network is open; `fit` is the one that is usual for the data."""
+    """The predictor of a setup, whose network may be open already; `fit` is the one that is usual for the data."""
+    setup = replace(setup, fit=setup.fit or fit)
+    device = "cpu" if device == "auto" and setup.stages else device  # where all of a preset's stages run
+    if device == "cpu" and not is_exported(setup.weights) and (file := in_core(setup)):
+        return Predictor._of(setup, file)
+    network = open_setup(setup) if network is None else network
     if isinstance(network, ExportedNetwork):
         network.refine = setup.refine
         return network
-    from mdflow.inference.predictor import Predictor
-    from mdflow.training.loop import pick_device
+    from mdflow.training.devices import pick_device
 
-    device = "cpu" if device == "auto" and setup.stages else device  # where all of a preset's stages run
-    return Predictor._of(replace(setup, fit=setup.fit or fit), network, pick_device(device))
+    chosen = pick_device(device)
+    return Predictor._of(setup, (device == "auto" and chosen.type == "cpu" and in_core(setup)) or network, chosen)
 
 
 def refuse_flags_of_networks(arguments: argparse.Namespace, speed: str | None = None) -> None:

@@ -50,7 +50,8 @@ def evaluate_pairs(
 ) -> Iterator[PairResult]:
     """The results of `evaluate` pair by pair, in the dataset's order."""
     predictor = Predictor(network) if isinstance(network, FlowNetwork) else network
-    if dataset.name.startswith(getattr(getattr(predictor, "network", None), "_trained_on", ())):
+    engine = getattr(predictor, "_engine", predictor)  # in the core it has no module, and need not open one
+    if dataset.name.startswith(getattr(getattr(engine, "network", None), "_trained_on", ())):
         logging.getLogger(__name__).warning(
             "Warning: by their name, these published weights were trained on the ground truth of %s, so their error "
             "on it is too low; for a fair figure choose published, C_T_V2 of torchvision, or things of ptlflow.",

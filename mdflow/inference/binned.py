@@ -1,9 +1,13 @@
 """What is said where a network with a binning meets frames, which may be smaller than those it learned from."""
 
+import os
 import warnings
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
+from pathlib import Path
+
+from mdflow.kernels.building import CORE
 
 SHORTEST = 256  # pixels of the shorter side, below which no run bins its video
 IN_PYTHON = "open the weights by teachers.load('fastflownet', FILE, binning=1)"
@@ -32,7 +36,7 @@ def too_few_pixels(binning: int, size: Sequence[int], remedy: str) -> str | None
 
 
 def _to_caller(sentence: str) -> None:
-    warnings.warn(sentence, stacklevel=5)  # above Watch and two methods of Predictor
+    warnings.warn(sentence, skip_file_prefixes=(str(Path(__file__).parents[1]) + os.sep, str(CORE / "python")))
 
 
 @dataclass

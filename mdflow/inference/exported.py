@@ -1,9 +1,8 @@
 """What a predictor of an exported file does, be that for ONNX Runtime or for the core. It needs no PyTorch."""
 
-import warnings
-from abc import ABC, abstractmethod
+from abc import abstractmethod
 from collections.abc import Sequence
-from functools import cached_property, partial
+from functools import cached_property
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -12,21 +11,23 @@ from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.errors import InputError
 from mdflow.inference.binned import BY_EXPORT, Watch
 from mdflow.inference.refiner.refinement import refine
-from mdflow.ops.directions import BothDirections, JudgedDirections, checked
+from mdflow.inference.stream import Streaming
+from mdflow.ops.directions import BOTH_WAYS, CONFIDENCES, BothDirections, JudgedDirections, checked
 
 if TYPE_CHECKING:
     from torch import Tensor
 
 
-class ExportedNetwork(ABC):
+class ExportedNetwork(Streaming):
     """An exported file, called as mdflow.Predictor is."""
 
     refine = 0
     _binning = 1
+    _has_confidence = False  # whether it computes that itself
 
     @cached_property
     def _watch(self) -> Watch:
-        return Watch(BY_EXPORT, say=partial(warnings.warn, stacklevel=3))
+        return Watch(BY_EXPORT)
 
     @abstractmethod
     def _flow(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None) -> np.ndarray:
@@ -38,18 +39,34 @@ class ExportedNetwork(ABC):
         Pictures of other kinds are taken as mdflow.data.decoding.arrays has it; InputError for anything else.
         `before`: as for mdflow.Predictor.
         """
-        image1, image2 = rgb_arrays(image1, image2)
-        if image1.shape != image2.shape:
-            raise InputError(f"Both images must have the same size, got {image1.shape[:2]} and {image2.shape[:2]}.")
-        self._watch(self._binning, image1.shape[:2])
+        image1, image2 = self._checked((image1, image2), before)
         flow = self._flow(image1, image2, before)
         return refine(image1, image2, flow, self.refine, before) if self.refine else flow
 
+    def _checked(self, frames: Sequence[np.ndarray], before: np.ndarray | None) -> list[np.ndarray]:
+        """Both frames as (H,W,3) uint8 RGB."""
+        image1, image2 = pair = rgb_arrays(*frames)
+        require_one_size(image1.shape, image2.shape)
+        if before is not None and np.shape(before) != (*image1.shape[:2], 2):
+            raise InputError(f"The flow before must have the images' size, got {np.shape(before)}.")
+        self._watch(self._binning, image1.shape[:2])
+        return pair
+
+    def _outputs(
+        self, frames: Sequence[np.ndarray], wanted: Sequence[str], before: np.ndarray | None = None
+    ) -> list[np.ndarray]:
+        image1, image2 = rgb_arrays(*frames)
+        flow = self(image1, image2, before)
+        if list(wanted) == ["flow"]:
+            return [flow]
+        return JudgedDirections.of(checked(flow, self(image2, image1)), image1, image2).as_core(wanted)
+
     def both(self, image1: np.ndarray | Tensor, image2: np.ndarray | Tensor) -> JudgedDirections:
-        """As mdflow.Predictor.both, by two calls; of arrays without PyTorch, but for the confidence."""
+        """As mdflow.Predictor.both; of arrays without PyTorch, but for the confidence of an ONNX file."""
         if not hasattr(image1, "permute"):  # a tensor's
             frames = rgb_arrays(image1, image2)
-            return JudgedDirections.of(checked(self(*frames), self(*frames[::-1])), *frames)
+            wanted = BOTH_WAYS + CONFIDENCES if self._has_confidence and not self.refine else BOTH_WAYS
+            return JudgedDirections.of_core(self._outputs(frames, wanted), *frames)
         import torch
 
         from mdflow.inference.images import image_tensor, rgb_batch
@@ -61,6 +78,9 @@ class ExportedNetwork(ABC):
         planes = (torch.from_numpy(np.atleast_3d(one)).permute(2, 0, 1)[None].float() for one in found[:4])
         return JudgedDirections.of(BothDirections(*planes), *pair)
 
-    def _with_confidence(self, image1: np.ndarray, image2: np.ndarray) -> Sequence[np.ndarray | Tensor]:
-        """The flow of two arrays and its confidence."""
-        return (both := self.both(image1, image2)).flow12, both.confidence1
+
+def require_one_size(shape1: Sequence[int], shape2: Sequence[int], sides: slice = slice(2)) -> None:
+    """Raise InputError unless two images have the same shape, whose `sides` are their height and width."""
+    if shape1 != shape2:
+        sizes = " and ".join("x".join(map(str, shape[sides])) for shape in (shape1, shape2))
+        raise InputError(f"Both images must have the same size, got {sizes}; crop or resize one of them.")

@@ -10,16 +10,16 @@ from typing import TYPE_CHECKING
 
 from mdflow.errors import InputError
 from mdflow.inference.presets import DEFAULT, PRESETS, Preset
-from mdflow.inference.setup import Setup
+from mdflow.inference.setup import Setup, is_core_file
 from mdflow.kernels import core_library
 from mdflow.kernels.core_library import has_core
 from mdflow.migrations.adapted import file_at, is_run
+from mdflow.stored.trained_for import TrainedFor
+from mdflow.stored.weights import REFINER, metadata_of, opened
 from mdflow.system.values import named
 
 if TYPE_CHECKING:
     from torch.nn import Module
-
-    from mdflow.networks.trained_for import TrainedFor
 
 LIGHT_NETWORKS = ("fastflownet", "ladderflow")  # those behind which the refiner was trained
 PLAIN_NETWORK = "fastflownet"  # where neither a preset nor the weights name one
@@ -48,10 +48,18 @@ def resolve(
     elsewhere, so this machine needs none. `on_gpu`: a preset's FastFlowNet then runs with its head alone. Raises
     InputError for an unknown preset, and for a refiner without the core.
     """
-    if checkpoint is not None:
+    if is_core_file(checkpoint):
+        if fit not in (None, "pad") or size or compile or review or precision != "float32" or on_gpu:
+            raise InputError(
+                f"'{checkpoint}' runs as it was exported, on the processor; leave out fit, size, compile, review, "
+                "precision and device."
+            )
+        exported = Setup("exported", weights=str(checkpoint), speed=speed, refine=int(refine or 0))
+        return replace(exported, background=background, camera_step=camera_step)
+    if checkpoint is not None and not Path(checkpoint).exists():
         from mdflow.config import SHIPPED  # here, since the settings' models take long to import
 
-        checkpoint = None if str(checkpoint) == SHIPPED and not Path(SHIPPED).exists() else checkpoint
+        checkpoint = None if str(checkpoint) == SHIPPED else checkpoint
     if network is None and checkpoint is None and not options:
         speed = speed or DEFAULT
     trained_for = preset_of(checkpoint if network is None or isinstance(network, str) else network)
@@ -110,12 +118,7 @@ def preset_of(weights: Module | Path | str | None) -> TrainedFor | None:
     """The preset that a module or a file of weights was trained for, if it was."""
     if not isinstance(weights, Path | str):
         return getattr(weights, "_trained_for", None)
-    if not is_safetensors(weights):
-        return None
-    from mdflow.networks.checkpoint import read_file
-    from mdflow.networks.trained_for import TrainedFor
-
-    return TrainedFor.of(read_file(Path(weights))[0])
+    return TrainedFor.of(metadata_of(Path(weights)))
 
 
 def name_of(network: str | Module) -> str:
@@ -137,6 +140,8 @@ def network_in(file: Path | str | None, otherwise: str) -> str:
     """The network that a file of weights names, as those that mdflow wrote and its networks' state dicts do."""
     if file is None or not Path(file).is_file() or Path(file).suffix.lower() in (".onnx", ".mdflow"):
         return otherwise
+    if metadata_of(Path(file)).get("network") == PLAIN_NETWORK:
+        return PLAIN_NETWORK
     from mdflow.networks.checkpoint import described_in, read_network
     from mdflow.system.pickled import read_states
 
@@ -150,9 +155,8 @@ def refiners_in(file: Path | str | None) -> list[str]:
     """The presets for whose refiner a file has weights."""
     if file is None or not is_safetensors(file):
         return []
-    from mdflow.networks.checkpoint import read_file, without_refiners
-
-    return list(without_refiners(read_file(Path(file))[1])[1])
+    with opened(Path(file)) as weights:
+        return list(dict.fromkeys(found[1] for found in map(REFINER.fullmatch, weights.keys()) if found))
 
 
 def is_safetensors(file: Path | str) -> bool:

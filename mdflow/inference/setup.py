@@ -16,6 +16,11 @@ PRESET_STAGES = WEIGHTS / "stages.safetensors"  # what only the core runs: the f
 PRESET_LADDERFLOW = WEIGHTS / "0.1" / "ladderflow.safetensors"
 
 
+def is_core_file(checkpoint: Path | str | None) -> bool:
+    """Whether a checkpoint is named as a .mdflow file."""
+    return Path(checkpoint or "").suffix.lower() == ".mdflow"
+
+
 @dataclass(frozen=True)
 class Setup:
     """What runs, as `resolve` decided it. Whoever has this does not look at the arguments again."""
@@ -41,6 +46,11 @@ class Setup:
     preset_scale: bool = False  # whether the preset alone says at which scale that FastFlowNet runs
     own_network: bool = False  # whether the weights are the default's
     built_in: bool = False  # a preset just as the core has it
+
+    @property
+    def is_core_file(self) -> bool:
+        """Whether the weights are a .mdflow file, which runs as it was exported."""
+        return is_core_file(self.weights)
 
     def load(self) -> FlowNetwork:
         """The network with its weights."""

@@ -23,16 +23,16 @@ if TYPE_CHECKING:
     from torch import Tensor
 
 
-def _load_binding() -> Any:
-    """mdflow_core's own file, so that neither package needs the other to be installed."""
-    spec = importlib.util.spec_from_file_location(f"{__name__}_binding", building.CORE / building.BINDING)
+def module_of_core(file: str) -> Any:
+    """One of mdflow_core's own files, so that neither package needs the other to be installed."""
+    spec = importlib.util.spec_from_file_location(f"{__name__}_{Path(file).stem}", building.CORE / file)
     assert spec is not None and spec.loader is not None  # it is a .py file
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
     return module
 
 
-binding = _load_binding()
+binding = module_of_core(building.BINDING)
 
 
 @functools.cache

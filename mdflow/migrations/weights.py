@@ -7,9 +7,10 @@ new network needs none until then.
 """
 
 from collections.abc import Mapping
+from typing import TYPE_CHECKING
 
-import torch
-from torch import Tensor
+if TYPE_CHECKING:  # a result's options are read without PyTorch
+    from torch import Tensor
 
 RAFT = {
     "iterations": 12,
@@ -83,4 +84,6 @@ def all_options(name: str, named: dict[str, object]) -> dict[str, object]:
 
 def with_limits(state: Mapping[str, Tensor], prefix: str) -> dict[str, Tensor]:
     """A state dict with a head under a prefix. The first heads had no `still_limits`, and get limits of zero."""
+    import torch
+
     return {f"{prefix}still_limits": torch.zeros(4, 2), **state}

@@ -1,16 +1,14 @@
 """A network in one .safetensors file: its weights and their checksum, its name and all options of its constructor."""
 
 import base64
-import hashlib
 import json
-import re
 from contextlib import suppress
 from pathlib import Path
 from typing import cast
 
 import numpy as np
 import torch
-from safetensors import SafetensorError, safe_open
+from safetensors import SafetensorError
 from safetensors.torch import load, save
 from torch import Tensor
 
@@ -22,11 +20,10 @@ from mdflow.networks.head import HEAD, Head, empty_head
 from mdflow.networks.network import NOTE, FlowNetwork
 from mdflow.networks.own import OWN, holder_of_weights, is_code, refuse_own
 from mdflow.networks.quantized import quantized_like
-from mdflow.system.paths import utf8_name
+from mdflow.stored.weights import REFINER, checksum, metadata_of, opened
 from mdflow.system.storage import write_whole
 
 _FINE_TUNED = {"training": "fine-tuned"}
-_REFINER = re.compile(r"refiner/(\w+)/(\d+|plan)")  # of a preset: a step's weights by their place, or the plan
 
 
 def save_network(path: Path, network: FlowNetwork, half: bool = False) -> None:
@@ -71,14 +68,6 @@ def tensors_of(network: FlowNetwork, half: bool = False) -> dict[str, Tensor]:
     for speed, steps in getattr(network, "_refiners", {}).items():
         state |= {f"refiner/{speed}/{place}": torch.tensor(packed) for place, packed in steps.items()}
     return state
-
-
-def metadata_of(path: Path) -> dict[str, str]:
-    """The metadata of a file that could be loaded; empty unless it is a .safetensors file."""
-    if path.suffix != ".safetensors" or not path.is_file():
-        return {}
-    with utf8_name(path) as name, safe_open(name, framework="pt") as file:
-        return file.metadata() or {}
 
 
 def says_fine_tuned(path: Path) -> bool:
@@ -140,13 +129,8 @@ def has_head(state: dict[str, Tensor]) -> bool:
 
 def read_file(path: Path) -> tuple[dict[str, str], dict[str, Tensor]]:
     """The metadata and tensors of any .safetensors file."""
-    try:
-        with utf8_name(path) as name, safe_open(name, framework="pt") as file:
-            description = file.metadata() or {}
-            state = {key: file.get_tensor(key) for key in file.keys()}  # noqa: SIM118
-    except (OSError, SafetensorError) as error:
-        raise InputError(f"Cannot read the weights '{path}': {error}.") from error
-    return description, state
+    with opened(path, "pt") as file:
+        return file.metadata() or {}, {key: file.get_tensor(key) for key in file.keys()}  # noqa: SIM118
 
 
 def read_network(path: Path) -> tuple[str, dict[str, object], dict[str, Tensor]]:
@@ -185,12 +169,8 @@ def described_in(state: dict[str, Tensor], path: Path) -> list[tuple[str, dict[s
 
 
 def digest(state: dict[str, Tensor]) -> str:
-    """The SHA-256 of all weights with their names, as hexadecimal digits."""
-    total = hashlib.sha256()
-    for name in sorted(state):
-        total.update(name.encode() + b"\0")
-        total.update(state[name].contiguous().flatten().view(torch.uint8).numpy())
-    return total.hexdigest()
+    """The `checksum` of tensors of any type."""
+    return checksum({name: one.contiguous().flatten().view(torch.uint8).numpy() for name, one in state.items()})
 
 
 def load_weights(network: FlowNetwork, state: dict[str, Tensor], path: Path) -> None:
@@ -249,7 +229,7 @@ def without_refiners(state: dict[str, Tensor]) -> tuple[dict[str, Tensor], dict[
     """The network's own tensors of a file, and FlowNetwork._refiners."""
     refiners: dict[str, dict[str, np.ndarray]] = {}
     for key, packed in state.items():
-        if found := _REFINER.fullmatch(key):
+        if found := REFINER.fullmatch(key):
             kind = torch.uint8 if found[2] == "plan" else torch.float32
             refiners.setdefault(found[1], {})[found[2]] = packed.to(kind).numpy().copy()
-    return {key: state[key] for key in state if not _REFINER.fullmatch(key)} if refiners else state, refiners
+    return {key: state[key] for key in state if not REFINER.fullmatch(key)} if refiners else state, refiners

@@ -40,11 +40,10 @@ from mdflow.ops.camera_step import BINNED_CELL, CELL
 from mdflow.ops.correlation import LocalCorrelation
 from mdflow.ops.geometry import enlarge, interpolated, is_any_size, resize_flow, warp
 from mdflow.ops.tracing import without_autocast
+from mdflow.stored.fastflownet import COARSEST, FINEST, PREPROCESSINGS
 
 RADIUS = 4
-FINEST, COARSEST = 2, 6  # pyramid levels, at 1/4 and 1/64 of the image
 LEVELS = COARSEST - FINEST + 1
-PREPROCESSINGS = "centred", "bgr", "each"  # as the core numbers them
 
 
 def center_dense_displacements() -> list[tuple[int, int]]:

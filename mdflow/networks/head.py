@@ -8,7 +8,7 @@ CPU the core's kernel computes the same in a fraction of the time.
 import copy
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import Any, NamedTuple, cast
+from typing import Any, cast
 
 import numpy as np
 import torch
@@ -26,30 +26,16 @@ from mdflow.ops.camera_step import CELL, corrected
 from mdflow.ops.fixed import Fixed
 from mdflow.ops.geometry import enlarge, is_readable, resize_flow
 from mdflow.ops.tracing import without_autocast
+from mdflow.stored.fastflownet import HEAD as HEAD
+from mdflow.stored.fastflownet import LAST, STEPS, USUAL_LIMITS, Shape
 
-HEAD = "refinement"  # the name of a FastFlowNet's submodule, with which the keys of the head's weights begin
-LAST = "last_step"  # the name of a head's submodule, which not every head has
 SHIPPED = Path(__file__).with_name("weights") / "head.safetensors"
 TREND_CELL, TREND_CELLS = 32, 5  # the trend of a flow is its mean over 5×5 cells of 32 pixels
 LEAST_DEVIATION = 0.1  # by which an input of a step is divided
 # Stored limits below zero mark a head that takes `held_still` with STILL_LIMITS, and then the camera step.
 NO_LIMITS = ((-2.0, -1.0),) * 4
-STILL_LIMITS = Fixed([(0.3, 0.8), (0.05, 0.25), (0.06, 0.12), (0.125, 0.375)])  # as in core/src/model.cpp
+STILL_LIMITS = Fixed(USUAL_LIMITS)
 NEAR, WIDER = 512, 64  # the weights of the texture within 80 and 160 pixels, where that of the whole frame has 1
-
-
-class Shape(NamedTuple):
-    """A step on cells of so many pixels a side; `VariationalStep` explains the other values."""
-
-    cell: int
-    hidden: int
-    depth: int
-    sweeps: int
-
-
-# Stored heads have the weights of exactly these steps. On five cameras, three steps with 24 sweeps had 5.5 % more error
-# than five steps with 76, and these four with 32 had 2 % more.
-STEPS = Shape(8, 32, 4, 10), Shape(8, 32, 4, 10), Shape(4, 16, 4, 8), Shape(2, 16, 1, 4)
 
 
 class HeadStep(VariationalStep):

@@ -4,9 +4,6 @@ The core's learned_variational.h computes the same on a CPU. Maps are (channels,
 product of matrices.
 """
 
-from collections.abc import Iterable
-from typing import cast
-
 import numpy as np
 import torch
 import torch.nn.functional as F
@@ -16,9 +13,9 @@ from mdflow.kernels.variational import BOLDEST, CLUES, EVIDENCE, STAY, VERDICTS
 from mdflow.networks.solver import relaxed
 from mdflow.ops.evidence import exp2, shifted, with_margin
 from mdflow.ops.geometry import is_exporting
+from mdflow.stored.fastflownet import LOUD, step_layers, step_weights
 
 START = -1.0, -4.0, -3.0, -1.0, -8.0, 0.0, 0.0, 2.0  # the verdicts at first, in octaves: about those of a plain solve
-LOUD = 2.0  # octaves for a unit of the last layer, which has far to go
 SCALE = 2**-7  # of both sides of the equations, whose sums would otherwise overflow float16
 
 
@@ -41,19 +38,15 @@ class VariationalStep(nn.Module):
         nn.init.zeros_(self.last.weight)
         self.last.bias.data = torch.tensor(START) / LOUD
 
-    def layers(self) -> list[tuple[Tensor, Tensor]]:
-        """Biases and weights of each layer, for clues as they come."""
-        first = self.first.weight / self.deviation
-        between = [(layer.bias, layer.weight) for layer in cast(Iterable[nn.Linear], self.between)]
-        return [
-            (self.first.bias - first @ self.mean, first),
-            *between,
-            (LOUD * self.last.bias, LOUD * self.last.weight),
-        ]
+    def _state(self) -> dict[str, Tensor]:
+        """Its weights by name. They are read as attributes, which is how a tracer and a wrapper give them."""
+        layers = {"first": self.first, "last": self.last} | {f"between.{n}": one for n, one in enumerate(self.between)}
+        state = {f"{name}.{kind}": getattr(one, kind) for name, one in layers.items() for kind in ("weight", "bias")}
+        return state | {"beyond": self.beyond, "mean": self.mean, "deviation": self.deviation}
 
     def verdicts(self, clues: Tensor) -> Tensor:
         """The factors of all parts of the equations."""
-        first, *between, last = self.layers()
+        first, *between, last = step_layers(self._state())
         units = linear(clues, *first).relu()
         for number, layer in enumerate(between):
             units = (units + linear(with_neighbours(units, 1 << number % 4), *layer)).relu_()
@@ -77,11 +70,9 @@ class VariationalStep(nn.Module):
             held, constant = held + tie + tie.roll(1, side), constant + drawn - drawn.roll(1, side)
         return flow + relaxed(torch.cat([constant, inverse(xx, xy, yy, held), right, down]), 2 * self.beyond.sigmoid())
 
-    @torch.no_grad()
     def packed(self) -> np.ndarray:
         """The weights as the kernel reads them."""
-        layers = [torch.cat([bias, weight.T.flatten()]) for bias, weight in self.layers()]
-        return torch.cat([2 * self.beyond.sigmoid(), *layers]).numpy()
+        return step_weights({name: one.detach().numpy() for name, one in self._state().items()})
 
     @torch.no_grad()
     def unpack(self, packed: np.ndarray) -> None:

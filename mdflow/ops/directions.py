@@ -55,6 +55,12 @@ class JudgedDirections(BothDirections):
         flow12, flow21, hidden1, hidden2, *known = outputs
         return cls.of(BothDirections(flow12, flow21, hidden1 == 0, hidden2 == 0), image1, image2, *known)
 
+    def as_core(self, wanted: Sequence[str]) -> list[np.ndarray]:
+        """The `wanted` ones of the core's outputs, of arrays."""
+        fields = dict(zip(BOTH_WAYS + CONFIDENCES, (*self._fields, "confidence1", "confidence2"), strict=True))
+        found = (getattr(self, fields[name]) for name in wanted)
+        return [np.uint8(255) * ~one if one.dtype == bool else one for one in found]
+
     @cached_property
     def confidence1(self) -> np.ndarray | Tensor:
         """The chance that flow12 is right within a pixel, in [0,1]: (H,W) for arrays, (B,1,H,W) for tensors."""

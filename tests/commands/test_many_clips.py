@@ -9,6 +9,7 @@ import pytest
 from mdflow.commands import main
 from mdflow.data.io import read_flow, write_image
 from mdflow.inference.outputs.results import VideoFile
+from mdflow.inference.stream import stream_of
 
 
 @pytest.fixture
@@ -77,7 +78,8 @@ def test_an_earlier_releases_list_of_clips_is_continued(clips, capsys):
 def test_flow_beyond_the_gray_pictures_range_is_clipped_only_if_that_is_asked_for(clips, capsys, monkeypatch):
     flows = iter([(3, 0), (3, -40), *[(3, -40)] * 4])
     monkeypatch.setattr(
-        "mdflow.inference.outputs.writing.Following", lambda _: lambda *_: np.full((64, 96, 2), next(flows), np.float32)
+        "mdflow.inference.outputs.writing.stream_of",
+        lambda _: stream_of(lambda *_: np.full((64, 96, 2), next(flows), np.float32)),
     )
     assert predict("clips/a.mp4", "-o", "gray", "--format", "jpg") == 2
     assert "reaches 40 px, but --format jpg holds 20" in capsys.readouterr().err

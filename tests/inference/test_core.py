@@ -87,7 +87,7 @@ def test_a_predictor_computes_by_the_core_what_the_reference_does(speed, size, m
     one, two = (image[-size[0] :, -size[1] :] for image in PAIR)
     predictors = Predictor(speed=speed), behind_ladderflow(speed)
     flows = preset_flow(speed, one, two), reviewed(speed, one, two, sketch(predictors[1], one, two))
-    monkeypatch.setattr(Predictor, "first_flow", None)
+    monkeypatch.setattr("mdflow.inference.in_pytorch.NetworkPredictor.first_flow", None)
     for predict, expected in zip(predictors, flows, strict=True):
         assert apart(predict(one, two), expected.transpose(1, 2, 0)) < 0.01
 

@@ -146,7 +146,7 @@ def test_a_changed_network_runs_in_pytorch_and_says_so(change, speed, monkeypatc
     predictor.network.note = "an attribute that nothing reads"
     assert predictor.describe().endswith("in the C library")
     CHANGES[change](predictor.network, monkeypatch)
-    for plan in ("fastflownet.weights_of", "preset.ladderflow_step"):
+    for plan in ("fastflownet.fastflownet_steps", "preset.ladderflow_step"):
         monkeypatch.setattr(f"mdflow.inference.core.{plan}", None)
     monkeypatch.setattr("mdflow.networks.ladderflow.climb", None)
     assert "in PyTorch, since" in predictor.describe() and np.isfinite(predictor(*PAIR)).all()

@@ -38,7 +38,7 @@ def test_the_default_given_as_a_checkpoint_is_the_preset(speed):
 @pytest.mark.parametrize("options", [{"head": True, "shrink": 4, "fine_iterations": 0}, {}], ids=["head", "no head"])
 def test_any_preset_runs_and_exports_any_result_in_the_core(speed, options, tmp_path, monkeypatch):
     save_network(file := tmp_path / "teacher.safetensors", load("fastflownet", **options))
-    monkeypatch.setattr(Predictor, "first_flow", None)
+    monkeypatch.setattr("mdflow.inference.in_pytorch.NetworkPredictor.first_flow", None)
     flow, default = Predictor(speed=speed, checkpoint=file)(*PAIR), Predictor(speed=speed)(*PAIR)
     assert 0 < apart(flow, default) < 0.2 * apart(0, default)
     assert main(["export", "--speed", speed, "--checkpoint", str(file), "-o", str(tmp_path / "own.mdflow")]) == 0
@@ -88,7 +88,7 @@ def test_a_preset_refuses_bfloat16_as_a_network_does(tmp_path, monkeypatch, caps
     def refuse(device):
         raise InputError("This processor has no bfloat16.")
 
-    monkeypatch.setattr("mdflow.inference.predictor.require_bfloat16", refuse)
+    monkeypatch.setattr("mdflow.inference.in_pytorch.require_bfloat16", refuse)
     frames = [str(ROOT / "core" / "tests" / "recorded" / name) for name in ("1.ppm", "2.ppm")]
     assert main(["predict", *frames, "--precision", "bfloat16", "-o", str(tmp_path / "out")]) == 2
     assert "no bfloat16" in capsys.readouterr().err
@@ -98,7 +98,8 @@ def test_a_preset_refuses_bfloat16_as_a_network_does(tmp_path, monkeypatch, caps
 def test_more_pixels_are_right_where_the_confidence_is_higher(name):
     predict, right, sure = Predictor(), [], []
     for pair in open_dataset(ROOT / "data" / name):
-        flow, confidence = predict._with_confidence(pair.image1, pair.image2)
+        (found,) = predict.video([pair.image1, pair.image2])
+        flow, confidence = found.flow, found.confidence
         right.append((np.linalg.norm(flow - pair.flow12, axis=2) < 1)[pair.known1])
         sure.append(confidence[pair.known1])
     right, sure = np.concatenate(right), np.concatenate(sure)

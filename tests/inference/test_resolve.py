@@ -8,7 +8,6 @@ import torch
 
 from mdflow import Predictor
 from mdflow.commands import predict
-from mdflow.inference.core.file import ShippedPreset
 from mdflow.inference.matching import shipped_network
 from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.inference.setup import PRESET_LADDERFLOW
@@ -76,7 +75,7 @@ def among_runs(tmp_path_factory):
         save_network(folder / file, network)
     with pytest.MonkeyPatch.context() as patch:
         patch.chdir(folder)
-        patch.setattr("mdflow.inference.predictor.compiled", lambda function: function)
+        patch.setattr("mdflow.inference.in_pytorch.compiled", lambda function: function)
         yield
 
 
@@ -97,10 +96,8 @@ def by_flags(speed, **given):
 
 
 def what_runs(predictor):
-    if isinstance(predictor, ShippedPreset):  # which is the core's file, and has no network in PyTorch
-        return what_runs(Predictor(speed=predictor.context.preset))
     mark = next((weight.flatten()[0].item() for weight in predictor.network.parameters()), None)
-    fit = next((name for name in FITS if FITS[name] is predictor._fit), "resize")
+    fit = next((name for name in FITS if FITS[name] is predictor._engine._fit), "resize")
     if predictor._setup.preset_scale:
         assert fit == "pad"
         fit = predictor.network.input_scale.factor

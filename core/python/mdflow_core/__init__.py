@@ -9,15 +9,16 @@ import functools
 import os
 import sys
 import warnings
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
 import numpy as np
 
 from .binding import OUTPUTS, Context
+from .stream import PairFlow, Stream
 
-__all__ = ["BothWays", "DenseFlow"]
+__all__ = ["BothWays", "DenseFlow", "PairFlow"]
 __version__ = "0.7.0"
 
 _LARGEST_FILE = 64 << 20  # bytes, as the library has it
@@ -103,8 +104,19 @@ class DenseFlow:
 
     def both(self, I0: Any, I1: Any) -> BothWays:
         """The flow both ways with occlusion and confidence, as arrays."""
-        images = [_array(I0), _array(I1)]
-        return BothWays(*self._context.compute(images, self._blue_first, tuple(OUTPUTS), levels=self._levels))
+        return BothWays(*self._outputs([_array(I0), _array(I1)], tuple(OUTPUTS), None))
+
+    def video(self, frames: Iterable[Any]) -> Iterator[PairFlow]:
+        """For each pair of consecutive frames its `flow`, `confidence` and `is_cut`, as soon as its second has come.
+
+        The frames are read once and in order, so a camera's generator will do. A preset starts from the last flow.
+        """
+        return Stream(self._outputs).video(frames, lambda frame: np.array(_array(frame)))
+
+    def _outputs(
+        self, images: Sequence[np.ndarray], wanted: Sequence[str], before: np.ndarray | None
+    ) -> list[np.ndarray]:
+        return self._context.compute(images, self._blue_first, wanted, before, levels=self._levels)
 
     def collectGarbage(self) -> None:
         """Free the working memory, which otherwise stays for the next frames."""

@@ -10,9 +10,9 @@ import numpy as np
 from torch import Tensor
 
 from mdflow.inference.core.plan import Plan, packed
+from mdflow.inference.core.pool import Pool
 from mdflow.inference.host import float32_by_default, processor_by_default
 from mdflow.inference.refiner.cells import Grid
-from mdflow.kernels import core_library
 from mdflow.kernels.kept import same
 
 FirstFlow = Callable[[np.ndarray, np.ndarray], Grid]  # of two images (H,W,3) uint8 RGB
@@ -26,8 +26,8 @@ class Contexts:
 
     def __init__(self, background: str) -> None:
         self.background = background
-        # Settings, the network's weights, their idle contexts, and the plan, which keeps the ids in its settings valid.
-        self._kept: tuple[object, list[Tensor], list[Any], object] = None, [], [], None
+        # The plan, which keeps the ids in its settings valid; the network's weights as they were; their contexts.
+        self._kept: tuple[Plan, list[Tensor], Pool] | None = None
 
     def __reduce__(self) -> tuple[type, tuple[str]]:
         return Contexts, (self.background,)
@@ -44,23 +44,17 @@ class Contexts:
 
         A plan that has no network of its own calls the given one.
         """
-        threads = core_library.count_threads()
-        idle = self._idle_contexts(plan, threads)
-        try:
-            context = idle.pop()
-        except IndexError:
-            with float32_by_default(), processor_by_default():  # a plan may load a network of its own
-                context = core_library.open_context(packed({"own": plan}), threads, self.background)
-        with nullcontext() if network is None else calling(context, network):
+        with self._pool(plan).context() as context, nullcontext() if network is None else calling(context, network):
             start = None if before is None else before.transpose(1, 2, 0)
-            found: list[np.ndarray] = context.compute(images, False, wanted, start)
-        idle.append(context)
-        return found
+            return list(context.compute(images, False, wanted, start))
 
-    def _idle_contexts(self, plan: Plan, threads: int) -> list[Any]:
-        settings, kept = (core_library.library(), threads, plan.settings, len(plan.tensors)), self._kept
-        if settings != kept[0] or not all(map(same, plan.tensors, kept[1], strict=True)):
-            kept = self._kept = settings, [one.detach().clone() for one in plan.tensors], [], plan
+    def _pool(self, plan: Plan) -> Pool:
+        kept = self._kept
+        is_alike = kept and (plan.settings, len(plan.tensors)) == (kept[0].settings, len(kept[1]))
+        if not (kept and is_alike and all(map(same, plan.tensors, kept[1], strict=True))):
+            with float32_by_default(), processor_by_default():  # a plan may load a network of its own
+                pool = Pool(packed({"own": plan}), self.background)
+            kept = self._kept = plan, [one.detach().clone() for one in plan.tensors], pool
         return kept[2]
 
 

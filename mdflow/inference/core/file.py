@@ -1,57 +1,86 @@
-"""A .mdflow file as the commands run it: in the C library, without PyTorch."""
+"""What runs in the core alone, without PyTorch: a .mdflow file, a preset, and a result of `distill`."""
 
 from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 import numpy as np
 
-from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.errors import InputError
+from mdflow.inference.binned import BY_EXPORT, Watch
 from mdflow.inference.core.plan import binning_in
+from mdflow.inference.core.pool import Pool
+from mdflow.inference.core.result import packed_result
 from mdflow.inference.exported import ExportedNetwork
+from mdflow.inference.resolve import PLAIN_NETWORK, is_safetensors
+from mdflow.inference.setup import Setup
 from mdflow.kernels import core_library
 from mdflow.kernels.building import PRESETS
-from mdflow.ops.directions import BOTH_WAYS, CONFIDENCES, JudgedDirections
-
-
-def is_core_file(checkpoint: Path | str | None) -> bool:
-    """Whether a checkpoint is named as a .mdflow file."""
-    return Path(checkpoint or "").suffix.lower() == ".mdflow"
 
 
 class CoreFile(ExportedNetwork):
-    """The file's first plan, or the preset that `speed` names. InputError if the library refuses the file."""
+    """A file's plan of the name `preset`, or its first one. InputError if the library refuses the file."""
 
-    def __init__(self, path: Path, speed: str | None, background: str, camera_step: bool = True) -> None:
-        if core_library.library() is None:
-            raise InputError(f"'{path}' needs the C library; install g++, or give the .safetensors file in its place.")
-        self.context = core_library.open_context(path, core_library.count_threads(), background, speed, camera_step)
-        self._binning = 1 if path == PRESETS else binning_in(path.read_bytes())
+    source: bytes | None = None  # the .safetensors file that it was made of
+    _has_confidence = True
+
+    def __init__(self, setup: Setup, weights: bytes | Path, preset: str | None = None) -> None:
+        self.pool = Pool(weights, setup.background, preset, setup.camera_step)
+        with self.pool.context() as context:
+            self.preset: str = context.preset
+        if setup.is_core_file:  # which may be replaced while it is in use
+            self.pool.weights = content = Path(str(setup.weights)).read_bytes()
+            setup = replace(setup, binning=binning_in(content))
+        self._setup, self.refine, self._binning = setup, setup.refine, 1 if setup.preset_scale else setup.binning
+        self._watch = Watch(BY_EXPORT) if setup.is_core_file else Watch(unused=setup.unused_binning())
+
+    def describe(self) -> str:
+        """What runs, in a line."""
+        what = f"the exported {self.preset}" if self._setup.is_core_file else self._setup.describe()
+        return f"{what}; in the C library"
 
     def _flow(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None) -> np.ndarray:
         return self._compute([image1, image2], ["flow"], before)[0]
 
+    def _outputs(
+        self, frames: Sequence[np.ndarray], wanted: Sequence[str], before: np.ndarray | None = None
+    ) -> list[np.ndarray]:
+        if self.refine:
+            return super()._outputs(frames, wanted, before)
+        return self._compute(self._checked(frames, before), wanted, before)
+
     def _compute(
-        self, images: Sequence[np.ndarray], wanted: list[str], before: np.ndarray | None = None
+        self, frames: Sequence[np.ndarray], wanted: Sequence[str], before: np.ndarray | None
     ) -> list[np.ndarray]:
         try:
-            return list(self.context.compute(images, False, wanted, before))
+            with self.pool.context() as context:
+                return list(context.compute(frames, False, wanted, before))
         except ValueError as error:
             raise InputError(str(error)) from error
 
 
-class ShippedPreset(CoreFile):
-    """A preset from the core's own file. For arrays it gives what mdflow.Predictor gives."""
+def in_core(setup: Setup) -> CoreFile | None:
+    """A setup as the core runs it alone; None if it needs PyTorch. InputError for a .mdflow file that cannot run."""
+    path = Path(setup.weights or "")
+    if setup.is_core_file:
+        if core_library.library() is None:
+            raise InputError(f"'{path}' needs the C library; install g++, or give the .safetensors file in its place.")
+        return CoreFile(setup, path, setup.speed)
+    with suppress(InputError, OSError):  # on the way through PyTorch the error is explained
+        if setup.built_in and core_library.has_core():
+            return CoreFile(setup, PRESETS, setup.refiner)
+        if _may_be_result(setup) and (found := packed_result(setup, content := path.read_bytes())):
+            file = CoreFile(replace(setup, binning=found[1]), found[0])
+            file.source = content
+            return file
+    return None
 
-    def __init__(self, speed: str, background: str, camera_step: bool) -> None:
-        super().__init__(PRESETS, speed, background, camera_step)
 
-    def both(self, image1: Any, image2: Any) -> JudgedDirections:
-        """As mdflow.Predictor.both of two arrays, in one call of the core."""
-        frames = rgb_arrays(image1, image2)
-        return JudgedDirections.of_core(self._compute(frames, BOTH_WAYS + CONFIDENCES), *frames)
-
-    def _with_confidence(self, image1: Any, image2: Any) -> Sequence[np.ndarray]:
-        """The flow of two arrays and its confidence, without a backward flow."""
-        return self._compute(rgb_arrays(image1, image2), ["flow", "confidence"])
+def _may_be_result(setup: Setup) -> bool:
+    """Whether it is a file's FastFlowNet, alone or within a preset, with nothing that changes how it runs."""
+    if setup.network != PLAIN_NETWORK or not is_safetensors(setup.weights or ""):
+        return False
+    is_alone = not (setup.speed or setup.refiner or setup.options or setup.size) and setup.fit in (None, "pad")
+    is_changed = setup.refine or setup.compile or setup.precision != "float32"
+    return bool((is_alone or (setup.refiner and setup.preset_scale)) and not is_changed and core_library.has_core())

@@ -1,5 +1,6 @@
 """What the core computes, and its bytes in a .mdflow file; core/src/model.h has the layout."""
 
+import io
 import struct
 import zlib
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -26,6 +27,15 @@ class Kind(IntEnum):
 
 # By the version of the format.
 LAST_KINDS = {1: Kind.MEET, 3: Kind.STILL, 5: Kind.CAMERA_STEP, 6: Kind.PYRAMID, 7: Kind.LAST_STEP, 8: Kind.BACKWARD}
+# How many numbers follow a step's cell and array in the first version, but for a vote's candidates; and later on.
+SETTINGS = {Kind.INITIAL: 2, Kind.SEARCH: 2, Kind.VOTE: 3, Kind.SETTLE: 3, Kind.SOLVE: 3, Kind.REVERSE: 2}
+SETTINGS |= {Kind.MEET: 1, Kind.FASTFLOWNET: 7, Kind.GIVEN: 1, Kind.SHRUNK: 2}
+ADDED = {
+    Kind.SETTLE: {WITH_PLANES: 1},
+    Kind.FASTFLOWNET: {WITH_BINNING: 1, WITH_SEEN_SIDE: 1},
+    Kind.SHRUNK: {ONE_MODEL: 4},
+    Kind.LAST_STEP: {ONE_MODEL: 1},
+}
 
 
 class PackedStep(NamedTuple):
@@ -70,20 +80,38 @@ def version_of(step: PackedStep) -> int:
     return max(step.version, min(version for version, last in LAST_KINDS.items() if step.kind <= last))
 
 
+def unpacked(content: bytes) -> dict[str, list[PackedStep]]:
+    """The plans of a file that the core has accepted. Each step has the file's version, and all its settings in one."""
+    file = io.BytesIO(content)
+
+    def take(count: int) -> tuple[int, ...]:
+        return struct.unpack(f"<{count}i", file.read(4 * count))
+
+    def array() -> np.ndarray:
+        bits, count = take(2)
+        return np.frombuffer(file.read(-(-bits * count // 32) * 4), f"<f{bits // 8}", count)
+
+    def step() -> PackedStep:
+        number, cell, place = take(3)
+        kind = Kind(number)
+        added = sum(count for since, count in ADDED.get(kind, {}).items() if since <= version)
+        settings = take(SETTINGS.get(kind, 0) + added)
+        settings += take(3 * settings[-1]) if kind == Kind.VOTE else ()
+        return PackedStep(kind, cell, None if place < 0 else arrays[place], wholes(*settings), version=version)
+
+    *_, version, _, _, count = take(HEADER // 4 + 1)
+    arrays = [array() for _ in range(count)]
+    return {file.read(16).rstrip(b"\0").decode(): [step() for _ in range(*take(1))] for _ in range(*take(1))}
+
+
 def binning_in(content: bytes) -> int:
     """The binning of a file's first plan, which the core does not tell; 1 for a damaged file, which it refuses."""
-    if len(content) < HEADER + 4:
+    try:
+        first = next(iter(unpacked(content).values()))[0]
+    except struct.error, ValueError, LookupError, TypeError, StopIteration:
         return 1
-    version, _, checksum, arrays = struct.unpack_from("<4I", content, len(MAGIC))
-    if version < WITH_BINNING or checksum != zlib.adler32(content[HEADER:]):
-        return 1
-    place = HEADER + 4
-    for _ in range(arrays):
-        bits, count = struct.unpack_from("<2i", content, place)
-        place += 8 + -(-bits * count // 32) * 4
-    # The number of plans, a name and the number of steps; then a step's kind, cell, weights and eight options.
-    kind, *settings = struct.unpack_from("<11i", content, place + 24)
-    return int(settings[-1]) if kind == Kind.FASTFLOWNET else 1
+    has_binning = first.kind == Kind.FASTFLOWNET and first.version >= WITH_BINNING
+    return int(np.frombuffer(first.settings, "<i4")[SETTINGS[first.kind]]) if has_binning else 1
 
 
 def stored(weights: np.ndarray) -> bytes:

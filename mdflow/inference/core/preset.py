@@ -9,7 +9,7 @@ import numpy as np
 import torch
 from safetensors.numpy import load_file
 
-from mdflow.inference.core.fastflownet import options_of, weights_of
+from mdflow.inference.core.fastflownet import marks_of, options_of, state_of
 from mdflow.inference.core.plan import ONE_MODEL, WITH_PLANES, Kind, PackedStep, Plan, wholes
 from mdflow.inference.presets import PRESETS, SHRINK
 from mdflow.inference.refiner import plans
@@ -20,6 +20,7 @@ from mdflow.kernels.core_library import in_a_row
 from mdflow.kernels.ladderflow import convolution_weights
 from mdflow.networks.checkpoint import load_network
 from mdflow.networks.head import HEAD
+from mdflow.stored.fastflownet import network_weights
 
 CONFIDENCE = "confidence"  # in PRESET_STAGES, the layer that the last step has beside its own last one
 OVER_RELAXATION = 1.85  # of a sweep that has not learned its own
@@ -82,11 +83,12 @@ def stages_of(
 
 def model_plan(network: Any, speed: str, stages: Sequence[Stage]) -> Plan:
     """A FastFlowNet at a preset's scale, and behind it some stages."""
-    preset, marks = PRESETS[speed], options_of(network)[:4]
+    preset, marks = PRESETS[speed], marks_of(options_of(network))
 
     def first() -> PackedStep:
         settings, added = wholes(True, preset.least_side), {ONE_MODEL: wholes(*marks)}
-        return PackedStep(Kind.SHRUNK, SHRINK[preset.fit], in_a_row(weights_of(network)), settings, added, ONE_MODEL)
+        weights = network_weights(state_of(network), network.preprocessing)
+        return PackedStep(Kind.SHRUNK, SHRINK[preset.fit], weights, settings, added, ONE_MODEL)
 
     return stages_plan(first, (speed, marks), network, stages)
 

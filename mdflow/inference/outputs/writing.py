@@ -14,7 +14,8 @@ from mdflow.errors import InputError
 from mdflow.inference.outputs.disk import DiskUse, input_files, require_empty_folder
 from mdflow.inference.outputs.formats import GRAY, MOTION, STACK, Outputs, open_results
 from mdflow.inference.outputs.gray_flow import require_within_bound
-from mdflow.inference.refiner.carrying import Following
+from mdflow.inference.stream import stream_of
+from mdflow.ops.directions import BOTH_WAYS, CONFIDENCES, JudgedDirections
 from mdflow.system.ownership import Layout, OutputFolder, own_folder
 from mdflow.system.storage import with_ending
 
@@ -60,23 +61,21 @@ def write_pairs(
 
 def _predict(footage: Footage, predictor: Any, results: Any, disk: DiskUse, outputs: Outputs) -> int:
     both, confidence = outputs.both or outputs.format == MOTION, outputs.confidence
-    count, start, following = 0, 0.0, Following(predictor)
+    ways, sure = BOTH_WAYS if both else BOTH_WAYS[:1], CONFIDENCES[: 1 + both] if confidence else []
+    count, start, stream = 0, 0.0, stream_of(predictor)
     for name, image1, image2 in tqdm(footage.pairs(), total=footage.pair_count, unit="pair", leave=False):
-        if both:
-            found = predictor.both(image1, image2)
-            flow, *sure = (found.flow12, found.confidence1, found.confidence2) if confidence else (found.flow12,)
-        else:
-            flow, *sure = predictor._with_confidence(image1, image2) if confidence else (following(image1, image2),)
+        pair = stream(image1, image2, *ways[1:], *sure)
         if outputs.format == GRAY and outputs.bound is None:
-            require_within_bound(f"'{name}' of {footage.source}", flow, has_begun=count > 0)
+            require_within_bound(f"'{name}' of {footage.source}", pair.flow, has_begun=count > 0)
         if not count:
             disk.before_first_pair(image1[..., 0].size)
         if both:
+            found = JudgedDirections.of_core([*map(pair.output, ways)], image1, image2)
             results.write_both(name, image1, image2, found)
         else:
-            results.write_forward(name, flow)
+            results.write_forward(name, pair.flow)
         if confidence:
-            results.write_confidence(name, *sure)
+            results.write_confidence(name, *map(pair.output, sure))
         count += 1
         if count == 1:  # which also made ready what the others find
             disk.folder.require_free(_later_files(disk.folder, name, footage))

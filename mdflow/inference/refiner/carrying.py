@@ -1,31 +1,11 @@
 """The warm start in a video: the flow of the pair before, carried along its own motion, is a second guess."""
 
-from collections.abc import Callable
-
 import cv2
 import numpy as np
 
 WINDOW = 9  # pixels a side, over which a guess is judged
 BETTER, NOISE = 0.8, 0.3  # the carried flow is taken where it fits so many times better, beyond so many gray levels
 LARGEST = 8.0  # gray levels: what is hidden or has an edge beside it counts no more than that
-
-
-class Following:
-    """A predictor for the pairs of a video in their order: each flow helps to find the next.
-
-    Pairs follow each other where the first frame of one is the very array that was the second of the one before.
-    """
-
-    def __init__(self, predictor: Callable[..., np.ndarray]) -> None:
-        self.predictor = predictor
-        self.frame: np.ndarray | None = None
-        self.flow: np.ndarray | None = None
-
-    def __call__(self, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
-        """Flow (H,W,2) from image1 to image2."""
-        before = self.flow if image1 is self.frame else None
-        self.frame, self.flow = image2, self.predictor(image1, image2, before=before)
-        return self.flow
 
 
 def carried(flow: np.ndarray) -> np.ndarray:

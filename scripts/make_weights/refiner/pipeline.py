@@ -277,7 +277,11 @@ def pyramid_flow(
 def sketch(predictor: Predictor, image1: np.ndarray, image2: np.ndarray) -> Grid:
     """What a predictor's refiner starts from: its network's flow of the evenly lit frames, or that of a `Pyramid`."""
     lit = evenly_lit(image1, image2)
-    if predictor.review and name_of(predictor.network) == "ladderflow" and predictor._fit_for((1, 1)).by_area:
+    if (
+        predictor.review
+        and name_of(predictor.network) == "ladderflow"
+        and predictor._in_pytorch()._fit_for((1, 1)).by_area
+    ):
         plan, weights = plan_of(predictor.review, predictor.network)
         if count_halvings(plan, image1.shape[:2]):
             return pyramid_flow(lit, predictor.first_flow, plan, weights)

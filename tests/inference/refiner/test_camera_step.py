@@ -144,7 +144,7 @@ def test_a_binned_network_takes_the_finer_cells_in_the_core_in_pytorch_and_in_a_
         flows.append(by_pytorch(pair))
     with on_binned_video([network], 2):  # a run validates what its result will compute
         predictor, halves = Predictor(network), [cv2.resize(one, None, fx=0.5, fy=0.5) for one in pair]
-        in_run = predictor._core(predictor._plan(), halves, ["flow"])[0], by_pytorch(halves)
+        in_run = predictor._engine._core(predictor._engine._plan(), halves, ["flow"])[0], by_pytorch(halves)
         flows += [2 * cv2.resize(one, None, fx=2, fy=2) for one in in_run]
     monkeypatch.setattr("mdflow.networks.fastflownet.BINNED_CELL", 4)
     *finer, usual = (error(one, constant(20), stripes) for one in (*flows, by_pytorch(pair)))
@@ -339,15 +339,15 @@ def test_track_and_interpolate_have_the_switch(compressed, tmp_path, monkeypatch
     frames = [str(tmp_path / f"{n}.png") for n in (0, 1)]
     for path, frame in zip(frames, compressed, strict=True):
         write_image(path, frame)
-    call, steps = Predictor.__call__, []
+    call, steps = Predictor._outputs, []
 
-    def watched(self, *pair):
-        flow = call(self, *pair)
-        on, off = (call(Predictor(speed="fast", camera_step=step), *pair) for step in (True, False))
-        steps.append([np.array_equal(flow, on), np.array_equal(flow, off)])
-        return flow
+    def watched(self, *given):
+        found = call(self, *given)
+        on, off = (call(Predictor(speed="fast", camera_step=step), *given) for step in (True, False))
+        steps.append([np.array_equal(found, on), np.array_equal(found, off)])
+        return found
 
-    monkeypatch.setattr(Predictor, "__call__", watched)
+    monkeypatch.setattr(Predictor, "_outputs", watched)
     for step, flags in ((True, []), (False, ["--no-camera-step"])):
         steps.clear()
         for verb, out in (("track", "tracks"), ("interpolate", "slow.mp4")):

@@ -5,7 +5,7 @@ import pytest
 
 from mdflow import Predictor
 from mdflow.errors import InputError
-from mdflow.inference.refiner.carrying import Following, better_of, carried
+from mdflow.inference.refiner.carrying import better_of, carried
 from mdflow.networks import create
 
 
@@ -39,20 +39,6 @@ def test_the_guess_is_taken_where_it_fits_and_not_behind_a_cut():
     assert (better_of(one, two, even(6), even(0)) == even(6)).all()
     assert (better_of(one, film(6, seed=9)[0], even(0), even(6))[0] == 0).mean() > 0.8
     assert (better_of(one, two, even(0), np.full_like(even(0), np.nan)) == 0).all()
-
-
-def test_a_film_hands_on_its_flow_from_pair_to_pair():
-    seen = []
-
-    def predictor(image1, image2, before):
-        seen.append(before)
-        return image1 + image2
-
-    frames = [np.full((2, 2), number) for number in range(4)]
-    following = Following(predictor)
-    flows = [following(*frames[number : number + 2]) for number in (0, 1)]
-    following(frames[3], frames[0])  # not the next pair
-    assert seen[0] is seen[2] is None and seen[1] is flows[0]
 
 
 def test_a_predictor_takes_the_flow_before():
