@@ -26,7 +26,6 @@ from pathlib import Path
 
 import numpy as np
 import yaml
-from scipy import stats
 from tensorboard.backend.event_processing.event_file_loader import EventFileLoader
 
 from benchmarks import results
@@ -34,6 +33,7 @@ from benchmarks.cameras import finished_run
 from benchmarks.shares import error, from_frames, pairs_at
 from mdflow import Predictor
 from mdflow.data.sample import Sample
+from mdflow.evaluation.paired import paired_ratio
 from mdflow.networks.checkpoint import read_network
 from mdflow.reports.tables import text_table
 from teachers import load
@@ -105,14 +105,8 @@ def trained(row: str, seed: int, video: str, out: Path) -> Run:
 
 
 def ratio_of(errors: np.ndarray, others: np.ndarray) -> list[float]:
-    """The geometric mean of the ratios of errors (seeds, pairs), and the ends of its 95 % interval.
-
-    Student's intervals over the seeds' means and over the pairs' means are added in quadrature.
-    """
-    logs = np.log(errors / others)
-    means = [one for one in (logs.mean(0), logs.mean(1)) if len(one) > 1]
-    reach = np.linalg.norm([stats.t.ppf(0.975, len(one) - 1) * stats.sem(one) for one in means]) if means else np.inf
-    return list(np.exp(logs.mean() + np.array([0, -reach, reach])).round(3).tolist())
+    """`paired_ratio`, rounded for the table."""
+    return [round(one, 3) for one in paired_ratio(errors, others)]
 
 
 def compared(errors: dict[str, np.ndarray], names: Sequence[str]) -> results.Figures:

@@ -5,6 +5,11 @@ Rows:
     gets one more row, within that preset. --fit and --refine apply to all rows, and --option, --stage and --checkpoint
     to the networks. In the file of --json, `name` is a row's name, `method` what ran, and `network` what you typed.
 
+Times and ratios:
+    `ms` is the median time for a pair's flow. `ratio` is the geometric mean over pairs of a row's EPE by the first
+    row's, with a 95 % interval that takes the pairs to be independent. Rows to which --brief gives one name are pooled
+    as seeds, and the interval then has their spread too. In the file of --json, `comparison` has these rows.
+
 Fits:
     pad repeats the border, as RAFT does for Sintel, and own first enlarges frames smaller than four strides.
     pad-bottom, the default for KITTI, adds the missing rows below. resize stretches to the nearest multiples of the
@@ -54,7 +59,8 @@ from mdflow.evaluation.evaluate import AnyPredictor, evaluate_pairs, figures_of
 from mdflow.evaluation.submission import SUBMISSIONS, SUBMITTED, write_submission
 from mdflow.inference.exported import ExportedNetwork
 from mdflow.inference.outputs.disk import require_empty_folder
-from mdflow.reports.evaluation import Measured, as_json, brief_report, report
+from mdflow.reports.comparison import Measured
+from mdflow.reports.evaluation import as_json, brief_report, report
 from mdflow.system.ownership import own_file, own_folder
 from mdflow.system.paths import named_paths, require_apart
 from mdflow.system.storage import write_whole
@@ -222,7 +228,7 @@ def measure(
         for (label, name, setup), network in networks:
             predictor = predictor_of(setup, network, arguments.device, usual)
             announce(predictor, name=f"{name} on {shown}")
-            results = list(evaluate_pairs(predictor, dataset, label_free, progress=True))
+            results = list(evaluate_pairs(predictor, dataset, label_free, progress=True, timed=True))
             fit = shown_fit(predictor, setup.fit or usual, arguments.size)
             if setup.network != "zero" or len(networks) == 1:  # its picture is blank
                 methods.append(Method(name, predictor, results))

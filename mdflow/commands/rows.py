@@ -47,10 +47,12 @@ def chosen_rows(arguments: argparse.Namespace, compare: bool = True) -> list[Row
     rows = []
     for row in network_rows(of_networks, None):
         if len(speeds) == 1 and row.setup.network.lower() not in BASELINES and not is_exported(row.setup.weights):
-            within = setup_of(of_networks, speeds[0], row.setup.network, row.setup.weights, dict(row.setup.options))
+            options = {} if row.setup.trained_for else dict(row.setup.options)  # not those of its own preset
+            within = setup_of(of_networks, speeds[0], row.setup.network, row.setup.weights, options)
             rows.append(Row(row.label, f"{row.name} --speed {speeds[0]}", within))
-            # Weights that the row above uses were not given in vain.
-            rows.append(Row(f"{row.label} alone", row.name, replace(row.setup, warnings=())))
+            if within != row.setup:  # a result that was trained for this preset runs in it anyway
+                # Weights that the row above uses were not given in vain.
+                rows.append(Row(f"{row.label} alone", row.name, replace(row.setup, warnings=())))
         else:
             rows.append(row)
     return rows + preset_rows(of_presets)

@@ -16,6 +16,12 @@ class Latency(NamedTuple):
 
 def measure_latency(ways: Mapping[str, Callable[[], object]], rounds: int, warm_up: int = 2) -> dict[str, Latency]:
     """The latency of each way, called once a round; the first `warm_up` rounds do not count."""
+    taken = measure_times(ways, rounds, warm_up)
+    return {name: latency_of(ms) for name, ms in taken.items()}
+
+
+def measure_times(ways: Mapping[str, Callable[[], object]], rounds: int, warm_up: int) -> dict[str, list[float]]:
+    """The same as milliseconds of each call."""
     taken: dict[str, list[float]] = {name: [] for name in ways}
     for number in range(warm_up + rounds):
         for name, call in ways.items():
@@ -23,4 +29,9 @@ def measure_latency(ways: Mapping[str, Callable[[], object]], rounds: int, warm_
             call()
             if number >= warm_up:
                 taken[name].append(1e3 * (time.perf_counter() - start))
-    return {name: Latency(float(np.median(ms)), float(np.percentile(ms, 95))) for name, ms in taken.items()}
+    return taken
+
+
+def latency_of(ms: list[float]) -> Latency:
+    """Of the times of some calls."""
+    return Latency(float(np.median(ms)), float(np.percentile(ms, 95)))

@@ -1,8 +1,9 @@
 """A network's figures on a set: errors where the flow is known, label-free scores where it is not."""
 
 import logging
+import time
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import numpy as np
 import torch
@@ -30,6 +31,7 @@ class PairResult:
     name: str
     tallies: Tallies | None
     scores: dict[str, float] | None
+    seconds: float | None = None  # of its forward flow, from two arrays to one
 
 
 def evaluate(
@@ -46,9 +48,13 @@ def evaluate(
 
 
 def evaluate_pairs(
-    network: FlowNetwork | AnyPredictor, dataset: Dataset, label_free: bool = False, progress: bool = False
+    network: FlowNetwork | AnyPredictor,
+    dataset: Dataset,
+    label_free: bool = False,
+    progress: bool = False,
+    timed: bool = False,
 ) -> Iterator[PairResult]:
-    """The results of `evaluate` pair by pair, in the dataset's order."""
+    """The results of `evaluate` pair by pair, in the dataset's order; if `timed`, each has its `seconds`."""
     predictor = Predictor(network) if isinstance(network, FlowNetwork) else network
     engine = getattr(predictor, "_engine", predictor)  # in the core it has no module, and need not open one
     if dataset.name.startswith(getattr(getattr(engine, "network", None), "_trained_on", ())):
@@ -59,7 +65,11 @@ def evaluate_pairs(
         )
     indices = tqdm(range(len(dataset)), desc="measuring", unit="pair", disable=not progress, leave=False)
     for index in indices:
-        yield _evaluate_pair(predictor, dataset[index], label_free)
+        sample = dataset[index]
+        if timed and not index:  # the first call also compiles, and allocates memory
+            _timed_flow(predictor, sample)
+        result = _evaluate_pair(predictor, sample, label_free)
+        yield replace(result, seconds=_timed_flow(predictor, sample)[1]) if timed and result.scores else result
 
 
 def figures_of(results: Iterable[PairResult]) -> dict[str, float]:
@@ -85,8 +95,8 @@ def _evaluate_pair(predictor: AnyPredictor, sample: Sample, label_free: bool) ->
             "they must have the same size."
         )
     if labelled and not label_free:
-        flow = predictor(sample.image1, sample.image2)
-        return PairResult(sample.name, tally(flow, sample), None)
+        flow, seconds = _timed_flow(predictor, sample)
+        return PairResult(sample.name, tally(flow, sample), None, seconds)
     image1, image2 = image_tensor(sample.image1), image_tensor(sample.image2)
     both = predictor.both(image1, image2)
     device = both.flow12.device
@@ -97,6 +107,11 @@ def _evaluate_pair(predictor: AnyPredictor, sample: Sample, label_free: bool) ->
         scores["hidden"] = hidden
     flow = both.flow12[0].permute(1, 2, 0).cpu().numpy()
     return PairResult(sample.name, tally(flow, sample) if labelled else None, scores)
+
+
+def _timed_flow(predictor: AnyPredictor, sample: Sample) -> tuple[np.ndarray, float]:
+    start = time.perf_counter()
+    return predictor(sample.image1, sample.image2), time.perf_counter() - start
 
 
 def _flows_of_middle(predictor: AnyPredictor, image1: Tensor, image2: Tensor) -> BothDirections:

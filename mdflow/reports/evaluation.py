@@ -1,46 +1,62 @@
 """What `mdflow evaluate` has measured, as tables and as JSON."""
 
-from typing import NamedTuple
+import math
+from typing import Any
 
-from mdflow.evaluation.evaluate import PairResult, figures_of
+from mdflow.evaluation.evaluate import figures_of
 from mdflow.evaluation.metrics import HOW_AVERAGED
-from mdflow.reports.tables import ERRORS, LABEL_FREE, REGIONS, figure_table
+from mdflow.reports.comparison import Measured, Pooled, median_ms, pooled
+from mdflow.reports.tables import ERRORS, LABEL_FREE, REGIONS, Column, narrow_tables
 
-
-class Measured(NamedTuple):
-    """One network on one set."""
-
-    set_name: str
-    source: str
-    data_name: str  # as much of `source` as tells it from the others
-    network: str
-    name: str  # `network` with the flags that changed its flow
-    method: str  # what ran, in words
-    fit: str
-    results: list[PairResult]
+SEEDS, TIME, RATIO = Column("seeds", "seeds", "d"), Column("ms", "ms", ".1f"), Column("ratio", "ratio (95 %)", "s")
+HOW_COMPARED = (
+    "ratio: the geometric mean over pairs of a row's EPE by the first row's. Its 95 % interval takes pairs to be "
+    "independent."
+)
 
 
 def report(measured: list[Measured], per_pair: bool) -> str:
     """The protocol and the tables."""
-    heads = ("set", "data", "network")
-    rows = [((one.set_name, one.data_name, one.name), figures_of(one.results)) for one in measured]
-    labelled, label_free = figure_table(heads, rows, ERRORS), figure_table(heads, rows, LABEL_FREE)
-    tables = [labelled, figure_table(heads, rows, REGIONS), label_free]
+    heads, found = ("set", "data", "network"), pooled(measured)
+    rows = [((one.seeds[0].set_name, one.seeds[0].data_name, one.seeds[0].name), shown(one)) for one in found]
+    labelled = [row for row in rows if "epe" in row[1]]
+    label_free = [row for row in rows if "score" in row[1]]
+    tables = [
+        narrow_tables(heads, labelled, [ERRORS[0], SEEDS, ERRORS[1], TIME, RATIO, *ERRORS[2:], *REGIONS]),
+        narrow_tables(heads, label_free, [LABEL_FREE[0], SEEDS, *LABEL_FREE[1:], TIME]),
+    ]
     if per_pair:
         pairs = [
-            ((*labels, pair.name), figures_of([pair]))
-            for (labels, _), one in zip(rows, measured, strict=True)
+            ((one.set_name, one.data_name, one.name, pair.name), figures_of([pair]))
+            for one in measured
             for pair in one.results
         ]
-        tables += [figure_table((*heads, "pair"), pairs, columns[1:]) for columns in (ERRORS, LABEL_FREE)]
-    return "\n\n".join([protocol(measured, bool(labelled), bool(label_free)), *filter(None, tables)])
+        tables += [narrow_tables((*heads, "pair"), pairs, columns[1:]) for columns in (ERRORS, LABEL_FREE)]
+    lines = [
+        protocol(measured, bool(labelled), bool(label_free)),
+        "ms: the median time for a pair's flow, on this machine.",
+    ]
+    lines += [HOW_COMPARED] * any(one.ratio for one in found)
+    return "\n\n".join(["\n".join(lines), *filter(None, tables)])
 
 
 def brief_report(measured: list[Measured]) -> str:
     """The main figures. Data is called as the user calls it, not by its layout; Sintel's passes are told apart."""
-    names = [(" ".join([one.data_name, *one.set_name.split()[1:]]), one.name) for one in measured]
-    rows = [(name, figures_of(one.results)) for name, one in zip(names, measured, strict=True)]
-    return figure_table(("data", "network"), rows, [*ERRORS[:4], LABEL_FREE[1]])
+    rows = [
+        ((" ".join([first.data_name, *first.set_name.split()[1:]]), first.name), shown(one))
+        for one in pooled(measured)
+        for first in one.seeds[:1]
+    ]
+    return narrow_tables(("data", "network"), rows, [ERRORS[0], SEEDS, *ERRORS[1:4], LABEL_FREE[1], TIME, RATIO])
+
+
+def shown(row: Pooled) -> dict[str, Any]:
+    """A row's figures, with its seeds, time and ratio if it has them."""
+    more: dict[str, Any] = {"seeds": len(row.seeds) if len(row.seeds) > 1 else None, "ms": row.ms}
+    if row.ratio:
+        ratio, low, high = row.ratio
+        more["ratio"] = f"{ratio:#.3g}" + (f" ({low:#.3g} to {high:#.3g})" if math.isfinite(high) else "")
+    return row.figures | {key: value for key, value in more.items() if value is not None}
 
 
 def protocol(measured: list[Measured], labelled: bool, label_free: bool) -> str:
@@ -78,9 +94,19 @@ def as_json(measured: list[Measured], per_pair: bool) -> dict[str, object]:
                 "name": one.name,
                 "method": one.method,
                 "fit": one.fit,
+                "ms": median_ms(one.results),
                 "figures": figures_of(one.results),
                 **({"pairs": {pair.name: figures_of([pair]) for pair in one.results}} if per_pair else {}),
             }
             for one in measured
         ],
+        "comparison": [compared(one) for one in pooled(measured)],
     }
+
+
+def compared(row: Pooled) -> dict[str, object]:
+    """A row of the table as data. What a row lacks is None, as is an interval without ends."""
+    first, (ratio, *interval) = row.seeds[0], row.ratio or (None, 0, math.inf)
+    labels = {"set": first.set_name, "data": first.source, "name": first.name, "seeds": len(row.seeds)}
+    figures = {"epe": row.figures.get("epe"), "ms": row.ms, "ratio": ratio}
+    return labels | figures | {"interval": interval if math.isfinite(interval[1]) else None}

@@ -43,6 +43,7 @@ LABEL_FREE = (
 )
 
 Row = tuple[Sequence[str], Mapping[str, float]]
+WIDTH, LABELS_WIDTH = 120, 72  # columns of a terminal, and the most of them that a row's labels take
 
 
 def figure_table(heads: Sequence[str], rows: Sequence[Row], columns: Sequence[Column] = ERRORS) -> str:
@@ -58,6 +59,28 @@ def figure_table(heads: Sequence[str], rows: Sequence[Row], columns: Sequence[Co
         if any(column.key in figures for column in used)
     ]
     return text_table([*heads, *(column.heading for column in used)], lines, len(heads)) if lines else ""
+
+
+def narrow_tables(heads: Sequence[str], rows: Sequence[Row], columns: Sequence[Column]) -> str:
+    """A `figure_table` within WIDTH. Further columns go on in a table below, and long labels in a note."""
+    rows, notes = _with_short_labels([row for row in rows if any(column.key in row[1] for column in columns)])
+    parts: list[list[Column]] = [[]]
+    for column in columns:
+        if max(map(len, figure_table(heads, rows, [*parts[-1], column]).split("\n"))) > WIDTH:
+            parts.append([])
+        parts[-1].append(column)
+    return "\n\n".join(filter(None, [*(figure_table(heads, rows, part) for part in parts), "\n".join(notes)]))
+
+
+def _with_short_labels(rows: Sequence[Row]) -> tuple[list[Row], list[str]]:
+    """The rows with the longest labels cut to a number and their ends, and a line for each that has it in full."""
+    widths = [max(map(len, column)) for column in zip(*(labels for labels, _ in rows), strict=True)]
+    longest = next(one for one in range(LABELS_WIDTH, 0, -1) if sum(min(one, w) + 2 for w in widths) <= LABELS_WIDTH)
+    cut = dict.fromkeys(label for labels, _ in rows for label in labels if len(label) > longest)
+    marks = {label: f"[{number}] " for number, label in enumerate(cut, 1)}
+    short = {label: f"{mark}...{label[len(mark) + 3 - longest :]}" for label, mark in marks.items()}
+    shortened: list[Row] = [([short.get(label, label) for label in labels], figures) for labels, figures in rows]
+    return shortened, [printable(mark + label) for label, mark in marks.items()]
 
 
 def text_table(heading: Sequence[str], lines: Sequence[Sequence[str]], left: int = 1) -> str:

@@ -36,6 +36,10 @@ def sintel(tmp_path):
     return root
 
 
+def without_times(file):
+    return [one | {"ms": None} for one in json.loads(file.read_text())["results"]]
+
+
 def test_several_networks_on_both_passes_in_one_table(sintel, tmp_path, capsys):
     out = tmp_path / "new" / "figures.json"
     assert main(["evaluate", "--network", "zero", "--network", "dis", "--sintel", str(sintel), "--json", str(out)]) == 0
@@ -59,7 +63,7 @@ def test_a_baseline_and_a_preset_side_by_side_have_the_figures_that_each_has_alo
     def results(flags):
         data, out = "synthetic?length=1&size=[64,64]&texture_count=4", tmp_path / "figures.json"
         assert main(["evaluate", *flags.split(), "--data", data, "--json", str(out), "--overwrite"]) == 0
-        return json.loads(out.read_text())["results"]
+        return without_times(out)
 
     assert results("--network dis --speed balanced") == results("--network dis") + results("--speed balanced")
     (refined,) = results("--network dis --refine")
@@ -189,7 +193,7 @@ def test_untrained_networks_are_the_same_each_time(sintel, tmp_path):
     results = [tmp_path / "1.json", tmp_path / "2.json"]
     for result in results:
         main(["evaluate", "--network", "fastflownet=untrained", "--sintel", str(sintel), "--json", str(result)])
-    assert results[0].read_text() == results[1].read_text()
+    assert without_times(results[0]) == without_times(results[1])
 
 
 def test_a_folder_may_be_named_like_a_data_set(sintel, monkeypatch, capsys):

@@ -48,8 +48,9 @@ def test_a_network_that_is_given_is_taken_as_it_is(frames, tmp_path, capsys):
 
 
 def test_evaluate_compares_speeds(frames, capsys):
-    assert main(["evaluate", "--speed", "best", "--speed", "best", "--data", frames]) == 0
-    assert capsys.readouterr().out.count(" best ") == 2
+    assert main(["evaluate", "--speed", "fast", "--speed", "best", "--data", frames]) == 0
+    said = capsys.readouterr().out
+    assert said.count(" fast ") == said.count(" best ") == 1
     assert main(["evaluate", "--data", frames]) == 2
     assert "use --network NAME, or --speed" in capsys.readouterr().err
 
