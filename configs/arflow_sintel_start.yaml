@@ -2,6 +2,7 @@
 # arflow_sintel.yaml goes on from its network.
 # ARFlow halves the first-order smoothness once more than mdflow does: its weight of 50 is 25 here.
 # Of the 4 outputs the last is that of 1/4 enlarged to full size, so that one counts twice; ARFlow's are 1/4 to 1/32.
+# To follow the true error, which decides nothing, add: --judge 'sintel=Sintel?render=final'
 recipe: paper
 steps: 50000
 batch_size: 4

@@ -1,6 +1,7 @@
 # MDFlow on KITTI, stages 2 and 3, for `mdflow distill` (Kong & Yang, TCSVT 2022), after kitti_stage1.yaml.
 # The authors report: KITTI-2015, EPE 3.02 on the training split and Fl-all 11.43 % on the test split.
 # Values marked `release` are from https://github.com/ltkong218/MDFlow; all others are this project's choice.
+# To follow the true error, which decides nothing, add: --judge kitti2015=KITTI
 out: runs/kitti_stages2_3
 recipe: paper  # its losses and masks follow the release's figure
 steps: 100000

@@ -23,7 +23,7 @@ When training goes wrong:
 import argparse
 
 from mdflow.commands import unlabelled
-from mdflow.commands.training import add_training_arguments
+from mdflow.commands.training import add_dry_run_argument, add_training_arguments
 from mdflow.config import PretrainConfig, recipes_of
 from mdflow.distillation import pretraining
 from mdflow.training.request import Request
@@ -35,13 +35,14 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--recipe", choices=list(recipes_of("pretrain")), help="default scratch, or finetune from trained weights"
     )
+    add_dry_run_argument(parser)
     add_training_arguments(parser, PretrainConfig)
     unlabelled.add_unlabelled_arguments(parser)
 
 
 def run(arguments: argparse.Namespace) -> None:
     """Train, then write network.safetensors and report.html into the run folder."""
-    pretraining.run(_request_of(arguments))
+    (pretraining.dry_run if arguments.dry_run else pretraining.run)(_request_of(arguments))
 
 
 def _request_of(arguments: argparse.Namespace) -> Request:

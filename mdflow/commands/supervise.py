@@ -13,7 +13,7 @@ Your own ground truth:
 import argparse
 
 from mdflow.commands.binned import say_binning
-from mdflow.commands.training import add_training_arguments, build_config
+from mdflow.commands.training import add_dry_run_argument, add_training_arguments, build_config
 from mdflow.config import SuperviseConfig
 from mdflow.data.sample import evenly
 from mdflow.evaluation.validation import validated_size
@@ -21,6 +21,7 @@ from mdflow.inference.binned import unwatched
 from mdflow.networks.sizes import binning_of
 from mdflow.system import ranks
 from mdflow.training import supervise
+from mdflow.training.dry_run import say_run
 from mdflow.training.held_out import open_held_out
 from mdflow.training.messages import announce, list_left_out, say_data, write_result
 from mdflow.training.request import Request, only_network
@@ -33,6 +34,7 @@ _MEASURED = 8  # pairs whose size is held against a binning
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """The flags of `mdflow supervise`."""
     parser.add_argument("--network", metavar="NAME", help="the network to train (default fastflownet)")
+    add_dry_run_argument(parser)
     add_training_arguments(parser, SuperviseConfig)
 
 
@@ -41,7 +43,11 @@ def run(arguments: argparse.Namespace) -> None:
     ranks.join()
     flags = {"network__name": arguments.network, "network__init": arguments.init}
     config = build_config(SuperviseConfig, arguments, **flags)
-    network = only_network(config, Request(flags, resume=arguments.resume))
+    request = Request(flags, resume=arguments.resume)
+    if arguments.dry_run:
+        say_run(config, request)
+        return
+    network = only_network(config, request)
     dataset, held_out = open_training_data(config), open_held_out(config, validated_size(config, network))
     with open_run(config, arguments.resume, arguments.overwrite, arguments.config) as folder:
         announce(folder, config, [(config.network, config.steps)])

@@ -28,6 +28,11 @@ def add_training_arguments(parser: argparse.ArgumentParser, kind: type[RunConfig
     add_learning_arguments(parser, kind)
 
 
+def add_dry_run_argument(parser: argparse.ArgumentParser) -> None:
+    """--dry-run, for a training of one network."""
+    parser.add_argument("--dry-run", action="store_true", help="open the network and the data, and print all settings")
+
+
 def add_learning_arguments(parser: argparse.ArgumentParser, kind: type[RunConfig]) -> None:
     """The flags of whatever learns: from which data, how long, by which settings."""
     defaults = kind()

@@ -27,6 +27,7 @@ from mdflow.system import local_ranks, ranks
 from mdflow.system.settings import overlay
 from mdflow.training import pretrain
 from mdflow.training.devices import advice_on_memory, training_modes
+from mdflow.training.dry_run import say_run
 from mdflow.training.messages import announce, list_left_out, say, say_data, say_time, warn, write_results
 from mdflow.training.request import Request, described, for_device, network_of, only_network
 from mdflow.training.runs.folder import open_run
@@ -46,6 +47,14 @@ def run(request: Request) -> session.Trained:
     recipe, config = config_of(request)
     work = partial(train, recipe, config, request, session.get_ready(config, request))
     return local_ranks.run_on(session.processes_of(config, request), work)
+
+
+def dry_run(request: Request) -> None:
+    """Print what a run would do."""
+    ranks.join()
+    recipe, config = config_of(request)
+    say(described(recipe, request, config))
+    say_run(config, request)
 
 
 def config_of(request: Request) -> tuple[str, PretrainConfig]:
@@ -83,6 +92,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         advice_on_memory(config),
         ExitStack() as stack,
     ):
+        folder.judges = request.judges or folder.judges
         lead = announce(folder, config, [(config.network, config.steps)])
         say(described(recipe, request, config))
         (network,) = folder.keep_start(network=network)

@@ -16,7 +16,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.reports import page
 from mdflow.reports.chart import Line, line_chart
 from mdflow.reports.tables import Column
-from mdflow.training.runs.history import Curve, loss_in
+from mdflow.training.runs.history import TRUE_ERROR, Curve, loss_in
 
 SHOWN_PAIRS = 3
 LARGEST_ERROR = 5.0
@@ -54,8 +54,21 @@ def charts(stages: Mapping[str, Curve], start: float) -> list[str]:
     body = []
     if scores := [line for line in scores if len(line.points) >= FEWEST_POINTS]:
         body += [page.note("Label-free score on your video:"), line_chart(scores, "step", "score", {"start": start})]
+    body += true_error_charts({turn: stages[f"{turn}/held-out"] for turn in turns}, begins)
     if losses := [line for line in losses if len(line.points) >= FEWEST_POINTS]:
         body += [page.note("Training loss; its terms differ between stages:"), line_chart(losses, "step", "loss")]
+    return body
+
+
+def true_error_charts(validations: Mapping[str, Curve], begins: Mapping[str, int]) -> list[str]:
+    """The EPE at each turn's validations, for each set of --judge. A run may have been given one only when resumed."""
+    names = (name for curve in validations.values() for row in curve.values() for name in row)
+    body = []
+    for name in dict.fromkeys(name for name in names if name.startswith(TRUE_ERROR)):
+        own = {turn: {step: row for step, row in curve.items() if name in row} for turn, curve in validations.items()}
+        lines = [line_of(turn, curve, begins[turn], itemgetter(name)) for turn, curve in own.items()]
+        if lines := [line for line in lines if len(line.points) > 1]:
+            body += [page.note(f"True error on {name.removeprefix(TRUE_ERROR)}:"), line_chart(lines, "step", "EPE")]
     return body
 
 

@@ -4,7 +4,7 @@ import hashlib
 import io
 import json
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import ExitStack
 from functools import cache, partial
 from pathlib import Path
@@ -14,8 +14,10 @@ import numpy as np
 import torch
 from torch.utils.tensorboard import SummaryWriter
 
+from mdflow import __version__
 from mdflow.config import NetworkConfig, RunConfig
 from mdflow.data.io import write_image
+from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.migrations.configs import RECIPES
 from mdflow.migrations.runs import read_config
@@ -30,6 +32,7 @@ from mdflow.system.paths import named_paths, require_apart, utf8_name
 from mdflow.system.pickled import read_pickled
 from mdflow.system.settings import as_yaml, build, flat, typed_settings
 from mdflow.system.storage import write_whole, writing
+from mdflow.training.held_out import open_labelled
 from mdflow.training.runs.events import forget_events
 from mdflow.training.runs.layout import (
     DIGEST,
@@ -47,6 +50,7 @@ from mdflow.training.runs.layout import (
 from mdflow.training.runs.resuming import LABELS, PATHS, may_change, note_changes
 from mdflow.training.runs.roles import role_and_offset, role_figures
 
+VERSION = "# Run by mdflow "  # config.yaml begins with such a line for each version that has trained
 CONTAINS_RUN = "'{}' already contains a run; use --resume to continue it, --overwrite to replace it, or another -o."
 
 
@@ -59,6 +63,7 @@ class RunFolder:
 
     writes = True
     output: OutputFolder | None = None
+    judges: Mapping[str, Dataset] = {}  # whose true error is logged at every validation
     _after_save: Callable[[], None] | None = None  # the run's clock notes the time of each checkpoint
 
     def __init__(self, path: Path, keep: int = 2) -> None:
@@ -293,6 +298,7 @@ def open_run(config: RunConfig, resume: bool = False, overwrite: bool = False, f
     if ranks.number() > 0:
         return Onlooker(config.out)
     resume, path = resume or ranks.restarted(), config.out
+    judges = {root: open_labelled(root) for root in config.judge}
     with ExitStack() as stack:
         # After a restart, a rank of the group before may linger.
         output = stack.enter_context(OutputFolder(path, RUN, exclusive=not ranks.restarted()))
@@ -311,7 +317,7 @@ def open_run(config: RunConfig, resume: bool = False, overwrite: bool = False, f
                 _clear(output, results, [file, *_inputs_of(config)])
             _write_config(config)
             folder = RunFolder(path, config.keep)
-            folder.output = output
+            folder.output, folder.judges = output, judges
             folder.enter_events()
         folder.open.enter_context(stack.pop_all())
     return folder
@@ -353,7 +359,9 @@ def _write_config(config: RunConfig) -> None:
     note_changes(before, flat(values), path)
     if RECIPES in before and RECIPES in values:  # a run keeps the recipes that it began with
         values[RECIPES] = before[RECIPES]
-    write_whole(record, as_yaml(values).encode())
+    earlier = record.read_text(encoding="utf-8").splitlines(keepends=True) if before else []
+    versions = dict.fromkeys([*(line for line in earlier if line.startswith(VERSION)), f"{VERSION}{__version__}\n"])
+    write_whole(record, ("".join(versions) + as_yaml(values)).encode())
 
 
 def check_run(config: RunConfig, resume: bool = False, overwrite: bool = False) -> None:

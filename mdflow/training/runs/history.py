@@ -9,6 +9,7 @@ Curve = dict[int, dict[str, float]]
 """Named figures by step."""
 
 KEPT_SHARE = "kept_share"  # of a batch's pixels, which have a pseudo-label that the mask has kept
+TRUE_ERROR = "EPE, "  # how the name of a validation's figure begins that is the error on a set of --judge
 NO_LOSS = "learning_rate", KEPT_SHARE  # the figures of a step that are no terms of its loss
 
 

@@ -38,7 +38,7 @@ def may_change(key: str, before: dict[str, Any], now: dict[str, Any], run: Path)
         found = fingerprints(new, run)
         # Of an older run whose files are gone, nothing is known.
         return len(known) == len(found) and all(one in (other, None) for one, other in zip(known, found, strict=True))
-    return key in (*MACHINE, "recipe", "check_labels") or (key in CACHE and "renew" in now)
+    return key in (*MACHINE, "recipe", "check_labels", "judge") or (key in CACHE and "renew" in now)
 
 
 def note_changes(before: dict[str, Any], now: dict[str, Any], run: Path) -> None:

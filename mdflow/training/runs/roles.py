@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from mdflow.evaluation.reference import REFERENCE
-from mdflow.training.runs.history import KEPT_SHARE, read_metrics
+from mdflow.training.runs.history import KEPT_SHARE, TRUE_ERROR, read_metrics
 
 VALIDATION = "validation"
 TURN = re.compile(r"round(\d+)_(teacher|student)(/held-out)?")
@@ -21,6 +21,7 @@ def role_and_offset(run: Path, stage: str) -> tuple[str, int] | None:
 
 
 def role_figures(figures: Mapping[str, float]) -> dict[str, float]:
-    """Of a step's figures the mask's share, and of an examination's the distance from the reference, or its score."""
+    """A step's kept share; an examination's distance from the reference or else its score, and its true errors."""
     found = {KEPT_SHARE: figures.get(KEPT_SHARE), VALIDATION: figures.get(REFERENCE, figures.get("score"))}
+    found |= {f"{VALIDATION}/{name}": figures[name] for name in figures if name.startswith(TRUE_ERROR)}
     return {name: value for name, value in found.items() if value is not None}
