@@ -1,9 +1,9 @@
-"""The CPU time of the default `mdflow predict` as a whole process, beside a script with OpenCV's DIS.
+"""The CPU time of `mdflow predict` as a whole process, beside a script with OpenCV's DIS.
 
-python -m benchmarks.whole_process [--rounds 3] [--frames 150]
+python -m benchmarks.whole_process [--rounds 3] [--frames 150] [--size 360x640] [--speed balanced]
 
-Both read the same files of 640×360, and write each flow as a .flo file and in colour: the pair as a PNG file, the clip
-as a video. DIS runs at its preset medium, and both run on one thread.
+Both read the same files, and write each flow as a .flo file and in colour: the pair as a PNG file, the clip as a
+video. DIS runs at its preset medium, and both run on one thread.
 """
 
 import argparse
@@ -12,14 +12,17 @@ import resource
 import subprocess
 import sys
 import tempfile
+from collections.abc import Sequence
 from itertools import cycle, islice
 from pathlib import Path
 
 import cv2
 
+from mdflow.commands.flags import parse_size
 from mdflow.data.decoding.video import Video
 from mdflow.data.io import write_image
 from mdflow.inference.outputs.results import VideoFile
+from mdflow.inference.presets import DEFAULT, PRESETS
 
 CLIP = Path(__file__).parents[1] / "data" / "room.mp4"
 DIS_SCRIPT = """
@@ -31,7 +34,8 @@ os.mkdir(out)
 is_pair, dis = len(inputs) == 2, cv2.DISOpticalFlow_create(cv2.DISOPTICAL_FLOW_PRESET_MEDIUM)
 if not is_pair:
     clip = cv2.VideoCapture(inputs[0])
-    video = cv2.VideoWriter(f"{out}/colour.mp4", cv2.VideoWriter_fourcc(*"mp4v"), 25, (640, 360))
+    size = int(clip.get(cv2.CAP_PROP_FRAME_WIDTH)), int(clip.get(cv2.CAP_PROP_FRAME_HEIGHT))
+    video = cv2.VideoWriter(f"{out}/colour.mp4", cv2.VideoWriter_fourcc(*"mp4v"), 25, size)
 frames = map(cv2.imread, inputs) if is_pair else (clip.retrieve()[1] for _ in iter(clip.grab, False))
 grays = (cv2.cvtColor(frame, cv2.COLOR_BGR2GRAY) for frame in frames)
 before = next(grays)
@@ -45,10 +49,10 @@ for number, gray in enumerate(grays):
 """
 
 
-def write_inputs(folder: Path, count: int) -> dict[str, list[str]]:
+def write_inputs(folder: Path, count: int, size: Sequence[int]) -> dict[str, list[str]]:
     """The files of a pair and of a clip, by the name of their row."""
     source, clip = Video(CLIP), VideoFile(folder / "clip.mp4", 25)
-    frames = [cv2.resize(source[number], (640, 360)) for number in range(len(source))]
+    frames = [cv2.resize(source[number], size[::-1]) for number in range(min(len(source), count))]
     for number, frame in enumerate(islice(cycle(frames + frames[-2:0:-1]), count)):  # forth and back
         clip.write("", frame)
         if number < 2:
@@ -72,10 +76,12 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--frames", type=int, default=150)
+    parser.add_argument("--size", type=parse_size, default=(360, 640), metavar="HxW")
+    parser.add_argument("--speed", choices=PRESETS, default=DEFAULT)
     arguments = parser.parse_args()
-    programs = ["-m", "mdflow", "predict"], ["-c", DIS_SCRIPT]
+    programs = ["-m", "mdflow", "predict", "--speed", arguments.speed], ["-c", DIS_SCRIPT]
     with tempfile.TemporaryDirectory() as folder:
-        for name, inputs in write_inputs(Path(folder), arguments.frames).items():
+        for name, inputs in write_inputs(Path(folder), arguments.frames, arguments.size).items():
             rounds = [[cpu_seconds(program, inputs) for program in programs] for _ in range(arguments.rounds)]
             ours, dis = map(min, zip(*rounds, strict=True))
             print(f"{name}: mdflow {ours:.2f} s, DIS {dis:.2f} s, {ours / dis:.2f} times", flush=True)

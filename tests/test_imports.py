@@ -204,4 +204,4 @@ def test_imports_take_less_than_three_seconds(code):
 def test_the_predictor_needs_nothing_of_training():
     code = "import sys; from mdflow import Predictor; print(*{name.partition('.')[0] for name in sys.modules})"
     loaded = set(run_python(code).split())
-    assert not loaded & {"torch", "torchvision", "kornia", "albumentations", "tensorboard", "matplotlib"}
+    assert not loaded & {"av", "yaml", "torch", "torchvision", "kornia", "albumentations", "tensorboard", "matplotlib"}

@@ -7,7 +7,7 @@ import argparse
 import sys
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import yaml
 
@@ -102,7 +102,8 @@ def setup_of(
     elif is_exported(checkpoint):
         refuse_flags_of_networks(arguments, speed)
     names = ("fit", "refine", "review", "compile", "precision", "background", "camera_step")
-    flags = {name: getattr(arguments, name) for name in names} | {"on_gpu": arguments.device not in ("auto", "cpu")}
+    flags: dict[str, Any] = {name: getattr(arguments, name) for name in names}
+    flags["on_gpu"] = arguments.device not in ("auto", "cpu")
     if options is None:
         options = dict(map(parse_option, arguments.option))
     return resolve(speed, network, checkpoint or None, options, size=arguments.size and tuple(arguments.size), **flags)

@@ -105,7 +105,7 @@ class NetworkPredictor:
 
     def _follow_network(self) -> None:
         """Take the network as it is now: the program that owns it may cast it at any time."""
-        network = in_float32(self.network, self._running)
+        network: Any = in_float32(self.network, self._running)
         if network is not self._running:
             self._running = network
             self._forward = compiled(network.forward) if self._compile else network.forward
@@ -222,7 +222,7 @@ class NetworkPredictor:
             return self._core(plan, images, wanted, before)
         # Another network, or one that sees whole frames, keeps the scale that was chosen for it.
         takes_pyramid = (self._setup.own_network or name_of(self._running) == "ladderflow") and fit.by_area
-        speed, camera_step = self.review, self._setup.camera_step
+        speed, camera_step = str(self.review), self._setup.camera_step
         if self._setup.stages:
             stages = stages_of(speed, camera_step, refine=self.refine, fusion=self._setup.fusion)
             plan = given_model_plan(self._running, takes_pyramid, stages)
@@ -230,7 +230,7 @@ class NetworkPredictor:
             plan = given_plan(takes_pyramid, *plan_of(speed, self.network, camera_step))
         return self._core(plan, images, wanted, before, self._first_flows() if len(wanted) > 1 else self.first_flow)
 
-    def _by_core(self, pair: list[Image], fit: Fit, wanted: list[str], before: Image | None = None) -> list[np.ndarray]:
+    def _by_core(self, pair: list[Any], fit: Fit, wanted: list[str], before: Image | None = None) -> list[np.ndarray]:
         """The core's outputs for two arrays; none where PyTorch runs."""
         if self.review and has_core():
             return self._by_refiner(pair, fit, wanted, *flows_before(before, (1, 2, *fit.original)))
@@ -270,7 +270,8 @@ class NetworkPredictor:
             return flows
         grays, planes = [gray_batch(image) for image in (image1, image2)], flows.cpu().numpy()
         earlier = flows_before(before, planes.shape)
-        found = [refine_planes(*each, self.refine, guess) for *each, guess in zip(*grays, planes, earlier, strict=True)]
+        each = zip(grays[0], grays[1], planes, earlier, strict=True)
+        found = [refine_planes(gray1, gray2, flow, self.refine, guess) for gray1, gray2, flow, guess in each]
         return torch.from_numpy(np.stack(found)).to(flows.device)
 
     def _device(self) -> torch.device:

@@ -8,7 +8,8 @@ import pytest
 from films import counted, encode
 from torch.utils.data import DataLoader
 
-from mdflow.data import Mixture, open_dataset, open_datasets
+from mdflow.data import open_dataset, open_datasets
+from mdflow.data.mixture import Mixture
 from mdflow.data.order import groups
 from mdflow.data.sample import Sample
 from mdflow.data.tolerant import Tolerant
