@@ -1,5 +1,6 @@
 """The turns of a distillation, without a video."""
 
+from mdflow.distillation import decide as deciding
 from mdflow.distillation.asked import read_request
 from mdflow.distillation.plan import make_plan
 from mdflow.distillation.recipe import in_rounds, recipe_turn, steps_of
@@ -17,3 +18,13 @@ def plan_of(config, trained):
     values = flat(config.model_dump(mode="json"))
     first = [recipe_turn(config, role, role in trained, values, values).steered(values) for role in steps_of(config)]
     return tuple(turn.trimmed() for turn in in_rounds(first, config))
+
+
+def decide(turns, found, typed=()):
+    """For a teacher that is the default's FastFlowNet, but for the `typed` options."""
+    own = {"shrink": 2, "fine_iterations": 0, "head": True} | {key: typed[key] for key in typed if key != "binning"}
+
+    def sized(turn):
+        return deciding.with_size(turn, found, own if turn.network == "fastflownet" else {}, dict(typed), True)
+
+    return deciding.decide(turns, found, sized)

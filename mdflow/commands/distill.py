@@ -9,20 +9,20 @@ What the run finds:
 Drives:
     The run looks for upright frames with a road ahead or behind, for a quarter of the time in which the camera moves; a
     side window does not count. The shipped RAFT says where ground, vehicles and bonnet are, so a run without shipped
-    weights does not look. A clip's speed is easily learned by heart, so the result is averaged with the weights for
-    roads, unless it halves the validation error.
+    weights does not look. A clip's speed is easily learned by heart, so the result is averaged with its start, unless
+    it halves the validation error.
 
 Large frames:
-    The binning is chosen on three held-out pairs, and not at all if you give a binning, a shrink or --labels. A binned
-    result is meant for frames of its video's size; for smaller ones give it --option binning=1. Of a frame above half a
-    million pixels only a part is labelled, preferably where something moves.
+    Frames of 1080p and more are binned for the training, unless you give a binning, a shrink or --labels. Of a frame
+    above half a million pixels only a part is labelled, preferably where something moves.
 
 Validation:
     Pseudo-labels are refused if they err by more than 1.5 times the learning network's own, or if they come from a
     student that is hardly better than zero flow. Trained weights are kept if their error is below 0.95 of the old
-    ones', and for a trained FastFlowNet also 0.05 px lower. Otherwise the two are averaged, and an average with 1.02 of
-    the old error or more is taken back. The column `validation` leaves out the reference's unreliable pixels, and
-    cannot be compared between runs. --set never_worse=false keeps every turn.
+    ones', and for a trained FastFlowNet also 0.01 px lower. Otherwise the two are averaged. A network in a preset keeps
+    that average only if it gains as much, and any other unless it has 1.02 of the old error or more. The column
+    `validation` leaves out the reference's unreliable pixels, and cannot be compared between runs. --set
+    never_worse=false keeps every turn.
 
 Settings:
     optimiser.learning_rate is scaled down for trained weights, unless it has the prefix student_turn. or teacher_turn.

@@ -22,10 +22,10 @@ from mdflow.distillation.turn import Turn
 from mdflow.errors import InputError
 from mdflow.networks.one_decoder import start_with_one_decoder
 from mdflow.networks.scale import BINNINGS
-from mdflow.networks.sizes import on_binned_video, set_size
-from mdflow.networks.trained_for import TrainedFor
+from mdflow.networks.sizes import on_binned_video, set_size, size_of
 from mdflow.reports.completed import completed_picture, missed_road
 from mdflow.reports.last_table import Learned
+from mdflow.stored.trained_for import TrainedFor
 from mdflow.system import local_ranks, ranks
 from mdflow.training.devices import advice_on_memory, training_modes
 from mdflow.training.messages import announce, list_left_out, say, say_data, say_time, warn, write_results
@@ -91,6 +91,7 @@ def train(plan: Plan, video: Video, began: float) -> session.Trained:
     config, request, material = plan.starts, plan.request, split(plan, video)
     steps = {role: sum(turn.steps or 0 for turn in plan.turns if turn.role == role) for role in plan.networks}
     with open_run(plan.config, request.resume, request.overwrite, request.file) as folder, advice_on_memory(config):
+        folder.judges = request.judges or folder.judges
         lead = announce(folder, config, [(getattr(config, role), steps[role]) for role in steps])
         work = {turn.role: (plan.networks[turn.role], turn.config(config), steps[turn.role]) for turn in plan.turns}
         say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
@@ -131,12 +132,14 @@ def begun(
         session.say_split(material, binning_role(networks, plan.turns) or "teacher")
         survey = video.survey if video.travel else None
         run = Run(plan.starts, networks, material, folder, survey=survey, on_roads=on_roads)
+        headless = {role for role, network in networks.items() if not size_of(network).get("head", True)}
         turns, learned = run.begin(plan.turns, video.travel, video.stored), dict[str, Learned]()
         for role, network in networks.items():
             own = [turn for turn in turns if turn.role == role]
             is_halved = own[-1].halved if own else role == "student"
             fit = run.validation.fit(is_halved) if run.validation else "pad"
-            learned[role] = Learned(copy.deepcopy(network), network, fit)
+            got_head = role in headless and bool(size_of(network)["head"])
+            learned[role] = Learned(copy.deepcopy(network), network, fit, got_head)
             set_size(network, own[0].options() if own else {})
             if own and (speed := own[-1].speed):
                 network._trained_for = TrainedFor(speed)

@@ -72,7 +72,7 @@ def learn_offline(run: Run, turn: Turn, by: str, before: FlowNetwork) -> None:
         return masked
 
     with closing(run.window(turn, before, label)) as window:
-        augmented = partial(window.batches, turn, learner, run.further_binning(turn))
+        augmented = partial(window.batches, turn, learner, binning=run.further_binning(turn))
         run.train(turn, before, partial(label_terms, turn, config, learner), augmented)
     run.note(turn, by, flow_of.refiner)
 

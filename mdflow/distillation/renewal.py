@@ -48,7 +48,7 @@ class Window:
         self.coming: dict[int, Future[None]] = {}
         self.output = OutputFolder(cache.folder, RUN, exclusive=False)  # only the first rank has the run's record
 
-    def batches(self, turn: Turn, learner: FlowNetwork, binning: int, start: int) -> Iterator[Batch]:
+    def batches(self, turn: Turn, learner: FlowNetwork, start: int, binning: int = 1) -> Iterator[Batch]:
         """The endless stream from step `start` on, at the sizes at which the learner will see the video.
 
         Its preset shrinks the frames by a `binning` before the learner shrinks them itself.

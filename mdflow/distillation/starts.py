@@ -41,9 +41,10 @@ def starts_for(asked: Asked, on_drive: bool) -> dict[str, dict[str, Any]]:
             wants_roads = (
                 on_drive and config.road_weights and config.refiner and asked.cameras(role) <= {AUTO, "travels"}
             )
+            wants_default = may_ship and config.from_default and config.refiner
             if name in STUDENTS and not (may_ship and fits_shipped(name, own.options)):
                 start = UNTRAINED
-            elif name == "fastflownet" and may_ship and config.refiner and own.options.get("head", True):
+            elif name == "fastflownet" and (wants_default or wants_roads) and own.options.get("head", True):
                 start = DEFAULT_MODEL
             elif name == "raft" and wants_roads and fits_shipped(name, own.options):
                 start = ROADS

@@ -111,7 +111,7 @@ def set_up(
     elif ranks.number() == 0:
         has_begun = resumed is not None and begun(resumed)  # in a release that stored no split
         way: Binning = binning or (1 if has_begun else chooser)
-        found = divide(video, config.score_pairs, other, way, travels, by_shots=getattr(config, "offline", False))
+        found = divide(video, config.score_pairs, other, way, travels, getattr(config, "offline", False))
         found = chooser.on_usual_pairs(found) if other is None else found
     release_pages()  # of the whole frames
     division = ranks.from_first(found)

@@ -13,8 +13,8 @@ from mdflow.errors import InputError
 from mdflow.networks.calling import called
 from mdflow.networks.modes import MEANT
 from mdflow.networks.scale import Scale
-from mdflow.networks.trained_for import TrainedFor
 from mdflow.ops.layout import in_fast_layout
+from mdflow.stored.trained_for import TrainedFor
 
 Features = list[Tensor]
 

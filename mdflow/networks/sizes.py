@@ -11,7 +11,7 @@ from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.one_decoder import has_one_decoder
 from mdflow.networks.scale import FULL
-from mdflow.networks.trained_for import TrainedFor
+from mdflow.stored.trained_for import TrainedFor
 
 Size = Mapping[str, int]  # values of these options:
 OPTIONS = "shrink", "fine_iterations", "head"

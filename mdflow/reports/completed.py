@@ -48,6 +48,7 @@ def missed_road(validation: ByReference | None, learned: Learned) -> list[str]:
         validation.completed[slice(None) if learned.fit == "pad" else validation.few], flows, strict=True
     ):
         plane, ground = labels.flow[THINNED], labels.origin[THINNED] == Origin.GROUND
+        ground |= ground.any() & (labels.origin[THINNED] == Origin.PRESET)  # which has found most of a road
         if ground.mean() >= LABELLED:
             missed, moved = missed + length(flow - plane)[ground].sum(), moved + length(plane)[ground].sum()
     if missed <= MISSED * moved:

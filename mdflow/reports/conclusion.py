@@ -45,7 +45,8 @@ def start_and_result(figures: Mapping[str, Figures]) -> tuple[str, str]:
 def conclusion(figures: Mapping[str, Figures], ending: Ending) -> str:
     """One sentence. It goes by the true error where the run was given ground truth, and otherwise by validation."""
     if ending.finds_no_motion:
-        return f"Training gained nothing of use: the result is not clearly better than zero flow; use {ending.preset}."
+        remedy = f"use {ending.preset}" if has_presets(figures) else "train for longer"
+        return f"Training gained nothing of use: the result is not clearly better than zero flow; {remedy}."
     if ending.misses_road:
         return (
             f"{ROAD_MISSED}, so do not trust {ending.file} on the ground: look at the completed pseudo-labels "

@@ -19,10 +19,10 @@ from mdflow.networks import create
 from mdflow.networks.dis import SMALLEST
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import Size, as_flags, at_size, in_preset, size_of, work_at
-from mdflow.networks.trained_for import TrainedFor
 from mdflow.reports import tables
 from mdflow.reports.sections import SHOWN_PAIRS
 from mdflow.reports.tables import Column
+from mdflow.stored.trained_for import TrainedFor
 from mdflow.system import ranks
 from mdflow.training.new_head import has_new_head
 
@@ -53,11 +53,12 @@ ALL_PRESETS = 9  # times the default preset's time that all presets take, traine
 
 
 class Learned(NamedTuple):
-    """A network before and after, and how frames meet it."""
+    """A network before and after, and how frames meet it. `got_head`: the run has given the start its head."""
 
     start: FlowNetwork
     result: FlowNetwork
     fit: str = "pad"
+    got_head: bool = False
 
     @property
     def resized(self) -> FlowNetwork:
@@ -87,14 +88,17 @@ def rows_of(networks: Mapping[str, Learned], validation: ByReference) -> dict[st
     for role, one in networks.items():
         first, last = ("start", "trained") if role == "network" else (f"{role} at the start", role)
         flag = "" if one.fit == "pad" else f", --fit {one.fit}"
-        start = at_size(one.start, {"head": False}) if has_new_head(one.start) else one.start
+        start = at_size(one.start, {"head": False}) if one.got_head else one.start
         start = one.resized if start is one.start and size_of(start) == size_of(one.result) else start
         rows[first + flag] = start, one.fit
         gets_head = size_of(one.result).get("head") and not size_of(start)["head"]
         if size_of(resized := alone(one.resized, {"head": False}) if gets_head else one.resized) != size_of(start):
             rows[f"{first}, at the chosen size"] = resized, one.fit
         if gets_head:
-            rows[f"{first}, with the {'shipped' if start is one.start else 'untrained'} head"] = one.resized, one.fit
+            rows[f"{first}, with the {'untrained' if has_new_head(one.start) else 'shipped'} head"] = (
+                one.resized,
+                one.fit,
+            )
         rows[last + flag] = one.result, one.fit
     if one.speed:
         others = (speed for speed in PRESETS if speed != one.speed)

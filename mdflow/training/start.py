@@ -65,7 +65,7 @@ def is_trained(network: FlowNetwork, may_open_shipped: bool = True) -> bool:
 def start_of(config: NetworkConfig) -> str:
     """Where the network's weights come from: a file, SHIPPED or UNTRAINED."""
     start = str(config.init)
-    if start == AUTO:
+    if start == AUTO or (start == DEFAULT_MODEL and config.name.lower() != "fastflownet"):  # as in a changed plan
         start = SHIPPED if has_own_file(config.name) or has_publisher(config.name) else UNTRAINED
     return start
 

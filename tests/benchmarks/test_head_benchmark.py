@@ -8,7 +8,7 @@ import mdflow
 from benchmarks import cameras, head, results
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.sizes import in_preset
-from mdflow.networks.trained_for import TrainedFor
+from mdflow.stored.trained_for import TrainedFor
 from teachers import load
 
 
@@ -35,6 +35,7 @@ def test_the_headline_gives_each_samples_error_milliseconds_and_frame_size():
 @pytest.mark.parametrize("video", ["clips", "learn"])
 def test_a_camera_is_trained_once_with_the_defaults_and_has_a_row_for_each_set(tmp_path, monkeypatch, video):
     run, commands, recorded = results.read_records()["headline"]["figures"]["room"], [], {}
+    run["speed"] = "balanced"
     run["epe"] |= {"balanced": 7.77, "trained": 1.11}
     run["time"]["trained"] = [0.7, 0.1, 0.9]
     for folder in f"kitti/{video}", "kitti/test", "kitti/test_2015", f"mine/{video}", "mine/test":

@@ -59,12 +59,12 @@ rounds=1:
     plain: 0.5
     rate_share: 0.1
     role: student
-    seen_side: 0
     share: 0.12
     shift: 2000
     size.fine_iterations: null
     size.head: null
     size.shrink: null
+    speed: null
     start: shipped
     steps: 50
     warm_up_steps: 4
@@ -124,7 +124,7 @@ rounds=1:
     held_still: 1.0
     iterations: null
     labels: student
-    least_gain: 0.05
+    least_gain: 0.01
     lower_edge: 0.0
     matching: 0.0
     network: fastflownet
@@ -136,11 +136,11 @@ rounds=1:
     plain: 0.25
     rate_share: 0.15
     role: teacher
-    seen_side: 0
     share: 1.0
     shift: 3000
     size: auto
-    start: shipped
+    speed: balanced
+    start: default
     steps: 1000
     videos.noisy.noise_factor: 4
     videos.travels.augment.crop: [320, 576]
@@ -152,7 +152,6 @@ rounds=1:
     videos.travels.pair_every: 64
     videos.travels.plain: 0.75
     videos.travels.rate_share: 0.3
-    videos.travels.seen_side: 400
     warm_up_steps: 4
 student.name=lightflow:
   round1_student: {network: lightflow}
@@ -251,6 +250,8 @@ student.name=raft offline=false:
     size.fine_iterations: null
     size.head: null
     size.shrink: null
+    speed: null
+    start: shipped
 student.name=raft student.init=published:
   round1_student: {frozen_update: true, iterations: 4, network: raft, start: published, videos.travels.augment.flip_vertical: 0.0,
     videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.pair_every: 8, videos.travels.plain: 0.75,
@@ -299,6 +300,7 @@ teacher.name=ladderflow:
     pair_every: 16
     plain: 0.125
     rate_share: 0.1
+    start: shipped
 teacher.name=ladderflow teacher.init=untrained student.init=teacher:
   round1_student: {.optimiser.learning_rate: 0.003, .optimiser.orthogonal: false, .optimiser.soap: true, first_pairs: 24,
     frozen_norm: false, halved: false, network: ladderflow, pair_every: 16, plain: 0.0, rate_share: 1.0, share: 0.4, start: teacher,

@@ -6,12 +6,11 @@ from pathlib import Path
 
 import pytest
 import yaml
-from planning import planned
+from planning import decide, planned
 
 from mdflow.config import _installed
 from mdflow.data.split import Division
-from mdflow.distillation.decide import decide as decide_turns
-from mdflow.distillation.decide import further_binning, with_size
+from mdflow.distillation.decide import further_binning
 from mdflow.distillation.facts import Facts
 from mdflow.distillation.stored_plan import store_plan, stored_facts
 from mdflow.distillation.turn import CROP, RATE
@@ -35,16 +34,6 @@ def row_with_a_share(monkeypatch):
 
 def facts(camera="turns", noise=0.02, frame=(512, 1280), binning=1):
     return Facts(frame=frame, camera=camera, noise=noise, binning=binning)
-
-
-def decide(turns, found, typed=()):
-    """For a teacher that is the default's FastFlowNet, but for the `typed` options."""
-    own = {"shrink": 2, "fine_iterations": 0, "head": True} | {key: typed[key] for key in typed if key != "binning"}
-
-    def sized(turn):
-        return with_size(turn, found, own if turn.network == "fastflownet" else {}, dict(typed), True)
-
-    return decide_turns(turns, found, sized)
 
 
 def decided(found, settings="", file=None):

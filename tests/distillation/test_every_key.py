@@ -47,6 +47,7 @@ OTHERS = {
     "supervised.reduction": ["sum"],
     "supervised.largest": [100.0],
     "confidence.threshold": [20.0],
+    "judge": [["synthetic?length=1&size=[64,64]&texture_count=2"]],
     "device": ["auto"],
     "precision": ["float32"],
     "minutes": [30.0],
@@ -161,7 +162,7 @@ def test_every_key_of_a_plan_that_is_edited_before_resume_applies_or_is_named(ca
 @pytest.mark.parametrize(
     ("settings", "words"),
     [
-        ("teacher_turn.augment.crop=100x100", "multiples of 64 .teacher_turn.augment.crop"),
+        ("teacher_turn.augment.crop=100x100", "multiples of 32 .teacher_turn.augment.crop"),
         ("teacher_turn.size.shrink=1 augment.crop=96x96", "multiples of 64"),
         ("teacher_turn.supervised.level_weights=[1,1]", "teacher_turn.supervised.level_weights"),
     ],

@@ -17,8 +17,8 @@ from mdflow.evaluation.by_reference import ByReference
 from mdflow.kernels.core_library import has_core, open_context
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.sizes import in_preset
-from mdflow.networks.trained_for import TrainedFor
 from mdflow.ops.arrays import length
+from mdflow.stored.trained_for import TrainedFor
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")

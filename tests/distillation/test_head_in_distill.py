@@ -12,7 +12,6 @@ import mdflow
 from mdflow.commands import main
 from mdflow.networks.checkpoint import digest, read_network, save_network
 from mdflow.networks.fastflownet import FastFlowNet
-from mdflow.networks.head import shipped_head
 from mdflow.training import loop
 from mdflow.training.runs.history import read_metrics
 from teachers import load
@@ -36,17 +35,17 @@ def weights(run):
 
 
 def is_shipped(head):
-    return digest(head.state_dict()) == digest(shipped_head().state_dict())
+    return digest(head.state_dict()) == digest(load("fastflownet", "default").refinement.state_dict())
 
 
 def test_the_teacher_gets_a_head_that_learns_and_the_table_shows_each_gain(capsys):
-    distilled("run")
+    distilled("run", init="shipped")
     teacher = load("fastflownet", "run/teacher.safetensors")
     assert (teacher.head, teacher.fine_iterations) == (True, 0) and not is_shipped(teacher.refinement)
     assert not torch.equal(teacher.decoder2.conv7.weight, load("fastflownet").decoder2.conv7.weight)
     assert "head" in read_metrics(Path("run"))["round1_teacher"][0]
     told = capsys.readouterr().out
-    assert all(row in told for row in ("at the chosen size", "with the shipped head", "teacher, --option head=false"))
+    assert all(row in told for row in ("at the chosen size", "with the shipped head", "teacher, --speed fast"))
     assert load_file("run/teacher.safetensors").keys() == FastFlowNet().state_dict().keys()
     assert main(["distill", "--config", "run/plan.yaml", "-o", "again"]) == 0
     assert weights("again") == weights("run")

@@ -15,7 +15,7 @@ from mdflow.commands import main
 from mdflow.config import DistillConfig
 from mdflow.data.sample import PairList, Sample
 from mdflow.distillation import run as shared
-from mdflow.distillation.decide import NOISY, decide
+from mdflow.distillation.decide import NOISY
 from mdflow.distillation.facts import Facts, measure
 from mdflow.distillation.training_data import set_up
 from mdflow.evaluation.video import noise_of
@@ -54,7 +54,7 @@ def test_blank_frames_and_a_flow_that_leaves_the_frame_have_no_noise():
 
 def facts_of(*pairs):
     material = set_up(DistillConfig(), PairList(pairs), None, None)
-    return measure(material, SimpleNamespace(references=pairs), {})
+    return measure(material, SimpleNamespace(references=pairs))
 
 
 def test_most_pairs_decide():
@@ -66,7 +66,7 @@ def test_most_pairs_decide():
 @pytest.mark.parametrize(("step", "camera"), [(0, "fixed"), (2, "turns")])
 def test_a_run_without_a_reference_flow_knows_its_camera(step, camera):
     video = PairList([Sample("", *panning(2, step=step))])
-    facts = measure(set_up(DistillConfig(), video, video, None), None, {})
+    facts = measure(set_up(DistillConfig(), video, video, None), None)
     assert (facts.camera, facts.noise) == (camera, None)
 
 
@@ -93,7 +93,7 @@ def test_black_bars_are_neither_clear_video_nor_a_fixed_camera(bars, level):
 )
 def test_a_typed_rate_is_the_one_that_applies(settings, encoder, head):
     turns = planning.planned(Request({}, overrides=[*settings.split(), "teacher_turn.size.head=true"]))[1]
-    turn = decide(turns, Facts(frame=(480, 640)))[1]
+    turn = planning.decide(turns, Facts(frame=(480, 640)))[1]
     factors, rate = turn.rate_factors(load("fastflownet", head=True)), turn.values()["optimiser.learning_rate"]
     assert (rate * factors.get("encoder", 1), rate * factors["head"]) == pytest.approx((encoder, head))
 

@@ -21,8 +21,8 @@ from teachers import load
 
 SMALL, LARGE = (192, 256), (256, 320)
 # Start, whose labels, rate, crop, exponent, share of plain crops.
-STUDENT, TEACHER = ("shipped", "teacher", 1e-4, SMALL, 0.4, 0.5), ("shipped", "student", 1.5e-4, LARGE, 0.7, 0.25)
-NEW, ALONE = ("untrained", "teacher", 1e-3, SMALL, 0.4, 0), ("shipped", "teacher", *TEACHER[2:])
+STUDENT, TEACHER = ("shipped", "teacher", 1e-4, SMALL, 0.4, 0.5), ("default", "student", 1.5e-4, LARGE, 0.7, 0.25)
+NEW, ALONE = ("untrained", "teacher", 1e-3, SMALL, 0.4, 0), ("default", "teacher", *TEACHER[2:])
 NEW_RAFT = "untrained", "teacher", 2e-3, SMALL, 0.7, 0.5
 TABLE = {
     "": [STUDENT, TEACHER],
@@ -50,7 +50,7 @@ TABLE = {
     "augment.crop=192x256": [STUDENT, (*TEACHER[:3], SMALL, 0.7, 0.25)],
     "teacher.name=ladderflow": [STUDENT, ("shipped", "student", 3e-4, SMALL, 0.4, 0.125)],
     "teacher.init=untrained": [("shipped", "student", *STUDENT[2:]), ("untrained", "student", 2e-3, SMALL, 0.7, 0.5)],
-    "label_folder=flow": [("shipped", "files", *TEACHER[2:])],
+    "label_folder=flow": [("default", "files", *TEACHER[2:])],
     "student.name=raft offline=false": [
         ("untrained", "teacher", 4e-4, SMALL, 1, 0),
         ("shipped", "student", 4e-5, SMALL, 1, 0),

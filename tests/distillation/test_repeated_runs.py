@@ -111,16 +111,15 @@ def test_pairs_are_labelled_and_validated_at_the_videos_size_whatever_the_frame(
     assert shapes == {(192, 192, 2)}
 
 
-def test_a_size_is_chosen_on_the_real_frames_and_the_plan_repeats_the_run(tmp_path, capsys):
+def test_a_run_validates_on_the_real_frames_and_its_plan_repeats_it(tmp_path, capsys):
     written(tmp_path / "noisy", panning(3, step=8, noise=30, size=(520, 650)))
     settings = ["augment.crop=64x64", "score_pairs=1", "never_worse=false", "batch_size=2"]
-    settings += ["teacher.options.head=false"]  # the head makes this noise no reason to shrink
     teacher = mdflow.distill("noisy", "run", steps=1, student="ladderflow", settings=settings).network
     size = yaml.safe_load((tmp_path / "run/plan.yaml").read_text())["turns"][1]["size"]
     assert size["shrink"] == teacher.shrink == load("fastflownet", "run/teacher.safetensors").shrink == 2
     assert np.load("run/checkpoints/start_held_out.npz")["0_image1"].shape == (520, 650, 3)
     told = capsys.readouterr().out
-    assert all(row in told for row in ("at the chosen size", "teacher, --option shrink=1", "--speed fast"))
+    assert all(row in told for row in ("teacher at the start", "teacher, --speed best", "--speed fast"))
     assert main(["distill", "--config", "run/plan.yaml", "-o", "again"]) == 0
     for file in ("teacher.safetensors", "student.safetensors"):
         torch.testing.assert_close(load_file(f"again/{file}"), load_file(f"run/{file}"), atol=0, rtol=0)

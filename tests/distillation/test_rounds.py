@@ -15,6 +15,7 @@ from mdflow.training.runs.folder import Onlooker
 
 TEACHER, STUDENT = "teacher", "student"
 NEW = {"init": "untrained"}
+ALONE = {"speed": None}  # a teacher without a preset
 
 
 def error(network):
@@ -87,7 +88,10 @@ def test_a_new_student_gets_little_of_the_time_unless_the_run_is_for_it():
 
 
 def test_nobody_is_told_to_train_longer_for_a_student_that_is_far_behind():
-    assert ["Train for longer" in run(4, 20, ends)[2] for ends in ([19, 5], [21, 3])] == [True, False]
+    assert ["Train for longer" in run(4, 20, ends, teacher_turn=ALONE)[2] for ends in ([19, 5], [21, 3])] == [
+        True,
+        False,
+    ]
 
 
 def test_in_the_papers_recipe_a_student_that_stays_behind_does_not_teach_and_the_user_is_told_what_to_do():
@@ -144,8 +148,14 @@ def test_a_turn_that_does_harm_is_taken_back_and_ends_the_rounds(end):
 
 @pytest.mark.parametrize(("end", "kept", "words"), [(3.875, 3.9375, "mean"), (4.125, 4.0625, "mean"), (4.5, 4, "back")])
 def test_where_validation_cannot_tell_the_mean_of_start_and_result_is_kept(end, kept, words):
-    errors, _, remarks = run(4, 2, [end], student_steps=0)
+    errors, _, remarks = run(4, 2, [end], student_steps=0, teacher_turn=ALONE)
     assert errors[0] == kept and words in remarks
+
+
+@pytest.mark.parametrize("end", [3.875, 4.125])
+def test_in_a_preset_a_turn_without_a_clear_gain_is_taken_back(end):
+    errors, _, remarks = run(4, 2, [end], student_steps=0)
+    assert errors[0] == 4 and "taken back" in remarks
 
 
 def test_one_architecture_hands_its_weights_on_and_all_turns_fill_the_time():
@@ -171,11 +181,11 @@ def test_a_classical_validation_that_only_reports_says_when_it_finds_no_gain(end
 
 @pytest.mark.parametrize(("least", "kept"), [(0, 0.16), (0.03, 0.16), (0.05, 0.18)])
 def test_a_gain_of_too_few_pixels_is_averaged_however_large_its_share(least, kept):
-    errors, _, remarks = run(0.2, 0.2, [0.16], student_steps=0, teacher_turn={"least_gain": least})
+    errors, _, remarks = run(0.2, 0.2, [0.16], student_steps=0, teacher_turn={"least_gain": least} | ALONE)
     assert errors[0] == pytest.approx(kept) and ("keeps the mean" in remarks) == (least == 0.05)
 
 
 @pytest.mark.parametrize(("on_roads", "end", "kept"), [([TEACHER], 3, 3.5), ([TEACHER], 1.5, 1.5), ([], 3, 3)])
 def test_the_weights_for_roads_are_averaged_with_the_result_unless_it_halves_the_score(on_roads, end, kept):
-    errors, _, remarks = run(4, 4, [end], student_steps=0, on_roads=on_roads)
+    errors, _, remarks = run(4, 4, [end], student_steps=0, on_roads=on_roads, teacher_turn={"camera": "travels"})
     assert errors[0] == pytest.approx(kept) and ("memorise the speed" in remarks) == (kept != end)

@@ -41,7 +41,7 @@ def hidden_weights(tmp_path, monkeypatch):
         return reading
 
     for module, name in (
-        ("mdflow.networks.checkpoint", "safe_open"),
+        ("mdflow.stored.weights", "safe_open"),
         ("mdflow.networks.head", "load_file"),
         ("mdflow.inference.core.preset", "load_file"),
         ("mdflow.inference.refiner.plans", "load_file"),

@@ -3,6 +3,7 @@ offline: true
 never_worse: true
 refiner: true
 complete_labels: true
+from_default: true
 road_weights: true
 renew: true
 pairs: 128

@@ -26,8 +26,8 @@ def from_frame_before(pair: LabelledPair) -> LabelledPair:
         if before in pair.images and pair.both_ways and not recedes:
             back, forth = pair.both_ways(pair.images[start], pair.images[before])
             shown = visible(pair.flows[start, end], pair.flows[end, start])
-            guess, taken = hidden_flow(back, visible(back, forth), labels.flow, shown)
-            pair = pair.with_labels((start, end), labels.replaced(taken, guess, Origin.FRAME_BEFORE))
+            guess, taken = hidden_flow(back, visible(back, forth), pair.flows[start, end], shown)
+            pair = pair.with_labels((start, end), labels.replaced(taken & labels.own(), guess, Origin.FRAME_BEFORE))
     return pair
 
 

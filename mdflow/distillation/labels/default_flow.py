@@ -34,6 +34,7 @@ class WithDefault:
     def __call__(self, pair: LabelledPair) -> LabelledPair:
         for (start, end), labels in pair.labels.items():
             (flow,) = self.corrected(pair.images[start], pair.images[end], labels.flow)
+            flow = np.where(labels.own()[..., None], flow, labels.flow)
             taken = differs(flow, labels.flow)
             origin = np.where(taken & (taken.mean() >= LEAST), np.uint8(Origin.PRESET), labels.origin)
             pair = pair.with_labels((start, end), Labels(flow, origin))
