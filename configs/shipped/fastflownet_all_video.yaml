@@ -14,4 +14,7 @@ stages:
   video3: {method: train_all_video, seed: 23, minutes: 6.5, learning_rate: 1.5e-4, decay: 0.85, known: 1150}
   start: {mean: [video3, roads], options: {head: false}}
   video4: {method: train_all_video, seed: 42, minutes: 37, learning_rate: 4.0e-4, decay: 0.9, known: 1200}
-  fastflownet: {mean: [video4, start, video3, video3], options: {coarse_passes: 0}}
+  mixed: {mean: [video4, start, video3, video3]}
+  video5: {method: train_all_video, seed: 52, minutes: 45, learning_rate: 5.0e-4, decay: 0.95, known: 1900}
+  video6: {method: train_all_video, seed: 53, minutes: 15, learning_rate: 2.2e-4, decay: 0.95, known: 2900}
+  fastflownet: {mean: [video6, video5, mixed, mixed], options: {coarse_passes: 0}}

@@ -46,7 +46,7 @@ CONFIDENCES = 3  # logits: for the last step's cells of 8, of 16 and of 32 pixel
 ALONE = 0.15  # the share of the default's pairs on which the head follows the network at once, as it does on a GPU
 PATCH, PATCHES, AT_ONCE = 32, 4, 8  # for a variational step: cells a side, how many such of a pair, and in a batch
 POWER, FLOOR = 0.8, 0.2  # of an error in pixels; and what is added to a pair's, so that no nearly exact one decides
-PAIRS = 4  # of a batch for the last step
+PAIRS, NEW_LAST = 4, 0.4  # for the last step: of a batch, and the share of the trained weights in those that are kept
 
 
 class Lesson(NamedTuple):
@@ -134,7 +134,10 @@ def train_head_step(name: str, step: HeadStep, lessons: Sequence[Lesson], weight
 
 
 def train_last_step(step: LastStep, lessons: Sequence[Lesson], weights: Weights, stage: Stage) -> np.ndarray:
-    """Train the last step, and return the weights of its layer for the confidence."""
+    """Train the last step, and return the weights of its layer for the confidence.
+
+    The step keeps a mix of its new and old weights. The new ones alone let noise move, and blur particles.
+    """
     examples = [
         (last_step.example_of(run.review, run.first, truth, weight), min(run.first.cell // (2 * CELL), CONFIDENCES - 1))
         for (run, truth, weight), _ in brought_to(LAST, lessons, weights)
@@ -150,8 +153,9 @@ def train_last_step(step: LastStep, lessons: Sequence[Lesson], weights: Weights,
         batch = (examples[index] for index in rng.integers(len(examples), size=PAIRS))
         return {LAST: torch.stack([loss_of(*one) for one in batch]).mean()}
 
+    old = step.packed().copy()
     descend(losses, [soap(step, layer)], stage)
-    step.unpack(last_step.rounded(step.packed())).requires_grad_(False)
+    step.unpack(last_step.rounded(NEW_LAST * step.packed() + (1 - NEW_LAST) * old)).requires_grad_(False)
     return torch.cat([one.detach().flatten() for one in layer.parameters()]).half().numpy()
 
 
@@ -161,8 +165,8 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("folder", type=Path)
     parser.add_argument("--network", type=Path, required=True, metavar="FILE", help="a FastFlowNet for shrunk frames")
     parser.add_argument("--videos", type=Path, nargs="+", required=True, metavar="CLIP", help="none may be a drive")
-    parser.add_argument("--pairs", type=int, default=1776, help="each takes 4 MB of disk and 8 MB of memory")
-    parser.add_argument("--minutes", type=float, nargs=3, default=(2, 14, 7), help="of processor time for each stage")
+    parser.add_argument("--pairs", type=int, default=1936, help="each takes 4 MB of disk and 8 MB of memory")
+    parser.add_argument("--minutes", type=float, nargs=3, default=(2, 8, 10), help="of processor time for each stage")
     parser.add_argument("--seed", type=int, default=31)
     arguments = parser.parse_args(words)
     folder, (fusion_minutes, head_minutes, last_minutes) = arguments.folder, arguments.minutes
@@ -178,8 +182,8 @@ def main(words: Sequence[str] | None = None) -> None:
     def weights() -> Weights:
         return stage_weights(head, stored[FUSION], last.packed()) | {CONFIDENCE: stored[CONFIDENCE]}
 
-    def stage(minutes: float) -> Stage:
-        return sources.model_copy(update={"minutes": minutes, "learning_rate": 3e-3, "decay": 0.9})
+    def stage(minutes: float, rate: float = 3e-3) -> Stage:
+        return sources.model_copy(update={"minutes": minutes, "learning_rate": rate, "decay": 0.9})
 
     def write() -> None:
         save_network(model_file, network, half=True)
@@ -198,7 +202,7 @@ def main(words: Sequence[str] | None = None) -> None:
         train_head_step(f"head/{number}", cast(HeadStep, step), lessons, weights(), stage(head_minutes / len(STEPS)))
         write()
     if last_minutes:
-        stored[CONFIDENCE] = train_last_step(last, lessons, weights(), stage(last_minutes))
+        stored[CONFIDENCE] = train_last_step(last, lessons, weights(), stage(last_minutes, 1.5e-3))
     write()
     print(f"Wrote {model_file} and {stages_file}.")
 

@@ -35,8 +35,8 @@ from scripts.make_weights.students.drives import Drives, Pair
 
 # The kinds of pairs, and how many of each come in turn. A "general" one is a synthetic scene or real video.
 KINDS = {"general": 24, "layers": 56, "blank": 14, "drive": 22, "waiting": 5, "clouds": 7, "speaker": 5, "birds": 4}
-KINDS |= {"fast": 6, "convoy": 4, "swaying": 5, "upright": 7, "sprites": 6, "flat": 4, "flying": 1, "swing": 5}
-KINDS |= {"noisy": 6, "dots": 7, "rain": 5, "flight": 9, "faint": 20}
+KINDS |= {"fast": 6, "convoy": 4, "swaying": 8, "upright": 7, "sprites": 9, "flat": 4, "flying": 1, "swing": 5}
+KINDS |= {"noisy": 6, "dots": 7, "rain": 5, "flight": 9, "faint": 34}
 LARGE = 0.2  # share of the drives that are enlarged, to 720p at most
 
 
