@@ -27,6 +27,7 @@ from mdflow import Predictor
 from mdflow.data import open_dataset
 from mdflow.data.sample import PairList, Sample
 from mdflow.data.split import read_division
+from mdflow.distillation.labels.default_flow import WithDefault
 from mdflow.distillation.labels.sources import RefinedFlow
 from mdflow.distillation.rollback import settle
 from mdflow.distillation.stored_plan import stored_turns
@@ -39,6 +40,7 @@ from mdflow.networks.mixing import mixed_weights
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import set_size, size_of
 from mdflow.reports.tables import text_table
+from mdflow.stored.trained_for import TrainedFor
 from mdflow.system.settings import read_yaml
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.resuming import DIVISION
@@ -68,8 +70,10 @@ def cases(run: Path, test: str, distances: Sequence[float]) -> Iterator[Case]:
     end, pairs = load_network(next(filter(Path.exists, files))), pairs_at(test)
     starts = {file.stem: load_network(file) for file in sorted(saved.glob("start_*.safetensors"))}  # the student first
     held_out, start = read_division(run / DIVISION, PairList()).pairs, starts["start_teacher"]
-    validation = ByReference(held_out, starts.values(), read_yaml(run / "config.yaml").get("refiner", True))
+    refiner = read_yaml(run / "config.yaml").get("refiner", True)
+    validation = ByReference(held_out, starts.values(), refiner, [WithDefault()] if turn.speed else [])
     set_size(start, size_of(end))
+    start._trained_for = TrainedFor(turn.speed) if turn.speed else None
     before, network = error(from_frames(Predictor(start)), pairs), copy.deepcopy(start)
     for distance in distances:
         network.load_state_dict(mixed_weights(start.state_dict(), end.state_dict(), distance))
@@ -77,7 +81,7 @@ def cases(run: Path, test: str, distances: Sequence[float]) -> Iterator[Case]:
         verdicts[digest_of(network)] = KEPT
         compared = partial(validation.compared, fit=validation.fit(turn.halved))
         with tempfile.TemporaryDirectory() as out, RunFolder(Path(out)) as folder:
-            settle(turn, network, start, None, compared, folder, turn.start == "roads")
+            settle(turn, network, start, None, compared, folder, turn.camera == "travels")
         result = error(from_frames(Predictor(network)), pairs)
         yield Case(verdicts.get(digest_of(network), AVERAGED), tried / before - 1, result / before - 1)
 

@@ -92,7 +92,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         action="store_true",
         help="look at the video and print the plan; --set student_turn.KEY=VALUE or teacher_turn.KEY=VALUE changes it",
     )
-    add_training_arguments(parser, DistillConfig, "default, the presets' weights, for fastflownet; else shipped")
+    add_training_arguments(parser, DistillConfig, "shipped where there are such, and for fastflownet the default's")
     unlabelled.add_unlabelled_arguments(parser)
 
 

@@ -90,7 +90,7 @@ def write_report(
         body.append(page.folded("Training curves", *sections.charts(stages, examiner(last.resized).score)))
     body.append(page.folded("Pseudo-labels and the confidence mask", *(mask_picture(*one) for one in examples)))
     for one in others:
-        picture = sections.comparison(first, sections.flows_of(first, *one))
+        picture = sections.comparison(first, sections.flows_of(first, one.start, one.result, one.fit))
         body.append(page.folded("The student, before and after", page.picture(*picture)))
     for name, dataset in shown.items():
         body.append(page.folded(f"Before and after: {name}", *sections.pictures(dataset, last.resized, last.result)))
