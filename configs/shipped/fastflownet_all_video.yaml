@@ -17,4 +17,5 @@ stages:
   mixed: {mean: [video4, start, video3, video3]}
   video5: {method: train_all_video, seed: 52, minutes: 45, learning_rate: 5.0e-4, decay: 0.95, known: 1900}
   video6: {method: train_all_video, seed: 53, minutes: 15, learning_rate: 2.2e-4, decay: 0.95, known: 2900}
-  fastflownet: {mean: [video6, video5, mixed, mixed], options: {coarse_passes: 0}}
+  later: {mean: [video6, video5]}
+  fastflownet: {mean: [later, mixed, mixed, mixed], options: {coarse_passes: 0}}

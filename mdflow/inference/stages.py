@@ -46,13 +46,15 @@ def model(times: int) -> list[Stage]:
     return [*searches, fusion, *(head_step(number, times * step.cell) for number, step in enumerate(STEPS))]
 
 
-def on_smaller_frames(times: int) -> list[Stage]:
-    """The model with a finer search and finer steps, which give small things back.
+def faint_motion(times: int, cell: int) -> list[Stage]:
+    """A plain variational step, which finds the slow drift of clouds and cloth; then the head's finest step again."""
+    return [Stage(Solve(2 * times, 2, 12)), head_step(len(STEPS) - 1, cell)]
 
-    The plain variational step among them finds the slow drift of clouds and cloth.
-    """
-    stages, finer = model(times), [Stage(Solve(2 * times, 2, 12)), head_step(2, 2 * times), head_step(3, times)]
-    return [*stages[:2], Stage(Search(4 * times, 1, 4)), *stages[2:], *finer]
+
+def on_smaller_frames(times: int) -> list[Stage]:
+    """The model with one finer search and one finer step of the head, which give small things back."""
+    stages, (plain, finest) = model(times), faint_motion(times, cell=times)
+    return [*stages[:2], Stage(Search(4 * times, 1, 4)), *stages[2:], plain, head_step(2, 2 * times), finest]
 
 
 def ending(times: int) -> list[Stage]:
@@ -68,14 +70,14 @@ def of_refiner(*places: int) -> list[Stage]:
 STAGES = {
     "fastest": (*on_smaller_frames(4), *ending(4)),
     "fast": (*on_smaller_frames(2), Stage(Pyramid(8)), *ending(2)),
-    "balanced": (*model(1), Stage(Solve(1)), Stage(Pyramid()), *ending(1)),
+    "balanced": (*model(1), *faint_motion(1, cell=2), Stage(Pyramid()), *ending(1)),
     "best": (
         Stage(Backward()),
         *model(1)[:-1],
         Stage(Meet(4, last=True)),
         *of_refiner(17, 18),
         model(1)[-1],
-        *of_refiner(20, 21),
+        *faint_motion(1, cell=2),
         Stage(Solve(1)),
         Stage(Pyramid()),
         *ending(1),

@@ -8,45 +8,48 @@ was learned, so after a stop give 0 minutes to the stages that are done.
 """
 
 import argparse
-from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple, cast
 
+import cv2
 import numpy as np
 import torch
 from safetensors.numpy import load_file, save
 from torch import Tensor
+from torch.utils.data import default_collate
 
+from mdflow.data.augment.head_crops import Example, crop_of
 from mdflow.inference.core.preset import CONFIDENCE, stage_weights
-from mdflow.inference.presets import DEFAULT
-from mdflow.inference.refiner.plans import Settle, Step, Vote
+from mdflow.inference.refiner.cells import Grid
+from mdflow.inference.refiner.plans import Step, Vote
 from mdflow.inference.refiner.stored import Weights
 from mdflow.inference.setup import PRESET_NETWORK, PRESET_STAGES
 from mdflow.inference.stages import FUSION, LAST
-from mdflow.kernels.variational import EVIDENCE
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.fastflownet import FastFlowNet
-from mdflow.networks.head import HEAD, STEPS, Head, HeadStep
+from mdflow.networks.head import HEAD, STEPS, TREND_CELL, TREND_CELLS, Head
 from mdflow.networks.last_step import WIDTHS, LastStep, Layer
+from mdflow.networks.mixing import mixed_weights
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
+from mdflow.training.devices import to_device
+from mdflow.training.head import head_loss
 from scripts.make_weights import video_textures
 from scripts.make_weights.refiner import last_step, train
-from scripts.make_weights.refiner.pipeline import Review
+from scripts.make_weights.refiner.grids import shrunk
 from scripts.make_weights.refiner.preset import CELL, PresetRun
 from scripts.make_weights.students import Stage
 from scripts.make_weights.students.descent import Losses, descend, soap
 from scripts.make_weights.students.drives import Pair
+from scripts.make_weights.students.head import mirrored
 from scripts.make_weights.students.last_step_scenes import scenes
 from teachers import load
 
 SHARES = {"balanced": 0.66, "fast": 0.22, "fastest": 0.12}  # of the pairs
 CONFIDENCES = 3  # logits: for the last step's cells of 8, of 16 and of 32 pixels; as in core/src/network.h
-ALONE = 0.15  # the share of the default's pairs on which the head follows the network at once, as it does on a GPU
-PATCH, PATCHES, AT_ONCE = 32, 4, 8  # for a variational step: cells a side, how many such of a pair, and in a batch
-POWER, FLOOR = 0.8, 0.2  # of an error in pixels; and what is added to a pair's, so that no nearly exact one decides
-PAIRS, NEW_LAST = 4, 0.4  # for the last step: of a batch, and the share of the trained weights in those that are kept
+NEW_FUSION, NEW_LAST = 0.6, 0.35  # the shares of the trained weights in the fusion and the last step that are kept
+CROPS, PAIRS = 3, 4  # of a batch for the head, and for the last step
 
 
 class Lesson(NamedTuple):
@@ -61,27 +64,23 @@ def lesson_of(pair: Pair, network: FastFlowNet, weights: Weights, rng: np.random
     """The network's flow of a pair, in one of the presets."""
     speed = str(rng.choice(list(SHARES), p=list(SHARES.values())))
     run = PresetRun(network, speed, (pair.image1, pair.image2), weights)
-    if speed == DEFAULT and rng.random() < ALONE:
-        run.leave_out_search()
     truth = np.where(pair.valid1[..., None] > 0, pair.flow12, 0)
     return Lesson(run, truth.astype(np.float16), pair.valid1.astype(np.float16))
 
 
 def brought_to(name: str, lessons: Sequence[Lesson], weights: Weights) -> Iterator[tuple[Lesson, Step]]:
-    """Each lesson that has a stage with the weights of this name, just before the first one; and that stage's step."""
-    for lesson in (one for one in lessons if any(stage.weights == name for stage in one.run.stages)):
+    """Each lesson just before the first stage that has the weights of this name, and that stage's step."""
+    for lesson in lessons:
         yield lesson, lesson.run.run_until(name, weights)
         lesson.run.review.forget_images()
 
 
 def train_fusion(lessons: Sequence[Lesson], weights: Weights, stage: Stage) -> np.ndarray:
-    """The fusion's new weights."""
+    """A mix of the fusion's new and old weights. The new ones alone take very small things for their background."""
     rng, parts = np.random.default_rng(stage.seed), []
     for (run, truth, weight), vote in brought_to(FUSION, lessons, weights):
         assert isinstance(vote, Vote)
-        counts = last_step.weighted_truth(truth, weight, vote.cell)[1]
-        lesson = train.Lesson(run.review, truth.transpose(2, 0, 1), weight > 0)
-        parts.append(train.examples_of(lesson, vote, 600, rng, counts / (counts.mean() + 1e-6)))
+        parts.append(train.examples_of(train.Lesson(run.review, truth.transpose(2, 0, 1), weight > 0), vote, 400, rng))
     evidence, errors, counts = (torch.cat(column) for column in zip(*parts, strict=True))
     scorer = train.Scorer(evidence[:: len(evidence) // 10_000 + 1].float(), cast(Vote, vote).hidden)
     scorer.unpack(weights[FUSION])
@@ -91,46 +90,45 @@ def train_fusion(lessons: Sequence[Lesson], weights: Weights, stage: Stage) -> n
         return {FUSION: train.fusion_loss(scorer, evidence[batch], errors[batch], counts[batch]).mean()}
 
     descend(losses, [soap(scorer)], stage)
-    return scorer.packed()
+    return np.asarray(NEW_FUSION * scorer.packed() + (1 - NEW_FUSION) * weights[FUSION])
 
 
-def patches_of(review: Review, step: Settle, lesson: Lesson, rng: np.random.Generator) -> list[Tensor]:
-    """Parts (C,PATCH,PATCH) of what a variational step gets: evidence, flow, truth, and how much each cell counts.
+def head_example(lesson: Lesson, step: Step) -> Example:
+    """A pair before the head's first step, shrunk until that step's cells have 8 pixels, as they have in the head."""
+    review, times = lesson.run.review, step.cell // STEPS[0].cell
+    images = [image[..., :3] for image in review.pixels(2 * times)]
+    rows, columns = (side // STEPS[0].cell for side in images[0].shape[:2])
+    flow, coarse = (review.on(cell, review.flow) for cell in (step.cell, times * TREND_CELL))
+    blurred = np.stack([cv2.blur(one, (TREND_CELLS,) * 2, borderType=cv2.BORDER_REPLICATE) for one in coarse])
+    start = np.concatenate([flow, review.on(step.cell, Grid(blurred, times * TREND_CELL))])[:, :rows, :columns]
+    truth, weight = (one.astype(np.float32) for one in (lesson.truth, lesson.weight))
+    known = shrunk((weight > 0).astype(np.float32), times) == 1
+    maps = (
+        (shrunk(truth, times) / times).astype(np.float16),
+        (known * shrunk(weight, times)).astype(np.float16)[..., None],
+    )
+    cut = (one[: rows * STEPS[0].cell, : columns * STEPS[0].cell] for one in (*maps, *images))
+    return Example(start.transpose(1, 2, 0).copy(), *(one.copy() for one in cut))
 
-    The flows are in pixels, and less the local planes' flow. The counts give each pair about the same loss.
+
+def train_head(head: Head, lessons: Sequence[Lesson], weights: Weights, stage: Stage) -> None:
+    """Train the head's variational steps together, on crops, and keep the mean of their new and old weights.
+
+    The new ones alone have learned from still scenes to take faint motion for none.
     """
-    flow, planar = review.on(step.cell, review.flow), review._planar(step.cell)
-    truth, counts = last_step.weighted_truth(lesson.truth, lesson.weight, step.cell)
-    error = (counts * np.linalg.norm(step.cell * flow - truth, axis=0) ** POWER).sum()
-    counts *= step.cell**POWER * counts.size / (error + FLOOR * counts.sum() + 1e-6)
-    evidence = review.overlay(step.cell, flow, planar).evidence()
-    maps = evidence, flow - planar, truth / step.cell - planar, counts[None]
-    room = np.maximum(np.array(counts.shape) - PATCH, 0)
-    corners = rng.integers(-PATCH // 4, room + PATCH // 4, (PATCHES, 2)).clip(0, room)  # or the rim would be rare
-    cut = [
-        np.concatenate([one[:, y : y + PATCH, x : x + PATCH] for one in maps]) for y, x in np.unique(corners, axis=0)
-    ]
-    return [torch.from_numpy(one) for one in cut]
-
-
-def train_head_step(name: str, step: HeadStep, lessons: Sequence[Lesson], weights: Weights, stage: Stage) -> None:
-    """Train one variational step on patches of what it gets wherever a preset takes it."""
-    rng, patches = np.random.default_rng(stage.seed), defaultdict[torch.Size, list[Tensor]](list)
-    for lesson, _ in brought_to(name, lessons, weights):
-        for review, taken in lesson.run.uses_of(name, weights):
-            for patch in patches_of(review, cast(Settle, taken), lesson, rng):
-                patches[patch.shape].append(patch)
-    groups = [alike for alike in patches.values() for _ in alike]  # small frames give smaller patches
+    old = {name: one.clone() for name, one in head.steps.state_dict().items()}
+    found = brought_to("head/0", lessons, weights)
+    examples = [head_example(lesson, step) for lesson, step in found]
+    rng = np.random.default_rng(stage.seed)
 
     def losses() -> Losses:
-        alike = groups[rng.integers(len(groups))]
-        batch = torch.stack([alike[index] for index in rng.choice(len(alike), min(AT_ONCE, len(alike)), False)], 1)
-        evidence, flow, truth, counts = batch.split([sum(EVIDENCE), 2, 2, 1])
-        errors = ((step(evidence, flow) - truth).square().sum(0) + 1e-5).pow(POWER / 2)
-        return {name: (counts * errors).sum() / (AT_ONCE * PATCH**2)}
+        crops = [mirrored(crop_of(examples[index], rng), rng) for index in rng.integers(len(examples), size=CROPS)]
+        batch = to_device(default_collate(crops), torch.device("cpu"))
+        return {HEAD: head_loss(head, {name: one.float() for name, one in batch.items()})}
 
-    descend(losses, [soap(step)], stage)
-    step.half().float().requires_grad_(False)
+    descend(losses, [soap(head.steps)], stage)
+    head.steps.load_state_dict(mixed_weights(head.steps.state_dict(), old, 0.5))
+    head.half().float().requires_grad_(False)
 
 
 def train_last_step(step: LastStep, lessons: Sequence[Lesson], weights: Weights, stage: Stage) -> np.ndarray:
@@ -166,7 +164,7 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("--network", type=Path, required=True, metavar="FILE", help="a FastFlowNet for shrunk frames")
     parser.add_argument("--videos", type=Path, nargs="+", required=True, metavar="CLIP", help="none may be a drive")
     parser.add_argument("--pairs", type=int, default=1936, help="each takes 4 MB of disk and 8 MB of memory")
-    parser.add_argument("--minutes", type=float, nargs=3, default=(2, 8, 10), help="of processor time for each stage")
+    parser.add_argument("--minutes", type=float, nargs=3, default=(2, 14, 7), help="of processor time for each stage")
     parser.add_argument("--seed", type=int, default=31)
     arguments = parser.parse_args(words)
     folder, (fusion_minutes, head_minutes, last_minutes) = arguments.folder, arguments.minutes
@@ -182,8 +180,8 @@ def main(words: Sequence[str] | None = None) -> None:
     def weights() -> Weights:
         return stage_weights(head, stored[FUSION], last.packed()) | {CONFIDENCE: stored[CONFIDENCE]}
 
-    def stage(minutes: float, rate: float = 3e-3) -> Stage:
-        return sources.model_copy(update={"minutes": minutes, "learning_rate": rate, "decay": 0.9})
+    def stage(minutes: float) -> Stage:
+        return sources.model_copy(update={"minutes": minutes, "learning_rate": 1.5e-3, "decay": 0.9})
 
     def write() -> None:
         save_network(model_file, network, half=True)
@@ -198,11 +196,11 @@ def main(words: Sequence[str] | None = None) -> None:
     if fusion_minutes:
         stored[FUSION] = train_fusion(lessons, weights(), stage(fusion_minutes))
         write()
-    for number, step in enumerate(head.steps if head_minutes else ()):
-        train_head_step(f"head/{number}", cast(HeadStep, step), lessons, weights(), stage(head_minutes / len(STEPS)))
+    if head_minutes:
+        train_head(head, lessons, weights(), stage(head_minutes))
         write()
     if last_minutes:
-        stored[CONFIDENCE] = train_last_step(last, lessons, weights(), stage(last_minutes, 1.5e-3))
+        stored[CONFIDENCE] = train_last_step(last, lessons, weights(), stage(last_minutes))
     write()
     print(f"Wrote {model_file} and {stages_file}.")
 

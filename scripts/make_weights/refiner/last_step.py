@@ -22,7 +22,6 @@ POWER = 0.7  # of an error, so that small ones count too
 HANDICAP, LEAST_GAIN = 0.2, 0.15
 CONFIDENCE = 0.5  # the weight of its loss
 AGAINST_SURROUNDINGS = 6  # more weight of a pixel that moves otherwise than those around it
-SURROUNDINGS = 64  # pixels a side
 
 
 def kernel_inputs(review: Review, refined: Grid, first: Grid) -> list[Tensor]:
@@ -65,20 +64,15 @@ class Example(NamedTuple):
         return Example(*(one.flip(-1) for one in self))
 
 
-def weighted_truth(truth: np.ndarray, weight: np.ndarray, cell: int) -> tuple[np.ndarray, np.ndarray]:
-    """On such cells, the true flow (2,h,w) in pixels and how much each cell counts (h,w), from those of each pixel."""
-    known, side = shrunk((weight > 0).astype(np.float32), cell) == 1, SURROUNDINGS // cell | 1
-    flow = shrunk(np.where(weight[..., None] > 0, truth, 0).astype(np.float32), cell)
-    unusual = np.linalg.norm(flow - cv2.blur(flow, (side, side)), axis=2) / (1 + np.linalg.norm(flow, axis=2) / 4)
-    counts = known * shrunk(weight.astype(np.float32), cell) * (1 + AGAINST_SURROUNDINGS * (unusual - 0.5).clip(0, 1))
-    return flow.transpose(2, 0, 1), counts
-
-
 def example_of(review: Review, first: Grid, truth: np.ndarray, weight: np.ndarray) -> Example:
     """That of a review before its last step, with the true flow (H,W,2) and each pixel's weight (H,W)."""
     evidence, camera = evidence_of(review, first)
     cell, (rows, columns) = first.cell // FINER, camera.shape[1:]
-    planes, counts = weighted_truth(truth, weight, cell)
+    known = shrunk((weight > 0).astype(np.float32), cell) == 1
+    flow = shrunk(np.where(weight[..., None] > 0, truth, 0).astype(np.float32), cell)
+    unusual = np.linalg.norm(flow - cv2.blur(flow, (33, 33)), axis=2) / (1 + np.linalg.norm(flow, axis=2) / 4)
+    counts = known * shrunk(weight.astype(np.float32), cell) * (1 + AGAINST_SURROUNDINGS * (unusual - 0.5).clip(0, 1))
+    planes = flow.transpose(2, 0, 1)
     fine = torch.from_numpy(np.concatenate([cell * review.on(cell, review.flow) - planes, planes, counts[None]]))
     fine = F.pad(fine, (0, FINER * columns - fine.shape[2], 0, FINER * rows - fine.shape[1]))
     others = first.cell * torch.cat([torch.from_numpy(first.flows), camera])

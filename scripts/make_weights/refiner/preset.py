@@ -1,7 +1,6 @@
 """A whole preset step by step: FastFlowNet and the preset's stages. It is the reference of the core."""
 
-import copy
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 
 import cv2
 import numpy as np
@@ -14,9 +13,9 @@ from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import Backward, CameraStep, LastStep, Meet, Pyramid, Step
 from mdflow.inference.refiner.stored import Weights
 from mdflow.inference.setup import PRESET_NETWORK
-from mdflow.inference.stages import LAST, STAGES, head_step
+from mdflow.inference.stages import LAST, STAGES
 from mdflow.networks.fastflownet import FastFlowNet
-from mdflow.networks.head import HEAD, STEPS, TREND_CELL, TREND_CELLS, on_cells, trend_of
+from mdflow.networks.head import HEAD, on_cells, trend_of
 from mdflow.networks.sizes import at_size
 from scripts.make_weights.refiner.last_step import after_last_step
 from scripts.make_weights.refiner.lighting import evenly_lit
@@ -78,31 +77,6 @@ class PresetRun:
             self.review.take(stage.step, weights[stage.weights] if stage.weights else None)
             self.done += 1
         return stage.step
-
-    def uses_of(self, name: str, weights: Weights) -> Iterator[tuple[Review, Step]]:
-        """The review before each stage yet to come that has the weights of this name, and its step. The run stays."""
-        run = copy.copy(self)
-        run.review = copy.copy(self.review)
-        run.review._cameras = dict(self.review._cameras)
-        for use in range(sum(stage.weights == name for stage in self.stages[self.done :])):
-            if use:
-                run.review.take(run.stages[run.done].step, weights[name])
-                run.done += 1
-            yield run.review, run.run_until(name, weights)
-
-    def leave_out_search(self) -> None:
-        """Let the head follow the network at once, and smooth towards the trend of its flow, as it does in PyTorch."""
-        self.stages = [*(head_step(number, step.cell) for number, step in enumerate(STEPS)), *self.stages[-2:]]
-        self.review = TowardsTrend(*self.review.images, self.review.flow)
-
-
-class TowardsTrend(Review):
-    """A review whose variational steps smooth towards the trend of the first flow, in place of the local planes."""
-
-    def _planar(self, cell: int) -> np.ndarray:
-        coarse = self.on(TREND_CELL, self.network)
-        blurred = np.stack([cv2.blur(one, (TREND_CELLS,) * 2, borderType=cv2.BORDER_REPLICATE) for one in coarse])
-        return np.ascontiguousarray(self.on(cell, Grid(blurred, TREND_CELL)))
 
 
 def behind_head(network: FastFlowNet, images: Sequence[np.ndarray]) -> tuple[Review, Grid]:

@@ -88,20 +88,18 @@ class Scorer(nn.Module):
         self.biases[: len(biases)] = biases
 
 
-def examples_of(
-    lesson: Lesson, vote: Vote, count: int, rng: np.random.Generator, weight: np.ndarray | float = 1.0
-) -> Examples:
-    """About so many cells of a pair, each with its `weight`: wrong ones are drawn more often, and count less."""
+def examples_of(lesson: Lesson, vote: Vote, count: int, rng: np.random.Generator) -> Examples:
+    """About so many cells of a pair: wrong ones are drawn more often, and count as much less."""
     review = lesson.review
     fields, back = review.fields(vote)
     truth, known = lesson.on(vote.cell)
-    error = vote.cell * np.linalg.norm(fields[0] - truth, axis=0) * known * weight
+    error = vote.cell * np.linalg.norm(fields[0] - truth, axis=0) * known
     need = (error + 0.5 * error.mean() + 0.01) ** 0.8
     chance = np.minimum(count * need / need.sum(), 1)
     chosen = known & (rng.random(chance.shape, np.float32) < chance)
     motions, evidence = review.pair(vote.cell).evidence(fields, back, vote.candidates, vote.calm / vote.cell, chosen)
     errors = vote.cell * (motions - truth[:, chosen].T[:, None])
-    weights = count * (weight / chance)[chosen] / (chance.size * (error.mean() + SMALL) ** 0.75)
+    weights = count / (chance[chosen] * chance.size * (error.mean() + SMALL) ** 0.75)
     votes = np.isfinite(errors[:, 0, 0])
     seen, off, counts = (torch.from_numpy(each[votes]) for each in (evidence, errors, weights))
     return Examples(seen.half(), off, counts)
