@@ -21,7 +21,7 @@ ROAD_GAIN = 0.5
 
 def is_clear_gain(turn: Turn, new: float, old: float) -> bool:
     """Whether validation's figure fell by enough that the true error has fallen too."""
-    return ratio_of(new, old) < GAIN and old - new >= turn.least_gain
+    return ratio_of(new, old) < GAIN and max(old - new, 0) >= turn.least_gain
 
 
 def settle(

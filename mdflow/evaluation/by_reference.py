@@ -288,7 +288,7 @@ def kind_of(network: FlowNetwork) -> str:
 def as_users_call(network: FlowNetwork, fit: str, pair: Sample) -> FlowOf:
     """A network's flow, for timing. DIS and presets go without tensors, and are warmed up on a pair."""
     if not isinstance(network, DISFlow | AtSpeed):
-        predictor = Predictor(network, fit)
+        predictor = predictor_of(network) if fit == "pad" else Predictor(network, fit)
         if is_on_cuda(network):  # whose first call chooses and compiles kernels
             predictor(pair.image1, pair.image2)
         return predictor

@@ -3,8 +3,10 @@
 import copy
 import hashlib
 import math
+import tempfile
 import zlib
 from collections.abc import Mapping
+from pathlib import Path
 
 import numpy as np
 
@@ -17,6 +19,7 @@ from mdflow.evaluation.reference import mean_distance
 from mdflow.inference.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
+from mdflow.networks.checkpoint import save_network
 from mdflow.networks.dis import SMALLEST
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import binning_of, for_shrunk_frames, size_of
@@ -30,8 +33,15 @@ WELL_TRAINED = 0.8  # times DIS's error on rendered scenes: below it the full le
 
 
 def predictor_of(network: FlowNetwork) -> Predictor:
-    """The predictor of a network, or of the preset that it wraps."""
-    return network.predictor() if isinstance(network, AtSpeed) else Predictor(network)
+    """The predictor of a network, or of the preset that it wraps.
+
+    A network that is trained for a preset runs from its file as users run it, in the core, also if it learns on a GPU.
+    """
+    if not getattr(network, "_trained_for", None):
+        return network.predictor() if isinstance(network, AtSpeed) else Predictor(network)
+    with tempfile.TemporaryDirectory() as folder:
+        save_network(file := Path(folder, "result.safetensors"), network)
+        return Predictor(checkpoint=file)
 
 
 def digest_of(network: FlowNetwork) -> bytes:

@@ -25,6 +25,7 @@ def test_the_rollback_benchmark_follows_the_thresholds_of_distill(camera, monkey
     written(Path("clip"), panning(3, noise=3))
     settings = ["augment.crop=64x64", "batch_size=1", "score_pairs=1", "data.workers=0", "student_steps=0"]
     settings += ["teacher_turn.least_gain=0"]  # the third threshold, which is the plan's
+    settings += ["from_default=false", "teacher_turn.speed=null"]  # a preset's fusion would mend the spoilt flow
     mdflow.distill("clip", "run", steps=1, student="ladderflow", settings=settings)
     spoilt = load("fastflownet")
     spoilt.decoder2.conv7.bias.data += 0.1
