@@ -227,8 +227,9 @@ class ByReference:
         return self.references[place].known1 & (self.weights[place] > 1)
 
     def by_motion(self) -> list[Sample]:
-        """The held-out pairs, first those with the most pixels of small moving things."""
-        return [self.pairs[place] for place in sorted(range(len(self.pairs)), key=lambda one: -self.moving(one).sum())]
+        """The held-out pairs with their reference flow, first those with the most pixels of small moving things."""
+        places = sorted(range(len(self.pairs)), key=lambda one: -self.moving(one).sum())
+        return [self.references[place] for place in places]
 
     def sizes(self, network: FlowNetwork) -> list[Size]:
         """A FastFlowNet's sizes on these frames, the fastest first; with the head if it has one."""

@@ -80,12 +80,12 @@ def line_of(turn: str, curve: Curve, begin: int, figure: Callable[[dict[str, flo
     return Line(learner, [(begin + step, figure(row)) for step, row in curve.items()], int(learner == "student"))
 
 
-def pictures(dataset: Dataset, before: FlowNetwork, after: FlowNetwork) -> list[str]:
-    """Figures of a few pairs spread over the dataset."""
+def pictures(dataset: Dataset, before: FlowNetwork, after: FlowNetwork, estimated: bool = False) -> list[str]:
+    """Figures of a few pairs spread over the dataset; `estimated`: their flow is a reference flow, and no truth."""
     places = np.linspace(0, len(dataset) - 1, min(SHOWN_PAIRS + 2, len(dataset))).astype(int)
     inner = places[1:-1] if len(places) > SHOWN_PAIRS else places
     pairs = (dataset[int(place)] for place in inner)
-    return [page.picture(*comparison(pair, flows_of(pair, before, after))) for pair in pairs]
+    return [page.picture(*comparison(pair, flows_of(pair, before, after), estimated)) for pair in pairs]
 
 
 def flows_of(sample: Sample, before: FlowNetwork, after: FlowNetwork, fit: str = "pad") -> list[np.ndarray]:
@@ -93,8 +93,12 @@ def flows_of(sample: Sample, before: FlowNetwork, after: FlowNetwork, fit: str =
     return [np.asarray(Predictor(network, fit)(sample.image1, sample.image2)) for network in (before, after)]
 
 
-def comparison(sample: Sample, flows: Sequence[np.ndarray]) -> tuple[np.ndarray, str]:
-    """A panel of a pair's flow before and after, and its caption: with truth the errors, else what is unexplained."""
+def comparison(sample: Sample, flows: Sequence[np.ndarray], estimated: bool = False) -> tuple[np.ndarray, str]:
+    """A panel of a pair's flow before and after, and its caption.
+
+    Below the flows are their distances from the pair's own flow, which is the truth or `estimated`. Only a pair without
+    flow shows what is unexplained, since the right flow of a road behind reflections explains less than none.
+    """
     truth = sample.flow12
     scale = typical_speed(flows[1] if truth is None else truth)
     colours = [flow_to_colour(flow, scale) for flow in flows]
@@ -107,8 +111,9 @@ def comparison(sample: Sample, flows: Sequence[np.ndarray]) -> tuple[np.ndarray,
         errors = [endpoint_error(flow, np.where(known[..., None], truth, 0)) for flow in flows]
         below = [flow_to_colour(truth, scale, known), *(error_image(e, known, LARGEST_ERROR) for e in errors)]
         means = [f"{error[known].mean():.2f} px" for error in errors]
-        labels = ["truth", f"error, before: {means[0]}", f"error, after: {means[1]}"]
-        meaning = f"Error: black is 0, white is {LARGEST_ERROR:g} px or more."
+        known_as, apart = ("reference flow", "distance") if estimated else ("truth", "error")
+        labels = [known_as, f"{apart}, before: {means[0]}", f"{apart}, after: {means[1]}"]
+        meaning = f"Distance from the {known_as}: black is 0, white is {LARGEST_ERROR:g} px or more."
     rows = [[shrunk(sample.image1), *colours], below]
     caption = f"{sample.name}; full colour is {scale:.1f} px per frame. {meaning}"
     return panel(rows, [["frame 1", "flow, before", "flow, after"], labels]), caption

@@ -73,7 +73,8 @@ def write_report(
 ) -> str:
     """Write report.html and before_after.png; the report's first sentence.
 
-    `lead` says what was trained. `examiner` has made the curves. The first set `shown` is the video.
+    `lead` says what was trained. `examiner` has made the curves. The first set `shown` is the video, whose
+    pairs may have a reference flow; the others have ground truth.
     """
     (*others, last), first = networks.values(), next(iter(shown.values()))[0]
     flows = sections.flows_of(first, last.resized, last.result)
@@ -90,11 +91,12 @@ def write_report(
         body.append(page.folded("Training curves", *sections.charts(stages, examiner(last.resized).score)))
     body.append(page.folded("Pseudo-labels and the confidence mask", *(mask_picture(*one) for one in examples)))
     for one in others:
-        picture = sections.comparison(first, sections.flows_of(first, one.start, one.result, one.fit))
+        picture = sections.comparison(first, sections.flows_of(first, one.start, one.result, one.fit), estimated=True)
         body.append(page.folded("The student, before and after", page.picture(*picture)))
-    for name, dataset in shown.items():
-        body.append(page.folded(f"Before and after: {name}", *sections.pictures(dataset, last.resized, last.result)))
-    write_image(folder / "before_after.png", sections.comparison(first, flows)[0])
+    for place, (name, dataset) in enumerate(shown.items()):
+        pictures = sections.pictures(dataset, last.resized, last.result, estimated=place == 0)
+        body.append(page.folded(f"Before and after: {name}", *pictures))
+    write_image(folder / "before_after.png", sections.comparison(first, flows, estimated=True)[0])
     sentence = conclusion(figures, ending_of(folder, list(networks)[-1], last, remarks))
     page.write_page(folder / "report.html", "Flow learned from unlabelled video", sentence, body)
     return sentence

@@ -11,7 +11,7 @@ from mdflow.data.io import write_image
 from mdflow.data.sample import PairList, Sample
 from mdflow.distillation.session import NO_MOTION
 from mdflow.networks import create
-from mdflow.reports import training
+from mdflow.reports import sections, training
 from mdflow.reports.gains import Supervision, gain_rows
 from mdflow.reports.last_table import DIS, Learned
 
@@ -57,6 +57,15 @@ def test_a_sentence_a_picture_and_a_small_table_come_before_all_that_is_folded(r
     assert "<td>the starting weights, the head</td>" in shown
     assert all(words in folded for words in ("Training &lt;it&gt;.", "a &lt;remark&gt;", "--option shrink=2"))
     assert "<pair>" not in shown + folded and "Completed" not in shown + folded
+
+
+def test_a_road_behind_a_reflection_is_shown_as_right_by_the_reference_flow():
+    frame = np.random.default_rng(0).integers(0, 256, (64, 64, 3), np.uint8)  # the reflection, which stands still
+    road = np.full((64, 64, 2), 6, np.float32)
+    picture, caption = sections.comparison(Sample("pair", frame, frame, road), [0 * road, road], estimated=True)
+    before, after = picture[-16:, 80:112], picture[-16:, -48:-16]
+    assert before.min() > 200 and after.max() < 20
+    assert "Distance from the reference flow" in caption and "truth" not in caption
 
 
 def test_the_table_has_each_turn_and_names_what_was_supervised():
