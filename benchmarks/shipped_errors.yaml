@@ -1,39 +1,39 @@
 # Written by benchmarks/shipped_errors.py.
 balanced:
   epe:
-    chairs: 2.1203
-    eth3d: 0.7127
-    kitti2015: 2.6775
-    kitti_stereo: 1.3896
-    middlebury: 0.1893
-    middlebury2014: 8.1883
-    oxford: 2.2673
+    chairs: 2.0561
+    eth3d: 0.7102
+    kitti2015: 2.5927
+    kitti_stereo: 1.3864
+    middlebury: 0.189
+    middlebury2014: 8.3023
+    oxford: 2.265
     piv: 0.1514
-    room_test: 0.4101
-    sintel_alley_1: 0.1598
-    sintel_clean: 3.6152
-    sintel_final: 19.1281
+    room_test: 0.4122
+    sintel_alley_1: 0.1596
+    sintel_clean: 3.6024
+    sintel_final: 19.0943
   sha256:
-    mdflow/inference/weights/fastflownet.safetensors: 1ae0ca17e9996c5e598e4f87b37a547bff627af9f5ce0841a4414ed4581b9b7d
-    mdflow/inference/weights/stages.safetensors: d5aacb9cee353edd8c39895ea8ceaf4362bd7a42547f45dbdf4f21e539e8bfc9
+    mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
+    mdflow/inference/weights/stages.safetensors: 9442d35c4118948cec2b44b662c523dbbc1fe0ecfec855dc2242e00dea96a3ef
 best:
   epe:
-    chairs: 1.9469
-    eth3d: 0.677
-    kitti2015: 2.8324
-    kitti_stereo: 1.3717
-    middlebury: 0.1515
-    middlebury2014: 8.0211
-    oxford: 2.8663
-    piv: 0.1224
-    room_test: 0.4073
-    sintel_alley_1: 0.1416
-    sintel_clean: 3.6
-    sintel_final: 18.9684
+    chairs: 1.8851
+    eth3d: 0.6703
+    kitti2015: 2.7306
+    kitti_stereo: 1.3786
+    middlebury: 0.1511
+    middlebury2014: 8.2018
+    oxford: 2.3853
+    piv: 0.1223
+    room_test: 0.4094
+    sintel_alley_1: 0.1418
+    sintel_clean: 3.5701
+    sintel_final: 18.8204
   sha256:
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
-    mdflow/inference/weights/fastflownet.safetensors: 1ae0ca17e9996c5e598e4f87b37a547bff627af9f5ce0841a4414ed4581b9b7d
-    mdflow/inference/weights/stages.safetensors: d5aacb9cee353edd8c39895ea8ceaf4362bd7a42547f45dbdf4f21e539e8bfc9
+    mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
+    mdflow/inference/weights/stages.safetensors: 9442d35c4118948cec2b44b662c523dbbc1fe0ecfec855dc2242e00dea96a3ef
 dis:
   epe:
     chairs: 3.1112
@@ -51,38 +51,38 @@ dis:
   sha256: {}
 fast:
   epe:
-    chairs: 2.588
-    eth3d: 0.9192
-    kitti2015: 3.3374
-    kitti_stereo: 1.4837
-    middlebury: 0.2194
-    middlebury2014: 6.3743
-    oxford: 1.148
-    piv: 0.2278
-    room_test: 0.3995
-    sintel_alley_1: 0.1938
-    sintel_clean: 3.6694
-    sintel_final: 18.2543
+    chairs: 2.5959
+    eth3d: 0.8735
+    kitti2015: 3.3233
+    kitti_stereo: 1.4718
+    middlebury: 0.2189
+    middlebury2014: 6.1525
+    oxford: 1.0898
+    piv: 0.2265
+    room_test: 0.4003
+    sintel_alley_1: 0.1948
+    sintel_clean: 3.6918
+    sintel_final: 18.2484
   sha256:
-    mdflow/inference/weights/fastflownet.safetensors: 1ae0ca17e9996c5e598e4f87b37a547bff627af9f5ce0841a4414ed4581b9b7d
-    mdflow/inference/weights/stages.safetensors: d5aacb9cee353edd8c39895ea8ceaf4362bd7a42547f45dbdf4f21e539e8bfc9
+    mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
+    mdflow/inference/weights/stages.safetensors: 9442d35c4118948cec2b44b662c523dbbc1fe0ecfec855dc2242e00dea96a3ef
 fastest:
   epe:
-    chairs: 2.3356
-    eth3d: 0.9653
-    kitti2015: 4.3639
-    kitti_stereo: 1.6719
-    middlebury: 0.3755
-    middlebury2014: 6.5023
-    oxford: 2.6756
-    piv: 0.6334
-    room_test: 0.4471
-    sintel_alley_1: 0.3274
-    sintel_clean: 4.1653
-    sintel_final: 18.8284
+    chairs: 2.4429
+    eth3d: 0.9638
+    kitti2015: 4.2708
+    kitti_stereo: 1.6724
+    middlebury: 0.3741
+    middlebury2014: 6.8359
+    oxford: 2.5018
+    piv: 0.6162
+    room_test: 0.4485
+    sintel_alley_1: 0.328
+    sintel_clean: 4.8868
+    sintel_final: 18.912
   sha256:
-    mdflow/inference/weights/fastflownet.safetensors: 1ae0ca17e9996c5e598e4f87b37a547bff627af9f5ce0841a4414ed4581b9b7d
-    mdflow/inference/weights/stages.safetensors: d5aacb9cee353edd8c39895ea8ceaf4362bd7a42547f45dbdf4f21e539e8bfc9
+    mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
+    mdflow/inference/weights/stages.safetensors: 9442d35c4118948cec2b44b662c523dbbc1fe0ecfec855dc2242e00dea96a3ef
 fastflownet:
   epe:
     chairs: 2.0731
