@@ -36,8 +36,10 @@ IN_FIRST_PLANS = (
     *("batch_size", "augment.", "confidence.", "supervised.", "optimiser.", "multi_frame", "loss.", "unsupervised"),
     *("labels", "steps", "student_steps", "teacher_steps", "rounds", "offline", "out"),
 )
-ENDED = "copied_blocks", "mask_copied", "bonnet"  # two values of a turn and a fact of a drive, up to release 0.5.0
-ENDED += "seen_side", "binnings", "sizes"  # a value of a turn, and the facts of the trials of scales, up to 0.7.0
+ENDED = (
+    *("copied_blocks", "mask_copied", "bonnet"),  # two values of a turn and a fact of a drive, up to release 0.5.0
+    *("seen_side", "binnings", "sizes"),  # a value of a turn, and the facts of the trials of scales, up to 0.7.0
+)
 # How the papers' configs began before they named their recipe. A user's edited copy begins so too.
 PAPERS_HEADING = re.compile(
     rb"# ((ARFlow|MDFlow|SMURF|UFlow) on (KITTI|Sintel)|U2Flow's (first|second) stage|A light network from nothing)"

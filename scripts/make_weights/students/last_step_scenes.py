@@ -119,7 +119,7 @@ class Makers:
         rng, pair = self.drives.rng, self.sources.scenes.made(next(self.sources.numbers))
         for add, share in ADDED:
             pair = add(pair, rng) if rng.random() < share else pair
-        lesson = Lesson(Review(*pair[:2], Grid(pair[2].astype(np.float32), 1)), *pair[2:])
+        lesson = Lesson(Review(pair[0], pair[1], Grid(pair[2].astype(np.float32), 1)), *pair[2:])
         for _ in range(rng.integers(1, 4) if rng.random() < INTRUDED else 0):
             lesson = with_intruder(lesson, self.chance.photo(lesson.known.shape).astype(np.uint8), rng)
         return Pair.of(head.as_sample((*lesson.review.images, lesson.truth, lesson.known)))
