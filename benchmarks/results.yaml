@@ -26,7 +26,7 @@ headline:
         trained: [1.411, 0.902, 2.242]
       dis_ms: 30.9
 cameras:
-  commit: c8f74d96
+  commit: e2ba8be7
   machine: AMD EPYC, 2 cores; torch 2.16.0+cu132, 1 threads
   figures:
     reflections balanced:
@@ -62,6 +62,17 @@ cameras:
         fast: [0.723, 0.54, 0.976]
         trained: [1.599, 1.15, 2.25]
       dis_ms: 48.8
+    sintel_clean balanced:
+      speed: balanced
+      test: test_clean
+      frame: [436, 1024]
+      epe: {DIS: 8.3427, balanced: 3.6024, fast: 3.6918, trained: 3.6024}
+      time:
+        DIS: [1.0, 1.0, 1.0]
+        balanced: [1.58, 1.501, 1.635]
+        fast: [0.673, 0.65, 0.724]
+        trained: [1.596, 1.526, 1.621]
+      dis_ms: 97.3
 demo:
   commit: d882f70d
   machine: AMD EPYC, 2 cores; torch 2.16.0+cu132, 2 threads
