@@ -199,6 +199,18 @@ def test_a_stored_plan_keeps_its_start(monkeypatch):
     assert starts_of(yaml.safe_load(Path("again/plan.yaml").read_text())) == {"teacher": "roads"}
 
 
+def test_a_config_from_before_the_choice_of_a_start_keeps_the_shipped_weights(monkeypatch):
+    clip(count=5)
+    monkeypatch.setattr(method, "take", lambda *_: False)
+    run("--steps 1 --set reference_flow=false")
+    config = yaml.safe_load(Path("run/config.yaml").read_text())
+    for key in ("road_weights", "from_default"):
+        del config[key], config["recipe_values"][0][key]
+    Path("old.yaml").write_text(yaml.safe_dump(config))
+    assert main(["distill", "--config", "old.yaml", "-o", "again"]) == 0
+    assert starts_of(yaml.safe_load(Path("again/plan.yaml").read_text())) == {"teacher": "shipped"}
+
+
 def test_a_run_without_shipped_weights_opens_none_on_a_drive_and_says_why_it_labels_no_ground(monkeypatch, capsys):
     clip(count=5)
     monkeypatch.setattr(method, "take", lambda *_: False)
