@@ -63,8 +63,7 @@ class Learned(NamedTuple):
     @property
     def resized(self) -> FlowNetwork:
         """The start at the result's size, and in its preset with all stages."""
-        preset = getattr(self.result, "_trained_for", None)
-        return in_preset(at_size(self.start, size_of(self.result)), preset and TrainedFor(preset.speed))
+        return in_preset(at_size(self.start, size_of(self.result)), TrainedFor(self.speed) if self.speed else None)
 
     @property
     def speed(self) -> str | None:
