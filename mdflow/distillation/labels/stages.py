@@ -36,16 +36,17 @@ def stages_of(
 
     Without a `survey` the ground is not known, and only the frame before completes a travelling camera's labels. A
     `student` that knows roads says where the ground is, or else the shipped RAFT does. The default preset corrects
-    the labels first, if the run may use the refiner.
+    the labels that are left, if the run may use the refiner. Before the ground plane it would hide the standing road
+    behind its own rough one, which the plane does not replace.
     """
     stages: list[Stage] = []
     completes = config.complete_labels and not config.label_folder
-    if completes and config.refiner and config.reference_flow is True and has_core():
-        stages += [WithDefault()]
     if completes and camera == "travels":
         if survey:
             stages += [partial(with_ego_motion, survey, RoadNetwork(student, device) if student else survey.network)]
         stages += [from_frame_before, from_ground, with_still_bonnet]
+    if completes and config.refiner and config.reference_flow is True and has_core():
+        stages += [WithDefault()]
     return [*stages, partial(masked, config.confidence, device)]
 
 
