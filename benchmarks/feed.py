@@ -18,10 +18,10 @@ import cv2
 from mdflow.config import DataConfig, DistillConfig
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample, spread
-from mdflow.distillation.labels.cache import LabelCache
-from mdflow.distillation.labels.sources import RefinedFlow, with_flow
 from mdflow.distillation.recipe import recipe_turn
 from mdflow.distillation.renewal import Window
+from mdflow.labels.cache import LabelCache
+from mdflow.labels.sources import RefinedFlow, with_flow
 from mdflow.networks import create
 from mdflow.reports.tables import text_table
 from mdflow.system.settings import flat

@@ -21,8 +21,8 @@ from benchmarks import results
 from benchmarks.timing import machine
 from mdflow import Predictor, open_dataset
 from mdflow.data.sample import Sample, spread
-from mdflow.evaluation.by_reference import as_users_call
-from mdflow.evaluation.reference import FlowOf
+from mdflow.distillation.validation.by_reference import as_users_call
+from mdflow.distillation.validation.reference import FlowOf
 from mdflow.inference.resolve import resolve
 from mdflow.ops.arrays import length
 from mdflow.reports.tables import text_table

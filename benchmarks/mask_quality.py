@@ -14,9 +14,9 @@ import torch
 from mdflow.config import ConfidenceConfig
 from mdflow.data import open_datasets
 from mdflow.data.sample import Dataset, Sample
-from mdflow.distillation.labels.confidence import reliable_mask
 from mdflow.evaluation.metrics import endpoint_error
 from mdflow.inference.predictor import image_tensor
+from mdflow.labels.confidence import reliable_mask
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import text_table
 from mdflow.training.held_out import HELD_OUT_SEED

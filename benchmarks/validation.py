@@ -27,14 +27,14 @@ from mdflow import Predictor
 from mdflow.data import open_dataset
 from mdflow.data.sample import PairList, Sample
 from mdflow.data.split import read_division
-from mdflow.distillation.labels.default_flow import WithDefault
-from mdflow.distillation.labels.sources import RefinedFlow
 from mdflow.distillation.rollback import settle
 from mdflow.distillation.stored_plan import stored_turns
-from mdflow.evaluation.by_reference import ByReference
+from mdflow.distillation.validation.by_reference import ByReference
+from mdflow.distillation.validation.reference import is_clearly_worse
 from mdflow.evaluation.examine import Examiner
-from mdflow.evaluation.reference import is_clearly_worse
 from mdflow.evaluation.validation import digest_of
+from mdflow.labels.default_flow import WithDefault
+from mdflow.labels.sources import RefinedFlow
 from mdflow.networks.checkpoint import load_network
 from mdflow.networks.mixing import mixed_weights
 from mdflow.networks.network import FlowNetwork

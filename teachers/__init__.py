@@ -6,7 +6,6 @@ from types import ModuleType
 
 from mdflow.config import DEFAULT_MODEL, ROADS, SHIPPED
 from mdflow.errors import InputError, hint
-from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.migrations.weights import all_options
 from mdflow.networks import NETWORKS, create, options_of
 from mdflow.networks.checkpoint import (
@@ -19,6 +18,7 @@ from mdflow.networks.checkpoint import (
 )
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import is_code, refuse_own
+from mdflow.stored.shipped import PRESET_NETWORK
 from mdflow.stored.trained_for import TrainedFor
 from mdflow.stored.weights import metadata_of
 from mdflow.system.pickled import read_states

@@ -11,11 +11,11 @@ import torch.nn.functional as F
 
 import mdflow
 import teachers
-from mdflow.distillation.labels.confidence import image_quantile
 from mdflow.inference.compiled import compiled
 from mdflow.inference.outputs.results import VideoFile
 from mdflow.inference.outputs.visualize import flow_to_colour
 from mdflow.inference.predictor import image_tensor
+from mdflow.labels.confidence import image_quantile
 from mdflow.networks.convolution import Convolution
 from mdflow.ops.geometry import enlarge, resize_flow
 from mdflow.ops.losses import robust

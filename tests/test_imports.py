@@ -17,10 +17,10 @@ FLOORS = [
     {"system", "kernels"},
     {"config"},
     {"ops", "migrations"},
-    {"stored"},
+    {"stored", "synthetic"},
     {"networks", "data"},
-    {"inference"},
     {"teachers"},
+    {"inference"},
     {"labels", "applications"},
     {"deployment"},
     {"evaluation", "opencv"},
@@ -29,15 +29,6 @@ FLOORS = [
     {"distillation"},
     {"commands"},
 ]
-# Every room above `teachers` may import it. Below it only the presets do, when they open their weights.
-UPWARD = {"mdflow/inference/setup.py": {"teachers"}}
-# Parts of a package that have another floor. Validation makes pseudo-labels too, so those stand below `evaluation`.
-APART = {
-    "distillation.__init__": "labels",
-    "distillation.labels": "labels",
-    "distillation.drives": "labels",
-    "synthetic": "data",  # it reads images for its textures, and gives a data set and the augmentations' shapes
-}
 FLOOR = {room: floor for floor, rooms in enumerate(FLOORS) for room in rooms}
 
 
@@ -74,8 +65,7 @@ def room_of(path: Path) -> str:
 
 def room_named(module: str) -> str:
     """The room of a dotted name."""
-    apart = [room for name, room in APART.items() if f"{module}.".startswith(f"mdflow.{name}.")]
-    return apart[0] if apart else module.removeprefix("mdflow.").partition(".")[0]
+    return module.removeprefix("mdflow.").partition(".")[0]
 
 
 def known_rooms(path: Path) -> set[str]:
@@ -88,7 +78,7 @@ def test_a_room_knows_only_the_floors_below(room):
     files = [path for path in LIBRARY + TEACHERS if room_of(path) == room]
     assert files
     for path in files:
-        others = known_rooms(path) - {room} - UPWARD.get(str(path.relative_to(ROOT)), set())
+        others = known_rooms(path) - {room}
         above = {other for other in others if FLOOR[other] >= FLOOR[room]}
         assert not above, f"{path.relative_to(ROOT)} imports {above}"
 

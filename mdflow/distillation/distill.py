@@ -19,11 +19,12 @@ from mdflow.distillation.run import Run
 from mdflow.distillation.starts import is_downloaded
 from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import Turn
+from mdflow.distillation.validation.figures import missed_road
 from mdflow.errors import InputError
 from mdflow.networks.one_decoder import start_with_one_decoder
 from mdflow.networks.scale import BINNINGS
 from mdflow.networks.sizes import on_binned_video, set_size, size_of
-from mdflow.reports.completed import completed_picture, missed_road
+from mdflow.reports.completed import completed_picture
 from mdflow.reports.last_table import Learned
 from mdflow.stored.trained_for import TrainedFor
 from mdflow.system import local_ranks, ranks

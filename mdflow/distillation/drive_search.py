@@ -11,13 +11,13 @@ from mdflow.data.frame_sizes import FrameSizes
 from mdflow.data.sample import Dataset
 from mdflow.distillation.asked import Asked
 from mdflow.distillation.binning import binning_role, for_whole_frames
-from mdflow.distillation.drives.road_network import RoadNetwork
-from mdflow.distillation.drives.travel import Survey, Travel
 from mdflow.distillation.facts import Facts
 from mdflow.distillation.recipe import OTHER
 from mdflow.distillation.stored_plan import stored_facts
 from mdflow.distillation.training_data import is_synthetic
 from mdflow.distillation.turn import Turn
+from mdflow.labels.drives.road_network import RoadNetwork
+from mdflow.labels.drives.travel import Survey, Travel
 from mdflow.networks.network import FlowNetwork
 from mdflow.system import ranks
 from mdflow.training.devices import pick_device

@@ -9,11 +9,11 @@ from typing import Any
 import numpy as np
 
 from mdflow.data.picture import picture_of
-from mdflow.distillation.drives.travel import Travel
 from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import Camera
-from mdflow.evaluation.by_reference import ByReference
+from mdflow.distillation.validation.by_reference import ByReference
 from mdflow.evaluation.video import is_fixed_camera, noise_of, with_dis_flow
+from mdflow.labels.drives.travel import Travel
 from mdflow.system import ranks
 from mdflow.system.settings import Settings
 

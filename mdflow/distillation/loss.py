@@ -4,9 +4,9 @@ from torch import Tensor
 
 from mdflow.config import DistillConfig
 from mdflow.data.batches import Batch
-from mdflow.distillation.labels.samples import FOR_HEAD
 from mdflow.distillation.matching import matching_loss
 from mdflow.distillation.turn import Turn
+from mdflow.labels.samples import FOR_HEAD
 from mdflow.networks.head import HEAD
 from mdflow.networks.modes import fewer_iterations
 from mdflow.networks.network import FlowNetwork

@@ -11,16 +11,16 @@ from functools import partial
 
 from mdflow.data.batches import batches
 from mdflow.data.sample import Sample
-from mdflow.distillation.labels.labels import FORWARD
-from mdflow.distillation.labels.sources import RefinedFlow
-from mdflow.distillation.labels.stages import stages_of, through
 from mdflow.distillation.loss import label_terms
 from mdflow.distillation.paper import paper_step
 from mdflow.distillation.rollback import settle
 from mdflow.distillation.run import Run
 from mdflow.distillation.turn import Turn
-from mdflow.evaluation.reference import GAIN
+from mdflow.evaluation.ratios import GAIN
 from mdflow.evaluation.validation import digest_of
+from mdflow.labels.labels import FORWARD
+from mdflow.labels.sources import RefinedFlow
+from mdflow.labels.stages import stages_of, through
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import set_size
 from mdflow.system import ranks

@@ -4,7 +4,7 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from mdflow.distillation.drives import frame_before
+from mdflow.labels.drives import frame_before
 from mdflow.networks.network import FlowNetwork
 from mdflow.ops.geometry import coordinate_grid
 from mdflow.ops.occlusion import visible_inside

@@ -7,9 +7,9 @@ from torch import Tensor
 
 from mdflow.config import DistillConfig, only_in
 from mdflow.data.batches import Batch
-from mdflow.distillation.labels.confidence import reliable_mask
 from mdflow.distillation.multi_frame import hidden_labels
 from mdflow.distillation.turn import Turn
+from mdflow.labels.confidence import reliable_mask
 from mdflow.networks.modes import fewer_iterations
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import for_shrunk_frames

@@ -6,7 +6,7 @@ from mdflow.config import DistillConfig
 from mdflow.distillation.decide import NOISY
 from mdflow.distillation.facts import Facts
 from mdflow.distillation.turn import Turn
-from mdflow.evaluation.by_reference import ByReference
+from mdflow.distillation.validation.by_reference import ByReference
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import Size, as_flags, size_of
 from mdflow.reports.last_table import Learned

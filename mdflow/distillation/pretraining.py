@@ -14,7 +14,7 @@ from mdflow.distillation import session
 from mdflow.distillation.binning import binning_for
 from mdflow.distillation.checks import long_with_one_decoder
 from mdflow.distillation.plan_text import lost_head
-from mdflow.evaluation.by_reference import ByReference
+from mdflow.distillation.validation.by_reference import ByReference
 from mdflow.evaluation.validation import affordable_pixels
 from mdflow.migrations.configs import migrated
 from mdflow.networks.network import FlowNetwork

@@ -15,10 +15,10 @@ import numpy as np
 from mdflow.config import DistillConfig
 from mdflow.data.batches import Batch, loaded
 from mdflow.data.sample import Sample
-from mdflow.distillation.labels.cache import LabelCache
-from mdflow.distillation.labels.samples import LabelSamples
 from mdflow.distillation.turn import Turn
 from mdflow.errors import InputError
+from mdflow.labels.cache import LabelCache
+from mdflow.labels.samples import LabelSamples
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import size_of

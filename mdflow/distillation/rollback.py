@@ -4,7 +4,7 @@ import copy
 from collections.abc import Callable
 
 from mdflow.distillation.turn import Turn
-from mdflow.evaluation.reference import GAIN, LOSS, ratio_of
+from mdflow.evaluation.ratios import GAIN, LOSS, ratio_of
 from mdflow.evaluation.validation import digest_of
 from mdflow.networks.mixing import mixed_weights
 from mdflow.networks.network import FlowNetwork

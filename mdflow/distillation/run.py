@@ -15,23 +15,24 @@ from mdflow.data.batches import Batch
 from mdflow.data.large_frames import binned
 from mdflow.data.sample import Sample
 from mdflow.distillation.decide import decide, further_binning, with_size
-from mdflow.distillation.drives.travel import Survey, Travel
 from mdflow.distillation.facts import Facts, measure
-from mdflow.distillation.labels.cache import LabelCache
-from mdflow.distillation.labels.labels import LabelledPair
-from mdflow.distillation.labels.samples import packed
-from mdflow.distillation.labels.sources import FromNetwork, RefinedFlow, Source, from_files
-from mdflow.distillation.labels.stages import stages_of
 from mdflow.distillation.recipe import OTHER
 from mdflow.distillation.renewal import Window
 from mdflow.distillation.stored_plan import store_plan
 from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import CROP, Turn
+from mdflow.distillation.validation.by_reference import ByReference
+from mdflow.distillation.validation.reference import is_clearly_worse
 from mdflow.errors import InputError
-from mdflow.evaluation.by_reference import ByReference
 from mdflow.evaluation.examine import Examination
-from mdflow.evaluation.reference import GAIN, REFERENCE, is_clearly_worse, ratio_of
+from mdflow.evaluation.ratios import GAIN, REFERENCE, ratio_of
 from mdflow.evaluation.validation import digest_of, examiner_of
+from mdflow.labels.cache import LabelCache
+from mdflow.labels.drives.travel import Survey, Travel
+from mdflow.labels.labels import LabelledPair
+from mdflow.labels.samples import packed
+from mdflow.labels.sources import FromNetwork, RefinedFlow, Source, from_files
+from mdflow.labels.stages import stages_of
 from mdflow.networks.modes import frozen_update
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.one_decoder import one_decoder

@@ -16,13 +16,14 @@ from mdflow.distillation.plan_text import binning_line
 from mdflow.distillation.recipe import is_new, owner_of_start
 from mdflow.distillation.training_data import Material, affordable, set_up
 from mdflow.distillation.turn import Turn
-from mdflow.evaluation.by_reference import ByReference
-from mdflow.evaluation.classical import ByClassicalReference
+from mdflow.distillation.validation.by_reference import ByReference
+from mdflow.distillation.validation.classical import ByClassicalReference
+from mdflow.distillation.validation.figures import figures_of, seconds_to_conclude
 from mdflow.evaluation.validation import examiner_of, is_well_trained
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.scale import LARGE
 from mdflow.reports.gains import Supervision
-from mdflow.reports.last_table import Learned, figures_of, legend_of, outcome_of, seconds_to_conclude, table_of
+from mdflow.reports.last_table import Learned, legend_of, outcome_of, table_of
 from mdflow.reports.sections import SHOWN_PAIRS
 from mdflow.reports.training import label_free_figures, write_report
 from mdflow.system import local_ranks

@@ -13,14 +13,14 @@ from mdflow.data.frame_sizes import FrameSizes
 from mdflow.data.sample import Dataset
 from mdflow.data.split import Binning, Division, ForTraining, divide, read_division, sources_of
 from mdflow.distillation.binning import Chooser
-from mdflow.distillation.labels.cache import HEAD_BYTES, PIXEL_BYTES, room_at
-from mdflow.distillation.labels.labels import Stage
-from mdflow.distillation.labels.order import PairOrder
 from mdflow.distillation.renewal import AHEAD
 from mdflow.distillation.turn import Turn
+from mdflow.distillation.validation.by_reference import ByReference
+from mdflow.distillation.validation.classical import ByClassicalReference
 from mdflow.errors import InputError
-from mdflow.evaluation.by_reference import ByReference
-from mdflow.evaluation.classical import ByClassicalReference
+from mdflow.labels.cache import HEAD_BYTES, PIXEL_BYTES, room_at
+from mdflow.labels.labels import Stage
+from mdflow.labels.order import PairOrder
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import on_binned_video, size_of
 from mdflow.system import ranks

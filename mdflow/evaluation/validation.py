@@ -15,7 +15,7 @@ from mdflow.data.batches import Covering
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset, spread
 from mdflow.evaluation.examine import PANEL_ROWS, Examination, Examiner
-from mdflow.evaluation.reference import mean_distance
+from mdflow.evaluation.ratios import mean_distance
 from mdflow.inference.at_speed import AtSpeed
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create

@@ -4,16 +4,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from mdflow.stored.shipped import PRESET_LADDERFLOW, PRESET_NETWORK
+
 if TYPE_CHECKING:
     from mdflow.networks.network import FlowNetwork
 
 SHRUNK_TO = {"half": "1/2", "small": "2/5", "quarter": "1/4", "eighth": "1/8"}
-WEIGHTS = Path(__file__).with_name("weights")
-PRESET_NETWORK = WEIGHTS / "fastflownet.safetensors"  # the default: a FastFlowNet and its head
-PRESET_STAGES = WEIGHTS / "stages.safetensors"  # what only the core runs: the fusion, and the confidence
-# The refiners were trained behind it, and lose accuracy behind LadderFlows that learned from mixed video. It must not
-# change, since stored refiners take their backward flow from it.
-PRESET_LADDERFLOW = WEIGHTS / "0.1" / "ladderflow.safetensors"
 
 
 def is_core_file(checkpoint: Path | str | None) -> bool:
@@ -54,8 +50,7 @@ class Setup:
 
     def load(self) -> FlowNetwork:
         """The network with its weights."""
-        # The one import of `teachers` from a room below it: a preset must be able to open its weights.
-        from teachers import load
+        from teachers import load  # here, since it imports PyTorch
 
         if self.own_network:
             return load(self.network, PRESET_NETWORK, **dict(self.options))

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from mdflow.evaluation.reference import GAIN, LOSS, ratio_of
+from mdflow.evaluation.ratios import GAIN, LOSS, ratio_of
 from mdflow.evaluation.validation import Figures
 from mdflow.inference.presets import DEFAULT
 from mdflow.reports.last_table import DECIDING, DIS, SPEED, TO_PRESET, has_presets

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from mdflow.evaluation.reference import REFERENCE
+from mdflow.evaluation.ratios import REFERENCE
 from mdflow.evaluation.validation import Figures
 from mdflow.inference.presets import PRESETS
 from mdflow.reports import page, sections

@@ -14,7 +14,6 @@ from mdflow.evaluation.validation import Figures
 from mdflow.inference.core.preset import shipped
 from mdflow.inference.outputs.visualize import SMALLEST_CAPTION, flow_to_colour, panel, typical_speed
 from mdflow.inference.presets import DEFAULT
-from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.networks.network import FlowNetwork
 from mdflow.reports import page, sections
 from mdflow.reports.conclusion import ROAD_MISSED, Ending, conclusion, start_and_result
@@ -27,6 +26,7 @@ from mdflow.reports.last_table import (
     legend_of,
     true_errors,
 )
+from mdflow.stored.shipped import PRESET_NETWORK
 from mdflow.training.runs.history import read_metrics
 
 MOVING_MEANING = "The reference blurs small moving things, so only large differences on them count."

@@ -17,7 +17,7 @@ from mdflow.data.augment.copy_paste import outlines_of
 from mdflow.data.augment.hard_views import HardViews
 from mdflow.data.augment.head_crops import Example, crop_of
 from mdflow.data.sample import PairList, Sample
-from mdflow.distillation.labels.samples import shrunk_part
+from mdflow.labels.samples import shrunk_part
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import HEAD, Head
 from mdflow.networks.network import FlowNetwork

@@ -9,8 +9,8 @@ from typing import Any
 
 from mdflow.config import FROM_TEACHER, SHIPPED, UNTRAINED, DistillConfig, PretrainConfig, RunConfig
 from mdflow.data.sample import Dataset
-from mdflow.distillation.labels.cache import MOST_BYTES, room_at
 from mdflow.errors import InputError
+from mdflow.labels.cache import MOST_BYTES, room_at
 from mdflow.migrations.runs import CORRECTED, read_record
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.own import check_crop

@@ -24,13 +24,13 @@ from mdflow.inference.core.preset import CONFIDENCE, stage_weights
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import Step, Vote
 from mdflow.inference.refiner.stored import Weights
-from mdflow.inference.setup import PRESET_NETWORK, PRESET_STAGES
 from mdflow.inference.stages import FUSION, LAST
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import HEAD, STEPS, TREND_CELL, TREND_CELLS, Head
 from mdflow.networks.last_step import WIDTHS, LastStep, Layer
 from mdflow.networks.mixing import mixed_weights
+from mdflow.stored.shipped import PRESET_NETWORK, PRESET_STAGES
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
 from mdflow.training.devices import to_device

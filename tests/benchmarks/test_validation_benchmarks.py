@@ -8,7 +8,7 @@ from noisy import panning, written
 
 import mdflow
 from benchmarks import validation
-from mdflow.evaluation.by_reference import ByReference
+from mdflow.distillation.validation.by_reference import ByReference
 from mdflow.networks.checkpoint import save_network
 from teachers import load
 

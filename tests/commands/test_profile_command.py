@@ -10,9 +10,9 @@ from mdflow.commands import main, profile
 from mdflow.deployment import stage_times
 from mdflow.inference.core.plan import Kind, PackedStep
 from mdflow.inference.refiner.plans import Pyramid
-from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.inference.stages import STAGES
 from mdflow.kernels.core_library import has_core
+from mdflow.stored.shipped import PRESET_NETWORK
 from mdflow.system import processor
 
 EXPORTED = Path(__file__).parents[2] / "core" / "tests" / "recorded" / "fastflownet.mdflow"

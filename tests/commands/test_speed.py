@@ -9,8 +9,8 @@ from mdflow.data.io import read_flow, read_image, write_image
 from mdflow.inference.outputs.writing import how_long
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import PRESETS
-from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.kernels.core_library import has_core
+from mdflow.stored.shipped import PRESET_NETWORK
 from teachers import WEIGHTS, load
 
 

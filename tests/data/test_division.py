@@ -9,8 +9,8 @@ from mdflow.data.mixture import Mixture
 from mdflow.data.sample import Sample
 from mdflow.data.split import ForTraining, divide, read_division
 from mdflow.data.tolerant import Tolerant
-from mdflow.distillation.labels.order import PairOrder
 from mdflow.errors import InputError
+from mdflow.labels.order import PairOrder
 
 SIZE = 48, 64
 

@@ -22,10 +22,10 @@ from mdflow.inference.core.plan import packed
 from mdflow.inference.matching import shipped_network
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.presets import PRESETS
-from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.migrations.adapted import RESULT, speed_file
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
+from mdflow.stored.shipped import PRESET_NETWORK
 from teachers import load
 
 RECORDED = Path(__file__).parents[2] / "core" / "tests" / "recorded"  # frames on which roundings decide little

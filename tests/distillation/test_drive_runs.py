@@ -14,10 +14,10 @@ from mdflow import open_dataset
 from mdflow.commands import main
 from mdflow.data.decoding.video import Video
 from mdflow.distillation import method
-from mdflow.distillation.labels import stages
-from mdflow.distillation.labels.labels import FORWARD, Origin
-from mdflow.distillation.labels.sources import RefinedFlow
 from mdflow.distillation.run import Run
+from mdflow.labels import stages
+from mdflow.labels.labels import FORWARD, Origin
+from mdflow.labels.sources import RefinedFlow
 from teachers import load
 
 DRIVE = Path(__file__).parents[2] / "data" / "drive.mp4"
@@ -58,7 +58,7 @@ def test_a_drive_is_completed_from_the_frame_before_and_the_ground_also_when_res
     travel, added = run("--teacher ladderflow --steps 2")["facts"]["travel"], {Origin.FRAME_BEFORE, Origin.GROUND}
     assert learned >= added and Origin.GROUND in validated
     learned, validated = set(), set()
-    monkeypatch.setattr("mdflow.distillation.drives.travel.Survey.travel", lambda _: None)
+    monkeypatch.setattr("mdflow.labels.drives.travel.Survey.travel", lambda _: None)
     assert run("--teacher ladderflow --steps 4 --resume")["facts"]["travel"] == travel
     assert learned >= added and Origin.GROUND in validated
 
@@ -75,7 +75,7 @@ def test_labels_and_validation_keep_the_road_of_a_drive_that_is_not_taken_for_on
     monkeypatch.setattr(stages, "masked", masked)
     monkeypatch.setattr(method, "validate", lambda run, *_: validated.extend(run.validation.references))
     if not is_recognised:
-        monkeypatch.setattr("mdflow.distillation.drives.travel.Survey.travel", lambda _: None)
+        monkeypatch.setattr("mdflow.labels.drives.travel.Survey.travel", lambda _: None)
     run("--teacher ladderflow --steps 2 --set teacher_turn.camera=turns")
     truth = open_dataset(DRIVE.with_name("drive_test"))[0].flow12[LANE].mean()
     matched, completed = np.mean(learned, 0)[(slice(None), *LANE)].mean((1, 2))

@@ -11,10 +11,10 @@ from noisy import panning, written
 import mdflow
 from mdflow import Predictor
 from mdflow.commands import main
-from mdflow.distillation.labels.default_flow import WithDefault
 from mdflow.distillation.run import Run
-from mdflow.evaluation.by_reference import ByReference
+from mdflow.distillation.validation.by_reference import ByReference
 from mdflow.kernels.core_library import has_core, open_context
+from mdflow.labels.default_flow import WithDefault
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.sizes import in_preset
 from mdflow.ops.arrays import length

@@ -11,8 +11,8 @@ from noisy import panning, written
 from mdflow.commands import main
 from mdflow.data.augment import affine, colour
 from mdflow.distillation import method
-from mdflow.distillation.labels import stages
-from mdflow.distillation.labels.labels import LabelledPair
+from mdflow.labels import stages
+from mdflow.labels.labels import LabelledPair
 from mdflow.training.runs.history import read_metrics
 from teachers import load
 

@@ -13,13 +13,13 @@ from toy import Pairs, Translation
 from mdflow import write_flow
 from mdflow.config import DistillConfig
 from mdflow.data.split import Division, ForTraining
-from mdflow.distillation.labels.cache import LabelCache
-from mdflow.distillation.labels.labels import LabelledPair
-from mdflow.distillation.labels.mask import masked
-from mdflow.distillation.labels.order import PairOrder
-from mdflow.distillation.labels.sources import FromNetwork, RefinedFlow, from_files
 from mdflow.distillation.loss import label_terms
 from mdflow.distillation.renewal import Window
+from mdflow.labels.cache import LabelCache
+from mdflow.labels.labels import LabelledPair
+from mdflow.labels.mask import masked
+from mdflow.labels.order import PairOrder
+from mdflow.labels.sources import FromNetwork, RefinedFlow, from_files
 from mdflow.training.devices import to_device
 
 CONFIG = DistillConfig(offline=True, batch_size=1, data={"frame": (64, 64), "workers": 0}, augment={"crop": (32, 32)})

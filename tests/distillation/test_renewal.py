@@ -13,7 +13,7 @@ from mdflow.config import DistillConfig
 from mdflow.data.augment.plain_crops import enlarged_crop, plain_crop
 from mdflow.data.sample import Sample
 from mdflow.distillation import renewal
-from mdflow.distillation.labels.cache import LabelCache
+from mdflow.labels.cache import LabelCache
 from mdflow.networks import create
 
 TURN = plan_of(DistillConfig(), [])[0].model_copy(update={"plain": 1})

@@ -13,7 +13,7 @@ import mdflow
 from mdflow.commands import main
 from mdflow.data.batches import scaled
 from mdflow.data.split import LARGEST, bounded
-from mdflow.distillation.labels.cache import LabelCache
+from mdflow.labels.cache import LabelCache
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.history import read_metrics
 from teachers import load

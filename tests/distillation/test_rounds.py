@@ -10,7 +10,7 @@ from toy import Translation
 from mdflow.config import DistillConfig
 from mdflow.distillation.method import follow
 from mdflow.distillation.run import Run
-from mdflow.evaluation.by_reference import finite
+from mdflow.distillation.validation.by_reference import finite
 from mdflow.training.runs.folder import Onlooker
 
 TEACHER, STUDENT = "teacher", "student"

@@ -14,9 +14,9 @@ from mdflow.commands import main
 from mdflow.config import DistillConfig
 from mdflow.data.sample import Sample
 from mdflow.data.split import Division
-from mdflow.distillation.labels.cache import LabelCache
 from mdflow.distillation.renewal import Window
 from mdflow.distillation.training_data import Material
+from mdflow.labels.cache import LabelCache
 from mdflow.training import loop
 from mdflow.training.head import example_of
 from teachers import load

@@ -17,10 +17,10 @@ from toy import Translation
 from mdflow.config import AugmentConfig, DistillConfig
 from mdflow.data.augment.copy_paste import outlines_of
 from mdflow.data.sample import Sample
-from mdflow.distillation.labels.cache import LabelCache
-from mdflow.distillation.labels.samples import packed, unpacked
+from mdflow.distillation.validation.classical import ByClassicalReference
 from mdflow.errors import InputError
-from mdflow.evaluation.classical import ByClassicalReference
+from mdflow.labels.cache import LabelCache
+from mdflow.labels.samples import packed, unpacked
 from mdflow.networks import create
 from mdflow.networks.checkpoint import read_network
 from mdflow.system.settings import build

@@ -2,7 +2,8 @@ import numpy as np
 import pytest
 from toy import Pairs
 
-from mdflow.evaluation.reference import is_clearly_worse, mean_distance
+from mdflow.distillation.validation.reference import is_clearly_worse
+from mdflow.evaluation.ratios import mean_distance
 
 PAIR = Pairs()[0]
 

@@ -11,8 +11,8 @@ from toy import Pairs, Translation
 from mdflow import Predictor
 from mdflow.data.sample import Sample
 from mdflow.distillation.pretraining import best_size
-from mdflow.evaluation.by_reference import ByReference, Measured
-from mdflow.evaluation.reference import VIEWS, flow_in_view, inside_frame, reliable, with_median
+from mdflow.distillation.validation.by_reference import ByReference, Measured
+from mdflow.distillation.validation.reference import VIEWS, flow_in_view, inside_frame, reliable, with_median
 from mdflow.evaluation.validation import digest_of
 from mdflow.inference.at_speed import AtSpeed
 from mdflow.networks import create
@@ -128,7 +128,7 @@ class Painted(Translation):
 
 def voted_by(monkeypatch, third):
     """A validation on a pair that moves right by 2 pixels, whose pseudo-labels are the flow `third`."""
-    monkeypatch.setattr("mdflow.evaluation.by_reference.RefinedFlow", lambda *_, **__: lambda *_: third)
+    monkeypatch.setattr("mdflow.distillation.validation.by_reference.RefinedFlow", lambda *_, **__: lambda *_: third)
     return ByReference([Pairs(size=96)[0]])
 
 
@@ -152,7 +152,9 @@ def test_reliable_pixels_are_valid_and_visible_and_have_no_outlier():
 def test_a_turn_that_loses_a_small_moving_thing_is_behind_one_that_errs_more_on_the_floor(monkeypatch):
     still, truth = np.zeros((2, 96, 96, 2), np.float32)
     truth[40:50, 40:50, 0] = 2
-    monkeypatch.setattr("mdflow.evaluation.reference.with_median", lambda pair, _: replace(pair, flow12=truth))
+    monkeypatch.setattr(
+        "mdflow.distillation.validation.reference.with_median", lambda pair, _: replace(pair, flow12=truth)
+    )
     validation = ByReference([Sample("", *panning(2, step=0, noise=2, size=(96, 96)))])
     blind, shifted = Painted(still), Painted(truth + 0.05)
     assert validation.error(blind) < validation.error(shifted) and validation.ratio(blind, shifted) > 1

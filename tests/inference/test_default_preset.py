@@ -10,11 +10,11 @@ import torch
 import mdflow
 from mdflow import DenseFlow, Predictor, open_dataset
 from mdflow.inference.core.preset import shipped, shipped_stage_weights
-from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.inference.stages import LAST
 from mdflow.kernels.core_library import has_core
 from mdflow.networks.last_step import FINER, LEAST_SHARE
 from mdflow.ops.geometry import enlarge
+from mdflow.stored.shipped import PRESET_NETWORK
 from scripts.make_weights.refiner.last_step import after_last_step, evidence_of
 from scripts.make_weights.refiner.preset import PresetRun
 from teachers import WEIGHTS

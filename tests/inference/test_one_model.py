@@ -12,9 +12,9 @@ from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.presets import PRESETS
 from mdflow.inference.resolve import resolve
-from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.kernels.core_library import has_core, open_context
 from mdflow.networks.checkpoint import save_network
+from mdflow.stored.shipped import PRESET_NETWORK
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")

@@ -10,11 +10,11 @@ from mdflow import Predictor
 from mdflow.commands import predict
 from mdflow.inference.matching import shipped_network
 from mdflow.inference.refiner.plans import PLANS, weights_of
-from mdflow.inference.setup import PRESET_LADDERFLOW
 from mdflow.kernels.core_library import has_core
 from mdflow.kernels.native import without_kernels
 from mdflow.networks.checkpoint import save_network
 from mdflow.ops.padding import FITS
+from mdflow.stored.shipped import PRESET_LADDERFLOW
 from scripts.make_weights.refiner.files import with_plan
 from teachers import load
 

@@ -7,8 +7,8 @@ import pytest
 from safetensors.numpy import load_file
 
 from mdflow import Predictor, open_dataset
-from mdflow.inference.setup import PRESET_NETWORK, PRESET_STAGES
 from mdflow.kernels.core_library import has_core
+from mdflow.stored.shipped import PRESET_NETWORK, PRESET_STAGES
 from scripts.make_weights import train_stages
 from teachers import load
 

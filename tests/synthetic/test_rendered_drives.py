@@ -4,11 +4,11 @@ import numpy as np
 import pytest
 
 from mdflow.data.datasets.synthetic import Synthetic
+from mdflow.data.texture_bank import make_textures
 from mdflow.ops.arrays import length, pixel_grid, sampled, stays_inside
 from mdflow.synthetic.drives.chance import Chance, with_alpha
 from mdflow.synthetic.drives.dashcam import Drive
 from mdflow.synthetic.drives.rendering import Canvas, Card, Part, Renderer, Strip, World
-from mdflow.synthetic.textures import make_textures
 
 SIZE, HEIGHT, FOCAL, HORIZON = (180, 320), 1.5, 250, 80
 BANK = make_textures(4, 0)

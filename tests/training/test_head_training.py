@@ -13,9 +13,9 @@ from torch.utils.data import default_collate
 from mdflow.config import AugmentConfig, DistillConfig, OptimiserConfig
 from mdflow.data.augment.head_crops import CROP, crop_of
 from mdflow.data.sample import Sample
-from mdflow.distillation.labels.cache import LabelCache
-from mdflow.distillation.labels.samples import LabelSamples
 from mdflow.distillation.loss import label_terms
+from mdflow.labels.cache import LabelCache
+from mdflow.labels.samples import LabelSamples
 from mdflow.ops.geometry import enlarge, inside_frame, warp
 from mdflow.training.devices import to_device
 from mdflow.training.head import camera_example, head_loss, learning_head

@@ -7,14 +7,16 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.sample import Sample
+from mdflow.data.texture_bank import make_textures
 from mdflow.errors import InputError
+from mdflow.ops.arrays import length, sampled, stays_inside
 from mdflow.synthetic.drives.dashcam import Drive
 from mdflow.synthetic.hardness import BLANK, blank_ground, hard_textures, stands_still, with_shadows
 from mdflow.synthetic.recording import compress, expose, open_shutter
 from mdflow.synthetic.regular import regular_surfaces
 from mdflow.synthetic.scene import Layer, View, flow_to, view, visible_in
 from mdflow.synthetic.scenery import Textures, camera_scene, layered_scene
-from mdflow.synthetic.textures import make_textures, to_uint8
+from mdflow.synthetic.textures import to_uint8
 
 
 @dataclass
@@ -106,7 +108,7 @@ class Synthetic:
         sequence, time = divmod(index, self.frames - 1)
         name = f"{self.seed}/{sequence:06d}/{time:04d}"
         if (rng := np.random.default_rng([self.seed, sequence, 8])).random() < self.drives:
-            return Drive(rng, self.bank, self.size, self.frames).sample(name, time)
+            return sample_drive(Drive(rng, self.bank, self.size, self.frames), name, time)
         layers = self.layers(sequence)
         view1, view2 = view(layers, time, *self.size), view(layers, time + 1, *self.size)
         flow12, flow21 = flow_to(layers, view1, time + 1), flow_to(layers, view2, time)
@@ -140,3 +142,13 @@ class Synthetic:
             image = expose(image, shared, own)
         frame = to_uint8(image)
         return compress(frame, int(quality)) if filmed and quality < 95 else frame
+
+
+def sample_drive(drive: Drive, name: str, first: int) -> Sample:
+    """A drive's pair that begins at a frame, with both flows. A pixel is visible if the other flow leads back to it."""
+    one, two = drive.shot(first, first + 1), drive.shot(first + 1, first)
+    visible1, visible2 = (
+        stays_inside(forth.flow) & (length(forth.flow + sampled(back.flow, forth.flow)) < 0.5)
+        for forth, back in ((one, two), (two, one))
+    )
+    return Sample(name, one.image, two.image, one.flow, one.known, visible1, two.flow, two.known, visible2)

@@ -14,13 +14,13 @@ from mdflow.inference.core.plan import ONE_MODEL, WITH_PLANES, Kind, PackedStep,
 from mdflow.inference.presets import PRESETS, SHRINK
 from mdflow.inference.refiner import plans
 from mdflow.inference.refiner.stored import Refiner, Weights
-from mdflow.inference.setup import PRESET_LADDERFLOW, PRESET_NETWORK, PRESET_STAGES
 from mdflow.inference.stages import FUSION, LAST, STAGES, SWEEPS, Stage
 from mdflow.kernels.core_library import in_a_row
 from mdflow.kernels.ladderflow import convolution_weights
 from mdflow.networks.checkpoint import load_network
 from mdflow.networks.head import HEAD
 from mdflow.stored.fastflownet import network_weights
+from mdflow.stored.shipped import PRESET_LADDERFLOW, PRESET_NETWORK, PRESET_STAGES
 
 CONFIDENCE = "confidence"  # in PRESET_STAGES, the layer that the last step has beside its own last one
 OVER_RELAXATION = 1.85  # of a sweep that has not learned its own

@@ -12,10 +12,11 @@ from safetensors.numpy import load
 
 from mdflow.inference.core.fastflownet import Options, fastflownet_steps, marks_of
 from mdflow.inference.core.plan import Kind, PackedStep, Plan, packed, unpacked, wholes
-from mdflow.inference.setup import PRESET_NETWORK, Setup
+from mdflow.inference.setup import Setup
 from mdflow.kernels.building import PRESETS
 from mdflow.migrations.weights import UNNAMED, all_options
 from mdflow.stored.fastflownet import HEAD, STEPS, State, network_weights, part_of, step_weights
+from mdflow.stored.shipped import PRESET_NETWORK
 from mdflow.stored.weights import checksum, head_in, metadata_of
 
 TELLING = 64  # so many of a step's last weights tell it from the other steps

@@ -6,8 +6,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from mdflow.data.sample import Sample
-from mdflow.ops.arrays import length, pixel_grid, sampled, stays_inside
+from mdflow.ops.arrays import pixel_grid
 from mdflow.synthetic.drives import surfaces
 from mdflow.synthetic.drives.chance import Chance
 from mdflow.synthetic.drives.rendering import Canvas, Part, Renderer, View, looked_up
@@ -146,15 +145,6 @@ class Drive:
         parts[wiped] = Part.SCENERY
         flow[screen.fixed], parts[screen.fixed] = 0, Part.FIXED
         return Shot(self.images[start], parts, flow, (known & ~wiped) | screen.fixed)
-
-    def sample(self, name: str, first: int) -> Sample:
-        """The pair that begins at a frame, with both flows. A pixel is visible if the other flow leads back to it."""
-        one, two = self.shot(first, first + 1), self.shot(first + 1, first)
-        visible1, visible2 = (
-            stays_inside(forth.flow) & (length(forth.flow + sampled(back.flow, forth.flow)) < 0.5)
-            for forth, back in ((one, two), (two, one))
-        )
-        return Sample(name, one.image, two.image, one.flow, one.known, visible1, two.flow, two.known, visible2)
 
 
 def mirrored_in_road(view: View, canvas: Canvas, share: float) -> np.ndarray:

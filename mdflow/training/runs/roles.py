@@ -4,7 +4,7 @@ import re
 from collections.abc import Mapping
 from pathlib import Path
 
-from mdflow.evaluation.reference import REFERENCE
+from mdflow.evaluation.ratios import REFERENCE
 from mdflow.training.runs.history import KEPT_SHARE, TRUE_ERROR, read_metrics
 
 VALIDATION = "validation"

@@ -12,11 +12,11 @@ from mdflow.inference.presets import PRESETS, SHRINK, shrink_for
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import Backward, CameraStep, LastStep, Meet, Pyramid, Step
 from mdflow.inference.refiner.stored import Weights
-from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.inference.stages import LAST, STAGES
 from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import HEAD, on_cells, trend_of
 from mdflow.networks.sizes import at_size
+from mdflow.stored.shipped import PRESET_NETWORK
 from scripts.make_weights.refiner.last_step import after_last_step
 from scripts.make_weights.refiner.lighting import evenly_lit
 from scripts.make_weights.refiner.pipeline import Review, count_halvings, halved, pyramid_flow

@@ -11,10 +11,10 @@ from torch import Tensor
 
 from mdflow.data.batches import Batch
 from mdflow.data.sample import Sample
+from mdflow.data.texture_bank import make_textures
 from mdflow.synthetic.drives.chance import Chance
 from mdflow.synthetic.drives.dashcam import Drive
 from mdflow.synthetic.drives.rendering import Part
-from mdflow.synthetic.textures import make_textures
 from mdflow.training.devices import to_device
 from scripts.make_weights.students import Stage
 

@@ -14,8 +14,8 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from mdflow.data.io import read_image
+from mdflow.data.texture_bank import image_files
 from mdflow.ops.arrays import pixel_grid
-from mdflow.synthetic.textures import image_files
 from mdflow.training.muon import Orthogonal
 from scripts.make_weights.students import Stage
 from scripts.make_weights.students.descent import Losses, descend, distance

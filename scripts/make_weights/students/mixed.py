@@ -14,10 +14,10 @@ from mdflow.data.augment.plain_crops import plain_crop
 from mdflow.data.batches import Batch, covering
 from mdflow.data.decoding.video import Video
 from mdflow.data.sample import PairList, Sample
-from mdflow.distillation.labels.labels import LabelledPair
-from mdflow.distillation.labels.mask import masked
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
+from mdflow.labels.labels import LabelledPair
+from mdflow.labels.mask import masked
 from mdflow.training.devices import to_device
 from scripts.make_weights.students import Stage
 from scripts.make_weights.students.pairs import batches

@@ -13,7 +13,7 @@ from mdflow.data.augment.hard_views import HardViews, at_rest
 from mdflow.data.batches import Batch, either_way
 from mdflow.data.io import read_image
 from mdflow.data.sample import PairList, Sample
-from mdflow.synthetic.textures import image_files
+from mdflow.data.texture_bank import image_files
 from mdflow.training.devices import to_device
 from scripts.make_weights.featureless import WithFeatureless
 from scripts.make_weights.students import Stage

@@ -16,7 +16,7 @@ from mdflow.data.augment.hard_views import HardViews
 from mdflow.data.augment.plain_crops import enlarged_crop, plain_crop
 from mdflow.data.batches import cut, label_planes, planes
 from mdflow.data.sample import Sample
-from mdflow.distillation.labels.samples import LabelSamples
+from mdflow.labels.samples import LabelSamples
 from mdflow.ops.arrays import pixel_grid
 from mdflow.training.augment import draw_geometry
 from scripts.make_weights.refiner.lessons import with_bends

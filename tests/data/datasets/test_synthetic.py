@@ -13,12 +13,12 @@ import torch
 from mdflow.data.datasets import synthetic
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.io import write_image
+from mdflow.data.texture_bank import make_textures
 from mdflow.errors import InputError
 from mdflow.ops.geometry import warp
 from mdflow.synthetic.hardness import plain_texture, tiled_texture, with_shadows
 from mdflow.synthetic.scene import flow_to, view
 from mdflow.synthetic.scenery import camera_scene, layered_scene
-from mdflow.synthetic.textures import make_textures
 
 SIZE = (64, 80)
 

@@ -11,10 +11,10 @@ from mdflow.errors import InputError
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.refiner.cells import Grid, grid_of
 from mdflow.inference.refiner.plans import PLANS
-from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.kernels.core_library import has_core
 from mdflow.kernels.native import without_kernels
 from mdflow.ops.padding import FITS
+from mdflow.stored.shipped import PRESET_NETWORK
 from scripts.make_weights.refiner.pipeline import camera_motion, reviewed
 from teachers import load
 

@@ -24,11 +24,11 @@ from mdflow.inference.refiner.plans import (
     weights_of,
 )
 from mdflow.inference.refiner.stored import PLAN, parsed
-from mdflow.inference.setup import PRESET_LADDERFLOW
 from mdflow.kernels.core_library import has_core, open_context
 from mdflow.kernels.variational import CLUES, VERDICTS
 from mdflow.migrations.refiners import unstored_plan
 from mdflow.networks.checkpoint import load_network, save_network
+from mdflow.stored.shipped import PRESET_LADDERFLOW
 from scripts.make_weights.pack_presets import RECORDED
 from scripts.make_weights.refiner.files import with_plan
 from scripts.make_weights.refiner.kernels import FEATURES, SECOND

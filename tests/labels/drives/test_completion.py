@@ -11,14 +11,14 @@ import torch
 import mdflow
 from mdflow.config import DistillConfig
 from mdflow.data.sample import CompletedSample, Sample, spread
-from mdflow.distillation.drives.faster_ground import with_faster_ground
-from mdflow.distillation.drives.frame_before import hidden_flow
-from mdflow.distillation.drives.road_network import RoadNetwork
-from mdflow.distillation.drives.travel import Survey
-from mdflow.distillation.labels.labels import BACKWARD, FORWARD, LabelledPair, Origin
-from mdflow.distillation.labels.sources import both_ways
-from mdflow.distillation.labels.stages import stages_of, through
 from mdflow.inference.matching import behind_ladderflow
+from mdflow.labels.drives.faster_ground import with_faster_ground
+from mdflow.labels.drives.frame_before import hidden_flow
+from mdflow.labels.drives.road_network import RoadNetwork
+from mdflow.labels.drives.travel import Survey
+from mdflow.labels.labels import BACKWARD, FORWARD, LabelledPair, Origin
+from mdflow.labels.sources import both_ways
+from mdflow.labels.stages import stages_of, through
 from mdflow.ops.arrays import length, pixel_grid, sampled, stays_inside
 
 DATA = Path(__file__).parents[3] / "data"

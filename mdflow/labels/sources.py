@@ -11,11 +11,11 @@ from mdflow.data.flow_files import FlowFiles
 from mdflow.data.large_frames import WIDE_WINDOW, WINDOW, binned, windowed
 from mdflow.data.sample import PairList, Sample
 from mdflow.data.split import ForTraining, bounded
-from mdflow.distillation.labels.labels import BothWays, LabelledPair
-from mdflow.distillation.labels.scale import FITS, labelling_shrink
 from mdflow.inference.matching import behind_ladderflow, by_matching
 from mdflow.inference.predictor import Predictor
 from mdflow.kernels.core_library import has_core
+from mdflow.labels.labels import BothWays, LabelledPair
+from mdflow.labels.scale import FITS, labelling_shrink
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import for_shrunk_frames
 

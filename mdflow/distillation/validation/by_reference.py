@@ -20,17 +20,18 @@ import numpy as np
 
 from mdflow.data.large_frames import WHOLE
 from mdflow.data.sample import Sample
-from mdflow.distillation.labels.default_flow import WithDefault
-from mdflow.distillation.labels.labels import FORWARD, LabelledPair, Labels, Stage
-from mdflow.distillation.labels.scale import FITS, labelling_shrink
-from mdflow.distillation.labels.sources import RefinedFlow, both_ways
-from mdflow.distillation.labels.stages import through
-from mdflow.evaluation import reference
-from mdflow.evaluation.reference import FlowOf, finite, geometric_mean, is_clearly_worse, mean_distance, ratio_of
+from mdflow.distillation.validation import reference
+from mdflow.distillation.validation.reference import FlowOf, is_clearly_worse
+from mdflow.evaluation.ratios import finite, geometric_mean, mean_distance, ratio_of
 from mdflow.evaluation.validation import digest_of, predictor_of
 from mdflow.inference.at_speed import AtSpeed
 from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.predictor import Predictor
+from mdflow.labels.default_flow import WithDefault
+from mdflow.labels.labels import FORWARD, LabelledPair, Labels, Stage
+from mdflow.labels.scale import FITS, labelling_shrink
+from mdflow.labels.sources import RefinedFlow, both_ways
+from mdflow.labels.stages import through
 from mdflow.networks import create
 from mdflow.networks.dis import DISFlow
 from mdflow.networks.network import FlowNetwork

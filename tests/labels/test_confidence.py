@@ -3,7 +3,7 @@ import torch
 from pictures import constant_flow, shifted_pair
 
 from mdflow.config import ConfidenceConfig
-from mdflow.distillation.labels.confidence import image_quantile, reliable_mask
+from mdflow.labels.confidence import image_quantile, reliable_mask
 
 HEIGHT, WIDTH, SHIFT = 40, 48, 4
 WRONG = (slice(None), slice(None), slice(12, 26), slice(10, 26))  # well inside, so that wrong ends stay inside

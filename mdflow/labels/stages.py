@@ -14,14 +14,14 @@ from functools import partial
 import torch
 
 from mdflow.config import DistillConfig
-from mdflow.distillation.drives.frame_before import from_frame_before
-from mdflow.distillation.drives.ground import from_ground, with_still_bonnet
-from mdflow.distillation.drives.road_network import RoadNetwork
-from mdflow.distillation.drives.travel import Survey, with_ego_motion
-from mdflow.distillation.labels.default_flow import WithDefault
-from mdflow.distillation.labels.labels import LabelledPair, Stage
-from mdflow.distillation.labels.mask import masked
 from mdflow.kernels.core_library import has_core
+from mdflow.labels.default_flow import WithDefault
+from mdflow.labels.drives.frame_before import from_frame_before
+from mdflow.labels.drives.ground import from_ground, with_still_bonnet
+from mdflow.labels.drives.road_network import RoadNetwork
+from mdflow.labels.drives.travel import Survey, with_ego_motion
+from mdflow.labels.labels import LabelledPair, Stage
+from mdflow.labels.mask import masked
 from mdflow.networks.raft import RAFT
 
 

@@ -12,9 +12,9 @@ from mdflow.data.decoding.video import Video
 from mdflow.data.for_threads import for_thread
 from mdflow.data.split import Division, ForTraining
 from mdflow.data.tolerant import Tolerant
-from mdflow.distillation.labels.order import PairOrder
-from mdflow.distillation.labels.sources import FromNetwork, RefinedFlow
 from mdflow.inference.outputs.results import VideoFile
+from mdflow.labels.order import PairOrder
+from mdflow.labels.sources import FromNetwork, RefinedFlow
 
 
 def test_two_threads_decode_at_once_each_by_its_own_decoder(tmp_path, monkeypatch):

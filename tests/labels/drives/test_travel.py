@@ -9,11 +9,11 @@ from noisy import written
 
 import mdflow
 from mdflow.data.decoding.video import Video
-from mdflow.distillation.drives.ego_motion import Motion, fitted_motion
-from mdflow.distillation.drives.road_network import RoadNetwork, View
-from mdflow.distillation.drives.speed import matched
-from mdflow.distillation.drives.travel import Survey
-from mdflow.distillation.labels.labels import LabelledPair
+from mdflow.labels.drives.ego_motion import Motion, fitted_motion
+from mdflow.labels.drives.road_network import RoadNetwork, View
+from mdflow.labels.drives.speed import matched
+from mdflow.labels.drives.travel import Survey
+from mdflow.labels.labels import LabelledPair
 from mdflow.ops.arrays import sampled
 from mdflow.synthetic.drives import dashcam
 from mdflow.synthetic.drives.rendering import Part

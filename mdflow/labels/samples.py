@@ -14,9 +14,9 @@ from mdflow.data.augment.plain_crops import SHIFT, enlarged_crop, plain_crop
 from mdflow.data.batches import Batch, cut, scaled
 from mdflow.data.large_frames import part_of
 from mdflow.data.sample import PairList, Sample
-from mdflow.distillation.drives.faster_ground import with_faster_ground
-from mdflow.distillation.labels.cache import LabelCache
-from mdflow.distillation.labels.scale import labelling_shrink
+from mdflow.labels.cache import LabelCache
+from mdflow.labels.drives.faster_ground import with_faster_ground
+from mdflow.labels.scale import labelling_shrink
 from mdflow.ops.motion_weights import motion_weights
 
 FOR_HEAD = "head/"

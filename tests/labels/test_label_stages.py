@@ -8,9 +8,9 @@ import mdflow
 from mdflow.data.sample import Sample
 from mdflow.distillation import method
 from mdflow.distillation import run as shared
-from mdflow.distillation.labels import stages
-from mdflow.distillation.labels.cache import LabelCache
-from mdflow.distillation.labels.labels import FORWARD, LabelledPair, Origin
+from mdflow.labels import stages
+from mdflow.labels.cache import LabelCache
+from mdflow.labels.labels import FORWARD, LabelledPair, Origin
 
 
 def with_still_corner(pair):

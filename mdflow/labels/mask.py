@@ -4,9 +4,9 @@ import torch
 
 from mdflow.config import ConfidenceConfig
 from mdflow.data.batches import planes
-from mdflow.distillation.labels.confidence import reliable_mask
-from mdflow.distillation.labels.labels import LabelledPair
 from mdflow.inference.predictor import image_tensor
+from mdflow.labels.confidence import reliable_mask
+from mdflow.labels.labels import LabelledPair
 from mdflow.ops.geometry import inside_frame
 
 

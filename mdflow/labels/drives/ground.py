@@ -8,11 +8,11 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
-from mdflow.distillation.drives.ego_motion import APART, LIKELY, Motion
-from mdflow.distillation.drives.fitting import corrected
-from mdflow.distillation.drives.road_network import View, gray_cells, on_cells
-from mdflow.distillation.drives.speed import detail_of
-from mdflow.distillation.labels.labels import LabelledPair, Labels, Origin
+from mdflow.labels.drives.ego_motion import APART, LIKELY, Motion
+from mdflow.labels.drives.fitting import corrected
+from mdflow.labels.drives.road_network import View, gray_cells, on_cells
+from mdflow.labels.drives.speed import detail_of
+from mdflow.labels.labels import LabelledPair, Labels, Origin
 from mdflow.ops.arrays import length, sampled
 from mdflow.synthetic.drives.rendering import Part
 

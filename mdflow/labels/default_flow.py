@@ -8,15 +8,15 @@ flow stays wherever it is sure and the two differ, and its last step then weighs
 import cv2
 import numpy as np
 
-from mdflow.distillation.labels.labels import LabelledPair, Labels, Origin
 from mdflow.inference.core.contexts import Contexts
 from mdflow.inference.core.preset import built_in_plan, shipped
 from mdflow.inference.presets import DEFAULT
-from mdflow.inference.setup import PRESET_NETWORK
 from mdflow.kernels import core_library
+from mdflow.labels.labels import LabelledPair, Labels, Origin
 from mdflow.networks.head import HEAD
 from mdflow.ops.arrays import length
 from mdflow.ops.last_step_evidence import CELL
+from mdflow.stored.shipped import PRESET_NETWORK
 
 SURE, DIFFERENT = 0.5, 0.5  # the default's flow stays from this confidence on, where the other is so many pixels off
 APART, APART_SHARE = 1.0, 0.2  # a label was replaced if it moved by so many pixels, plus this share of its new length

@@ -8,8 +8,8 @@ from typing import NamedTuple, Self
 import numpy as np
 
 from mdflow.data.sample import CompletedSample, Sample
-from mdflow.distillation.drives.ego_motion import Motion
-from mdflow.distillation.drives.road_network import View
+from mdflow.labels.drives.ego_motion import Motion
+from mdflow.labels.drives.road_network import View
 
 BothWays = Callable[[np.ndarray, np.ndarray], tuple[np.ndarray, np.ndarray]]  # two frames' flow, and the backward one
 Direction = tuple[int, int]  # the numbers of the frames from which and to which a flow leads

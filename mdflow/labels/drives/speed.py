@@ -13,8 +13,8 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from mdflow.distillation.drives.ego_motion import Motion, Point, agreement, coordinates_of
-from mdflow.distillation.drives.road_network import View
+from mdflow.labels.drives.ego_motion import Motion, Point, agreement, coordinates_of
+from mdflow.labels.drives.road_network import View
 from mdflow.synthetic.drives.rendering import Part
 
 POINTS = 1000  # cells of the ground with the largest change, which are compared

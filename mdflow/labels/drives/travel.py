@@ -14,7 +14,7 @@ from mdflow.data.for_threads import for_thread
 from mdflow.data.frame_sizes import clips_by_name
 from mdflow.data.sample import Dataset, spread_order
 from mdflow.data.split import ForTraining
-from mdflow.distillation.drives.ego_motion import (
+from mdflow.labels.drives.ego_motion import (
     Motion,
     Point,
     agreement,
@@ -23,9 +23,9 @@ from mdflow.distillation.drives.ego_motion import (
     has_parallax,
     stands,
 )
-from mdflow.distillation.drives.road_network import RoadNetwork, View, gray_cells, is_large_enough
-from mdflow.distillation.drives.speed import Match, common_focus, matched
-from mdflow.distillation.labels.labels import BACKWARD, LabelledPair
+from mdflow.labels.drives.road_network import RoadNetwork, View, gray_cells, is_large_enough
+from mdflow.labels.drives.speed import Match, common_focus, matched
+from mdflow.labels.labels import BACKWARD, LabelledPair
 from mdflow.synthetic.drives.rendering import Part
 
 FIRST, MOST = 6, 16  # pairs that are looked at: the others only if one of the first has a road

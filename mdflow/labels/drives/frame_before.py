@@ -7,8 +7,8 @@ each pixel a projective depth, and the next camera is fitted where both neighbou
 import cv2
 import numpy as np
 
-from mdflow.distillation.drives.fitting import corrected, robust_solution
-from mdflow.distillation.labels.labels import LabelledPair, Origin
+from mdflow.labels.drives.fitting import corrected, robust_solution
+from mdflow.labels.labels import LabelledPair, Origin
 from mdflow.ops.arrays import length, pixel_grid, sampled, stays_inside
 
 SAMPLES = 4000  # pixels of a frame, about, that the cameras are fitted to

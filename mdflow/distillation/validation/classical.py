@@ -5,8 +5,8 @@ from functools import partial
 
 import numpy as np
 
-from mdflow.evaluation.by_reference import ByReference
-from mdflow.evaluation.reference import VIEWS, flow_in_view
+from mdflow.distillation.validation.by_reference import ByReference
+from mdflow.distillation.validation.reference import VIEWS, flow_in_view
 from mdflow.inference.predictor import Predictor
 from mdflow.networks import create
 from mdflow.system import ranks

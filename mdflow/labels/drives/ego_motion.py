@@ -9,8 +9,8 @@ from functools import lru_cache
 import cv2
 import numpy as np
 
-from mdflow.distillation.drives.fitting import robust_solution
-from mdflow.distillation.drives.road_network import View
+from mdflow.labels.drives.fitting import robust_solution
+from mdflow.labels.drives.road_network import View
 from mdflow.ops.arrays import length, pixel_grid
 from mdflow.synthetic.drives.rendering import Part
 

@@ -8,20 +8,17 @@ import cv2
 import numpy as np
 
 from mdflow.data.sample import Sample
-from mdflow.distillation.labels.labels import Labels
+from mdflow.labels.labels import Labels
 from mdflow.ops.arrays import length, stays_inside
 
 FlowOf = Callable[[np.ndarray, np.ndarray], Any]
 
-REFERENCE = "reference"  # the name of a figure
 # Scale, and the signs of x and y. The frames as they are would favour the preset that makes the reference.
 VIEWS = (1.0, -1, -1), (0.75, -1, 1), (0.75, 1, -1), (0.5, 1, 1), (0.5, -1, -1)
 SMALLEST = 192  # pixels a side, below which no view is shrunk
 AGREED, AGREED_SHARE = 1.0, 0.05  # pixels, plus this share of the median's length, within which an estimate agrees
 OUTLIER = 3.0  # pixels from the median, as in KITTI's Fl
 CLEARLY, MARGIN = 1.5, 0.02  # labels are clearly worse than others with so many times their error, plus these pixels
-GAIN, LOSS = 0.95, 1.02  # times the start's figure: between these it says little of the true error on other frames
-FLOOR = 0.05  # pixels added to an error, so that a pair which is nearly exact does not decide a geometric mean
 
 
 def median_of(flows: Sequence[np.ndarray]) -> np.ndarray:
@@ -81,27 +78,6 @@ def over_views(flow_of: FlowOf, pair: Sample) -> Sample:
     """The pair with the median of its flows in all VIEWS, valid where most agree and the median stays in the frame."""
     median = with_median(pair, [flow_in_view(flow_of, pair, view) for view in VIEWS])
     return inside_frame(median, median.known1)
-
-
-def mean_distance(flows: Sequence[np.ndarray], pairs: Sequence[Sample]) -> float:
-    """The EPE of each flow on the valid pixels of its labelled pair, in the geometric mean over the pairs."""
-    both = zip(flows, pairs, strict=True)
-    return geometric_mean([length(flow - pair.flow12)[pair.known1].mean() for flow, pair in both])
-
-
-def ratio_of(own: float, its: float) -> float:
-    """One error as a share of another; 1 if both are 0."""
-    return 1 if own == its else own / max(its, 1e-9)
-
-
-def geometric_mean(errors: Sequence[float] | np.ndarray) -> float:
-    """The geometric mean of errors in pixels; infinite if one is not a number."""
-    return finite(np.exp(np.log(np.add(errors, FLOOR)).mean()) - FLOOR)
-
-
-def finite(error: float) -> float:
-    """The error, or infinity in place of NaN, so that broken weights lose every comparison."""
-    return float(error) if np.isfinite(error) else np.inf
 
 
 def is_clearly_worse(error: float, other: float) -> bool:
