@@ -19,8 +19,8 @@ from mdflow.distillation.turn import Turn
 from mdflow.errors import InputError
 from mdflow.labels.cache import LabelCache
 from mdflow.labels.samples import LabelSamples
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from mdflow.networks.sizes import size_of
 from mdflow.system import ranks
 from mdflow.system.ownership import OutputFolder
@@ -61,7 +61,7 @@ class Window:
             enlarged=turn.enlarged if learner._skips_fine_iterations() else 0,
             shrink=None if turn.halved and self.config.refiner else binning * size_of(learner).get("shrink", 1),
             for_head=for_head,
-            head_cell=cast(FastFlowNet, learner)._head_cell() if for_head else None,
+            head_cell=cast(ScaledFastFlowNet, learner)._head_cell() if for_head else None,
             fixed_camera=turn.camera == "fixed",
             lower_edge=turn.lower_edge,
             faster=turn.faster,

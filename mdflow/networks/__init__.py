@@ -8,18 +8,18 @@ from mdflow.errors import InputError, hint
 from mdflow.networks import unchanged
 from mdflow.networks.deqflow import DEQFlow
 from mdflow.networks.dis import DISFlow
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.ladderflow import LadderFlow
 from mdflow.networks.lightflow import LightFlow
 from mdflow.networks.liteflownet2 import LiteFlowNet2
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.pwcnet import PWCNet
 from mdflow.networks.raft import RAFT
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from mdflow.networks.zero import ZeroFlow
 from mdflow.system.values import as_meant, named
 
 NETWORKS: dict[str, Callable[..., FlowNetwork]] = {
-    "fastflownet": FastFlowNet,
+    "fastflownet": ScaledFastFlowNet,
     "ladderflow": LadderFlow,
     "raft": RAFT,
     "raft_small": partial(RAFT, size="small", context_norm="none"),

@@ -15,11 +15,11 @@ from torch import Tensor
 from mdflow.errors import InputError
 from mdflow.migrations.weights import all_options, with_limits
 from mdflow.networks import create
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import HEAD, Head, empty_head
 from mdflow.networks.network import NOTE, FlowNetwork
 from mdflow.networks.own import OWN, holder_of_weights, is_code, refuse_own
 from mdflow.networks.quantized import quantized_like
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from mdflow.stored.weights import REFINER, checksum, metadata_of, opened
 from mdflow.system.storage import write_whole
 
@@ -116,7 +116,7 @@ def _created_for(state: dict[str, Tensor], name: str, options: dict[str, object]
     """A network to load `state` into. If that has a head of its own, the shipped head is not opened."""
     if options.get("head") is not True or not has_head(state):
         return create(name, **options)
-    network = cast(FastFlowNet, create(name, **options | {"head": False}))
+    network = cast(ScaledFastFlowNet, create(name, **options | {"head": False}))
     network._set_head(True, empty_head())
     network.options["head"] = True
     return network

@@ -2,7 +2,7 @@
 
 import json
 from abc import ABC, abstractmethod
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any, ClassVar, Self
 
 import numpy as np
@@ -17,6 +17,7 @@ from mdflow.ops.layout import in_fast_layout
 from mdflow.stored.trained_for import TrainedFor
 
 Features = list[Tensor]
+Estimate = Callable[[Features, Features], list[Tensor]]
 
 NOTE = "mdflow"  # the key of a network's description in the metadata of its state dict
 
@@ -117,8 +118,7 @@ class FlowNetwork(nn.Module, ABC):
 
     def forward(self, image1: Tensor, image2: Tensor, last_only: bool = False) -> list[Tensor]:
         """Flows from image1 to image2, the last at full resolution; `last_only`: a list of that one."""
-        estimate = self.estimate_last if last_only else self.estimate
-        return called(self, lambda *images: estimate(*self.encode_pair(*images)), image1, image2)
+        return called(self, lambda one, two: self._one_direction(one, two, last_only), image1, image2)
 
     def both_directions(
         self, image1: Tensor, image2: Tensor, last_only: bool = False
@@ -126,9 +126,16 @@ class FlowNetwork(nn.Module, ABC):
         """Flows of both temporal directions (flows12, flows21), each image encoded once."""
         return called(self, lambda one, two: self._both_directions(one, two, last_only), image1, image2)
 
+    def _prepare(self, image1: Tensor, image2: Tensor, last_only: bool) -> tuple[Features, Features, Estimate]:
+        """The features of both images, and the function that makes flows of them."""
+        return *self.encode_pair(image1, image2), self.estimate_last if last_only else self.estimate
+
+    def _one_direction(self, image1: Tensor, image2: Tensor, last_only: bool) -> list[Tensor]:
+        features1, features2, estimate = self._prepare(image1, image2, last_only)
+        return estimate(features1, features2)
+
     def _both_directions(self, image1: Tensor, image2: Tensor, last_only: bool) -> tuple[list[Tensor], list[Tensor]]:
-        estimate = self.estimate_last if last_only else self.estimate
-        features1, features2 = self.encode_pair(image1, image2)
+        features1, features2, estimate = self._prepare(image1, image2, last_only)
         forward = [torch.cat([a, b]) for a, b in zip(features1, features2, strict=True)]
         backward = [torch.cat([b, a]) for a, b in zip(features1, features2, strict=True)]
         halves = [flow.chunk(2) for flow in estimate(forward, backward)]

@@ -14,23 +14,24 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
-from mdflow.networks.fastflownet import COARSEST, DISPLACEMENTS, FINEST, FastFlowNet
+from mdflow.networks.fastflownet import COARSEST, DISPLACEMENTS, FINEST
 from mdflow.networks.ladderflow import PULL, PULL_REACH, PULL_STEP
 from mdflow.networks.layers import activated_cost, chained, joined
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 
 # The last layer is that of this level, whose unit is about one cell: in the finest level's unit of five cells, each
 # step of the optimiser would move the flow four times as far. The other layers are the finest level's.
 HEAD = 4
 
 
-class OneDecoder(FastFlowNet):
+class OneDecoder(ScaledFastFlowNet):
     """What a FastFlowNet is within `one_decoder`. Each level learns from its own error, as in LadderFlow."""
 
     stepwise = True
 
-    def upsampled(self, level: int, coarser: Tensor) -> Tensor:
+    def upsample(self, level: int, coarser: Tensor, features: Tensor) -> Tensor:
         """The coarser flow at this level's size, without its gradient."""
-        return super().upsampled(level, coarser.detach())
+        return super().upsample(level, coarser.detach(), features)
 
     def correction(self, level: int, feature1: Tensor, matched1: Tensor, matched2: Tensor, start: Tensor) -> Tensor:
         """What the one decoder adds to the flow `start`."""
@@ -74,7 +75,7 @@ def write_copies(network: nn.Module) -> None:
 
 def has_one_decoder(network: nn.Module) -> bool:
     """Whether it is a FastFlowNet whose five decoders are copies of one."""
-    return type(network) is FastFlowNet and all(torch.allclose(*both, atol=1e-6) for both in copies(network))
+    return type(network) is ScaledFastFlowNet and all(torch.allclose(*both, atol=1e-6) for both in copies(network))
 
 
 @contextmanager
@@ -90,7 +91,7 @@ def one_decoder(network: nn.Module, wanted: bool = True) -> Iterator[None]:
     try:
         yield
     finally:
-        network.__class__ = FastFlowNet
+        network.__class__ = ScaledFastFlowNet
         resting.requires_grad_(True)
         write_copies(network)
 
@@ -101,7 +102,7 @@ def start_with_one_decoder(network: nn.Module) -> None:
 
     LadderFlow._start_as_matcher says why. Any other network stays as it is.
     """
-    if type(network) is not FastFlowNet:
+    if type(network) is not ScaledFastFlowNet:
         return
     *hidden, head = layers_of(network)
     first, second, *shuffled, last = (layer[0].weight for layer in hidden)
@@ -115,5 +116,5 @@ def start_with_one_decoder(network: nn.Module) -> None:
         for weight in shuffled:
             weight[channel, 3 * channel, 1, 1] = 1
         last[channel, channel, 1, 1] = 1
-        head.weight[axis, channel, 1, 1] = sign * PULL_STEP * 2**HEAD / FastFlowNet.div_flow
+        head.weight[axis, channel, 1, 1] = sign * PULL_STEP * 2**HEAD / ScaledFastFlowNet.div_flow
     write_copies(network)

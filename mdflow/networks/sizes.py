@@ -7,10 +7,10 @@ from typing import cast
 
 import numpy as np
 
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.one_decoder import has_one_decoder
 from mdflow.networks.scale import FULL
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from mdflow.stored.trained_for import TrainedFor
 
 Size = Mapping[str, int]  # values of these options:
@@ -72,7 +72,7 @@ def first_near_best(errors: Sequence[np.ndarray]) -> int:
 def set_size(network: FlowNetwork, size: Size) -> None:
     """Change a network's size in place, also in the options that its file will have."""
     if size and size_of(network):
-        vars(own := cast(FastFlowNet, network)).update(size, options=getattr(network, "options", {}) | dict(size))
+        vars(own := cast(ScaledFastFlowNet, network)).update(size, options=getattr(network, "options", {}) | dict(size))
         own.stride = own.input_scale.stride
         own._set_head(bool(own.head))
 
@@ -80,7 +80,7 @@ def set_size(network: FlowNetwork, size: Size) -> None:
 def keep_size(network: FlowNetwork) -> None:
     """Stop a FastFlowNet's size from following the frames or a preset: a training chooses one and learns at it."""
     network._trained_for = None
-    if size_of(network) and cast(FastFlowNet, network).seen_side:
+    if size_of(network) and cast(ScaledFastFlowNet, network).seen_side:
         set_size(network, {"seen_side": 0})
 
 

@@ -17,9 +17,9 @@ from mdflow.data.augment.small_objects import with_small_objects
 from mdflow.data.batches import Batch, planes
 from mdflow.data.sample import Sample, added_in
 from mdflow.inference.predictor import image_tensor
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import HEAD, Head, trend_of
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from mdflow.networks.sizes import size_of
 from mdflow.ops.geometry import enlarge
 from mdflow.ops.losses import power
@@ -40,8 +40,7 @@ def example_of(network: FlowNetwork, pair: Sample, weight: np.ndarray) -> Exampl
     flow12, weights = (np.pad(one.astype(np.float32), margins) for one in labels)
     images = [np.pad(one, margins, "edge") for one in (pair.image1, pair.image2)]
     device = next(network.parameters()).device
-    features = network.encode_pair(*(image_tensor(one).to(device) for one in images))
-    (*_, flow), cell = cast(FastFlowNet, network)._decoded(*features)
+    flow, cell = cast(ScaledFastFlowNet, network).flow_before_head(*(image_tensor(one).to(device) for one in images))
     start = torch.cat([flow, trend_of(flow, cell)], 1)
     return Example(start[0].permute(1, 2, 0).contiguous().cpu().numpy(), flow12, weights, *images)
 

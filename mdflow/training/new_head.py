@@ -18,9 +18,9 @@ from mdflow.data.augment.hard_views import HardViews
 from mdflow.data.augment.head_crops import Example, crop_of
 from mdflow.data.sample import PairList, Sample
 from mdflow.labels.samples import shrunk_part
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import HEAD, Head
 from mdflow.networks.network import FlowNetwork
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from mdflow.networks.sizes import set_size, size_of
 from mdflow.system import ranks
 from mdflow.training.devices import to_device
@@ -44,7 +44,9 @@ class _Views(HardViews):
 def add_default_head(network: FlowNetwork) -> None:
     """Give a FastFlowNet without a head the default's, with which the presets' other stages were trained."""
     with torch.random.fork_rng(devices=[]):
-        cast(FastFlowNet, network)._set_head(True, cast(Head, load("fastflownet", DEFAULT_MODEL).get_submodule(HEAD)))
+        cast(ScaledFastFlowNet, network)._set_head(
+            True, cast(Head, load("fastflownet", DEFAULT_MODEL).get_submodule(HEAD))
+        )
     network.options["head"] = True
 
 
@@ -55,7 +57,7 @@ def add_new_head(network: FlowNetwork, pairs: Sequence[Sample], seed: int) -> No
         head = Head()
     normalise_inputs(head, network.eval(), pairs[:MEASURED_PAIRS], np.random.default_rng(seed))
     head.load_state_dict(ranks.from_first(head.state_dict()))
-    cast(FastFlowNet, network)._set_head(True, head)
+    cast(ScaledFastFlowNet, network)._set_head(True, head)
     set_size(network, {"head": True})
 
 

@@ -16,9 +16,9 @@ from safetensors.numpy import load_file, save
 from tqdm import tqdm
 
 from mdflow.inference.refiner.cells import Grid
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import HEAD, Head
 from mdflow.networks.last_step import LastStep
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from mdflow.networks.sizes import at_size
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
@@ -63,7 +63,7 @@ def behind_heads(presets_network: Path) -> Callable[[Sequence[np.ndarray]], tupl
     def start(images: Sequence[np.ndarray]) -> tuple[Review, Grid]:
         pixels = images[0][..., 0].size
         shrink = 4 if pixels > 1e6 else 1 if pixels < 7e4 or (pixels < 3e5 and rng.random() < 0.2) else 2
-        return behind_head(cast(FastFlowNet, at_size(networks[rng.integers(2)], {"shrink": shrink})), images)
+        return behind_head(cast(ScaledFastFlowNet, at_size(networks[rng.integers(2)], {"shrink": shrink})), images)
 
     return start
 

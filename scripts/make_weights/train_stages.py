@@ -26,10 +26,10 @@ from mdflow.inference.refiner.plans import Step, Vote
 from mdflow.inference.refiner.stored import Weights
 from mdflow.inference.stages import FUSION, LAST
 from mdflow.networks.checkpoint import save_network
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import HEAD, STEPS, TREND_CELL, TREND_CELLS, Head
 from mdflow.networks.last_step import WIDTHS, LastStep, Layer
 from mdflow.networks.mixing import mixed_weights
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from mdflow.stored.shipped import PRESET_NETWORK, PRESET_STAGES
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
@@ -60,7 +60,7 @@ class Lesson(NamedTuple):
     weight: np.ndarray
 
 
-def lesson_of(pair: Pair, network: FastFlowNet, weights: Weights, rng: np.random.Generator) -> Lesson:
+def lesson_of(pair: Pair, network: ScaledFastFlowNet, weights: Weights, rng: np.random.Generator) -> Lesson:
     """The network's flow of a pair, in one of the presets."""
     speed = str(rng.choice(list(SHARES), p=list(SHARES.values())))
     run = PresetRun(network, speed, (pair.image1, pair.image2), weights)
@@ -172,7 +172,7 @@ def main(words: Sequence[str] | None = None) -> None:
         video_textures.main([str(folder / "textures"), *map(str, arguments.videos)])
     model_file, stages_file = folder / PRESET_NETWORK.name, folder / PRESET_STAGES.name
     head = cast(Head, load("fastflownet", model_file if model_file.exists() else PRESET_NETWORK).get_submodule(HEAD))
-    network = cast(FastFlowNet, load("fastflownet", arguments.network, head=False, coarse_passes=None))
+    network = cast(ScaledFastFlowNet, load("fastflownet", arguments.network, head=False, coarse_passes=None))
     stored, last = load_file(stages_file if stages_file.exists() else PRESET_STAGES), cast(LastStep, head.last())
     network._set_head(True, head)
     network.options["head"] = True

@@ -3,12 +3,12 @@
 import torch
 
 from mdflow.deployment.export import to_onnx
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import trend_of
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from mdflow.ops.geometry import enlarge
 
 
-class HeadAlone(FastFlowNet):
+class HeadAlone(ScaledFastFlowNet):
     def encode(self, image1, image2):
         return [image1], [image2]
 

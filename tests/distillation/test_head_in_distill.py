@@ -11,7 +11,7 @@ from safetensors.torch import load_file
 import mdflow
 from mdflow.commands import main
 from mdflow.networks.checkpoint import digest, read_network, save_network
-from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from mdflow.training import loop
 from mdflow.training.runs.history import read_metrics
 from teachers import load
@@ -46,7 +46,7 @@ def test_the_teacher_gets_a_head_that_learns_and_the_table_shows_each_gain(capsy
     assert "head" in read_metrics(Path("run"))["round1_teacher"][0]
     told = capsys.readouterr().out
     assert all(row in told for row in ("at the chosen size", "with the shipped head", "teacher, --speed fast"))
-    assert load_file("run/teacher.safetensors").keys() == FastFlowNet().state_dict().keys()
+    assert load_file("run/teacher.safetensors").keys() == ScaledFastFlowNet().state_dict().keys()
     assert main(["distill", "--config", "run/plan.yaml", "-o", "again"]) == 0
     assert weights("again") == weights("run")
 

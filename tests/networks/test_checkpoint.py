@@ -10,7 +10,7 @@ from mdflow.errors import InputError
 from mdflow.migrations.weights import UNNAMED
 from mdflow.networks import NETWORKS, create, options_of
 from mdflow.networks.checkpoint import load_network, read_network, save_network
-from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 
 
 @pytest.fixture
@@ -43,7 +43,7 @@ def test_what_a_file_does_not_name_has_a_value_for_good(name):
 def test_a_changed_default_changes_no_stored_network(tmp_path, network, monkeypatch):
     save_network(tmp_path / "new.safetensors", network)
     save_file(network.state_dict(), tmp_path / "old.safetensors", {"network": "fastflownet", "options": "{}"})
-    monkeypatch.setitem(NETWORKS, "fastflownet", partial(FastFlowNet, normalize=False, coarse_passes=2))
+    monkeypatch.setitem(NETWORKS, "fastflownet", partial(ScaledFastFlowNet, normalize=False, coarse_passes=2))
     assert create("fastflownet").coarse_passes == 2
     assert load_network(tmp_path / "new.safetensors").options == network.options
     old = load_network(tmp_path / "old.safetensors")

@@ -20,9 +20,9 @@ from mdflow.kernels.core_library import has_core
 from mdflow.kernels.native import without_kernels
 from mdflow.networks import create
 from mdflow.networks.checkpoint import digest, load_network, save_network
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import shipped_head, trend_of
 from mdflow.networks.head_frames import KernelFrames, TensorFrames
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from mdflow.networks.sizes import at_size
 from teachers import load
 
@@ -163,7 +163,7 @@ def test_a_preset_runs_it_at_its_own_scale():
 def test_a_file_carries_the_head_and_has_the_tensors_of_a_plain_network(tmp_path):
     network, path, (one, two, _) = with_own_head(), tmp_path / "own.safetensors", scene()
     save_network(path, network)
-    assert load_file(path).keys() == FastFlowNet().state_dict().keys()
+    assert load_file(path).keys() == ScaledFastFlowNet().state_dict().keys()
     with safe_open(path, "pt") as file:
         assert json.loads(file.metadata()["options"])["head"] and file.metadata()["sha256"] == digest(load_file(path))
     expected = Predictor(network)(one, two)
@@ -176,7 +176,7 @@ def test_a_file_carries_the_head_and_has_the_tensors_of_a_plain_network(tmp_path
 
 
 def test_a_state_dict_carries_the_head_and_fits_a_plain_network(tmp_path):
-    network, plain = with_own_head(), FastFlowNet()
+    network, plain = with_own_head(), ScaledFastFlowNet()
     torch.save(state := network.state_dict(), tmp_path / "own.pth")
     assert digest(load("fastflownet", tmp_path / "own.pth").state_dict()) == digest(state)
     plain.load_state_dict(state)
@@ -198,7 +198,7 @@ def test_a_damaged_head_is_refused(tmp_path):
 def test_another_size_leaves_the_network_its_own_head():
     network = with_own_head()
     before = digest(network.state_dict())
-    assert at_size(network, {"head": False}).state_dict().keys() == FastFlowNet().state_dict().keys()
+    assert at_size(network, {"head": False}).state_dict().keys() == ScaledFastFlowNet().state_dict().keys()
     assert digest(network.state_dict()) == digest(at_size(network, {"shrink": 1}).state_dict()) == before
 
 

@@ -8,7 +8,7 @@ import teachers
 from mdflow.errors import InputError
 from mdflow.networks import NETWORKS, create
 from mdflow.networks.checkpoint import save_network
-from mdflow.networks.fastflownet import FastFlowNet
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from teachers import RELEASES, load, untrained
 
 
@@ -71,7 +71,7 @@ def test_a_state_dict_of_ours_is_one_for_any_program(tmp_path):
     state = torch.load(tmp_path / "mine.pth", weights_only=True)
     assert all(isinstance(value, torch.Tensor) for value in state.values())
     assert state.keys() == {name for name, _ in (*network.named_parameters(), *network.named_buffers())}
-    FastFlowNet().load_state_dict(state, strict=True)
+    ScaledFastFlowNet().load_state_dict(state, strict=True)
 
 
 @pytest.mark.parametrize("name", ["fastflownet", "raft_small"])

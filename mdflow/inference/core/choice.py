@@ -10,13 +10,14 @@ from mdflow.inference.refiner.stored import plan_of
 from mdflow.inference.setup import Setup
 from mdflow.kernels import core_library
 from mdflow.kernels.ladderflow import HIDDEN
-from mdflow.networks.fastflownet import FINEST, FastFlowNet
+from mdflow.networks.fastflownet import FINEST
 from mdflow.networks.ladderflow import LadderFlow
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from mdflow.networks.unchanged import changed_part
 from mdflow.ops.padding import Fit, pad
 
 LIMITS = {  # of the networks' options
-    FastFlowNet: {"coarse_passes": 8, "fine_iterations": 32, "finest_iterations": 0},
+    ScaledFastFlowNet: {"coarse_passes": 8, "fine_iterations": 32, "finest_iterations": 0},
     LadderFlow: {"hidden": HIDDEN, "fine_steps": 0, "shrink": 1},
 }
 
@@ -52,7 +53,7 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
 def exported_preset(network: Any, setup: Setup) -> Plan | str:
     """The plan of a setup's preset, whose network is open; or else what no core can compute."""
     speed = setup.refiner or setup.speed
-    if not (speed and setup.stages and type(network) is FastFlowNet):
+    if not (speed and setup.stages and type(network) is ScaledFastFlowNet):
         return exported_plan(network, speed, setup.fit, setup.camera_step)
     if not setup.preset_scale:
         return "a preset with a fit, a size or options of its own"
@@ -69,7 +70,7 @@ def exported_plan(
     `camera_step`: whether the refiner takes it.
     """
     kind = type(network)
-    if kind is not (LadderFlow if refiner else FastFlowNet):
+    if kind is not (LadderFlow if refiner else ScaledFastFlowNet):
         name = getattr(network, "name", type(network).__name__)
         return f"the network {name}{' before the refiner' * bool(refiner)}"
     for option, most in LIMITS[kind].items():

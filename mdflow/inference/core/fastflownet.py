@@ -39,7 +39,7 @@ def fastflownet_plan(network: Any) -> Plan:
     """The plan of a module."""
     options, head = options_of(network), network.get_submodule(HEAD) if network.head else None
     # The core takes the finer cells by itself behind a binning, and earlier libraries read only those of 4.
-    compared = CAMERA_CELL if network.binning > 1 else network._camera_cell()
+    compared = CAMERA_CELL if network.binning > 1 else network._camera_cell(network.input_scale)
     camera_cell = compared if head is not None and head._camera_step else None
 
     def steps() -> Iterator[PackedStep]:
@@ -71,7 +71,7 @@ def fastflownet_steps(
     """The network, then the steps of its head. Without a `camera_cell` the camera step is left out."""
     head, shrink, binning = part_of(state, HEAD), options["shrink"], options["binning"]
     limits = head.get("still_limits", np.zeros(0))  # mdflow.networks.head.Head says what their sign means
-    # As FastFlowNet._head_replaces_decoder and FastFlowNet.follows_frames have it.
+    # As `_head_replaces_decoder` and `follows_frames` of ScaledFastFlowNet have it.
     finest_decoder = not limits.sum() or shrink > 1 or options["fine_iterations"] > 0
     seen_side = options["seen_side"] if shrink == binning == 1 else 0
     passes = -1 if options["coarse_passes"] is None else options["coarse_passes"]

@@ -13,8 +13,8 @@ from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import Backward, CameraStep, LastStep, Meet, Pyramid, Step
 from mdflow.inference.refiner.stored import Weights
 from mdflow.inference.stages import LAST, STAGES
-from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.head import HEAD, on_cells, trend_of
+from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
 from mdflow.networks.sizes import at_size
 from mdflow.stored.shipped import PRESET_NETWORK
 from scripts.make_weights.refiner.last_step import after_last_step
@@ -33,7 +33,7 @@ def on_frames_of(size: Sequence[int], speed: str, step: Step) -> Step:
     return step._replace(cell=max(cell, min(step.cell, CELL if isinstance(step, LastStep) else 2)))
 
 
-def shrunk_flow(network: FastFlowNet, speed: str, image1: np.ndarray, image2: np.ndarray) -> Grid:
+def shrunk_flow(network: ScaledFastFlowNet, speed: str, image1: np.ndarray, image2: np.ndarray) -> Grid:
     """The flow that a preset starts from."""
     shrink, images = shrink_for(speed, image1.shape[:2]), [image1, image2]
     images = [cv2.resize(image, None, fx=2, fy=2) for image in images] if shrink == 1 else images
@@ -51,7 +51,7 @@ def shrunk_flow(network: FastFlowNet, speed: str, image1: np.ndarray, image2: np
 class PresetRun:
     """A preset on two images. Its `review` has the network's flow at first, and takes the stages as it is told to."""
 
-    def __init__(self, network: FastFlowNet, speed: str, images: Sequence[np.ndarray], weights: Weights) -> None:
+    def __init__(self, network: ScaledFastFlowNet, speed: str, images: Sequence[np.ndarray], weights: Weights) -> None:
         lit, size = evenly_lit(*images), images[0].shape[:2]
         self.stages = [stage._replace(step=on_frames_of(size, speed, stage.step)) for stage in STAGES[speed]]
         self.done, (plan, by_place), seen = 0, with_weights(self.stages, weights), []
@@ -79,12 +79,12 @@ class PresetRun:
         return stage.step
 
 
-def behind_head(network: FastFlowNet, images: Sequence[np.ndarray]) -> tuple[Review, Grid]:
+def behind_head(network: ScaledFastFlowNet, images: Sequence[np.ndarray]) -> tuple[Review, Grid]:
     """The review of a FastFlowNet whose head has no last step, and the network's flow on that step's cells."""
     margins = *((0, -side % network.stride) for side in images[0].shape[:2]), (0, 0)
     padded = [image_tensor(np.pad(image, margins, "edge")) for image in images]
     with torch.no_grad():
-        (*_, first), cell = network._decoded(*network.encode_pair(*padded))
+        first, cell = network.flow_before_head(*padded)
         refined = network.get_submodule(HEAD)(*padded, first, trend_of(first, cell), cell, whole=True)[-1]
 
     def grid(flow: torch.Tensor, cell: int) -> Grid:

@@ -146,7 +146,7 @@ def test_a_binned_network_takes_the_finer_cells_in_the_core_in_pytorch_and_in_a_
         predictor, halves = Predictor(network), [cv2.resize(one, None, fx=0.5, fy=0.5) for one in pair]
         in_run = predictor._engine._core(predictor._engine._plan(), halves, ["flow"])[0], by_pytorch(halves)
         flows += [2 * cv2.resize(one, None, fx=2, fy=2) for one in in_run]
-    monkeypatch.setattr("mdflow.networks.fastflownet.BINNED_CELL", 4)
+    monkeypatch.setattr("mdflow.networks.scaled_fastflownet.BINNED_CELL", 4)
     *finer, usual = (error(one, constant(20), stripes) for one in (*flows, by_pytorch(pair)))
     assert max(finer) < 0.7 * usual
 
