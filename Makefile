@@ -11,7 +11,7 @@ CPP = $(shell find mdflow/kernels scripts/make_weights core/include core/src cor
 RUN_TESTS = $(BIN)/python -m compileall -q mdflow teachers benchmarks && OMP_NUM_THREADS=1 GOMP_SPINCOUNT=1000 \
   $(BIN)/python -m pytest --dist worksteal $(TEST_FLAGS)
 
-.PHONY: help demo headline three-stages rain test test-all test-fast coverage lint types format settings refiner sanitize package machines oldest browser hooks clean
+.PHONY: help demo headline three-stages rain test test-all test-fast coverage lint types format settings sanitize package machines oldest browser hooks clean
 
 help:  ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -71,21 +71,6 @@ format: $(READY)  ## Rewrite files in the project's format
 settings: $(READY)  ## Write docs/settings.md and the pinned plans anew, after a change of a setting or recipe
 	$(BIN)/python scripts/settings_page.py > docs/settings.md
 	OMP_NUM_THREADS=1 PYTHONPATH=.:tests $(BIN)/python tests/distillation/test_pinned_plans.py
-
-# A stopped training goes on. For a trial: REFINER=runs/trial FLAGS="--pairs 9 --steps 8".
-REFINER ?= runs/refiner
-SIZE_best = --pairs 450
-refiner: $(foreach speed,fast balanced best,$(REFINER)/clean/$(speed).safetensors)  ## Train the refiner from nothing, with textures from CLIPS=FOLDER
-	$(BIN)/python -m scripts.make_weights.train_on_noise $(REFINER)/noise --start $(REFINER)/clean --scenes $(REFINER)/scenes $(FLAGS)
-	cp $(REFINER)/clean/fast.safetensors $(REFINER)/noise/balanced.safetensors $(REFINER)/clean/best.safetensors $(REFINER)
-
-# Each preset starts from the faster ones.
-$(REFINER)/clean/best.safetensors: $(REFINER)/clean/balanced.safetensors
-$(REFINER)/clean/balanced.safetensors: $(REFINER)/clean/fast.safetensors
-$(REFINER)/clean/%.safetensors: | $(READY)
-	$(if $(CLIPS),,$(error No videos were given; add CLIPS=FOLDER, a folder of .mp4 files))
-	$(BIN)/python -m scripts.make_weights.video_textures $(REFINER)/textures "$(CLIPS)"/*.mp4 --frames 6
-	$(BIN)/python -m scripts.make_weights.train_refiner $(@D) --speed $* --textures $(REFINER)/textures --scenes $(REFINER)/scenes $(SIZE_$*) $(FLAGS)
 
 sanitize: $(READY)  ## Run the tests of the C++ kernels under the address and undefined behaviour sanitizers
 	PATH="$(CURDIR)/$(BIN):$$PATH" bash scripts/sanitize.sh

@@ -4,8 +4,6 @@ import argparse
 import os
 import platform
 import statistics
-import subprocess
-import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -99,27 +97,3 @@ def print_times(title: str, ways: Ways, runs: int, yardstick: str) -> dict[str, 
     print(f"\n{title}")
     print(text_table(["how", "ms", "against the first"], rows(times, yardstick), left=1))
     return times
-
-
-def peak_of(script: str, name: str) -> float:
-    """Peak memory in MB of `python -m script --only NAME`, which runs one way once in a process of its own."""
-    found = subprocess.run([sys.executable, "-m", script, "--only", name], capture_output=True, text=True, check=True)
-    return float(found.stdout.split()[-1])
-
-
-def print_peaks(script: str, ways: Ways, title: str = "") -> None:
-    """Print what each way of a script takes beyond an idle process."""
-    idle = peak_of(script, "nothing")
-    for name in ways:
-        print(f"{name}{title}: {peak_of(script, name) - idle:.0f} MB at most")
-
-
-def run_alone(name: str, ways: Ways) -> None:
-    """Run the way of that name, if there is one, and print this process' own peak memory in MB.
-
-    getrusage would count that of the process that started it.
-    """
-    if name in ways:
-        ways[name]()
-    status = dict(line.split(":", 1) for line in Path("/proc/self/status").read_text().splitlines())
-    print(float(status["VmHWM"].split()[0]) / 1024)

@@ -73,7 +73,7 @@ def dry_run(request: Request) -> None:
     warn_of_new_student(plan.starts)
     say(" ".join(f"The {role} starts {origin_of(getattr(plan.starts, role))}." for role in plan.networks))
     if any(is_downloaded(getattr(plan.starts, role)) for role in plan.networks):
-        warn("a dry run downloads no weights, so the run may find another noise.")
+        warn("a dry run downloads no weights, so the run itself may measure the video's noise differently.")
     processes = session.processes_of(plan.config, request, plan.turns)
     if video:
         local_ranks.run_on(processes, partial(print_plan, plan, video))

@@ -79,14 +79,14 @@ class NetworkPredictor:
         if setup.compile:
             require_triton(self._device())
         setup = replace(setup, binning=_binning_of(network))
-        self._setup, self.refine, self.review = setup, setup.refine, setup.refiner
+        self._setup = setup
         # Who gives a module and a fit has chosen the scale, as training does for the networks that label.
         self._watch = Watch(unused=setup.unused_binning() if setup.weights or setup.options else None)
         self._fit = partial(resize if setup.speed else stretch, size=size) if fit == "resize" else FITS[fit]
         self._mixed = partial(torch.autocast, dtype=PRECISIONS[precision], enabled=precision != "float32")
         self._core = Contexts(background)
         self._running: Any = None
-        self._compile, self._warned = setup.compile, False
+        self._warned = False
         self._follow_network()
 
     def describe(self) -> str:
@@ -100,17 +100,19 @@ class NetworkPredictor:
         return 1 if self._setup.preset_scale else _binning_of(self.network)
 
     def _plan(self, fit: Fit | None = None) -> Plan | str:
-        """`core_plan` for the network and the attributes as they are now."""
-        return core_plan(self._running, replace(self._setup, refiner=self.review, refine=self.refine), fit)
+        """`core_plan` for the network as it is now."""
+        return core_plan(self._running, self._setup, fit)
 
     def _follow_network(self) -> None:
         """Take the network as it is now: the program that owns it may cast it at any time."""
         network: Any = in_float32(self.network, self._running)
         if network is not self._running:
             self._running = network
-            self._forward = compiled(network.forward) if self._compile else network.forward
-            self._sketch = compiled(network.sketch) if self._compile and self.review else None
-            self._both_directions = compiled(network.both_directions) if self._compile else network.both_directions
+            self._forward = compiled(network.forward) if self._setup.compile else network.forward
+            self._sketch = compiled(network.sketch) if self._setup.compile and self._setup.refiner else None
+            self._both_directions = (
+                compiled(network.both_directions) if self._setup.compile else network.both_directions
+            )
 
     @contextmanager
     def _predicting(self, *images: Image) -> Iterator[None]:
@@ -166,11 +168,11 @@ class NetworkPredictor:
             return self._by_core(*self._prepare(image1, image2), list(wanted), before)
 
     def _has_stages(self) -> bool:
-        return bool(self._setup.stages and self.review and has_core())
+        return bool(self._setup.stages and self._setup.refiner and has_core())
 
     def _as_tensors(self, pair: list[Image], fit: Fit, wanted: list[str], before: Image | None = None) -> list[Tensor]:
         """The `wanted` outputs (B,C,H,W) of two prepared images or batches: the forward flow, or both, or more."""
-        if self.review and has_core():
+        if self._setup.refiner and has_core():
             frames = [rgb_batch(image) for image in pair]
             earlier = flows_before(before, (len(frames[0]), 2, *fit.original))
             found = [self._by_refiner(two, fit, wanted, one) for *two, one in zip(*frames, earlier, strict=True)]
@@ -222,9 +224,9 @@ class NetworkPredictor:
             return self._core(plan, images, wanted, before)
         # Another network, or one that sees whole frames, keeps the scale that was chosen for it.
         takes_pyramid = (self._setup.own_network or name_of(self._running) == "ladderflow") and fit.by_area
-        speed, camera_step = str(self.review), self._setup.camera_step
+        speed, camera_step = str(self._setup.refiner), self._setup.camera_step
         if self._setup.stages:
-            stages = stages_of(speed, camera_step, refine=self.refine, fusion=self._setup.fusion)
+            stages = stages_of(speed, camera_step, refine=self._setup.refine, fusion=self._setup.fusion)
             plan = given_model_plan(self._running, takes_pyramid, stages)
         else:
             plan = given_plan(takes_pyramid, *plan_of(speed, self.network, camera_step))
@@ -232,7 +234,7 @@ class NetworkPredictor:
 
     def _by_core(self, pair: list[Any], fit: Fit, wanted: list[str], before: Image | None = None) -> list[np.ndarray]:
         """The core's outputs for two arrays; none where PyTorch runs."""
-        if self.review and has_core():
+        if self._setup.refiner and has_core():
             return self._by_refiner(pair, fit, wanted, *flows_before(before, (1, 2, *fit.original)))
         if isinstance(plan := self._plan(fit), Plan):
             with suppress(InputError):  # the core refuses weights that are no numbers, which PyTorch runs
@@ -266,12 +268,12 @@ class NetworkPredictor:
 
     def _refined(self, image1: Image, image2: Image, flows: Tensor, before: Image | None = None) -> Tensor:
         """The flows (B,2,H,W), refined on the processor if that is asked for."""
-        if not self.refine:
+        if not self._setup.refine:
             return flows
         grays, planes = [gray_batch(image) for image in (image1, image2)], flows.cpu().numpy()
         earlier = flows_before(before, planes.shape)
         each = zip(grays[0], grays[1], planes, earlier, strict=True)
-        found = [refine_planes(gray1, gray2, flow, self.refine, guess) for gray1, gray2, flow, guess in each]
+        found = [refine_planes(gray1, gray2, flow, self._setup.refine, guess) for gray1, gray2, flow, guess in each]
         return torch.from_numpy(np.stack(found)).to(flows.device)
 
     def _device(self) -> torch.device:

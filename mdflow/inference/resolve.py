@@ -94,8 +94,7 @@ def resolve(
         refiner=refiner,
         own_refiner=refiner in adapted,
         stages=stages,
-        trained_for=bool(trained_for and trained_for.speed == speed),
-        fusion=not trained_for or trained_for.speed != speed or trained_for.fusion,
+        trained_for=trained_for if trained_for and trained_for.speed == speed else None,
         preset_scale=preset_scale,
         refine=int(refine),
         background=background,
@@ -103,7 +102,6 @@ def resolve(
         precision=precision,
         camera_step=bool(camera_step),
         own_network=is_own,
-        built_in=bool(is_own and refiner and preset_scale and not (refine or compile) and precision == "float32"),
     )
     meant = [] if refiner and is_run(checkpoint) else adapted  # a folder serves some presets by another's network
     return replace(setup, warnings=(*missing_core(setup, wants_refiner), *unused(setup, meant)))

@@ -5,6 +5,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from mdflow.stored.shipped import PRESET_LADDERFLOW, PRESET_NETWORK
+from mdflow.stored.trained_for import TrainedFor
 
 if TYPE_CHECKING:
     from mdflow.networks.network import FlowNetwork
@@ -37,11 +38,24 @@ class Setup:
     binning: int = 1  # of the network; only a predictor's setup has it, since the weights must be open
     camera_step: bool = True  # whether a refiner or a head that has the step takes it
     stages: bool = False  # whether a preset's stages stand for the refiner, as they do behind a FastFlowNet
-    fusion: bool = True  # whether those stages have the candidate fusion
-    trained_for: bool = False  # whether the weights were trained for this preset
+    trained_for: TrainedFor | None = None  # what the weights say, if they were trained for this preset
     preset_scale: bool = False  # whether the preset alone says at which scale that FastFlowNet runs
     own_network: bool = False  # whether the weights are the default's
-    built_in: bool = False  # a preset just as the core has it
+
+    @property
+    def fusion(self) -> bool:
+        """Whether a preset's stages have the candidate fusion."""
+        return self.trained_for is None or self.trained_for.fusion
+
+    @property
+    def is_unchanged(self) -> bool:
+        """Whether no plain variational step, compilation or lower precision was asked for."""
+        return not (self.refine or self.compile) and self.precision == "float32"
+
+    @property
+    def built_in(self) -> bool:
+        """Whether it is a preset just as the core has it."""
+        return bool(self.own_network and self.refiner and self.preset_scale and self.is_unchanged)
 
     @property
     def is_core_file(self) -> bool:

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 import torch
+from own_refiner import with_plan
 
 from mdflow import Predictor
 from mdflow.commands import predict
@@ -15,7 +16,6 @@ from mdflow.kernels.native import without_kernels
 from mdflow.networks.checkpoint import save_network
 from mdflow.ops.padding import FITS
 from mdflow.stored.shipped import PRESET_LADDERFLOW
-from scripts.make_weights.refiner.files import with_plan
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")

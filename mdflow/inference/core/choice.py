@@ -27,7 +27,7 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
 
     `fit`: how the frames at hand meet the network, if there are any.
     """
-    if setup.built_in and setup.refiner and not setup.refine and core_library.has_core():
+    if setup.built_in and setup.refiner and core_library.has_core():
         return built_in_plan(setup.refiner, setup.camera_step)
     if setup.compile or setup.precision != "float32":
         return f"{'compilation' if setup.compile else setup.precision} was asked for"

@@ -82,5 +82,4 @@ def _may_be_result(setup: Setup) -> bool:
     if setup.network != PLAIN_NETWORK or not is_safetensors(setup.weights or ""):
         return False
     is_alone = not (setup.speed or setup.refiner or setup.options or setup.size) and setup.fit in (None, "pad")
-    is_changed = setup.refine or setup.compile or setup.precision != "float32"
-    return bool((is_alone or (setup.refiner and setup.preset_scale)) and not is_changed and core_library.has_core())
+    return bool((is_alone or (setup.refiner and setup.preset_scale)) and setup.is_unchanged and core_library.has_core())

@@ -1,16 +1,12 @@
 """The pairs that the refiner learns from. The shipped networks have seen none of them."""
 
-from collections.abc import Iterator
 from functools import cached_property
-from io import BytesIO
 from pathlib import Path
 
 import cv2
 import numpy as np
-from tqdm import trange
 
 from mdflow.data.datasets.synthetic import Synthetic
-from mdflow.system.storage import write_whole
 from scripts.make_weights.featureless import WithFeatureless
 from scripts.make_weights.refiner.occluders import Labelled, cluttered, encoded, smeared, with_decoys
 
@@ -76,21 +72,3 @@ def rendered(scenes: Synthetic, index: int, shutter: float = 0) -> Labelled:
     if shutter:
         images = smeared(pair.image1, pair.flow12, shutter), smeared(pair.image2, pair.flow21, shutter)
     return *images, np.ascontiguousarray(pair.flow12.transpose(2, 0, 1)), pair.known1
-
-
-def pairs_of(count: int, textures: Path | None, seed: int, cache: Path | None = None) -> Iterator[Labelled]:
-    """The `Pairs`; those that lie in the folder `cache` are read, the others are put there."""
-    pairs = None
-    for index in trange(count, desc="scenes", disable=None):
-        path = cache / f"{seed}_{index:05d}.npz" if cache else None
-        if path and path.exists():
-            with np.load(path) as stored:
-                yield tuple(stored.values())
-            continue
-        pairs = pairs or Pairs(count, textures, seed)
-        pair = pairs.made(index)
-        if path:
-            path.parent.mkdir(parents=True, exist_ok=True)
-            np.savez(content := BytesIO(), *pair)
-            write_whole(path, content.getvalue())
-        yield pair

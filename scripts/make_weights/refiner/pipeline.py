@@ -313,8 +313,3 @@ def reviewed(
         review.recall(before)
     review.follow(*plan_of(speed, network, camera_step))
     return review.result(background, (image1, image2))
-
-
-def camera_motion(flow: np.ndarray) -> np.ndarray:
-    """The affine flow (2,h,w) that most of a flow follows."""
-    return affine_flow(camera_model(flow), flow.shape[1:])

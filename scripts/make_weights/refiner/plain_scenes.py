@@ -35,18 +35,6 @@ def cells_in_noise(rng: np.random.Generator) -> Labelled:
     return *with_noise([image[..., None] for image in images], noise, rng), flow.transpose(2, 0, 1), np.ones(SIZE, bool)
 
 
-def drifting_spots(rng: np.random.Generator) -> Labelled:
-    """A camera pans over a few bright spots in the dark, so all moves as they do."""
-    points, count = np.zeros(SIZE, np.float32), int(log_uniform(4, 30, rng))
-    points[rng.integers(SIZE[0], size=count), rng.integers(SIZE[1], size=count)] = rng.uniform(0.5, 1, count)
-    spots = cv2.GaussianBlur(points, (0, 0), rng.uniform(1.2, 3))
-    near = cv2.dilate((spots > 0).view(np.uint8), np.ones((2 * AROUND_SPOT,) * 2, np.uint8)) > 0
-    scene = 30 * rng.random() ** 3 + spots * (rng.uniform(150, 400) / spots.max())
-    flow = np.full((*SIZE, 2), random_direction(rng) * rng.uniform(1, 10), np.float32)
-    images = with_noise([sampled(scene, flow)[..., None], scene[..., None]], log_uniform(0.05, 2, rng), rng)
-    return *images, flow.transpose(2, 0, 1), near
-
-
 def panelled_wall(rng: np.random.Generator) -> Labelled:
     """A camera passes a plain wall, on which little but the seams of its panels shows the motion."""
     size = height, width = SIZE[0] + 2 * MARGIN, SIZE[1] + 2 * MARGIN

@@ -1,24 +1,17 @@
-"""Training the networks of a review (mdflow.inference.refiner), one step after the other, on pairs with exact flow."""
+"""Training the scorer of a candidate fusion, on pairs with exact flow."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 import numpy as np
 import torch
 from torch import Tensor, nn
-from tqdm import tqdm
 
 from mdflow.inference.refiner.cells import Grid
-from mdflow.inference.refiner.plans import PlanarSettle, Settle, Step, Vote
-from mdflow.kernels.variational import EVIDENCE
-from mdflow.training.muon import Orthogonal
+from mdflow.inference.refiner.plans import Vote
 from scripts.make_weights.refiner.kernels import FEATURES, SECOND
 from scripts.make_weights.refiner.pipeline import Review, shrunk
-from scripts.make_weights.refiner.variational import Settler
 
 CELLS, BATCH = 700, 384  # cells that are taken of a pair, and for a step
-RATE, AGAIN = 1e-2, 0.4  # the learning rate, and its share for weights that were trained before
-PATCH, PATCHES, AT_ONCE = 40, 3, 6  # for a settling: cells a side, how many such of a pair, and for a step
 DECIDED = 0.1  # weight of the candidates' own errors: a right mean of wrong motions is luck
 _HOPELESS = 30.0  # below the best score: smaller shares give denormal gradients, which slow every step
 SMALL = 0.3  # pixels of mean error: beyond it a pair counts less, so that a few lost ones do not decide
@@ -105,135 +98,8 @@ def examples_of(lesson: Lesson, vote: Vote, count: int, rng: np.random.Generator
     return Examples(seen.half(), off, counts)
 
 
-def fit(parts: Sequence[Examples], hidden: int, steps: int, start: np.ndarray | None = None) -> Scorer:
-    """A scorer that brings the vote near to the truth, from the weights `start` on."""
-    evidence, errors, weights = (torch.cat(column) for column in zip(*parts, strict=True))
-    scorer = Scorer(evidence[:: len(evidence) // 10_000 + 1].float(), hidden)
-    if start is not None:
-        scorer.unpack(start)
-
-    def loss() -> Tensor:
-        batch = torch.randint(len(evidence), (BATCH,))
-        return fusion_loss(scorer, *(column.index_select(0, batch) for column in (evidence, errors, weights)))
-
-    descend(scorer, loss, steps, RATE if start is None else AGAIN * RATE)
-    return scorer
-
-
 def fusion_loss(scorer: Scorer, evidence: Tensor, errors: Tensor, weights: Tensor) -> Tensor:
     """The weighted error of each cell of some `Examples`."""
     shares = scorer(evidence.float())
     voted = (shares[:, None] * errors.transpose(1, 2).contiguous()).sum(2).norm(dim=1)
     return weights * (voted + DECIDED * (shares * errors.norm(dim=2)).sum(1))
-
-
-def settling_loss(settler: Settler, patches: Tensor) -> Tensor:
-    """The weighted error of each cell of patches (C,B,H,W)."""
-    evidence, flow, truth, weights = patches.split([sum(EVIDENCE), 2, 2, 1])
-    return weights * ((settler(evidence, flow) - truth).square().sum(0) + 1e-6).sqrt()
-
-
-def descend(network: nn.Module, loss: Callable[[], Tensor], steps: int, rate: float) -> None:
-    """Lower the mean of a loss; gradients are all clipped to one length, since a few are very large."""
-    optimiser = Orthogonal(network.parameters(), rate, betas=(0.9, 0.99), weight_decay=0.01, fused=True)
-    for step in range(steps):
-        optimiser.param_groups[0]["lr"] = rate * min((step + 1) / 30, 1 - step / steps)
-        optimiser.zero_grad()
-        loss().mean().backward()
-        nn.utils.clip_grad_norm_(network.parameters(), 0.1, foreach=True)
-        optimiser.step()
-
-
-def patches_of(lesson: Lesson, step: Settle, rng: np.random.Generator) -> list[Tensor]:
-    """Parts (C,PATCH,PATCH) of a pair: evidence, flow, truth, and how much each cell counts.
-
-    Fine cells are for the last part of a pixel, so there a pair with large errors counts still less.
-    """
-    return settling_patches(lesson, step, PATCH, PATCHES, rng)
-
-
-def settling_patches(lesson: Lesson, step: Settle, side: int, count: int, rng: np.random.Generator) -> list[Tensor]:
-    review = lesson.review
-    flow = review.on(step.cell, review.flow)
-    truth, known = lesson.on(step.cell)
-    error = step.cell * np.linalg.norm(flow - truth, axis=0) * known
-    weights = step.cell * known[None] / np.float32(error.mean() + SMALL) ** (0.75 if step.cell > 4 else 1)
-    planar = review._planar(step.cell) if isinstance(step, PlanarSettle) else None
-    evidence = review.overlay(step.cell, flow, planar).evidence()
-    if planar is not None:  # the solver smooths what is left
-        flow, truth = flow - planar, truth - planar
-    maps = evidence, flow, truth, weights.astype(np.float32)
-    room = np.maximum(np.array(known.shape) - side, 0)
-    corners = rng.integers(-side // 4, room + side // 4, (count, 2)).clip(0, room)  # or the rim would be rare
-    return [torch.from_numpy(np.concatenate([one[:, y : y + side, x : x + side] for one in maps])) for y, x in corners]
-
-
-def fit_settler(patches: Sequence[Tensor], step: Settle, steps: int, start: np.ndarray | None = None) -> Settler:
-    """A settler that brings the flow near to the truth, from the weights `start` on."""
-    settler = Settler(step, torch.stack(list(patches[:: len(patches) // 200 + 1]), 1))
-    if start is not None:
-        settler.unpack(start)
-
-    def loss() -> Tensor:
-        batch = torch.stack([patches[index] for index in torch.randint(len(patches), (AT_ONCE,))], 1)
-        return settling_loss(settler, batch)
-
-    descend(settler, loss, steps, 2 * (RATE if start is None else AGAIN * RATE))
-    return settler
-
-
-def with_weights(plan: Sequence[Step], weights: Mapping[str, np.ndarray]) -> list[tuple[Step, np.ndarray]]:
-    """The learned steps of a plan."""
-    return [(step, weights[str(place)]) for place, step in enumerate(plan) if str(place) in weights]
-
-
-def _most_similar(step: Vote | Settle, learned: Sequence[tuple[Step, np.ndarray]]) -> np.ndarray | None:
-    """The latest weights of an equal step, else of one whose network has the same shape."""
-
-    def shape(one: Step) -> tuple[object, ...]:
-        return (one.hidden,) if isinstance(one, Vote) else one[1:]
-
-    equal = [weights for other, weights in learned if other == step]
-    alike = [weights for other, weights in learned if shape(other) == shape(step)]
-    return [None, *alike, *equal][-1]
-
-
-def trained_steps(
-    plan: Sequence[Step],
-    lessons: Sequence[Lesson],
-    steps: int,
-    seed: int,
-    kept: Mapping[str, np.ndarray],
-    start: Mapping[str, np.ndarray],
-    learned: Sequence[tuple[Step, np.ndarray]] = (),
-) -> Iterator[dict[str, np.ndarray]]:
-    """The weights of a plan by their places, each time that one more is learned from what those before left.
-
-    A vote learns in so many steps, a settling in a quarter of them, from its weights in `start` if it has some.
-    Otherwise it starts from the most similar step before it, in this plan or among those `learned` for others.
-    Those that are `kept` do not learn.
-    """
-    weights, done = dict(kept), 0
-
-    def brought_to(place: int) -> Iterator[Lesson]:
-        for lesson in tqdm(lessons, desc=f"step {place + 1} of {len(plan)}", disable=None):
-            lesson.review.follow(plan[:place], weights, done)
-            yield lesson
-            lesson.review.forget_images()
-
-    for place, step in enumerate(plan):
-        if str(place) in kept or not isinstance(step, Vote | Settle):
-            continue
-        before = [*learned, *with_weights(plan[:place], weights)]
-        rng, begun = np.random.default_rng([seed, place]), start.get(str(place), _most_similar(step, before))
-        torch.manual_seed(int(rng.integers(2**31)))
-        if isinstance(step, Vote):
-            parts = [examples_of(lesson, step, CELLS, rng) for lesson in brought_to(place)]
-            weights[str(place)] = fit(parts, step.hidden, steps, begun).packed()
-            del parts
-        else:
-            patches = [patch for lesson in brought_to(place) for patch in patches_of(lesson, step, rng)]
-            weights[str(place)] = fit_settler(patches, step, steps // 4, begun).packed()
-            del patches
-        done = place
-        yield dict(weights)

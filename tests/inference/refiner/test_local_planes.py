@@ -2,17 +2,10 @@
 
 import numpy as np
 import pytest
-import torch
 
 from mdflow.errors import InputError
-from mdflow.inference.refiner.cells import Grid
-from mdflow.inference.refiner.plans import PlanarSettle, Search
 from mdflow.kernels.core_library import has_core
-from mdflow.kernels.variational import EVIDENCE
 from scripts.make_weights.refiner.kernels import planar_flow
-from scripts.make_weights.refiner.pipeline import Review
-from scripts.make_weights.refiner.train import Lesson, settling_loss, settling_patches
-from scripts.make_weights.refiner.variational import Settler
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
 ROWS, COLUMNS = np.indices((41, 62), np.float32)
@@ -43,16 +36,3 @@ def test_a_shift_stays_one_though_no_cell_is_reliable(size):
 def test_matches_of_another_size_are_refused():
     with pytest.raises(InputError, match="matches"):
         planar_flow(floor(0), floor(0)[:, 1:])
-
-
-def test_a_planar_step_is_trained_on_the_error_that_its_kernel_leaves():
-    rng, step = np.random.default_rng(0), PlanarSettle(8)
-    image = rng.integers(0, 256, (328, 496, 3), np.uint8)
-    review = Review(image, image, Grid(floor(0.004) + 0.1 * rng.standard_normal((2, 41, 62), np.float32), 8))
-    review.take(Search(8, 1, 1))
-    (patch,) = settling_patches(Lesson(review, np.zeros((2, 328, 496)), np.ones((328, 496), bool)), step, 64, 1, rng)
-    torch.manual_seed(0)
-    twin = Settler(step, patch[: sum(EVIDENCE)]).requires_grad_(False)
-    review.take(step, twin.packed())
-    errors = settling_loss(twin, patch[:, None])[0, 0] / patch[-1]
-    assert np.abs(errors.numpy() - np.hypot(*review.flow.flows)).max() < 0.01

@@ -15,7 +15,7 @@ from mdflow.kernels.core_library import has_core
 from mdflow.kernels.native import without_kernels
 from mdflow.ops.padding import FITS
 from mdflow.stored.shipped import PRESET_NETWORK
-from scripts.make_weights.refiner.pipeline import camera_motion, reviewed
+from scripts.make_weights.refiner.pipeline import reviewed
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler and AVX2")
@@ -90,12 +90,6 @@ def test_a_sketch_lands_where_the_fit_took_it_from(fit, coarser):
 def test_fastflownets_sketch_is_its_flow_at_an_eighth(passes):
     network, images = load("fastflownet", fine_iterations=0, coarse_passes=passes), [*map(image_tensor, crossing(6))]
     assert torch.equal(network.sketch(*images), network(*images)[-3])
-
-
-def test_the_cameras_motion_is_not_that_of_things():
-    rows, columns = np.indices((40, 60))
-    camera = np.float32([1 + 0.02 * columns, 0.03 * columns - 0.01 * rows])
-    assert np.abs(camera_motion(np.where((rows < 20) & (columns < 30), 9, camera)) - camera).max() < 0.01
 
 
 def test_what_is_given_wins_over_the_speed():

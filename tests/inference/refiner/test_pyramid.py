@@ -3,6 +3,7 @@
 import cv2
 import numpy as np
 import pytest
+from own_refiner import with_plan
 
 from mdflow import Predictor
 from mdflow.inference.core.choice import exported_plan
@@ -11,7 +12,6 @@ from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.refiner.plans import PLANS, Pyramid
 from mdflow.inference.refiner.stored import plan_of
 from mdflow.kernels.core_library import has_core
-from scripts.make_weights.refiner.files import with_plan
 from scripts.make_weights.refiner.pipeline import count_halvings, sketch
 from scripts.make_weights.refiner.preset import preset_flow
 from teachers import load

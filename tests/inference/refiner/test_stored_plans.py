@@ -6,6 +6,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 import pytest
+from own_refiner import with_plan
 from safetensors.numpy import load_file
 
 from mdflow import Predictor
@@ -30,7 +31,6 @@ from mdflow.migrations.refiners import unstored_plan
 from mdflow.networks.checkpoint import load_network, save_network
 from mdflow.stored.shipped import PRESET_LADDERFLOW
 from scripts.make_weights.pack_presets import RECORDED
-from scripts.make_weights.refiner.files import with_plan
 from scripts.make_weights.refiner.kernels import FEATURES, SECOND
 from scripts.make_weights.refiner.pipeline import Review, sketch
 
