@@ -33,26 +33,24 @@ class WithDefault:
 
     def __call__(self, pair: LabelledPair) -> LabelledPair:
         for (start, end), labels in pair.labels.items():
-            (flow,) = self.corrected(pair.images[start], pair.images[end], labels.flow)
+            flow = self.correct(pair.images[start], pair.images[end], labels.flow)
             flow = np.where(labels.own()[..., None], flow, labels.flow)
             taken = differs(flow, labels.flow)
             origin = np.where(taken & (taken.mean() >= LEAST), np.uint8(Origin.PRESET), labels.origin)
             pair = pair.with_labels((start, end), Labels(flow, origin))
         return pair
 
-    def corrected(self, image1: np.ndarray, image2: np.ndarray, *flows: np.ndarray) -> list[np.ndarray]:
-        """Some flows (H,W,2) between two frames (H,W,3), each corrected by the default's."""
+    def correct(self, image1: np.ndarray, image2: np.ndarray, flow: np.ndarray) -> np.ndarray:
+        """A flow (H,W,2) between two frames (H,W,3), corrected by the default's."""
         default, confidence = self.contexts(built_in_plan(DEFAULT), [image1, image2], ["flow", "confidence"])
-        frames, found = [cv2.cvtColor(image, cv2.COLOR_RGB2RGBA) for image in (image1, image2)], []
+        frames = [cv2.cvtColor(image, cv2.COLOR_RGB2RGBA) for image in (image1, image2)]
         padded = np.pad(default, [(0, -side % CELL) for side in confidence.shape] + [(0, 0)], "edge")
         coarse = cv2.resize(padded, None, fx=1 / CELL, fy=1 / CELL, interpolation=cv2.INTER_AREA) / CELL
-        for flow in flows:
-            stays = (confidence > SURE) & (length(flow - default) > DIFFERENT)
-            planes = [np.moveaxis(one, 2, 0).copy() for one in (np.where(stays[..., None], default, flow), coarse)]
-            result = np.empty_like(planes[0])
-            core_library.call("last", [*frames, *planes, self.last_step, result], [*confidence.shape, 1, CELL, True])
-            found.append(np.moveaxis(result, 0, 2).copy())
-        return found
+        stays = (confidence > SURE) & (length(flow - default) > DIFFERENT)
+        planes = [np.moveaxis(one, 2, 0).copy() for one in (np.where(stays[..., None], default, flow), coarse)]
+        result = np.empty_like(planes[0])
+        core_library.call("last", [*frames, *planes, self.last_step, result], [*confidence.shape, 1, CELL, True])
+        return np.moveaxis(result, 0, 2).copy()
 
 
 def differs(flow: np.ndarray, other: np.ndarray) -> np.ndarray:

@@ -5,8 +5,9 @@ with the default or a result. On blank surfaces it errs as the shipped weights d
 Trained weights are therefore judged where it is reliable, and in close cases also by the distance from their own flow
 on mirrored frames.
 
-All three go by matching alone, so they are corrected and completed as the pseudo-labels are. Completed pixels and the
-others count equally by their relative errors, so a road hides no harm beside it.
+All three go by matching alone, so the reference is completed as the pseudo-labels are, and its small moving things are
+the default's. Elsewhere the default has no say, or each change of its flow would count as a loss. On a drive, completed
+pixels and the others count equally by their relative errors, so a road hides no harm beside it.
 """
 
 import time
@@ -28,7 +29,7 @@ from mdflow.inference.at_speed import AtSpeed
 from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.predictor import Predictor
 from mdflow.labels.default_flow import WithDefault
-from mdflow.labels.labels import FORWARD, LabelledPair, Labels, Stage
+from mdflow.labels.labels import FORWARD, LabelledPair, Labels, Origin, Stage
 from mdflow.labels.scale import FITS, labelling_shrink
 from mdflow.labels.sources import RefinedFlow, both_ways
 from mdflow.labels.stages import through
@@ -93,9 +94,9 @@ class ByReference:
         self.labeller = next((one for one in labels if not is_clearly_worse(self.label_error(one), least)), None)
         good = labels[self.labeller] if self.labeller is not None else None
         flows = list(zip(*self.voters(balanced, good), strict=True))
-        for default in (one for one in stages if isinstance(one, WithDefault)):
-            flows = ranks.divided_among(partial(corrected, default), list(zip(pairs, flows, strict=True)))
         self.references, self.reliable = self.vote(flows, visible)
+        for default in (one for one in stages if isinstance(one, WithDefault)):
+            self.references = ranks.divided_among(partial(with_small_things, default), self.references)
         for place, one in enumerate(self.completed):
             self.references[place] = reference.with_added(self.references[place], one)
             self.reliable[place] = self.reliable[place] & one.own()
@@ -155,7 +156,8 @@ class ByReference:
     def compared(self, network: FlowNetwork, other: FlowNetwork, fit: str = "pad") -> tuple[float, float]:
         """The figures that decide between two networks; less is better. On shrunk frames none is mirrored."""
         both = [self.measured(one, fit).on_reliable for one in (network, other)]
-        may_mirror = fit == "pad" and not self.completed  # no road is learned upside down
+        has_road = any(Origin.GROUND in one.origin for one in self.completed)  # which no network learns upside down
+        may_mirror = fit == "pad" and not has_road
         if may_mirror and CLOSE[0] < geometric_mean(both[0]) / max(geometric_mean(both[1]), 1e-9) < CLOSE[1]:
             both = [both[0] + self.from_mirrored(network), both[1] + self.from_mirrored(other)]
         return geometric_mean(both[0]), geometric_mean(both[1])
@@ -175,7 +177,8 @@ class ByReference:
         def on(place: int) -> float:
             mirrored = reference.flow_in_view(flow_of, self.pairs[place], reference.VIEWS[0])
             apart = length(mirrored[THINNED] - flows[place])
-            return mean_over(apart, self.references[place].known1[THINNED], self.weights[place][THINNED])
+            counted = self.references[place].known1 & (self.completed[place].own() if self.completed else True)
+            return mean_over(apart, counted[THINNED], self.weights[place][THINNED])
 
         if ranks.any_of((digest := digest_of(network)) not in self.mirrored):
             self.mirrored[digest] = ranks.divided_among(on, range(len(flows)))
@@ -217,9 +220,12 @@ class ByReference:
             self.times[kind_of(network), fit] = float(np.quantile(seconds, 0.5, method="lower"))
 
     def figure(self, place: int, errors: np.ndarray, mask: np.ndarray) -> float:
-        """A pair's weighted error within a mask; with completed labels, the geometric mean of theirs and the rest's."""
-        if not (self.completed and (added := self.completed[place].added()).any()):
+        """A pair's weighted error on a mask and the completed pixels; on a drive, the geometric mean of the two."""
+        if not self.completed:
             return mean_over(errors, mask, self.weights[place])
+        added = self.completed[place].added()
+        if Origin.GROUND not in self.completed[place].origin:
+            return mean_over(errors, mask | added, self.weights[place])
         both = mean_over(errors, mask & ~added, self.weights[place]), errors[added].mean()
         return geometric_mean(np.add(both, BESIDE_ROAD)) - BESIDE_ROAD
 
@@ -267,9 +273,11 @@ def completed(preset: Predictor, stages: Sequence[Stage], pair: Sample) -> Label
     return through(stages, replace(labelled, labels={FORWARD: labelled.labels[FORWARD]})).labels[FORWARD]
 
 
-def corrected(default: WithDefault, voted: tuple[Sample, Sequence[np.ndarray]]) -> Sequence[np.ndarray]:
-    """The flows of a pair, as the default preset corrects them."""
-    return default.corrected(voted[0].image1, voted[0].image2, *voted[1])
+def with_small_things(default: WithDefault, pair: Sample) -> Sample:
+    """A pair whose flow has the default preset's correction on small moving things."""
+    assert pair.flow12 is not None
+    flow = default.correct(pair.image1, pair.image2, pair.flow12)
+    return replace(pair, flow12=np.where(motion_weights(flow)[..., None] > 1, flow, pair.flow12))
 
 
 def mean_over(errors: np.ndarray, mask: np.ndarray, weights: np.ndarray) -> float:
