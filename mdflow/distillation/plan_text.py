@@ -82,11 +82,9 @@ def consequences(facts: Facts, before: Turn, turn: Turn, network: FlowNetwork) -
     role, lines = turn.role, []
     if turn.camera == "fixed" and turn.trains_head(network):
         lines += [f"Small moving things count more for the {role}; --set {role}_turn.camera=turns turns that off."]
-    if row := before.model_copy(update={"camera": turn.camera, "noisy": False}).row():
+    if before.model_copy(update={"camera": turn.camera, "noisy": False}).row():
         off = f"; --set {role}_turn.camera=turns turns that off" * (turn.camera != "turns")
-        lines += [f"{kind_words(turn.camera)} the {role} takes {listed(row)}{off}."]
-        usual = {key: one for key, one in flat(before.values()).items() if key in row}
-        lines += [f"On other video it would have {listed(usual)}."] if usual else []
+        lines += [f"The {role}'s plan has the recipe's values for such a camera{off}."]
     if turn.noisy and turn.noise_factor > 1:
         lines += [
             f"The video counts as noisy, so the {role} learns faster; --set {role}_turn.noisy=false turns that off."
