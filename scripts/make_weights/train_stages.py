@@ -9,6 +9,7 @@ was learned, so after a stop give 0 minutes to the stages that are done.
 
 import argparse
 from collections.abc import Iterator, Sequence
+from itertools import cycle
 from pathlib import Path
 from typing import NamedTuple, cast
 
@@ -43,12 +44,13 @@ from scripts.make_weights.students import Stage
 from scripts.make_weights.students.descent import Losses, descend, soap
 from scripts.make_weights.students.drives import Pair
 from scripts.make_weights.students.head import mirrored
-from scripts.make_weights.students.last_step_scenes import scenes
+from scripts.make_weights.students.last_step_scenes import TURN, scenes
 from teachers import load
 
 SHARES = {"balanced": 0.66, "fast": 0.22, "fastest": 0.12}  # of the pairs
 CONFIDENCES = 3  # logits: for the last step's cells of 8, of 16 and of 32 pixels; as in core/src/network.h
-NEW_FUSION, NEW_LAST = 0.6, 0.35  # the shares of the trained weights in the fusion and the last step that are kept
+NEW_FUSION, NEW_LAST = 0.4, 0.35  # the shares of the trained weights in the fusion and the last step that are kept
+FUSION_FACTORS = {"waiting": 8}  # on the loss of a kind of pair; without it a standing road moves with a crossing car
 CROPS, PAIRS = 3, 4  # of a batch for the head, and for the last step
 
 
@@ -78,9 +80,10 @@ def brought_to(name: str, lessons: Sequence[Lesson], weights: Weights) -> Iterat
 def train_fusion(lessons: Sequence[Lesson], weights: Weights, stage: Stage) -> np.ndarray:
     """A mix of the fusion's new and old weights. The new ones alone take very small things for their background."""
     rng, parts = np.random.default_rng(stage.seed), []
-    for (run, truth, weight), vote in brought_to(FUSION, lessons, weights):
+    for ((run, truth, weight), vote), (kind, _) in zip(brought_to(FUSION, lessons, weights), cycle(TURN)):
         assert isinstance(vote, Vote)
-        parts.append(train.examples_of(train.Lesson(run.review, truth.transpose(2, 0, 1), weight > 0), vote, 400, rng))
+        part = train.examples_of(train.Lesson(run.review, truth.transpose(2, 0, 1), weight > 0), vote, 400, rng)
+        parts.append(part._replace(weights=FUSION_FACTORS.get(kind, 1) * part.weights))
     evidence, errors, counts = (torch.cat(column) for column in zip(*parts, strict=True))
     scorer = train.Scorer(evidence[:: len(evidence) // 10_000 + 1].float(), cast(Vote, vote).hidden)
     scorer.unpack(weights[FUSION])

@@ -37,6 +37,7 @@ from scripts.make_weights.students.drives import Drives, Pair
 KINDS = {"general": 24, "layers": 56, "blank": 14, "drive": 22, "waiting": 5, "clouds": 7, "speaker": 5, "birds": 4}
 KINDS |= {"fast": 6, "convoy": 4, "swaying": 8, "upright": 7, "sprites": 9, "flat": 4, "flying": 1, "swing": 5}
 KINDS |= {"noisy": 6, "dots": 7, "rain": 5, "flight": 9, "faint": 34}
+TURN = [(kind, place) for kind, many in KINDS.items() for place in range(many)]
 LARGE = 0.2  # share of the drives that are enlarged, to 720p at most
 
 
@@ -151,9 +152,8 @@ def scenes(stage: Stage, folder: Path, count: int) -> Iterator[Pair]:
     """So many pairs. Those that lie in the folder are read, and the others are put there."""
     folder.mkdir(parents=True, exist_ok=True)
     makers = None
-    turn = [(kind, place) for kind, many in KINDS.items() for place in range(many)]
     for number in range(count):
-        turns, (kind, place) = number // len(turn), turn[number % len(turn)]
+        turns, (kind, place) = number // len(TURN), TURN[number % len(TURN)]
         if not (file := folder / f"{kind}_{turns * KINDS[kind] + place:04d}.npz").exists():
             makers = makers or Makers(stage.model_copy(update={"seed": stage.seed * 10**5 + number}))
             make: Callable[[], Pair] = getattr(makers, kind)
