@@ -1,39 +1,39 @@
 # Written by benchmarks/shipped_errors.py.
 balanced:
   epe:
-    chairs: 2.0561
-    eth3d: 0.7102
-    kitti2015: 2.5927
-    kitti_stereo: 1.3864
-    middlebury: 0.189
-    middlebury2014: 8.3023
-    oxford: 2.265
-    piv: 0.1514
-    room_test: 0.4122
-    sintel_alley_1: 0.1596
-    sintel_clean: 3.6024
-    sintel_final: 19.0943
+    chairs: 2.0656
+    eth3d: 0.7149
+    kitti2015: 2.6027
+    kitti_stereo: 1.3779
+    middlebury: 0.1884
+    middlebury2014: 8.3824
+    oxford: 2.2545
+    piv: 0.1513
+    room_test: 0.4083
+    sintel_alley_1: 0.1605
+    sintel_clean: 3.6157
+    sintel_final: 19.1111
   sha256:
     mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
-    mdflow/inference/weights/stages.safetensors: 9442d35c4118948cec2b44b662c523dbbc1fe0ecfec855dc2242e00dea96a3ef
+    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 best:
   epe:
-    chairs: 1.8851
-    eth3d: 0.6703
-    kitti2015: 2.7306
-    kitti_stereo: 1.3786
-    middlebury: 0.1511
-    middlebury2014: 8.2018
-    oxford: 2.3853
-    piv: 0.1223
-    room_test: 0.4094
-    sintel_alley_1: 0.1418
-    sintel_clean: 3.5701
-    sintel_final: 18.8204
+    chairs: 1.9128
+    eth3d: 0.6616
+    kitti2015: 2.7798
+    kitti_stereo: 1.3642
+    middlebury: 0.151
+    middlebury2014: 8.2298
+    oxford: 2.2299
+    piv: 0.1224
+    room_test: 0.406
+    sintel_alley_1: 0.1425
+    sintel_clean: 3.6396
+    sintel_final: 18.9024
   sha256:
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
     mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
-    mdflow/inference/weights/stages.safetensors: 9442d35c4118948cec2b44b662c523dbbc1fe0ecfec855dc2242e00dea96a3ef
+    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 dis:
   epe:
     chairs: 3.1112
@@ -51,38 +51,38 @@ dis:
   sha256: {}
 fast:
   epe:
-    chairs: 2.5959
-    eth3d: 0.8735
-    kitti2015: 3.3233
-    kitti_stereo: 1.4718
-    middlebury: 0.2189
-    middlebury2014: 6.1525
-    oxford: 1.0898
-    piv: 0.2265
-    room_test: 0.4003
-    sintel_alley_1: 0.1948
-    sintel_clean: 3.6918
-    sintel_final: 18.2484
+    chairs: 2.5574
+    eth3d: 0.876
+    kitti2015: 3.3465
+    kitti_stereo: 1.4817
+    middlebury: 0.2161
+    middlebury2014: 6.1611
+    oxford: 1.1501
+    piv: 0.2257
+    room_test: 0.4008
+    sintel_alley_1: 0.1957
+    sintel_clean: 3.6222
+    sintel_final: 18.1862
   sha256:
     mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
-    mdflow/inference/weights/stages.safetensors: 9442d35c4118948cec2b44b662c523dbbc1fe0ecfec855dc2242e00dea96a3ef
+    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 fastest:
   epe:
-    chairs: 2.4429
-    eth3d: 0.9638
-    kitti2015: 4.2708
-    kitti_stereo: 1.6724
-    middlebury: 0.3741
-    middlebury2014: 6.8359
-    oxford: 2.5018
-    piv: 0.6162
-    room_test: 0.4485
-    sintel_alley_1: 0.328
-    sintel_clean: 4.8868
-    sintel_final: 18.912
+    chairs: 2.3889
+    eth3d: 0.9596
+    kitti2015: 4.3235
+    kitti_stereo: 1.6754
+    middlebury: 0.3734
+    middlebury2014: 6.7312
+    oxford: 2.3801
+    piv: 0.6151
+    room_test: 0.447
+    sintel_alley_1: 0.3285
+    sintel_clean: 4.2643
+    sintel_final: 19.0225
   sha256:
     mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
-    mdflow/inference/weights/stages.safetensors: 9442d35c4118948cec2b44b662c523dbbc1fe0ecfec855dc2242e00dea96a3ef
+    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 fastflownet:
   epe:
     chairs: 2.0731
