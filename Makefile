@@ -26,14 +26,14 @@ demo: $(READY)  ## Train from random weights on the sample camera for six minute
 	  --brief "zero flow" "after pretrain" "after distill" DIS --picture runs/demo/errors.png --overwrite
 
 HEADLINE = OMP_NUM_THREADS=1 $(BIN)/mdflow distill --minutes 5 --overwrite
-headline: $(READY)  ## Train for five minutes each on the sample camera and the sample dashcam, and measure the README's table
-	$(HEADLINE) --data data/room.mp4 -o runs/headline/room
-	$(HEADLINE) --data data/drive.mp4 -o runs/headline/drive
+headline: $(READY)  ## Train `fast` for five minutes each on the sample camera and the sample dashcam, and measure the README's table
+	$(HEADLINE) --speed fast --data data/room.mp4 -o runs/headline/room
+	$(HEADLINE) --speed fast --data data/drive.mp4 -o runs/headline/drive
 	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.head runs/headline/room=data/room_test \
 	  runs/headline/drive=data/drive_test $(FLAGS)
 
 # A stopped run goes on. Sets of one name are pooled, as in PAIRS="Sintel=clean Sintel=final KITTI=kitti2015".
-three-stages: $(READY)  ## Run MDFlow's three stages and their rivals on VIDEO=FOLDER for hours, and measure them on PAIRS="NAME=SET ..."
+three-stages: $(READY)  ## Run MDFlow's three stages and their baselines on VIDEO=FOLDER for hours, and measure them on PAIRS="NAME=SET ..."
 	$(if $(and $(VIDEO),$(PAIRS)),,$(error Give VIDEO=FOLDER, with video to learn from, and PAIRS="NAME=SET ...", with ground truth))
 	OMP_NUM_THREADS=1 $(BIN)/python -m benchmarks.three_stages "$(VIDEO)" --on $(PAIRS) -o runs/three_stages $(FLAGS)
 

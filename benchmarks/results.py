@@ -28,7 +28,8 @@ MARKED = re.compile(r"(<!-- benchmarks.results: (\w+) -->\n\n)(?:\|.*\n)+(?:\nMe
 HEADLINE = {  # by the names of benchmarks.head
     "DIS": "OpenCV's DIS (medium)",
     "balanced": "`predict`, the default",
-    "trained": "five minutes of `distill`",
+    "fast": "`--speed fast`",
+    "trained": "`fast` after five minutes of `distill`",
 }
 SAMPLES = {"room_test": "sample camera", "drive_test": "sample dashcam"}  # by the folder of their test pairs
 CAMERAS = {  # by the names of benchmarks.cameras
@@ -53,13 +54,14 @@ CAMERAS = {  # by the names of benchmarks.cameras
     "fixed": "small things, fixed camera †",
     "fixed_night": "the same at night †",
 }
+IN_PRESETS = "kitti_2015", "sintel_clean", "sintel_final"  # the table of the presets has their untrained errors
 STAGES = {  # by the rows of benchmarks.three_stages
     "stage1": "1. FastFlowNet, unsupervised",
     "doubled": "stage 1 for twice the steps",
     "stage2": "2. RAFT, on stage 1's labels",
     "stage3": "3. FastFlowNet, on RAFT's labels",
-    "own_labels": "rival: its own labels",
-    "unsupervised": "rival: the unsupervised loss",
+    "own_labels": "baseline: its own labels",
+    "unsupervised": "baseline: the unsupervised loss",
     "paper": "stage 3 by `paper`, a tenth of the steps",
     "DIS": "DIS",
 }
@@ -106,12 +108,13 @@ def headline(figures: Figures) -> Rows:
 
 
 def cameras(figures: Figures) -> Rows:
-    """The errors on each camera, and the time of its result."""
-    yield ["camera", "DIS", "default", "trained", "its preset", "its time"]
+    """The errors on each camera, and the result's as a share of the default's."""
+    yield ["camera", "DIS", "default", "trained", "ratio"]
     for name, run in figures.items():
-        errors = (f"{run['epe'][one]:.2f}" for one in ("DIS", "balanced", "trained"))
-        camera = name.rpartition(" ")[0]
-        yield [CAMERAS.get(camera, camera), *errors, f"`{run['speed']}`", f"{run['time']['trained'][0]:.1f}"]
+        (camera, _, speed), epe = name.rpartition(" "), run["epe"]
+        untrained = ("below" if camera in IN_PRESETS else f"{epe[one]:.2f}" for one in ("DIS", "balanced"))
+        title = CAMERAS.get(camera, camera) + f", `{speed}`" * (speed != "balanced")
+        yield [title, *untrained, f"{epe['trained']:.2f}", f"{epe['trained'] / epe['balanced']:.2f}"]
 
 
 def demo(figures: Figures) -> Rows:

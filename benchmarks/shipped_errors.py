@@ -40,6 +40,7 @@ TITLES = {
     "room_test": "the sample camera",
 }
 COUNTS = {name: len(listed["pairs"]) for name, listed in SETS.items()} | {"room_test": 8}
+ALONE = "alone"  # the default's network and head without the search and the fusion, as on a GPU and in ONNX
 PEERS = {"zero": "zero flow", "dis": "DIS", "raft_small=raft-small.pth": "RAFT (small)"}
 
 
@@ -51,7 +52,7 @@ def networks() -> list[str]:
 def hashes(name: str) -> dict[str, str]:
     """The SHA-256 of each shipped file that a preset or network reads."""
     stems = [] if name in PEERS else [f"teachers/weights/{name}"]
-    if name in SPEEDS:
+    if name in (*SPEEDS, ALONE):
         stems = [f"mdflow/inference/weights/{one}" for one in ("fastflownet", "stages", *["best"] * (name == "best"))]
     files = (f"{stem}.safetensors" for stem in stems)
     return {file: hashlib.sha256((ROOT / file).read_bytes()).hexdigest() for file in files}
@@ -64,8 +65,8 @@ def measure(name: str, folder: Path) -> float:
     pairs = pairs_at(str(folder))
     if len(pairs) != COUNTS[folder.name]:
         raise InputError(f"'{folder}' has {len(pairs)} pairs, not {COUNTS[folder.name]}; copy the listed ones again.")
-    if name in SPEEDS:
-        return error(from_frames(Predictor(speed=name)), pairs)
+    if name in (*SPEEDS, ALONE):
+        return error(from_frames(Predictor(review=False) if name == ALONE else Predictor(speed=name)), pairs)
     network = load(*name_and_checkpoint(name, None))
     return error(from_frames(Predictor(network, FITS_OF_SETS.get(folder.name, "pad"))), pairs)
 
@@ -89,7 +90,10 @@ def table(names: Sequence[str]) -> str:
     """Markdown, with a column for each name."""
     records = read_records()
     columns = [records.get(name, {}).get("epe", {}) for name in names]
-    rows = [["set", "pairs", *(PEERS.get(name, f"`{name}`") for name in names)], ["---"] * (2 + len(names))]
+    rows = [
+        ["set", "pairs", *((PEERS | {ALONE: "GPU, ONNX"}).get(name, f"`{name}`") for name in names)],
+        ["---"] * (2 + len(names)),
+    ]
     for key, title in TITLES.items():
         rows.append([title, str(COUNTS[key]), *(f"{one[key]:.2f}" if key in one else "–" for one in columns)])
     return "".join(f"| {' | '.join(row)} |\n" for row in rows)
@@ -97,14 +101,14 @@ def table(names: Sequence[str]) -> str:
 
 def page(file: Path) -> str:
     """A page with the tables of the records."""
-    tables = {"presets": table([*PEERS, *SPEEDS]), "networks": table(networks())}
+    tables = {"presets": table([*PEERS, *SPEEDS, ALONE]), "networks": table(networks())}
     marked = r"(<!-- benchmarks.shipped_errors: (\w+) -->\n\n)(\|.*\n)+"
     return re.sub(marked, lambda found: found[1] + tables[found[2]], file.read_text(encoding="utf-8"))
 
 
 def main(words: Sequence[str] | None = None) -> None:
     """Measure, and write the records and the pages."""
-    known = [*SPEEDS, *networks(), *PEERS]
+    known = [*SPEEDS, ALONE, *networks(), *PEERS]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="NAME", help=", ".join(known))
     parser.add_argument("--on", nargs="+", type=Path, default=[ROOT / "data" / "room_test"], metavar="SET")

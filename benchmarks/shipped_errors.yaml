@@ -1,4 +1,21 @@
 # Written by benchmarks/shipped_errors.py.
+alone:
+  epe:
+    chairs: 2.8557
+    eth3d: 0.7856
+    kitti2015: 3.0514
+    kitti_stereo: 1.47
+    middlebury: 0.2081
+    middlebury2014: 9.1926
+    oxford: 3.7859
+    piv: 0.1713
+    room_test: 0.4222
+    sintel_alley_1: 0.1769
+    sintel_clean: 4.5833
+    sintel_final: 20.676
+  sha256:
+    mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
+    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 balanced:
   epe:
     chairs: 2.0656

@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.18)
-project(mdflow VERSION 0.7.0 LANGUAGES C CXX)
+project(mdflow VERSION 0.8.0 LANGUAGES C CXX)
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 

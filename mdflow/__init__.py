@@ -1,4 +1,4 @@
-"""Real-time optical flow for your own video, learned from unlabelled video."""
+"""Real-time optical flow for any video, and training on your own video without labels."""
 
 from importlib import import_module
 from typing import TYPE_CHECKING
@@ -32,7 +32,7 @@ __all__ = [
     "write_flow",
     "write_image",
 ]
-__version__ = "0.7.0"
+__version__ = "0.8.0"
 _HOMES = {
     "DenseFlow": "mdflow.opencv",
     "InputError": "mdflow.errors",

@@ -79,7 +79,7 @@ def test_a_benchmark_can_be_imported(file):
 
 def test_the_manual_is_short():
     pages = [ROOT / "README.md", *(page for page in (ROOT / "docs").glob("*.md") if page.name != "settings.md")]
-    assert sum(len(page.read_text().split()) for page in pages) <= 11_000
+    assert sum(len(page.read_text().split()) for page in pages) <= 9_500
 
 
 def test_every_clip_of_the_shipped_recipes_has_its_source():

@@ -179,7 +179,7 @@ def choose_verb(arguments: list[str]) -> str:
     parser = Parser(
         prog="mdflow",
         usage="mdflow VERB ...",
-        description="Optical flow learned from unlabelled video.",
+        description="Optical flow for any video, and training on your own video without labels.",
         epilog="\n\n".join(
             "\n".join([f"commands {title}:", *(f"  {verb:{width}}  {what}" for verb, what in group.items())])
             for title, group in GROUPS.items()

@@ -17,7 +17,7 @@ def add_speed_argument(parser: argparse.ArgumentParser, does: str, **settings: A
 
 def add_option_argument(parser: argparse.ArgumentParser) -> None:
     """--option, which may be repeated."""
-    about = "constructor option of the network, such as iterations=24"
+    about = "constructor option of the network, such as coarse_passes=1 for fastflownet or iterations=24 for raft"
     parser.add_argument("--option", action="append", default=[], metavar="KEY=VALUE", help=about)
 
 

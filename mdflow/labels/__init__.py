@@ -3,6 +3,6 @@
 To read in this order:
 - labels.py: the type, a flow with the origin of each pixel's label.
 - sources.py: a refined network or flow files make the labels of a pair. order.py says which pair comes next.
-- stages.py: the list of stages. The last one is mask.py, and those before it stand in ../drives.
+- stages.py: the list of stages. The last one is mask.py, and before it come drives/ and default_flow.py.
 - cache.py keeps the labelled pairs on the disk, and samples.py makes training samples of them.
 """

@@ -89,7 +89,7 @@ def main() -> None:
     arguments = parser.parse_args()
     predictors = {
         "the default preset": mdflow.Predictor(speed=DEFAULT),
-        "after five minutes of training": mdflow.Predictor(checkpoint=arguments.checkpoint),
+        "fast, after five minutes of training": mdflow.Predictor(checkpoint=arguments.checkpoint),
     }
     arguments.out.mkdir(parents=True, exist_ok=True)
     animate(unseen_pairs(), predictors, arguments.out / "flow.gif")

@@ -37,7 +37,6 @@ def test_a_camera_is_trained_once_with_the_defaults_and_has_a_row_for_each_set(t
     run, commands, recorded = results.read_records()["headline"]["figures"]["room"], [], {}
     run["speed"] = "balanced"
     run["epe"] |= {"balanced": 7.77, "trained": 1.11}
-    run["time"]["trained"] = [0.7, 0.1, 0.9]
     for folder in f"kitti/{video}", "kitti/test", "kitti/test_2015", f"mine/{video}", "mine/test":
         (tmp_path / folder).mkdir(parents=True)
     monkeypatch.setattr(cameras, "finished_run", lambda words, _: commands.append(words))
@@ -49,8 +48,8 @@ def test_a_camera_is_trained_once_with_the_defaults_and_has_a_row_for_each_set(t
         for name in ("kitti", "mine")
     ]
     rows = [(row[0], *row[2:4]) for row in results.cameras(recorded["cameras"])][1:]
-    assert rows == [("KITTI odometry", "7.77", "1.11"), ("KITTI-2015", "7.77", "1.11"), ("mine", "7.77", "1.11")]
-    assert [row[-1] for row in results.cameras(recorded["cameras"])] == ["its time", "0.7", "0.7", "0.7"]
+    assert rows == [("KITTI odometry", "7.77", "1.11"), ("KITTI-2015", "below", "1.11"), ("mine", "7.77", "1.11")]
+    assert [row[-1] for row in results.cameras(recorded["cameras"])] == ["ratio", "0.14", "0.14", "0.14"]
 
 
 def test_two_cameras_of_one_name_are_refused(tmp_path, capsys):

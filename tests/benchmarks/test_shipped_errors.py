@@ -20,7 +20,7 @@ def copies(tmp_path, monkeypatch):
     monkeypatch.setattr(shipped_errors, "PAGES", pages)
 
 
-@pytest.mark.parametrize("name", [*SPEEDS, *networks()])
+@pytest.mark.parametrize("name", [*SPEEDS, shipped_errors.ALONE, *networks()])
 def test_the_errors_are_of_the_shipped_files(name):
     assert read_records().get(name, {}).get("sha256") == hashes(name), AGAIN.format(name)
 

@@ -92,3 +92,10 @@ def test_pseudo_labels_keep_the_defaults_road_and_still_ground_but_their_own_det
     assert length(exact - pair.flow12)[pair.known1].mean() < 0.8 * length(own - pair.flow12)[pair.known1].mean()
     noise = np.random.default_rng(0).normal(50, 14, (2, 300, 400, 3)).clip(0, 255).astype(np.uint8)
     assert length(default.correct(*noise, np.full((300, 400, 2), 3, np.float32))).mean() < 0.5
+
+
+def test_away_from_small_things_the_default_has_no_say_in_the_reference():
+    pairs = [mdflow.open_dataset(DATA / "room_test")[3]]
+    plain, validation = ByReference(pairs), ByReference(pairs, stages=[WithDefault()])
+    changed = length(validation.references[0].flow12 - plain.references[0].flow12) > 0
+    assert changed.any() and changed.mean() < 0.15

@@ -10,6 +10,7 @@ from mdflow import Predictor
 from mdflow.deployment.export import to_onnx, write_model
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.networks.checkpoint import save_network
+from mdflow.networks.fastflownet import FastFlowNet
 from mdflow.networks.pooling import pooled, pooled_rows
 from mdflow.networks.sizes import SIZES, at_size
 from teachers import load
@@ -58,3 +59,10 @@ def test_a_file_for_any_size_has_the_flow_at_even_and_odd_levels(tmp_path):
     for height, width in ((128, 256), (224, 288), (190, 250), (40, 96)):
         pair = PAIR[:, :height, :width].copy()
         assert np.abs(exported(*pair) - Predictor(network)(*pair)).mean() < 1e-3
+
+
+def test_at_full_scale_and_without_further_passes_it_is_the_papers_network():
+    scaled, images = load("fastflownet", fine_iterations=0), torch.rand(2, 1, 3, 64, 128)
+    paper = FastFlowNet(scaled.normalize, scaled.activate_costs, scaled.preprocessing, scaled.border).eval()
+    paper.load_state_dict(scaled.state_dict())
+    assert all(map(torch.equal, paper(*images), scaled(*images), strict=True))

@@ -19,7 +19,7 @@ from .binding import OUTPUTS, Context
 from .stream import PairFlow, Stream
 
 __all__ = ["BothWays", "DenseFlow", "PairFlow"]
-__version__ = "0.7.0"
+__version__ = "0.8.0"
 
 _LARGEST_FILE = 64 << 20  # bytes, as the library has it
 # What cv2.DISOpticalFlow has getters and setters for, as its preset MEDIUM has it.

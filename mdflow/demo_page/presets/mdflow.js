@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: a4b0bdec5f4488904d98ecbbcd9642cbb917c7e0998059144c0b735994c25132
+// Sources: ae09c34e977d670f113e53ebc126a29d63a29c25c983c26a6042a71de39ba492

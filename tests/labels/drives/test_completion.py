@@ -59,6 +59,18 @@ def test_the_ground_gets_its_flow_and_nothing_else_is_spoilt(survey, truths):
         assert not labels.flow[labels.origin == Origin.CAMERA].any()
 
 
+def test_the_defaults_rough_road_does_not_replace_the_planes(survey, truths):
+    config, errors = DistillConfig(complete_labels=True, refiner=True, reference_flow=True), []
+    *stages, _ = stages_of(config, "travels", survey, torch.device("cpu"))
+    for pair in truths:
+        flow12, flow21 = both_ways(behind_ladderflow("balanced"), pair.image1, pair.image2)
+        estimated = LabelledPair.of(Sample("drive/000000", pair.image1, pair.image2, flow12, flow21=flow21))
+        flows = through(stages, estimated).labels[FORWARD].flow, mdflow.Predictor()(pair.image1, pair.image2)
+        errors.append([length(flow - pair.flow12)[250:310, 240:400].mean() for flow in flows])
+    labels, default = np.mean(errors, 0)
+    assert labels < 0.5 * default
+
+
 def test_the_backward_labels_lead_back(survey, truths):
     _, forth, back = completed(survey, truths[1].image1, truths[1].image2)
     both = (forth.origin == Origin.GROUND) & stays_inside(forth.flow)
