@@ -202,7 +202,8 @@ def load_weights(network: FlowNetwork, state: dict[str, Tensor], path: Path) -> 
     }
     found = [f"{kind}: {_first_of(keys)}" for kind, keys in problems.items() if keys]
     if found:
-        raise InputError(f"The weights in '{path}' do not fit {type(holder).__name__}; {'; '.join(found)}.")
+        architecture = type(holder).__name__.removeprefix("Scaled")  # users know only "FastFlowNet"
+        raise InputError(f"The weights in '{path}' do not fit {architecture}; {'; '.join(found)}.")
     holder.load_state_dict(state)
     network._refiners = refiners
 

@@ -44,7 +44,7 @@ from scripts.make_weights.students import Stage
 from scripts.make_weights.students.descent import Losses, descend, soap
 from scripts.make_weights.students.drives import Pair
 from scripts.make_weights.students.head import mirrored
-from scripts.make_weights.students.last_step_scenes import TURN, scenes
+from scripts.make_weights.students.last_step_scenes import list_kinds, scenes
 from teachers import load
 
 SHARES = {"balanced": 0.66, "fast": 0.22, "fastest": 0.12}  # of the pairs
@@ -80,7 +80,7 @@ def brought_to(name: str, lessons: Sequence[Lesson], weights: Weights) -> Iterat
 def train_fusion(lessons: Sequence[Lesson], weights: Weights, stage: Stage) -> np.ndarray:
     """A mix of the fusion's new and old weights. The new ones alone take very small things for their background."""
     rng, parts = np.random.default_rng(stage.seed), []
-    for ((run, truth, weight), vote), (kind, _) in zip(brought_to(FUSION, lessons, weights), cycle(TURN)):
+    for ((run, truth, weight), vote), (kind, _) in zip(brought_to(FUSION, lessons, weights), cycle(list_kinds())):
         assert isinstance(vote, Vote)
         part = train.examples_of(train.Lesson(run.review, truth.transpose(2, 0, 1), weight > 0), vote, 400, rng)
         parts.append(part._replace(weights=FUSION_FACTORS.get(kind, 1) * part.weights))

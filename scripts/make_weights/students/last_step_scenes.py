@@ -37,7 +37,6 @@ from scripts.make_weights.students.drives import Drives, Pair
 KINDS = {"general": 24, "layers": 56, "blank": 14, "drive": 22, "waiting": 5, "clouds": 7, "speaker": 5, "birds": 4}
 KINDS |= {"fast": 6, "convoy": 4, "swaying": 8, "upright": 7, "sprites": 9, "flat": 4, "flying": 1, "swing": 5}
 KINDS |= {"noisy": 6, "dots": 7, "rain": 5, "flight": 9, "faint": 34}
-TURN = [(kind, place) for kind, many in KINDS.items() for place in range(many)]
 LARGE = 0.2  # share of the drives that are enlarged, to 720p at most
 
 
@@ -148,12 +147,17 @@ class Makers:
         return Pair.of(scenes[0])
 
 
+def list_kinds() -> list[tuple[str, int]]:
+    """The order in which `scenes` repeats the KINDS: each pair's kind, and its place among those of that kind."""
+    return [(kind, place) for kind, many in KINDS.items() for place in range(many)]
+
+
 def scenes(stage: Stage, folder: Path, count: int) -> Iterator[Pair]:
     """So many pairs. Those that lie in the folder are read, and the others are put there."""
     folder.mkdir(parents=True, exist_ok=True)
-    makers = None
+    makers, turn = None, list_kinds()
     for number in range(count):
-        turns, (kind, place) = number // len(TURN), TURN[number % len(TURN)]
+        turns, (kind, place) = number // len(turn), turn[number % len(turn)]
         if not (file := folder / f"{kind}_{turns * KINDS[kind] + place:04d}.npz").exists():
             makers = makers or Makers(stage.model_copy(update={"seed": stage.seed * 10**5 + number}))
             make: Callable[[], Pair] = getattr(makers, kind)
