@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from mdflow.config import DistillConfig
 from mdflow.distillation.decide import NOISY
 from mdflow.distillation.facts import Facts
-from mdflow.distillation.turn import Turn
+from mdflow.distillation.turn import CROP, Turn
 from mdflow.distillation.validation.by_reference import ByReference
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import Size, as_flags, size_of
@@ -82,9 +82,11 @@ def consequences(facts: Facts, before: Turn, turn: Turn, network: FlowNetwork) -
     role, lines = turn.role, []
     if turn.camera == "fixed" and turn.trains_head(network):
         lines += [f"Small moving things count more for the {role}; --set {role}_turn.camera=turns turns that off."]
-    if before.model_copy(update={"camera": turn.camera, "noisy": False}).row():
+    if row := before.model_copy(update={"camera": turn.camera, "noisy": False}).row():
         off = f"; --set {role}_turn.camera=turns turns that off" * (turn.camera != "turns")
         lines += [f"The {role}'s plan has the recipe's values for such a camera{off}."]
+        if CROP in row:
+            lines += ["On other video its crops would have {}x{} pixels.".format(*before.values()[CROP])]
     if turn.noisy and turn.noise_factor > 1:
         lines += [
             f"The video counts as noisy, so the {role} learns faster; --set {role}_turn.noisy=false turns that off."
