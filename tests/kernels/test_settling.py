@@ -10,8 +10,9 @@ from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import Settle
 from mdflow.kernels.core_library import has_core
 from mdflow.kernels.variational import CLUES, Overlay
+from mdflow.networks.solver import relaxed
 from scripts.make_weights.refiner.pipeline import Review
-from scripts.make_weights.refiner.variational import Settler, relaxed
+from scripts.make_weights.refiner.variational import Settler
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler and AVX2")
 

@@ -35,6 +35,8 @@ from mdflow.system import ranks
 from mdflow.training.new_head import has_new_head
 
 ALL_PRESETS = 9  # times the default preset's time that all presets take, trained and untrained
+MISSED = 0.5  # share of the ground's flow from which the road counts as not learned
+LABELLED = 0.08  # share of a frame with the plane's flow; less is the odd pixels of a road that the frames show well
 
 
 def rows_of(networks: Mapping[str, Learned], validation: ByReference) -> dict[str, tuple[FlowNetwork, str]]:
@@ -110,10 +112,6 @@ def seconds_to_conclude(networks: Mapping[str, Learned], validation: ByReference
     table = ((sum(works) or 1) + 2 + 4 * size_of(last.result).get("head", 0)) * 1.1 * math.ceil(pairs / ranks.count())
     pictures = 4 * min(pairs, SHOWN_PAIRS) + 2
     return own * (table + pictures) + 2 * sum(validation.seconds(one.start, one.fit) for one in others)
-
-
-MISSED = 0.5  # share of the ground's flow from which the road counts as not learned
-LABELLED = 0.08  # share of a frame with the plane's flow; less is the odd pixels of a road that the frames show well
 
 
 def missed_road(validation: ByReference | None, learned: Learned) -> list[str]:

@@ -1,13 +1,10 @@
-"""The learned variational step as the refiner trains it; mdflow.networks.variational has the step itself."""
+"""The learned variational step of a plan; mdflow.networks.variational has the step itself."""
 
 from torch import Tensor
 
 from mdflow.inference.refiner.plans import Settle
 from mdflow.kernels.variational import CLUES
-from mdflow.networks.solver import relaxed
-from mdflow.networks.variational import LOUD, START, VariationalStep, linear, with_neighbours
-
-__all__ = ["LOUD", "START", "Settler", "linear", "relaxed", "with_neighbours"]
+from mdflow.networks.variational import VariationalStep
 
 
 class Settler(VariationalStep):
