@@ -24,12 +24,12 @@ balanced:
     kitti_stereo: 1.3779
     middlebury: 0.1884
     middlebury2014: 8.3824
-    oxford: 2.2545
+    oxford: 1.6531
     piv: 0.1513
     room_test: 0.4083
     sintel_alley_1: 0.1605
     sintel_clean: 3.6157
-    sintel_final: 19.1111
+    sintel_final: 17.5633
   sha256:
     mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
     mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
@@ -41,12 +41,12 @@ best:
     kitti_stereo: 1.3642
     middlebury: 0.151
     middlebury2014: 8.2298
-    oxford: 2.2299
+    oxford: 1.699
     piv: 0.1224
     room_test: 0.406
     sintel_alley_1: 0.1425
     sintel_clean: 3.6396
-    sintel_final: 18.9024
+    sintel_final: 17.658
   sha256:
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
     mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203

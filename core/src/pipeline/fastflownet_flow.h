@@ -3,6 +3,7 @@
 #pragma once
 
 #include "../kernels/fastflownet.h"
+#include "carrying.h"
 #include "frame.h"
 #include "grid.h"
 
@@ -109,11 +110,11 @@ inline int shrink_for(const Step &step, const Frame &frame)
     return shrink;
 }
 
-// A SHRUNK step's network sees the means of 2x2 pixels of the frames' `pixels`, padded by whole cells of its flow.
-inline Grid shrunk_flow(const Step &step, Frame &one, Frame &two)
+// The network's flow of the means of 2x2 pixels of the frames' `pixels`, which are padded by whole cells of that flow.
+inline Grid flow_at_shrink(const Step &step, Frame &one, Frame &two, int shrink)
 {
     const ShrinkingNetwork network{step, 2, 0};
-    const int shrink = shrink_for(step, one), side = 8 << network.last_level();  // pixels of a cell
+    const int side = 8 << network.last_level();  // pixels of a cell
     const int height = one.pixels(shrink).height, width = one.pixels(shrink).width;
     const int top = (-height & 31) / 2 / side, left = (-width & 31) / 2 / side;
     Picture pictures[2];
@@ -126,6 +127,39 @@ inline Grid shrunk_flow(const Step &step, Frame &one, Frame &two)
     return network.cut(flow, Grid(2, parts_of(height, side), parts_of(width, side), shrink * side / 2), top, left);
 }
 
+// Whether most cells of a flow move by more than so many pixels.
+inline bool is_mostly_faster(const Grid &flow, float pixels)
+{
+    const float *u = flow[0], *v = flow[1], limit = pixels / flow.cell;
+    Index count = 0;
+    for (Index i = 0; i < flow.cells(); i++) count += u[i] * u[i] + v[i] * v[i] > limit * limit;
+    return 2 * count > flow.cells();
+}
+
+// A SHRUNK step's flow. If most of it is near the end of the network's reach, the network runs again at half the size.
+// That flow is taken if it fits about as well: where both are right, it fits worse by a tenth or more.
+inline Grid shrunk_flow(const Step &step, Frame &one, Frame &two)
+{
+    constexpr int REACH = 20, LEAST_SIDE = 64;  // pixels as the network sees them
+    constexpr double AS_WELL = 1.1;
+    const int shrink = shrink_for(step, one);
+    const Grid flow = flow_at_shrink(step, one, two, shrink);
+    const bool may_halve = step.scales_cells && std::min(one.height, one.width) >= 2 * shrink * LEAST_SIDE;
+    if (!may_halve || !is_mostly_faster(flow, REACH * shrink)) return flow;
+    const auto smaller = [=](Frame &frame) {  // a frame of its own, since a frame keeps the features of one size
+        const Picture &picture = frame.pixels(2 * shrink);
+        return Frame::shared(padded(picture, picture.height, picture.width, 0, 0));
+    };
+    Grid coarser = flow_at_shrink(step, *smaller(one), *smaller(two), 2);
+    coarser.cell *= shrink;
+    coarser = enlarged(coarser, flow.rows, flow.columns, flow.cell);
+    const auto misfit = [&](const Grid &grid) {
+        const Grid cells = gradient_misfit(one.gray(grid.cell), two.gray(grid.cell), grid);
+        return std::accumulate(cells[0], cells[1], 0.0);
+    };
+    return misfit(coarser) < AS_WELL * misfit(flow) ? coarser : flow;
+}
+
 // How a plan that begins with FASTFLOWNET pads and bins frames of a size, as `Predictor` does for a network.
 class Padding {
     static constexpr int LARGE = 720 * 1280;  // pixels, as in the reference
@@ -135,7 +169,7 @@ class Padding {
     const int stride = std::max(binning * (shrink == 2 ? 32 : 64), options.seen_side ? 64 : 0);
     const int more_rows = -height & (stride - 1), more_columns = -width & (stride - 1);
 
-    // With a seen_side, as scale_for in mdflow/networks/fastflownet.py.
+    // With a seen_side, as scale_for in mdflow/networks/scaled_fastflownet.py.
     int shrunk_by() const { return options.seen_side && std::min(height, width) > options.seen_side ? 2 : plan[0].cell; }
 
     int binned_by() const

@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: ae09c34e977d670f113e53ebc126a29d63a29c25c983c26a6042a71de39ba492
+// Sources: 4f0f58a3f42bc83c90096e9361853bdecbb4343225400609a920fc4a3540abdf

@@ -9,6 +9,7 @@ import torch
 from mdflow.inference.core.preset import shipped, shipped_stage_weights, with_weights
 from mdflow.inference.images import image_tensor
 from mdflow.inference.presets import PRESETS, SHRINK, shrink_for
+from mdflow.inference.refiner.carrying import gradients_of, misfit
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import Backward, CameraStep, LastStep, Meet, Pyramid, Step
 from mdflow.inference.refiner.stored import Weights
@@ -22,6 +23,8 @@ from scripts.make_weights.refiner.lighting import evenly_lit
 from scripts.make_weights.refiner.pipeline import Review, count_halvings, halved, pyramid_flow
 
 CELL, STRIDE = 8, 32  # pixels of the images that a FastFlowNet with shrink=2 is given
+REACH, LEAST_SIDE = 20, 64  # pixels as the network sees them; as in core/src/pipeline/fastflownet_flow.h
+AS_WELL = 1.1  # times the misfit of the flow at the usual size, below which that at half the size is taken
 
 
 def on_frames_of(size: Sequence[int], speed: str, step: Step) -> Step:
@@ -34,8 +37,21 @@ def on_frames_of(size: Sequence[int], speed: str, step: Step) -> Step:
 
 
 def shrunk_flow(network: ScaledFastFlowNet, speed: str, image1: np.ndarray, image2: np.ndarray) -> Grid:
-    """The flow that a preset starts from."""
-    shrink, images = shrink_for(speed, image1.shape[:2]), [image1, image2]
+    """The flow that a preset starts from. If most of it is beyond REACH, the network runs again at half the size."""
+    shrink = shrink_for(speed, image1.shape[:2])
+    flows, cell = flow = flow_at_shrink(network, shrink, [image1, image2])
+    if min(image1.shape[:2]) < 2 * shrink * LEAST_SIDE or (cell * np.hypot(*flows) > REACH * shrink).mean() <= 0.5:
+        return flow
+    coarser = flow_at_shrink(network, 2 * shrink, [image1, image2]).flows
+    enlarged = np.stack([2 * cv2.resize(plane, None, fx=2, fy=2) for plane in coarser])
+    coarser = np.ascontiguousarray(enlarged[:, : flows.shape[1], : flows.shape[2]])
+    gray1, gray2 = Review(image1, image2, flow).grays(cell)
+    own, other = (misfit(gradients_of(gray1), gray2, one).mean() for one in (flows, coarser))
+    return Grid(coarser, cell) if other < AS_WELL * own else flow
+
+
+def flow_at_shrink(network: ScaledFastFlowNet, shrink: int, images: Sequence[np.ndarray]) -> Grid:
+    """The network's flow where it sees two images at 1/shrink of their size."""
     images = [cv2.resize(image, None, fx=2, fy=2) for image in images] if shrink == 1 else images
     for _ in range(shrink.bit_length() - 2):
         images = list(map(halved, images))
