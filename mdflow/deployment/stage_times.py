@@ -28,7 +28,7 @@ NAMES = {
 
 
 class StageTime(NamedTuple):
-    """A stage on cells of so many pixels a side; a network has none. A very short time may come out below zero."""
+    """A stage on cells of so many pixels a side; a network has none."""
 
     stage: str
     cell: int | None
@@ -51,7 +51,8 @@ def time_stages(
     plans = [stages[: place + 1] + pyramid for place in range(len(stages))]
     each = math.ceil(rounds / PASSES)
     passes = [[min(time_plan(plan, frames, each, threads)) for plan in plans] for _ in range(min(PASSES, rounds))]
-    times = np.diff(np.min(passes, axis=0), prepend=0).tolist()
+    totals = np.minimum.accumulate(np.min(passes, axis=0)[::-1])[::-1]  # no plan takes longer than one with more stages
+    times = np.diff(totals, prepend=0).tolist()
     return [
         StageTime(NETWORKS[step.kind], None, ms)
         if step.kind in NETWORKS
