@@ -149,10 +149,11 @@ def method_lines(turn: Turn, config: DistillConfig) -> list[str]:
     (height, width), count = config.augment.crop, config.batch_size
     crops = f"{count} crop{'s' * (count != 1)} of {height}x{width}"
     limits = f" The network runs at most {turn.most_iterations()} iterations." if turn.iterations else ""
+    rendered = f", of which {100 * turn.rendered:.0f} % are rendered scenes with ground truth" * bool(turn.rendered)
     limits += " The update block is frozen." * turn.frozen_update
     return [
         f"Mask: keeps the pixels that {' and '.join(masks)}." if masks else "Mask: none.",
         f"Losses: {', '.join(losses)}.",
-        f"Samples: {crops} a step, {100 * (1 - turn.plain):.0f} % augmented.",
+        f"Samples: {crops} a step, {100 * (1 - turn.plain):.0f} % augmented{rendered}.",
         f"Optimiser: {kind} at a rate of {optimiser.learning_rate:g}.{limits}",
     ]

@@ -18,6 +18,7 @@ from mdflow.data.sample import Sample
 from mdflow.distillation.turn import Turn
 from mdflow.errors import InputError
 from mdflow.labels.cache import LabelCache
+from mdflow.labels.rendered import RenderedPairs
 from mdflow.labels.samples import LabelSamples
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
@@ -65,6 +66,8 @@ class Window:
             fixed_camera=turn.camera == "fixed",
             lower_edge=turn.lower_edge,
             faster=turn.faster,
+            rendered=turn.rendered,
+            scenes=RenderedPairs(self.config.seed, turn.camera == "travels") if turn.rendered else None,
         )
         return loaded(samples, self.keys(turn, start), self.config.data.workers, AHEAD)
 

@@ -83,11 +83,11 @@ class Run:
         return decided
 
     def sized(self, turn: Turn) -> Turn:
-        """`with_size` of the turn's network. Without the refiner there is no preset, which is supervised too."""
+        """`with_size` of the turn's network. A run without the refiner has no preset and no rendered samples either."""
         assert self.facts is not None
         config, network = self.config, self.networks[turn.role]
         has_preset = config.offline and config.refiner and not self.is_classical
-        turn = turn if has_preset else turn.model_copy(update={"speed": None})
+        turn = turn if has_preset else turn.model_copy(update={"speed": None, "rendered": 0})
         may_add_head = config.offline and config._may_add_head
         return with_size(turn, self.facts, size_of(network), getattr(config, turn.role).options, may_add_head)
 
@@ -292,6 +292,7 @@ class Run:
         maker = f"by the {by}, {self.networks[by].description()['network']}, through {way}"
         maker = f"from {self.config.label_folder}" if turn.labels == "files" else maker
         self.lines.append(f"{turn.stage}: {steps} step{'s' * (steps != 1)} on {seen}, with pseudo-labels {maker}.")
+        self.lines += [f"{turn.stage}: some samples were rendered scenes with ground truth."] * bool(turn.rendered)
         for cache in list(self.folder.path.glob(f"{LABELS}/{turn.stage}_*")):
             rank = cache.name.rpartition("_")[2]  # there may have been more ranks before --resume
             if rank.isdecimal() and int(rank) % ranks.count() == ranks.number():

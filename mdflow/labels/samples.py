@@ -16,6 +16,7 @@ from mdflow.data.large_frames import part_of
 from mdflow.data.sample import PairList, Sample
 from mdflow.labels.cache import LabelCache
 from mdflow.labels.drives.faster_ground import with_faster_ground
+from mdflow.labels.rendered import RenderedPairs
 from mdflow.labels.scale import labelling_shrink
 from mdflow.ops.motion_weights import motion_weights
 
@@ -40,6 +41,8 @@ class LabelSamples:
     fixed_camera: bool = False
     lower_edge: float = 0  # the share of the plain crops that hold the frame's lower edge
     faster: float = 0  # the share of the plain crops whose ground passes faster
+    rendered: float = 0  # the share of the other samples that are crops of `scenes`
+    scenes: RenderedPairs | None = None
 
     @property
     def flips(self) -> tuple[float, float]:
@@ -70,6 +73,9 @@ class LabelSamples:
         """The part of a sample that the network itself learns from."""
         rng = np.random.default_rng([self.seed, number, 1])
         shrink, (height, width) = self.shrink or labelling_shrink(pair.image1), self.augment.crop
+        if not is_plain and self.scenes and rng.random() < self.rendered:
+            scene = shrunk_part(self.scenes.draw(number, rng), (height + SHIFT, width + SHIFT), 2, rng)
+            return plain_crop(scene, self.augment.crop, rng, self.flips) | {"plain": torch.tensor(False)}
         if not is_plain:
             largest = max(2 * height, VIEWED[0]), max(2 * width, VIEWED[1])
             self.views.dataset = PairList([shrunk_part(pair, largest, max(shrink // 2, 1), rng)])

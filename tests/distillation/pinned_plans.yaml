@@ -58,6 +58,7 @@ rounds=1:
     photometric: false
     plain: 0.5
     rate_share: 0.1
+    rendered: 0.0
     role: student
     share: 0.12
     shift: 2000
@@ -135,6 +136,7 @@ rounds=1:
     photometric: true
     plain: 0.25
     rate_share: 0.15
+    rendered: 0.35
     role: teacher
     share: 1.0
     shift: 3000
@@ -150,8 +152,9 @@ rounds=1:
     videos.travels.faster: 0.5
     videos.travels.lower_edge: 0.5
     videos.travels.pair_every: 64
-    videos.travels.plain: 0.75
+    videos.travels.plain: 0.55
     videos.travels.rate_share: 0.3
+    videos.travels.rendered: 0.8
     warm_up_steps: 4
 student.name=lightflow:
   round1_student: {network: lightflow}
@@ -247,6 +250,7 @@ student.name=raft offline=false:
     pair_every: 16
     plain: 0.0
     rate_share: 0.1
+    rendered: 0.0
     size.fine_iterations: null
     size.head: null
     size.shrink: null
@@ -279,6 +283,7 @@ teacher.init=untrained:
     one_decoder: true
     plain: 0.5
     rate_share: 1.0
+    rendered: 0.0
     start: untrained
 teacher.name=ladderflow:
   round1_student: {}
@@ -300,6 +305,7 @@ teacher.name=ladderflow:
     pair_every: 16
     plain: 0.125
     rate_share: 0.1
+    rendered: 0.0
     start: shipped
 teacher.name=ladderflow teacher.init=untrained student.init=teacher:
   round1_student: {.optimiser.learning_rate: 0.003, .optimiser.orthogonal: false, .optimiser.soap: true, first_pairs: 24,
@@ -324,6 +330,7 @@ teacher.name=ladderflow teacher.init=untrained student.init=teacher:
     pair_every: 16
     plain: 0.125
     rate_share: 1.0
+    rendered: 0.0
     start: untrained
 teacher_steps=0:
   round1_student: {first_pairs: 24, halved: false, pair_every: 16, share: 1.0, steps: 1000}

@@ -102,12 +102,12 @@ def test_a_size_of_ones_own_has_no_preset(setting):
     ("camera", "settings", "expected"),
     [
         ("turns", "", (0.25, [256, 320], 1.5e-4)),
-        ("travels", "", (0.75, [256, 640], 3e-4)),
+        ("travels", "", (0.55, [256, 640], 3e-4)),
         ("travels", "teacher_turn.camera=turns", (0.25, [256, 320], 1.5e-4)),
         ("travels", "augment.crop=256x320 teacher_turn.plain=0.25", (0.25, [256, 320], 3e-4)),
-        ("travels", "optimiser.learning_rate=2e-3", (0.75, [256, 640], 6e-4)),
-        ("travels", "teacher_turn.optimiser.learning_rate=1e-5", (0.75, [256, 640], 1e-5)),
-        ("travels", "teacher_turn.rate_share=0.15", (0.75, [256, 640], 1.5e-4)),
+        ("travels", "optimiser.learning_rate=2e-3", (0.55, [256, 640], 6e-4)),
+        ("travels", "teacher_turn.optimiser.learning_rate=1e-5", (0.55, [256, 640], 1e-5)),
+        ("travels", "teacher_turn.rate_share=0.15", (0.55, [256, 640], 1.5e-4)),
         ("travels", "teacher_turn.videos.travels.plain=1", (1, [256, 640], 3e-4)),
     ],
 )

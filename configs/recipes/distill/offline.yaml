@@ -65,7 +65,8 @@ turns:
         videos:
           noisy: {noise_factor: 4}  # on clear video such rates raise the error
           travels:  # wide crops that hold the lower edge and the horizon; the decoders have to learn the road
-            plain: 0.75
+            plain: 0.55
+            rendered: 0.8  # or it forgets other roads and speeds than those of its few seconds
             lower_edge: 0.5
             faster: 0.5
             encoder_factor: 2
@@ -74,6 +75,7 @@ turns:
         least_gain: 0.01  # with less, it has only learned the errors that the pseudo-labels share with the reference
         head_rate: 1.0e-3
         plain: 0.25
+        rendered: 0.35  # or it forgets very fast motion
         enlarged: 0.5
         gpu_batch_factor: 4
         cpu: {batch_factor: 2, first_pairs: 12, pair_every: 32, videos: {travels: {batch_size: 1, pair_every: 64}}}
