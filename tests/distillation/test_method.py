@@ -13,6 +13,7 @@ from mdflow.data.augment import affine, colour
 from mdflow.distillation import method
 from mdflow.labels import stages
 from mdflow.labels.labels import LabelledPair
+from mdflow.labels.rendered import RenderedPairs
 from mdflow.training.runs.history import read_metrics
 from teachers import load
 
@@ -43,6 +44,7 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
         patch.object(method, "RefinedFlow", wraps=method.RefinedFlow) as labelling,
         patch.object(affine, "get_affine_matrix2d", wraps=affine.get_affine_matrix2d) as kornia,
         patch.object(compose, "__call__", autospec=True, side_effect=compose.__call__) as albumentations,
+        patch.object(RenderedPairs, "draw", autospec=True, side_effect=RenderedPairs.draw) as rendered,
     ):
         assert main(f"distill --teacher fastflownet --student raft --data {clip} -o {run} {flags}".split()) == 0
 
@@ -63,7 +65,8 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
     for pair in map(LabelledPair.sample, labels):  # what leaves the frame is dropped, and a tenth of the rest
         assert not pair.valid1[:, :7].any() and 0.85 < pair.valid1[3:-3, 12:-3].mean() < 0.99
         assert np.median(pair.flow12, (0, 1)) == pytest.approx([-8, 0], abs=0.2)
-    views = 2 + 6  # two of the student's four samples, and six of the teacher's eight
+    views = 2 + 4  # two of the student's four samples, and four of the teacher's eight; two more of those are rendered
+    assert rendered.call_count == 2
     assert kornia.call_count == views and albumentations.call_count == 4 * views
 
     metrics, page, told = read_metrics(run), (run / "report.html").read_text(encoding="utf-8"), capsys.readouterr().out
