@@ -250,9 +250,9 @@ cameras:
         trained: [1.547, 1.32, 2.395]
       dis_ms: 40.1
 demo:
-  commit: d882f70d
+  commit: ce8e5eed
   machine: AMD EPYC, 2 cores; torch 2.16.0+cu132, 2 threads
-  figures: {zero flow: 7.923, after pretrain: 0.837, after distill: 0.403, DIS: 0.772}
+  figures: {zero flow: 7.923, after pretrain: 0.8, after distill: 0.418, DIS: 0.772}
 stages:
   commit: bc1c70c5
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 2 threads
