@@ -23,7 +23,8 @@ from mdflow.inference.refiner.plans import (
 from mdflow.networks.head import STEPS
 
 FUSION, LAST = "fusion", "last_step"  # names of weights; the head's are "head/NUMBER", and the refiner's "best/PLACE"
-SWEEPS = 10, 10, 12, 8  # of the head's steps; the finer two have more than in PyTorch, since in the core they are cheap
+# The head's finer steps take more sweeps than in PyTorch, which carry the flow further into a blank sky.
+SWEEPS, OVER_RELAXATION = (10, 10, 24, 8), (1, 1, 1.95, 1.85)  # for each step; the second is that of the added sweeps
 CANDIDATES = own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES)
 
 
@@ -46,15 +47,18 @@ def model(times: int) -> list[Stage]:
     return [*searches, fusion, *(head_step(number, times * step.cell) for number, step in enumerate(STEPS))]
 
 
-def faint_motion(times: int, cell: int) -> list[Stage]:
-    """A plain variational step, which finds the slow drift of clouds and cloth; then the head's finest step again."""
-    return [Stage(Solve(2 * times, 2, 12)), head_step(len(STEPS) - 1, cell)]
+def fine_steps(cell: int) -> list[Stage]:
+    """The head's last two steps once more, ending on cells of a size."""
+    return [head_step(2, 2 * cell), head_step(3, cell)]
 
 
 def on_smaller_frames(times: int) -> list[Stage]:
-    """The model with one finer search and one finer step of the head, which give small things back."""
-    stages, (plain, finest) = model(times), faint_motion(times, cell=times)
-    return [*stages[:2], Stage(Search(4 * times, 1, 4)), *stages[2:], plain, head_step(2, 2 * times), finest]
+    """The model with a finer search, which gives small things back, and a plain step for the slow drift of clouds.
+
+    `balanced` and `best` go without that plain step, since it flattens the flow of what leaves the frame.
+    """
+    stages, search = model(times), Stage(Search(4 * times, 1, 4))
+    return [*stages[:2], search, *stages[2:], Stage(Solve(2 * times, 2, 12)), *fine_steps(times)]
 
 
 def ending(times: int) -> list[Stage]:
@@ -70,14 +74,14 @@ def of_refiner(*places: int) -> list[Stage]:
 STAGES = {
     "fastest": (*on_smaller_frames(4), *ending(4)),
     "fast": (*on_smaller_frames(2), Stage(Pyramid(8)), *ending(2)),
-    "balanced": (*model(1), *faint_motion(1, cell=2), Stage(Pyramid()), *ending(1)),
+    "balanced": (*model(1), *fine_steps(2), Stage(Pyramid()), *ending(1)),
     "best": (
         Stage(Backward()),
         *model(1)[:-1],
         Stage(Meet(4, last=True)),
         *of_refiner(17, 18),
         model(1)[-1],
-        *faint_motion(1, cell=2),
+        *fine_steps(2),
         Stage(Solve(1)),
         Stage(Pyramid()),
         *ending(1),

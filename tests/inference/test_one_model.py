@@ -137,3 +137,12 @@ def test_the_core_finds_a_fast_flight_as_its_reference_does():
     flow = Predictor()(pair.image1, pair.image2)
     assert np.linalg.norm(flow - pair.flow12, axis=2)[pair.known1].mean() < 2.5
     assert apart(flow, preset_flow("balanced", pair.image1, pair.image2).transpose(1, 2, 0)) < 0.1
+
+
+@pytest.mark.parametrize("speed", ["balanced", "best"])
+def test_the_flow_of_what_leaves_the_frame_keeps_its_slope(speed):
+    photo = cv2.resize(open_dataset(ROOT / "data/room.mp4")[0].image1, (640, 360))
+    zoom = cv2.getRotationMatrix2D((319.5, 179.5), 0, 1.15)
+    truth = 0.15 * (np.dstack(np.indices((360, 640))[::-1]) - (319.5, 179.5))
+    flow = Predictor(speed=speed)(photo, cv2.warpAffine(photo, zoom, (640, 360), flags=cv2.INTER_CUBIC))
+    assert apart(flow[:, :32], truth[:, :32]) < 0.7
