@@ -4,7 +4,6 @@ from typing import NamedTuple
 
 from mdflow.inference.refiner.plans import (
     CAMERA,
-    MATCHES,
     PLANS,
     Backward,
     CameraStep,
@@ -16,7 +15,6 @@ from mdflow.inference.refiner.plans import (
     Solve,
     Step,
     Vote,
-    corners,
     own,
     sides,
 )
@@ -25,7 +23,7 @@ from mdflow.networks.head import STEPS
 FUSION, LAST = "fusion", "last_step"  # names of weights; the head's are "head/NUMBER", and the refiner's "best/PLACE"
 # The head's finer steps take more sweeps than in PyTorch, which carry the flow further into a blank sky.
 SWEEPS, OVER_RELAXATION = (10, 10, 24, 8), (1, 1, 1.95, 1.85)  # for each step; the second is that of the added sweeps
-CANDIDATES = own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES)
+CANDIDATES = own(CAMERA) + sides(6)
 
 
 class Stage(NamedTuple):
