@@ -95,8 +95,7 @@ def validate(run: Run, turn: Turn, before: FlowNetwork, earlier: FlowNetwork | N
                 "hide one. Compare the pictures in report.html, or train for longer."
             )
         return True
-    knows_road = turn.role in run.on_roads and turn.camera == "travels"
-    run.remarks += settle(turn, learner, before, earlier, partial(run.compared, turn), run.folder, knows_road)
+    run.remarks += settle(turn, learner, before, earlier, partial(run.compared, turn), run.folder)
     ratio = run.ratio(turn, learner, before)
     run.student_start = before if turn.role == "student" and ratio >= GAIN else None
     return ratio < 1

@@ -13,15 +13,15 @@ from mdflow.training.head import set_holding
 from mdflow.training.runs.folder import RunFolder
 from mdflow.training.runs.kept import keep, was_refused
 
-# On a drive, the share of the old figure below which weights that knew roads are not averaged.
-# Blank asphalt lets a network learn a short clip's speed by heart, and the
-# held-out pairs, which have that speed too, count it as a gain.
-ROAD_GAIN = 0.5
+# Shares of the old figure. The held-out pairs are much like those that were learned, so they overrate a turn.
+GREAT_GAIN = 0.5  # up to it the new weights are better than their mean with the old ones, on other frames too
+DRIVE_GAIN = 0.85  # a preset gets down to it by learning a short drive's speed by heart, and then fails at others
 
 
 def is_clear_gain(turn: Turn, new: float, old: float) -> bool:
     """Whether validation's figure fell by enough that the true error has fallen too."""
-    return ratio_of(new, old) < GAIN and max(old - new, 0) >= turn.least_gain
+    needed = DRIVE_GAIN if turn.speed and turn.camera == "travels" else GAIN
+    return ratio_of(new, old) < needed and max(old - new, 0) >= turn.least_gain
 
 
 def settle(
@@ -31,14 +31,13 @@ def settle(
     earlier: FlowNetwork | None,
     compared: Callable[[FlowNetwork, FlowNetwork], tuple[float, float]],
     folder: RunFolder,
-    knows_roads: bool = False,
 ) -> list[str]:
     """Leave the learner its trained weights if they clearly gained, or else give it safer ones; a remark on that.
 
     The mean of start and result has most of a gain, and little of what training has forgotten (Wortsman et al., CVPR
-    2022). A network in a preset keeps that mean only if it clearly gains.
+    2022). In a preset and on a drive it is preferred to all but a great gain. In a preset it must clearly gain.
     `compared` gives validation's figures of two networks, in pixels.
-    `earlier` is what the turn had ended with before it was resumed. `knows_roads` is that of the starting weights.
+    `earlier` is what the turn had ended with before it was resumed.
     """
     if earlier is not None:  # a turn that took no further step is not validated again
         if ranks.from_first(digest_of(earlier) == digest_of(learner)):
@@ -49,14 +48,14 @@ def settle(
     chosen, what, advice = learner, "", ""
     new, old = compared(learner, before)
     is_unclear = not is_clear_gain(turn, new, old)
-    if is_unclear or (knows_roads and ratio_of(new, old) >= ROAD_GAIN):
-        reason = "validation found no clear gain" if is_unclear else "training tends to memorise the speed"
+    if is_unclear or ((turn.speed or turn.camera == "travels") and ratio_of(new, old) > GREAT_GAIN):
+        reason = "validation found no clear gain" if is_unclear else "the new ones alone tend to be good only"
         what = f"keeps the mean of the old and the new weights, since {reason}"
         set_holding(chosen := copy.deepcopy(before), turn.held_still)  # the head's limits have no meaningful mean
         chosen.load_state_dict(mixed_weights(chosen.state_dict(), learner.state_dict(), 0.5))
         mixed = compared(chosen, before)
         if not (is_clear_gain(turn, *mixed) if turn.speed else ratio_of(*mixed) < LOSS):
-            chosen, what = before if is_unclear else learner, "taken back, since validation found no gain"
+            chosen, what = before if is_unclear or turn.speed else learner, "taken back, since validation found no gain"
             advice = " Train for longer, or on more varied video." if turn.photometric and not turn.speed else ""
     if earlier is not None and ratio_of(*compared(chosen, earlier)) > 1:
         chosen, what, advice = earlier, "keeps its result from before --resume, since validation found no gain", ""

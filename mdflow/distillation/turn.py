@@ -104,7 +104,7 @@ class Turn(Settings):
     lower_edge: OnlyOffline[Share] = 0
     """Share of the plain crops that hold the frame's lower edge, where a road is fastest and a bonnet begins."""
     faster: OnlyOffline[Share] = 0
-    """Share of the plain crops in which the ground before a travelling camera is warped to pass faster."""
+    """Share of the plain crops in which the ground before a travelling camera is warped to another speed."""
     rendered: OnlyOffline[OfWeights[Share]] = 0
     """Share of the other samples that are rendered with exact flow: drives if the camera travels, else fast scenes."""
     enlarged: OnlyOffline[OfNetwork[Share]] = 0

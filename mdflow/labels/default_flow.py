@@ -25,7 +25,10 @@ LEAST = 0.02  # share of a frame, below which such areas count as none
 
 
 class WithDefault:
-    """Corrects labels by the default's flow. Wide areas that change count as added, since there the frames mislead."""
+    """Corrects labels by the default's flow. Wide areas that change count as added, since there the frames mislead.
+
+    The ground of a drive whose motion is not known gets the default's flow, so that training leaves it as it is.
+    """
 
     def __init__(self) -> None:
         self.contexts = Contexts("still")
@@ -33,15 +36,17 @@ class WithDefault:
 
     def __call__(self, pair: LabelledPair) -> LabelledPair:
         for (start, end), labels in pair.labels.items():
-            flow = self.correct(pair.images[start], pair.images[end], labels.flow)
+            default, flow = self.both_flows(pair.images[start], pair.images[end], labels.flow)
+            if pair.views and not pair.motion:
+                labels = labels.replaced(~labels.valid(), default, Origin.PRESET)
             flow = np.where(labels.own()[..., None], flow, labels.flow)
             taken = differs(flow, labels.flow)
             origin = np.where(taken & (taken.mean() >= LEAST), np.uint8(Origin.PRESET), labels.origin)
             pair = pair.with_labels((start, end), Labels(flow, origin))
         return pair
 
-    def correct(self, image1: np.ndarray, image2: np.ndarray, flow: np.ndarray) -> np.ndarray:
-        """A flow (H,W,2) between two frames (H,W,3), corrected by the default's."""
+    def both_flows(self, image1: np.ndarray, image2: np.ndarray, flow: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+        """The default's flow (H,W,2) between two frames (H,W,3), and the given flow as that corrects it."""
         default, confidence = self.contexts(built_in_plan(DEFAULT), [image1, image2], ["flow", "confidence"])
         frames = [cv2.cvtColor(image, cv2.COLOR_RGB2RGBA) for image in (image1, image2)]
         padded = np.pad(default, [(0, -side % CELL) for side in confidence.shape] + [(0, 0)], "edge")
@@ -50,7 +55,7 @@ class WithDefault:
         planes = [np.moveaxis(one, 2, 0).copy() for one in (np.where(stays[..., None], default, flow), coarse)]
         result = np.empty_like(planes[0])
         core_library.call("last", [*frames, *planes, self.last_step, result], [*confidence.shape, 1, CELL, True])
-        return np.moveaxis(result, 0, 2).copy()
+        return default, np.moveaxis(result, 0, 2).copy()
 
 
 def differs(flow: np.ndarray, other: np.ndarray) -> np.ndarray:

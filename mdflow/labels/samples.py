@@ -15,7 +15,7 @@ from mdflow.data.batches import Batch, cut, scaled
 from mdflow.data.large_frames import part_of
 from mdflow.data.sample import PairList, Sample
 from mdflow.labels.cache import LabelCache
-from mdflow.labels.drives.faster_ground import with_faster_ground
+from mdflow.labels.drives.other_speed import with_other_speed
 from mdflow.labels.rendered import RenderedPairs
 from mdflow.labels.scale import labelling_shrink
 from mdflow.ops.motion_weights import motion_weights
@@ -40,7 +40,7 @@ class LabelSamples:
     head_cell: int | None = None  # the pixels a side of the cells from which the head starts; none: as stored
     fixed_camera: bool = False
     lower_edge: float = 0  # the share of the plain crops that hold the frame's lower edge
-    faster: float = 0  # the share of the plain crops whose ground passes faster
+    faster: float = 0  # the share of the plain crops whose ground passes at another speed
     rendered: float = 0  # the share of the other samples that are crops of `scenes`
     scenes: RenderedPairs | None = None
 
@@ -84,7 +84,7 @@ class LabelSamples:
         crop = plain_crop
         if rng.random() < self.enlarged:
             crop, shrink = (enlarged_crop, 1) if shrink == 1 else (plain_crop, shrink // 2)
-        pair = with_faster_ground(pair, rng) if self.faster and rng.random() < self.faster else pair
+        pair = with_other_speed(pair, rng) if self.faster and rng.random() < self.faster else pair
         if self.lower_edge and rng.random() < self.lower_edge:  # with no room for a SHIFT, which would move a bonnet
             pair = lower_part(pair, (shrink * height, shrink * width), rng)
         pair = shrunk_part(pair, (height + SHIFT, width + SHIFT), shrink, rng) if shrink > 1 else pair

@@ -86,12 +86,12 @@ def test_pseudo_labels_keep_the_defaults_road_and_still_ground_but_their_own_det
     pair, default = mdflow.open_dataset(DATA / "drive_test")[0], WithDefault()
     lane, standing = np.s_[250:310, 240:400], pair.flow12.copy()
     standing[230:] = 0
-    mended, exact = (default.correct(pair.image1, pair.image2, one) for one in (standing, pair.flow12))
+    mended, exact = (default.both_flows(pair.image1, pair.image2, one)[1] for one in (standing, pair.flow12))
     assert length(mended - pair.flow12)[lane].mean() < 0.35 * length(pair.flow12[lane]).mean()
     own = Predictor()(pair.image1, pair.image2)
     assert length(exact - pair.flow12)[pair.known1].mean() < 0.8 * length(own - pair.flow12)[pair.known1].mean()
     noise = np.random.default_rng(0).normal(50, 14, (2, 300, 400, 3)).clip(0, 255).astype(np.uint8)
-    assert length(default.correct(*noise, np.full((300, 400, 2), 3, np.float32))).mean() < 0.5
+    assert length(default.both_flows(*noise, np.full((300, 400, 2), 3, np.float32))[1]).mean() < 0.5
 
 
 def test_away_from_small_things_the_default_has_no_say_in_the_reference():

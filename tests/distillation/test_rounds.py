@@ -33,7 +33,7 @@ validation = SimpleNamespace(
 )
 
 
-def run(teacher, student, ends, /, judge=validation, on_roads=(), **settings):
+def run(teacher, student, ends, /, judge=validation, **settings):
     """The errors of both afterwards, each turn with the error that it began with, and the remarks."""
     networks, turns, ends = {TEACHER: Translation(teacher), STUDENT: Translation(student)}, [], iter(ends)
 
@@ -52,9 +52,7 @@ def run(teacher, student, ends, /, judge=validation, on_roads=(), **settings):
             turns[-1][0].labelled_by = by
 
     config = DistillConfig(**{"offline": True, "never_worse": True} | settings)
-    done = Pretended(
-        config, networks, SimpleNamespace(video=None), Onlooker(Path("none")), None, judge, on_roads=on_roads
-    )
+    done = Pretended(config, networks, SimpleNamespace(video=None), Onlooker(Path("none")), None, judge)
     follow(done, plan_of(config, []))
     return [error(network) for network in networks.values()], turns, " ".join(done.remarks)
 
@@ -115,8 +113,8 @@ def test_a_student_that_has_trained_weights_is_not_told_to_get_some(init, ends, 
 
 
 def test_a_student_with_clearly_better_labels_learns_its_own_and_teaches():
-    errors, turns, remarks = run(5, 2, [1, 3])
-    assert errors == [3, 1] and [turn.labelled_by for turn, _ in turns] == [STUDENT, STUDENT]
+    errors, turns, remarks = run(5, 2, [1, 2])
+    assert errors == [2, 1] and [turn.labelled_by for turn, _ in turns] == [STUDENT, STUDENT]
     assert "the teacher's pseudo-labels are clearly worse" in remarks
 
 
@@ -159,7 +157,7 @@ def test_in_a_preset_a_turn_without_a_clear_gain_is_taken_back(end):
 
 
 def test_one_architecture_hands_its_weights_on_and_all_turns_fill_the_time():
-    errors, turns, _ = run(8, 8, [7, 6, 5, 4], rounds=2, student={"init": "teacher"})
+    errors, turns, _ = run(8, 8, [7, 6, 5, 4], rounds=2, student={"init": "teacher"}, teacher_turn=ALONE)
     assert errors == [4, 5] and [began for _, began in turns] == [8, 7, 6, 5]
     left, taken = 1.0, []
     for turn, _ in turns:
@@ -185,7 +183,19 @@ def test_a_gain_of_too_few_pixels_is_averaged_however_large_its_share(least, kep
     assert errors[0] == pytest.approx(kept) and ("keeps the mean" in remarks) == (least == 0.05)
 
 
-@pytest.mark.parametrize(("on_roads", "end", "kept"), [([TEACHER], 3, 3.5), ([TEACHER], 1.5, 1.5), ([], 3, 3)])
-def test_the_weights_for_roads_are_averaged_with_the_result_unless_it_halves_the_score(on_roads, end, kept):
-    errors, _, remarks = run(4, 4, [end], student_steps=0, on_roads=on_roads, teacher_turn={"camera": "travels"})
-    assert errors[0] == pytest.approx(kept) and ("memorise the speed" in remarks) == (kept != end)
+@pytest.mark.parametrize(("end", "kept"), [(3, 3.5), (1.5, 1.5)])
+@pytest.mark.parametrize("turn", [{}, ALONE | {"camera": "travels"}], ids=["in a preset", "on a drive"])
+def test_the_result_is_averaged_with_the_start_unless_it_halves_the_score(turn, end, kept):
+    errors, _, remarks = run(4, 4, [end], student_steps=0, teacher_turn=turn)
+    assert errors[0] == pytest.approx(kept) and ("keeps the mean" in remarks) == (kept != end)
+
+
+@pytest.mark.parametrize(("camera", "end", "kept"), [("turns", 3, 3.5), ("travels", 3, 4), ("travels", 2.5, 3.25)])
+def test_on_a_drive_a_preset_must_gain_more(camera, end, kept):
+    errors, _, remarks = run(4, 4, [end], student_steps=0, teacher_turn={"camera": camera})
+    assert errors[0] == pytest.approx(kept) and ("taken back" in remarks) == (kept == 4)
+
+
+def test_in_a_preset_a_gain_that_the_mean_does_not_show_is_taken_back():
+    errors, _, remarks = run(4, 4, [3.75], student_steps=0)
+    assert errors[0] == 4 and "taken back" in remarks

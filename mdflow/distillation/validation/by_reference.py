@@ -276,7 +276,7 @@ def completed(preset: Predictor, stages: Sequence[Stage], pair: Sample) -> Label
 def with_small_things(default: WithDefault, pair: Sample) -> Sample:
     """A pair whose flow has the default preset's correction on small moving things."""
     assert pair.flow12 is not None
-    flow = default.correct(pair.image1, pair.image2, pair.flow12)
+    _, flow = default.both_flows(pair.image1, pair.image2, pair.flow12)
     return replace(pair, flow12=np.where(motion_weights(flow)[..., None] > 1, flow, pair.flow12))
 
 

@@ -2,5 +2,5 @@
 
 - road_network.py sees the ground, ego_motion.py fits its plane, and speed.py measures how fast it passes.
 - travel.py surveys a video's clips with those, and ground.py and frame_before.py replace labels.
-- faster_ground.py warps the ground of a training sample to a higher speed.
+- other_speed.py warps the ground of a training sample to a higher or a lower speed.
 """

@@ -47,10 +47,14 @@ class Travel:
 
 
 class Mounting(NamedTuple):
-    """A clip's focus of expansion, and for each cell (h,w) the probability that it is fixed to the camera."""
+    """A clip's focus of expansion, and for each cell (h,w) the probability that it is fixed to the camera.
+
+    A clip has no plane unless its frames confirm the focus: by the road network's guess it is no better than a preset.
+    """
 
     focus: Point
     fixed: np.ndarray
+    has_plane: bool
 
 
 @dataclass
@@ -120,7 +124,8 @@ def mounting_of(pairs: Sequence[Seen]) -> Mounting | None:
     matches, views = [one.match for one in pairs if one.match], [one.view for one in pairs]
     x, y = np.median([guess.focus for guess in guesses], 0).round(4).tolist()
     alike = [view.parts[..., Part.FIXED] for view in views if view.gray.shape == views[0].gray.shape]
-    return Mounting(common_focus(matches, (x, y)) if 2 * len(matches) > len(guesses) else (x, y), np.mean(alike, 0))
+    is_confirmed = 2 * len(matches) > len(guesses)
+    return Mounting(common_focus(matches, (x, y)) if is_confirmed else (x, y), np.mean(alike, 0), is_confirmed)
 
 
 class Survey:
@@ -176,7 +181,8 @@ class Survey:
         with self.lock:
             if pair.clip not in self.clips:
                 seen = seen_in(self.network, list(pair.images.values()), int(0 in pair.images))
-                return mounting_of([seen]) if seen.travels() or self.forced else None
+                mounting = mounting_of([seen]) if seen.travels() or self.forced else None
+                return mounting and mounting._replace(has_plane=True)  # one pair seldom confirms a focus
             if pair.clip not in self.mountings:
                 self.mountings[pair.clip] = mounting_of(self.chosen(self.clips[pair.clip]))
                 self.seen.clear()
@@ -194,5 +200,5 @@ def with_ego_motion(
         return pair
     guess = fitted_motion(views[0], mounting.focus) or Motion(mounting.focus)
     grays = [gray_cells(image) for image in pair.images.values()]
-    motion = Seen(grays, int(0 in pair.images), views[0], guess).motion()
+    motion = Seen(grays, int(0 in pair.images), views[0], guess).motion() if mounting.has_plane else None
     return replace(pair, views=dict(zip(pair.labels, views, strict=True)), fixed=mounting.fixed, motion=motion)

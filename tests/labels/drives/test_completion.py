@@ -12,8 +12,8 @@ import mdflow
 from mdflow.config import DistillConfig
 from mdflow.data.sample import CompletedSample, Sample, spread
 from mdflow.inference.matching import behind_ladderflow
-from mdflow.labels.drives.faster_ground import with_faster_ground
 from mdflow.labels.drives.frame_before import hidden_flow
+from mdflow.labels.drives.other_speed import with_other_speed
 from mdflow.labels.drives.road_network import RoadNetwork
 from mdflow.labels.drives.travel import Survey
 from mdflow.labels.labels import BACKWARD, FORWARD, LabelledPair, Origin
@@ -69,6 +69,18 @@ def test_the_defaults_rough_road_does_not_replace_the_planes(survey, truths):
         errors.append([length(flow - pair.flow12)[250:310, 240:400].mean() for flow in flows])
     labels, default = np.mean(errors, 0)
     assert labels < 0.5 * default
+
+
+def test_a_ground_whose_focus_the_frames_do_not_confirm_keeps_the_defaults_flow(survey, truths):
+    pair, config = truths[0], DistillConfig(complete_labels=True, refiner=True, reference_flow=True)
+    flow12, flow21 = both_ways(behind_ladderflow("balanced"), pair.image1, pair.image2)
+    estimated = LabelledPair.of(Sample("drive/000000", pair.image1, pair.image2, flow12, flow21=flow21))
+    guessed = Survey(survey.video.video, survey.network)
+    guessed.mountings["drive"] = survey(estimated)._replace(has_plane=False)
+    *stages, _ = stages_of(config, "travels", guessed, torch.device("cpu"))
+    labels, lane = through(stages, estimated).labels[FORWARD], np.s_[250:290, 280:360]
+    assert Origin.GROUND not in labels.origin and labels.added()[lane].all()
+    assert np.array_equal(labels.flow[lane], mdflow.Predictor()(pair.image1, pair.image2)[lane])
 
 
 def test_the_backward_labels_lead_back(survey, truths):
@@ -142,13 +154,14 @@ def test_the_frame_before_labels_nothing_if_it_does_not_foretell_the_rest():
 
 
 @pytest.mark.parametrize("sign", [1, -1], ids=["ahead", "looking back"])
-def test_faster_ground_warps_back_and_spares_sky_and_bonnet(sign):
+def test_faster_ground_warps_back_and_spares_sky_and_bonnet(sign, monkeypatch):
+    monkeypatch.setattr("mdflow.labels.drives.other_speed.SLOWER", 0)
     texture = cv2.resize(np.random.default_rng(0).integers(0, 255, (15, 25, 3), np.uint8), (200, 120))
     rows = pixel_grid((120, 200))[..., 1]
     bonnet = rows >= 108
     flow = sign * rigid(0.1) * ~bonnet[..., None]
     pair = CompletedSample("", sampled(texture, flow), texture, flow, flow21=-flow, added1=rows > 60)
-    faster = with_faster_ground(pair, np.random.default_rng(0))
+    faster = with_other_speed(pair, np.random.default_rng(0))
     road = stays_inside(faster.flow12) & (pixel_grid((120, 200))[..., 1] + faster.flow12[..., 1].clip(0) < 104)
     road[:60] = False
     assert cv2.absdiff(sampled(faster.image2, faster.flow12), faster.image1)[road].mean() < 3
@@ -160,11 +173,24 @@ def test_faster_ground_warps_back_and_spares_sky_and_bonnet(sign):
         )
 
 
-def test_faster_ground_moves_the_masks_with_the_frame():
+@pytest.mark.parametrize("sign", [1, -1])
+def test_half_of_the_pairs_get_a_slower_ground_that_keeps_its_direction(sign):
+    texture = cv2.GaussianBlur(np.random.default_rng(0).integers(0, 256, (120, 200, 3), np.uint8), (0, 0), 2)
+    flow, road, shares = sign * rigid(0.1), np.s_[70:100, 60:140], []
+    pair = CompletedSample("", sampled(texture, flow), texture, flow, added1=pixel_grid((120, 200))[..., 1] > 60)
+    for seed in range(40):
+        other = with_other_speed(pair, np.random.default_rng(seed))
+        shares.append(other.flow12[road][..., 1].mean() / flow[road][..., 1].mean())
+        assert cv2.absdiff(sampled(other.image2, other.flow12), other.image1)[road].mean() < 2
+    assert 0.3 < min(shares) < 0.6 and 0.3 < np.less(shares, 1).mean() < 0.7
+
+
+def test_faster_ground_moves_the_masks_with_the_frame(monkeypatch):
+    monkeypatch.setattr("mdflow.labels.drives.other_speed.SLOWER", 0)
     image, known = np.zeros((120, 200, 3), np.uint8), np.ones((120, 200), bool)
     image[80:90], known[80:90] = 255, False
     pair = CompletedSample("", image, image, rigid(-0.1), known, added1=known)
-    faster = with_faster_ground(pair, np.random.default_rng(0))
+    faster = with_other_speed(pair, np.random.default_rng(0))
     assert faster.image1[~faster.valid1].min() > 100 and not np.array_equal(faster.valid1, known)
     assert np.array_equal(faster.added1, faster.valid1)
 
@@ -172,7 +198,7 @@ def test_faster_ground_moves_the_masks_with_the_frame():
 def test_a_pair_without_added_labels_keeps_its_speed():
     image = np.zeros((120, 200, 3), np.uint8)
     pair = Sample("", image, image, rigid(0.1))
-    assert with_faster_ground(pair, np.random.default_rng(0)) is pair
+    assert with_other_speed(pair, np.random.default_rng(0)) is pair
 
 
 def test_a_drive_has_its_heading_and_its_bonnet(survey, truths):
