@@ -53,7 +53,8 @@ def hashes(name: str) -> dict[str, str]:
     """The SHA-256 of each shipped file that a preset or network reads."""
     stems = [] if name in PEERS else [f"teachers/weights/{name}"]
     if name in (*SPEEDS, ALONE):
-        stems = [f"mdflow/inference/weights/{one}" for one in ("fastflownet", "stages", *["best"] * (name == "best"))]
+        stems = [f"mdflow/inference/weights/{one}" for one in ("stages", *["best"] * (name == "best"))]
+        stems.append("teachers/weights/fastflownet_default")
     files = (f"{stem}.safetensors" for stem in stems)
     return {file: hashlib.sha256((ROOT / file).read_bytes()).hexdigest() for file in files}
 

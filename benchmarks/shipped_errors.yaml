@@ -14,7 +14,7 @@ alone:
     sintel_clean: 4.5833
     sintel_final: 20.676
   sha256:
-    mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
+    teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
     mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 balanced:
   epe:
@@ -31,7 +31,7 @@ balanced:
     sintel_clean: 3.6157
     sintel_final: 17.5633
   sha256:
-    mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
+    teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
     mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 best:
   epe:
@@ -49,7 +49,7 @@ best:
     sintel_final: 17.658
   sha256:
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
-    mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
+    teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
     mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 dis:
   epe:
@@ -81,7 +81,7 @@ fast:
     sintel_clean: 3.6222
     sintel_final: 18.1862
   sha256:
-    mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
+    teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
     mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 fastest:
   epe:
@@ -98,7 +98,7 @@ fastest:
     sintel_clean: 4.2643
     sintel_final: 19.0225
   sha256:
-    mdflow/inference/weights/fastflownet.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
+    teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
     mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 fastflownet:
   epe:

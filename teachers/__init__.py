@@ -30,7 +30,7 @@ from teachers.state_dicts import State, without_wrapper
 
 KNOWN = [*dict.fromkeys([*NETWORKS, *RELEASES])]
 WEIGHTS = Path(__file__).parent / "weights"
-_KNOW_ROADS = "fastflownet", "raft"
+_KNOW_ROADS = {"fastflownet": PRESET_NETWORK, "raft": WEIGHTS / "raft_roads.safetensors"}
 _HARMLESS = "iterations", "fine_training", "correlation", "uncertainty", "border", "head"  # how such options end
 _HARMLESS_SOLVING = "solver", "tolerance", "relative", "gradient", "gradient_steps", "damping", "corrections"
 _PUBLISHERS = {"torchvision": from_torchvision, "ptlflow": from_ptlflow}
@@ -61,7 +61,6 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
         checkpoint = PRESET_NETWORK
     elif knows_roads:
         checkpoint = _road_weights(name)
-        options = ({"seen_side": 0} if options.keys() & {"shrink", "binning"} else {}) | options
     if checkpoint is not None and not has_publisher(name):
         require_file(Path(checkpoint))
     benchmarks = origin.benchmarks_in(Path(checkpoint).stem) if checkpoint and has_publisher(name) else ()
@@ -95,7 +94,7 @@ def _road_weights(name: str) -> Path:
         raise InputError(
             f"mdflow ships no weights '{ROADS}' for '{name}'; choose the network {' or '.join(_KNOW_ROADS)}."
         )
-    return WEIGHTS / f"{name}_{ROADS}.safetensors"
+    return _KNOW_ROADS[name]
 
 
 def untrained(name: str, **options: object) -> FlowNetwork:

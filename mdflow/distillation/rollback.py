@@ -49,7 +49,7 @@ def settle(
     new, old = compared(learner, before)
     is_unclear = not is_clear_gain(turn, new, old)
     if is_unclear or ((turn.speed or turn.camera == "travels") and ratio_of(new, old) > GREAT_GAIN):
-        reason = "validation found no clear gain" if is_unclear else "the new ones alone tend to be good only"
+        reason = "validation found no clear gain" if is_unclear else "the new ones alone tend to gain only"
         what = f"keeps the mean of the old and the new weights, since {reason}"
         set_holding(chosen := copy.deepcopy(before), turn.held_still)  # the head's limits have no meaningful mean
         chosen.load_state_dict(mixed_weights(chosen.state_dict(), learner.state_dict(), 0.5))

@@ -24,8 +24,6 @@ from mdflow.errors import InputError
 from mdflow.system.settings import Settings, build, split_setting
 from scripts.make_weights.students import Stage, check_method
 
-ROADS = "roads"  # the shipped weights of that name
-ROADS_FILE = Path(__file__).parents[2] / "teachers" / "weights" / "fastflownet_roads.safetensors"
 VERBS: dict[str, type[RunConfig]] = {"pretrain": PretrainConfig, "supervise": SuperviseConfig}
 
 
@@ -165,13 +163,13 @@ def checked_flags(kind: type[Settings], settings: dict[str, Any]) -> list[str]:
 def mean(network: str, stage: dict[str, Any], results: dict[str, Path]) -> list[str]:
     """The command of a mean, without its result."""
     options = [word for key, value in stage.get("options", {}).items() for word in ("--option", f"{key}={value}")]
-    parts = [str(ROADS_FILE) if part == ROADS else weights(part, results) for part in stage["mean"]]
+    parts = [weights(part, results) for part in stage["mean"]]
     return program("ship_weights", *parts, network, *options)
 
 
 def weights(name: str, results: dict[str, Path]) -> str:
     """The file of a stage's weights; STAGE/FILE is another file in its run folder."""
-    if name in (UNTRAINED, SHIPPED, AUTO, ROADS):
+    if name in (UNTRAINED, SHIPPED, AUTO):
         return name
     stage, _, file = name.partition("/")
     if stage not in results:

@@ -3,8 +3,8 @@
 python -m scripts.make_weights.train_stages FOLDER --network FILE --videos CLIP... [--minutes FUSION HEAD LAST]
 
 Each learns from what the stages before it make of a pair, and goes on from its shipped weights. FOLDER gets
-fastflownet.safetensors and stages.safetensors, to be copied to mdflow/inference/weights/. It keeps the scenes and what
-was learned, so after a stop give 0 minutes to the stages that are done.
+fastflownet_default.safetensors and stages.safetensors, which replace the shipped files of those names. It keeps the
+scenes and what was learned, so after a stop give 0 minutes to the stages that are done.
 """
 
 import argparse

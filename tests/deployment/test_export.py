@@ -232,10 +232,10 @@ def test_the_command_exports_the_integers_of_a_quantised_network(tmp_path, capsy
     assert any(one.name.endswith("weight8") for one in onnx.load(tmp_path / "m.onnx").graph.initializer)
 
 
-@pytest.mark.parametrize("name", ["fastflownet", "raft"])
+@pytest.mark.parametrize("name", ["fastflownet --option seen_side=384", "raft=roads"])
 def test_weights_that_shrink_frames_are_refused_for_any_size_before_the_export(tmp_path, capsys, monkeypatch, name):
     monkeypatch.setattr("mdflow.deployment.export.traced", None)
-    assert main(["export", "--network", f"{name}=roads", "--dynamic", "-o", str(tmp_path / "m.onnx")]) == 2
+    assert main(["export", "--network", *name.split(), "--dynamic", "-o", str(tmp_path / "m.onnx")]) == 2
     assert "Give your video's --size in place of --dynamic" in capsys.readouterr().err
 
 

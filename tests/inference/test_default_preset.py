@@ -17,11 +17,9 @@ from mdflow.ops.geometry import enlarge
 from mdflow.stored.shipped import PRESET_NETWORK
 from scripts.make_weights.refiner.last_step import after_last_step, evidence_of
 from scripts.make_weights.refiner.preset import PresetRun
-from teachers import WEIGHTS
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
 DATA = Path(__file__).parents[2] / "data"
-ROADS = WEIGHTS / "fastflownet_roads.safetensors"
 LANE = np.s_[250:310, 240:400]  # of the sample dashcam
 
 
@@ -42,7 +40,7 @@ def length(flow):
         ({"speed": "best"}, 0.3),
         ({"speed": "fast"}, 0.5),
         ({"fit": "half"}, 0.4),
-        ({"speed": "balanced", "checkpoint": ROADS}, 0.3),
+        ({"speed": "balanced", "checkpoint": PRESET_NETWORK}, 0.3),
     ],
     ids=["default", "best", "fast", "with a fit", "with a checkpoint"],
 )
@@ -72,12 +70,13 @@ def test_noise_beside_a_moving_thing_stands_still(drive, seed):
 
 def test_a_checkpoint_runs_as_it_was_trained_in_dense_flow_track_and_interpolate(drive):
     pair = drive[0].image1, drive[0].image2
-    flow = Predictor(checkpoint=ROADS)(*pair)
-    assert np.array_equal(DenseFlow(checkpoint=ROADS).calc(*(image[..., ::-1] for image in pair), None), flow)
+    flow = Predictor(checkpoint=PRESET_NETWORK)(*pair)
+    assert np.array_equal(DenseFlow(checkpoint=PRESET_NETWORK).calc(*(image[..., ::-1] for image in pair), None), flow)
     points = np.array([[280, 270], [320, 290], [360, 270]])
     own = flow[points[:, 1], points[:, 0]]
-    assert length(mdflow.track(pair, points, checkpoint=ROADS)[0][1] - points - own) < 0.25 * length(own)
-    frames = (mdflow.interpolate(*pair, checkpoint=ROADS, speed=speed) for speed in (None, "fastest"))
+    apart = np.linalg.norm(mdflow.track(pair, points, checkpoint=PRESET_NETWORK)[0][1] - points - own, axis=1)
+    assert np.median(apart) < 0.05 * length(own)  # on one of the points Lucas-Kanade overrules the flow
+    frames = (mdflow.interpolate(*pair, checkpoint=PRESET_NETWORK, speed=speed) for speed in (None, "fastest"))
     assert not np.array_equal(*frames)
 
 
@@ -85,6 +84,7 @@ def test_the_core_weighs_the_candidates_as_the_training_does(drive):
     network, weights = shipped(PRESET_NETWORK), shipped_stage_weights()
     run = PresetRun(network, "balanced", [one[:-5, :-19] for one in (drive[0].image1, drive[0].image2)], weights)
     run.run_until(LAST, weights)
+    run.review.flow.flows[:, 120:] = 0  # a road that stands, which the step has to mend
     review, first, weigher = run.review, run.first, network.refinement.last_step
     evidence, camera = evidence_of(review, first)
     with torch.no_grad():

@@ -38,7 +38,11 @@ def make(tmp_path, monkeypatch):
         monkeypatch.setattr(sys, "argv", list(map(str, words)))
         assert recipes.main() == 0
         path = tmp_path / (UPDATE if name == "deqflow" else f"{name}.safetensors")
-        return load_file(path) if name in ("head", "deqflow") else load(name.removesuffix("_roads"), path)
+        return (
+            load_file(path)
+            if name in ("head", "deqflow")
+            else load(name.partition("_")[0] if name.endswith(("_roads", "_default")) else name, path)
+        )
 
     return call
 
@@ -117,11 +121,12 @@ def test_deqflows_recipe_starts_from_rafts_update_block_and_writes_only_that(mak
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["fastflownet", "raft"])
-def test_a_recipe_for_roads_gives_a_network_with_the_options_of_the_shipped_one(name, make, monkeypatch, tmp_path):
+@pytest.mark.parametrize("recipe", ["fastflownet_default", "raft_roads"])
+def test_a_recipe_with_drives_gives_a_network_like_the_shipped_one(recipe, make, monkeypatch, tmp_path):
     monkeypatch.setattr("scripts.make_weights.students.drives.FIRST", 2)
     monkeypatch.setattr("scripts.make_weights.students.drives.TEXTURES", 4)
-    monkeypatch.setattr("scripts.make_weights.students.head.FIRST", 2)
-    network, shipped = make(f"{name}_roads", "known=0", "synthetic=0"), load(name, "roads")
+    name = recipe.partition("_")[0]
+    alone = {"head": False, "coarse_passes": 0} if name == "fastflownet" else {}  # train_stages.py adds the head
+    network, shipped = make(recipe, "known=0", "synthetic=0", "pairs=2"), load(name, "roads", **alone)
     assert network.options == shipped.options and network.state_dict().keys() == shipped.state_dict().keys()
     assert (tmp_path / "drives" / "parts.safetensors").exists() == (name == "raft")

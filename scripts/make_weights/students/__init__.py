@@ -11,7 +11,7 @@ from mdflow.system.settings import Settings
 # Functions of (network, stage) in the module of that name.
 METHODS = {
     "raft": ("solve_encoders", "train_features", "solve_update", "train_update", "train_whole", "train_roads"),
-    "fastflownet": ("train_roads", "train_road_head", "train_all_video"),
+    "fastflownet": ("train_roads", "train_all_video"),
     "deqflow": ("train_update",),
     "pwcnet": ("solve", "train_levels"),
     "lightflow": ("initialize", "train_levels"),

@@ -1,8 +1,6 @@
-"""FastFlowNet's weights for roads and for all video: the shipped ones, trained further on rendered scenes."""
+"""The default's FastFlowNet: the shipped one, trained further on rendered drives, and then on all kinds of video."""
 
 import math
-from collections import deque
-from collections.abc import Iterator
 from itertools import islice
 from typing import Any
 
@@ -10,15 +8,11 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from mdflow.data.augment.head_crops import Example
 from mdflow.data.batches import Batch
-from mdflow.data.sample import Sample
-from mdflow.networks.head import HEAD
 from mdflow.networks.modes import for_training
-from mdflow.networks.sizes import at_size, set_size
+from mdflow.networks.sizes import set_size
 from mdflow.ops.geometry import enlarge
-from mdflow.training.head import example_of, head_loss
-from scripts.make_weights.students import Stage, head
+from scripts.make_weights.students import Stage
 from scripts.make_weights.students.all_video import STRIDE, all_video
 from scripts.make_weights.students.descent import Losses, descend, soap
 from scripts.make_weights.students.drives import Drives, flow_loss
@@ -30,8 +24,6 @@ WITH_FINEST = 0.4  # share of its samples that pass the finest decoder, which ta
 DRIVE_WEIGHT = 1.6  # of a drive among its samples: blank scenes that stand still make it forget the road
 SMALL, LARGE = (45_000, 130_000), (130_000, 330_000)  # pixels of the frames as the network sees them
 SMALL_CROP, LARGE_CROP = 90_000, 180_000
-HEAD_PIXELS = {1: (150_000, 330_000), 2: (200_000, 700_000)}  # of the frames, by the network's `shrink`
-FULL_SCALE = 0.35  # share of the head's pairs
 
 
 def sample_loss(network: Any, batch: Batch) -> Tensor:
@@ -60,7 +52,6 @@ def for_shrunk_frames(network: Any) -> None:
 def train_all_video(network: Any, stage: Stage) -> None:
     """All weights, without a head. Each step has drives, general scenes or real video, and a blank scene."""
     set_size(network, {"head": False})
-    network.seen_side = network.options["seen_side"] = 0
     for_shrunk_frames(network)
     network.preprocessing = network.options["preprocessing"] = "each"
     steps, rng = all_video(stage), np.random.default_rng([stage.seed, 4])
@@ -92,26 +83,3 @@ def train_roads(network: Any, stage: Stage) -> None:
         return {name: sample_loss(network, batch) for name, batch in samples.items()}
 
     descend(losses, [soap(network)], stage)
-
-
-def examples(network: Any, stage: Stage) -> Iterator[Example]:
-    """Rendered drives and a share of the shipped head's pairs, with the network's flow, without end."""
-    sources, drives = head.Sources(stage), Drives(stage, reuse=100)
-    while True:
-        shrink = 1 if drives.rng.random() < FULL_SCALE else 2
-        if drives.rng.random() < stage.synthetic:
-            pair, weight = sources.weighted()
-        else:
-            drive = drives.pair().scaled(HEAD_PIXELS[shrink], drives.rng)
-            pair, weight = Sample("", drive.image1, drive.image2, drive.flow12), drive.valid1
-        yield example_of(at_size(network, {"shrink": shrink, "head": False}), pair, weight)
-
-
-def train_road_head(network: Any, stage: Stage) -> None:
-    """Add the shipped head without the steps with which it ends, and train it to keep a road by itself."""
-    set_size(network, {"head": True})
-    steps = network.get_submodule(HEAD)
-    steps.load_state_dict(steps.steps.state_dict(prefix="steps."))
-    source, rng = examples(network, stage), np.random.default_rng([stage.seed, 1])
-    stream = head.batches(source, deque(islice(source, head.FIRST), stage.pairs), stage.batch_size, rng)
-    descend(lambda: {"share of the network's loss": head_loss(steps, next(stream))}, [soap(steps)], stage)
