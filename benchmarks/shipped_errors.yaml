@@ -14,43 +14,43 @@ alone:
     sintel_clean: 4.5833
     sintel_final: 20.676
   sha256:
+    mdflow/inference/weights/stages.safetensors: 4c035ae459fd395c65902b45948b39ca1b9d7763650168356db9f2414b54d571
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
-    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 balanced:
   epe:
-    chairs: 2.0656
-    eth3d: 0.7149
-    kitti2015: 2.6027
-    kitti_stereo: 1.3779
-    middlebury: 0.1884
-    middlebury2014: 8.3824
-    oxford: 1.6531
-    piv: 0.1513
-    room_test: 0.4083
-    sintel_alley_1: 0.1605
-    sintel_clean: 3.6157
-    sintel_final: 17.5633
+    chairs: 2.0526
+    eth3d: 0.7653
+    kitti2015: 2.7558
+    kitti_stereo: 1.3771
+    middlebury: 0.2013
+    middlebury2014: 8.8837
+    oxford: 1.1227
+    piv: 0.161
+    room_test: 0.3728
+    sintel_alley_1: 0.1805
+    sintel_clean: 3.218
+    sintel_final: 17.4531
   sha256:
+    mdflow/inference/weights/stages.safetensors: 4c035ae459fd395c65902b45948b39ca1b9d7763650168356db9f2414b54d571
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
-    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 best:
   epe:
-    chairs: 1.9128
-    eth3d: 0.6616
-    kitti2015: 2.7798
-    kitti_stereo: 1.3642
-    middlebury: 0.151
-    middlebury2014: 8.2298
-    oxford: 1.699
-    piv: 0.1224
-    room_test: 0.406
-    sintel_alley_1: 0.1425
-    sintel_clean: 3.6396
-    sintel_final: 17.658
+    chairs: 1.959
+    eth3d: 0.73
+    kitti2015: 2.9241
+    kitti_stereo: 1.3719
+    middlebury: 0.1548
+    middlebury2014: 8.7021
+    oxford: 1.0615
+    piv: 0.1221
+    room_test: 0.3736
+    sintel_alley_1: 0.1552
+    sintel_clean: 3.1622
+    sintel_final: 17.4638
   sha256:
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
+    mdflow/inference/weights/stages.safetensors: 4c035ae459fd395c65902b45948b39ca1b9d7763650168356db9f2414b54d571
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
-    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 dis:
   epe:
     chairs: 3.1112
@@ -68,38 +68,38 @@ dis:
   sha256: {}
 fast:
   epe:
-    chairs: 2.5574
-    eth3d: 0.876
-    kitti2015: 3.3465
-    kitti_stereo: 1.4817
-    middlebury: 0.2161
-    middlebury2014: 6.1611
-    oxford: 1.1501
-    piv: 0.2257
-    room_test: 0.4008
-    sintel_alley_1: 0.1957
-    sintel_clean: 3.6222
-    sintel_final: 18.1862
+    chairs: 2.4299
+    eth3d: 0.8738
+    kitti2015: 3.4446
+    kitti_stereo: 1.5081
+    middlebury: 0.2178
+    middlebury2014: 7.2507
+    oxford: 1.1025
+    piv: 0.2251
+    room_test: 0.4053
+    sintel_alley_1: 0.1959
+    sintel_clean: 3.47
+    sintel_final: 18.2591
   sha256:
+    mdflow/inference/weights/stages.safetensors: 4c035ae459fd395c65902b45948b39ca1b9d7763650168356db9f2414b54d571
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
-    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 fastest:
   epe:
-    chairs: 2.3889
-    eth3d: 0.9596
-    kitti2015: 4.3235
-    kitti_stereo: 1.6754
-    middlebury: 0.3734
-    middlebury2014: 6.7312
-    oxford: 2.3801
-    piv: 0.6151
-    room_test: 0.447
-    sintel_alley_1: 0.3285
-    sintel_clean: 4.2643
-    sintel_final: 19.0225
+    chairs: 2.3721
+    eth3d: 0.9682
+    kitti2015: 4.3132
+    kitti_stereo: 1.6972
+    middlebury: 0.3749
+    middlebury2014: 7.069
+    oxford: 2.8784
+    piv: 0.6174
+    room_test: 0.4522
+    sintel_alley_1: 0.3302
+    sintel_clean: 4.691
+    sintel_final: 19.3428
   sha256:
+    mdflow/inference/weights/stages.safetensors: 4c035ae459fd395c65902b45948b39ca1b9d7763650168356db9f2414b54d571
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
-    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
 fastflownet:
   epe:
     chairs: 2.0731
