@@ -4,6 +4,7 @@ from typing import NamedTuple
 
 from mdflow.inference.refiner.plans import (
     CAMERA,
+    MATCHES,
     PLANS,
     Backward,
     CameraStep,
@@ -15,15 +16,18 @@ from mdflow.inference.refiner.plans import (
     Solve,
     Step,
     Vote,
+    corners,
     own,
     sides,
 )
 from mdflow.networks.head import STEPS
 
 FUSION, LAST = "fusion", "last_step"  # names of weights; the head's are "head/NUMBER", and the refiner's "best/PLACE"
-# The head's finer steps take more sweeps than in PyTorch, which carry the flow further into a blank sky.
-SWEEPS, OVER_RELAXATION = (10, 10, 24, 8), (1, 1, 1.95, 1.85)  # for each step; the second is that of the added sweeps
-CANDIDATES = own(CAMERA) + sides(6)
+SWEEPS = 10, 10, 12, 8  # of the head's steps; the finer two have more than in PyTorch, since in the core they are cheap
+# At the full size the head's third step has more sweeps still, which carry the flow far enough into a blank sky.
+FAR, FAR_STEP, FAR_SWEEPS = "head/far", 2, 24
+# Without the neighbours' matches a road would be a little better, but fast things would be lost.
+CANDIDATES = own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES)
 
 
 class Stage(NamedTuple):
@@ -33,21 +37,23 @@ class Stage(NamedTuple):
     weights: str | None = None
 
 
-def head_step(number: int, cell: int) -> Stage:
+def head_step(number: int, cell: int, times: int) -> Stage:
     """A step of the head on cells of so many pixels. Behind a search it smooths towards the local planes."""
-    return Stage(PlanarSettle(cell, STEPS[number].hidden, STEPS[number].depth, SWEEPS[number]), f"head/{number}")
+    name, sweeps = (FAR, FAR_SWEEPS) if (number, times) == (FAR_STEP, 1) else (f"head/{number}", SWEEPS[number])
+    return Stage(PlanarSettle(cell, STEPS[number].hidden, STEPS[number].depth, sweeps), name)
 
 
 def model(times: int) -> list[Stage]:
     """The search, the fusion and the head's steps, as on frames that are so many `times` smaller."""
     searches = Stage(Search(16 * times, 3, 8)), Stage(Search(8 * times, 1, 4))
     fusion = Stage(Vote(8 * times, CANDIDATES, 24), FUSION)
-    return [*searches, fusion, *(head_step(number, times * step.cell) for number, step in enumerate(STEPS))]
+    return [*searches, fusion, *(head_step(number, times * step.cell, times) for number, step in enumerate(STEPS))]
 
 
-def fine_steps(cell: int) -> list[Stage]:
-    """The head's last two steps once more, ending on cells of a size."""
-    return [head_step(2, 2 * cell), head_step(3, cell)]
+def fine_steps(times: int) -> list[Stage]:
+    """The head's last two steps once more. Behind the model on smaller frames they have finer cells than in it."""
+    cell = max(times, STEPS[-1].cell)
+    return [head_step(2, 2 * cell, times), head_step(3, cell, times)]
 
 
 def on_smaller_frames(times: int) -> list[Stage]:
@@ -72,14 +78,14 @@ def of_refiner(*places: int) -> list[Stage]:
 STAGES = {
     "fastest": (*on_smaller_frames(4), *ending(4)),
     "fast": (*on_smaller_frames(2), Stage(Pyramid(8)), *ending(2)),
-    "balanced": (*model(1), *fine_steps(2), Stage(Pyramid()), *ending(1)),
+    "balanced": (*model(1), *fine_steps(1), Stage(Pyramid()), *ending(1)),
     "best": (
         Stage(Backward()),
         *model(1)[:-1],
         Stage(Meet(4, last=True)),
         *of_refiner(17, 18),
         model(1)[-1],
-        *fine_steps(2),
+        *fine_steps(1),
         Stage(Solve(1)),
         Stage(Pyramid()),
         *ending(1),

@@ -14,7 +14,7 @@ from mdflow.inference.core.plan import ONE_MODEL, WITH_PLANES, Kind, PackedStep,
 from mdflow.inference.presets import PRESETS, SHRINK
 from mdflow.inference.refiner import plans
 from mdflow.inference.refiner.stored import Refiner, Weights
-from mdflow.inference.stages import FUSION, LAST, OVER_RELAXATION, STAGES, SWEEPS, Stage
+from mdflow.inference.stages import FAR, FAR_STEP, FAR_SWEEPS, FUSION, LAST, STAGES, SWEEPS, Stage
 from mdflow.kernels.core_library import in_a_row
 from mdflow.kernels.ladderflow import convolution_weights
 from mdflow.networks.checkpoint import load_network
@@ -23,6 +23,7 @@ from mdflow.stored.fastflownet import network_weights
 from mdflow.stored.shipped import PRESET_LADDERFLOW, PRESET_NETWORK, PRESET_STAGES
 
 CONFIDENCE = "confidence"  # in PRESET_STAGES, the layer that the last step has beside its own last one
+OVER_RELAXATION, FAR_OVER_RELAXATION = 1.85, 1.95  # of a sweep that has not learned its own
 KINDS = {
     plans.Search: Kind.SEARCH,
     plans.Vote: Kind.VOTE,
@@ -46,15 +47,15 @@ def backward_network() -> Any:
     return shipped(PRESET_LADDERFLOW, coarse_steps=3)
 
 
-def with_sweeps(step: Any, number: int) -> np.ndarray:
-    """The weights of the head's step of a number, which takes further sweeps before its own until it has its SWEEPS."""
-    added = np.full(2 * (SWEEPS[number] - step.shape.sweeps), OVER_RELAXATION[number], np.float32)
-    return np.concatenate([added, step.packed()])
+def with_sweeps(step: Any, sweeps: int, over_relaxation: float = OVER_RELAXATION) -> np.ndarray:
+    """The weights of a head's step, which takes further sweeps before its own until it has so many."""
+    return np.concatenate([np.full(2 * (sweeps - step.shape.sweeps), over_relaxation, np.float32), step.packed()])
 
 
 def stage_weights(head: Any, fusion: np.ndarray, last_step: np.ndarray) -> dict[str, np.ndarray]:
     """The weights of all stages, by the names that STAGES gives them."""
-    found = {f"head/{number}": with_sweeps(step, number) for number, step in enumerate(head.steps)}
+    found = {f"head/{number}": with_sweeps(step, SWEEPS[number]) for number, step in enumerate(head.steps)}
+    found[FAR] = with_sweeps(head.steps[FAR_STEP], FAR_SWEEPS, FAR_OVER_RELAXATION)
     found |= {f"best/{place}": one for place, one in plans.weights_of("best").items()}
     return found | {FUSION: fusion, LAST: last_step}
 
