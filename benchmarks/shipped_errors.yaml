@@ -14,42 +14,42 @@ alone:
     sintel_clean: 4.5833
     sintel_final: 20.676
   sha256:
-    mdflow/inference/weights/stages.safetensors: 4c035ae459fd395c65902b45948b39ca1b9d7763650168356db9f2414b54d571
+    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 balanced:
   epe:
-    chairs: 2.0526
-    eth3d: 0.7653
-    kitti2015: 2.7558
-    kitti_stereo: 1.3771
-    middlebury: 0.2013
-    middlebury2014: 8.8837
-    oxford: 1.1227
-    piv: 0.161
-    room_test: 0.3728
-    sintel_alley_1: 0.1805
-    sintel_clean: 3.218
-    sintel_final: 17.4531
+    chairs: 2.0473
+    eth3d: 0.75
+    kitti2015: 2.5721
+    kitti_stereo: 1.3548
+    middlebury: 0.2016
+    middlebury2014: 8.4079
+    oxford: 1.6705
+    piv: 0.1617
+    room_test: 0.3744
+    sintel_alley_1: 0.1714
+    sintel_clean: 3.6155
+    sintel_final: 17.6094
   sha256:
-    mdflow/inference/weights/stages.safetensors: 4c035ae459fd395c65902b45948b39ca1b9d7763650168356db9f2414b54d571
+    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 best:
   epe:
-    chairs: 1.959
-    eth3d: 0.73
-    kitti2015: 2.9241
-    kitti_stereo: 1.3719
-    middlebury: 0.1548
-    middlebury2014: 8.7021
-    oxford: 1.0615
-    piv: 0.1221
-    room_test: 0.3736
-    sintel_alley_1: 0.1552
-    sintel_clean: 3.1622
-    sintel_final: 17.4638
+    chairs: 1.9168
+    eth3d: 0.6955
+    kitti2015: 2.7477
+    kitti_stereo: 1.3467
+    middlebury: 0.1546
+    middlebury2014: 8.2572
+    oxford: 1.7108
+    piv: 0.1222
+    room_test: 0.3771
+    sintel_alley_1: 0.146
+    sintel_clean: 3.6358
+    sintel_final: 17.7305
   sha256:
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
-    mdflow/inference/weights/stages.safetensors: 4c035ae459fd395c65902b45948b39ca1b9d7763650168356db9f2414b54d571
+    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 dis:
   epe:
@@ -68,37 +68,37 @@ dis:
   sha256: {}
 fast:
   epe:
-    chairs: 2.4299
-    eth3d: 0.8738
-    kitti2015: 3.4446
-    kitti_stereo: 1.5081
-    middlebury: 0.2178
-    middlebury2014: 7.2507
-    oxford: 1.1025
-    piv: 0.2251
-    room_test: 0.4053
-    sintel_alley_1: 0.1959
-    sintel_clean: 3.47
-    sintel_final: 18.2591
+    chairs: 2.5574
+    eth3d: 0.876
+    kitti2015: 3.3465
+    kitti_stereo: 1.4817
+    middlebury: 0.2161
+    middlebury2014: 6.1611
+    oxford: 1.1501
+    piv: 0.2257
+    room_test: 0.4008
+    sintel_alley_1: 0.1957
+    sintel_clean: 3.6222
+    sintel_final: 18.1862
   sha256:
-    mdflow/inference/weights/stages.safetensors: 4c035ae459fd395c65902b45948b39ca1b9d7763650168356db9f2414b54d571
+    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 fastest:
   epe:
-    chairs: 2.3721
-    eth3d: 0.9682
-    kitti2015: 4.3132
-    kitti_stereo: 1.6972
-    middlebury: 0.3749
-    middlebury2014: 7.069
-    oxford: 2.8784
-    piv: 0.6174
-    room_test: 0.4522
-    sintel_alley_1: 0.3302
-    sintel_clean: 4.691
-    sintel_final: 19.3428
+    chairs: 2.3889
+    eth3d: 0.9596
+    kitti2015: 4.3235
+    kitti_stereo: 1.6754
+    middlebury: 0.3734
+    middlebury2014: 6.7312
+    oxford: 2.3801
+    piv: 0.6151
+    room_test: 0.447
+    sintel_alley_1: 0.3285
+    sintel_clean: 4.2643
+    sintel_final: 19.0225
   sha256:
-    mdflow/inference/weights/stages.safetensors: 4c035ae459fd395c65902b45948b39ca1b9d7763650168356db9f2414b54d571
+    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 fastflownet:
   epe:
