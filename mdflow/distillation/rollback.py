@@ -35,7 +35,8 @@ def settle(
     """Leave the learner its trained weights if they clearly gained, or else give it safer ones; a remark on that.
 
     The mean of start and result has most of a gain, and little of what training has forgotten (Wortsman et al., CVPR
-    2022). In a preset and on a drive it is preferred to all but a great gain. In a preset it must clearly gain.
+    2022). In a preset and on a drive it is preferred to all but a great gain. A preset keeps the mean only if it
+    gains, and if it or the trained weights do so clearly.
     `compared` gives validation's figures of two networks, in pixels.
     `earlier` is what the turn had ended with before it was resumed.
     """
@@ -54,7 +55,8 @@ def settle(
         set_holding(chosen := copy.deepcopy(before), turn.held_still)  # the head's limits have no meaningful mean
         chosen.load_state_dict(mixed_weights(chosen.state_dict(), learner.state_dict(), 0.5))
         mixed = compared(chosen, before)
-        if not (is_clear_gain(turn, *mixed) if turn.speed else ratio_of(*mixed) < LOSS):
+        has_gained = is_clear_gain(turn, *mixed) or (not is_unclear and ratio_of(*mixed) < 1)
+        if not (has_gained if turn.speed else ratio_of(*mixed) < LOSS):
             chosen, what = before if is_unclear or turn.speed else learner, "taken back, since validation found no gain"
             advice = " Train for longer, or on more varied video." if turn.photometric and not turn.speed else ""
     if earlier is not None and ratio_of(*compared(chosen, earlier)) > 1:

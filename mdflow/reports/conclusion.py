@@ -35,6 +35,14 @@ class Ending(NamedTuple):
         """The untrained preset, for people."""
         return "the default preset" if self.speed == DEFAULT else f"the untrained preset {self.speed}"
 
+    @property
+    def gain(self) -> float:
+        """The share of the start's validation score below which the result has gained.
+
+        A preset keeps the mean of start and trained weights only after a clear gain, of which the mean shows a part.
+        """
+        return 1 if self.from_default and self.was_refused else GAIN
+
 
 def start_and_result(figures: Mapping[str, Figures]) -> tuple[str, str]:
     """The names of the last table's rows of the network to deploy, before and after training, at the same size."""
@@ -71,7 +79,7 @@ def conclusion(figures: Mapping[str, Figures], ending: Ending) -> str:
             "This run had no validation, so it is not known whether training gained; look at the flow before you use "
             f"{ending.file}."
         )
-    if (ratio := ratio_of(after, before)) < GAIN:
+    if (ratio := ratio_of(after, before)) < (GAIN if sets else ending.gain):
         what = "Training gained" if before - after >= LITTLE else "Training gained little"
     elif ratio < LOSS:
         what = "Training brought no clear gain"
@@ -98,6 +106,6 @@ def advice(figures: Mapping[str, Figures], ending: Ending, ratio: float) -> str:
         best = min(rivals, key=rivals.__getitem__, default=None)
         if best and not ratio_of(true_error(result), rivals[best]) < GAIN:
             return f"; use {best}, whose true error is {rivals[best]:.2f} px"
-    elif TO_PRESET in result and not result[TO_PRESET] < GAIN:
+    elif TO_PRESET in result and not result[TO_PRESET] < ending.gain:
         return f"; use {ending.preset}, since the result is not clearly better than it"
     return f"; use {ending.file}" if ratio < LOSS else "; use the weights that it started from"

@@ -190,12 +190,13 @@ def test_the_result_is_averaged_with_the_start_unless_it_halves_the_score(turn, 
     assert errors[0] == pytest.approx(kept) and ("keeps the mean" in remarks) == (kept != end)
 
 
-@pytest.mark.parametrize(("camera", "end", "kept"), [("turns", 3, 3.5), ("travels", 3, 4), ("travels", 2.5, 3.25)])
+@pytest.mark.parametrize(("camera", "end", "kept"), [("turns", 3.5, 3.75), ("travels", 3.5, 4), ("travels", 3, 3.5)])
 def test_on_a_drive_a_preset_must_gain_more(camera, end, kept):
     errors, _, remarks = run(4, 4, [end], student_steps=0, teacher_turn={"camera": camera})
     assert errors[0] == pytest.approx(kept) and ("taken back" in remarks) == (kept == 4)
 
 
-def test_in_a_preset_a_gain_that_the_mean_does_not_show_is_taken_back():
-    errors, _, remarks = run(4, 4, [3.75], student_steps=0)
+def test_in_a_preset_a_gain_is_taken_back_if_the_mean_is_worse():
+    judge = SimpleNamespace(**vars(validation) | {"compared": lambda one, *_: ({3: 3}.get(error(one), 4.01), 4)})
+    errors, _, remarks = run(4, 4, [3], judge, student_steps=0)
     assert errors[0] == 4 and "taken back" in remarks

@@ -51,6 +51,12 @@ def test_a_run_from_the_default_that_gained_nothing_says_that_the_video_needs_no
     assert conclusion(figures(4, 4), ending._replace(speed="fast")).endswith("use the untrained preset fast.")
 
 
+def test_a_mean_that_a_preset_has_kept_counts_as_a_gain_however_little_of_it_validation_sees():
+    table, kept = figures(4, 3.9, to_preset=0.975), FILE._replace(was_refused=True, from_default=True)
+    assert conclusion(table, kept).startswith("Training gained") and conclusion(table, kept).endswith(f"{FILE.file}.")
+    assert conclusion(table, kept._replace(was_refused=False)).endswith(BEHIND)
+
+
 def test_ground_truth_overrules_validation():
     harmed, gained = with_truth(figures(4, 2), 1, 2), with_truth(figures(2, 4), 2, 1)
     assert conclusion(harmed, FILE).startswith("Training did harm: the true error on test went from 1.00 to 2.00 px")
