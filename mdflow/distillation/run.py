@@ -18,6 +18,7 @@ from mdflow.distillation.decide import decide, further_binning, with_size
 from mdflow.distillation.facts import Facts, measure
 from mdflow.distillation.recipe import OTHER
 from mdflow.distillation.renewal import Window
+from mdflow.distillation.rollback import GREAT_GAIN
 from mdflow.distillation.stored_plan import store_plan
 from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import CROP, Turn
@@ -27,6 +28,7 @@ from mdflow.errors import InputError
 from mdflow.evaluation.examine import Examination
 from mdflow.evaluation.ratios import GAIN, REFERENCE, ratio_of
 from mdflow.evaluation.validation import digest_of, examiner_of
+from mdflow.inference.at_speed import AtSpeed
 from mdflow.labels.cache import LabelCache
 from mdflow.labels.drives.travel import Survey, Travel
 from mdflow.labels.labels import LabelledPair
@@ -142,11 +144,15 @@ class Run:
     def with_best_stages(self, network: FlowNetwork) -> FlowNetwork:
         """The network in its preset without the fusion, if that is clearly better; else as it is.
 
-        The fusion finds motion that a network has never seen, so it stays in a close case.
+        The fusion finds motion that a network has never seen, so it stays in a close case. On a drive it also corrects
+        a speed that was learned by heart, so it goes only for a great gain over the untrained preset.
         """
         if not (self.validation and self.decides and network._trained_for):
             return network
         without = in_preset(network, network._trained_for._replace(fusion=False))
+        is_drive = self.facts and self.facts.travel
+        if is_drive and self.validation.ratio(without, AtSpeed(network._trained_for.speed)) > GREAT_GAIN:
+            return network
         return without if self.validation.ratio(without, network) < GAIN else network
 
     def settle_fusion(self) -> None:
