@@ -3,6 +3,7 @@
 import re
 from html import unescape
 from pathlib import Path
+from types import SimpleNamespace
 
 import numpy as np
 import pytest
@@ -11,6 +12,7 @@ from noisy import panning, written
 import mdflow
 from mdflow import Predictor
 from mdflow.commands import main
+from mdflow.config import DistillConfig
 from mdflow.distillation.run import Run
 from mdflow.distillation.validation.by_reference import ByReference
 from mdflow.kernels.core_library import has_core, open_context
@@ -66,6 +68,17 @@ def test_validation_decides_whether_a_result_that_gained_keeps_the_fusion(withou
     distilled(speed="fast")
     assert load("fastflownet", "run/teacher.safetensors")._trained_for == TrainedFor("fast", keeps_it)
     assert re.search(r"Training gained: [^;]*; use teacher.safetensors\.", report())
+
+
+@pytest.mark.parametrize(("without_fusion", "keeps_it"), [(0.7, True), (0.4, False)])
+def test_on_a_drive_the_fusion_goes_only_where_that_halves_the_untrained_presets_score(without_fusion, keeps_it):
+    def figure(network):
+        return 1 if network._trained_for is None else 0.9 if network._trained_for.fusion else without_fusion
+
+    judge = SimpleNamespace(ratio=lambda one, other: figure(one) / figure(other))
+    run = Run(DistillConfig(never_worse=True), {}, None, None, validation=judge, facts=SimpleNamespace(travel=True))
+    network = in_preset(load("fastflownet", "default"), TrainedFor("balanced"))
+    assert run.with_best_stages(network)._trained_for.fusion == keeps_it
 
 
 def test_a_result_runs_in_its_preset_wherever_it_is_given(capsys):
