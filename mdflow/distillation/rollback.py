@@ -16,6 +16,7 @@ from mdflow.training.runs.kept import keep, was_refused
 # Shares of the old figure. The held-out pairs are much like those that were learned, so they overrate a turn.
 GREAT_GAIN = 0.5  # up to it the new weights are better than their mean with the old ones, on other frames too
 DRIVE_GAIN = 0.85  # a preset gets down to it by learning a short drive's speed by heart, and then fails at others
+FAR_AHEAD = 0.8  # times the mean's figure, below which the mean has lost what the new weights have learned
 
 
 def is_clear_gain(turn: Turn, new: float, old: float) -> bool:
@@ -56,7 +57,9 @@ def settle(
         chosen.load_state_dict(mixed_weights(chosen.state_dict(), learner.state_dict(), 0.5))
         mixed = compared(chosen, before)
         has_gained = is_clear_gain(turn, *mixed) or (not is_unclear and ratio_of(*mixed) < 1)
-        if not (has_gained if turn.speed else ratio_of(*mixed) < LOSS):
+        if not is_unclear and ratio_of(new, old) < FAR_AHEAD * ratio_of(*mixed):
+            chosen = learner
+        elif not (has_gained if turn.speed else ratio_of(*mixed) < LOSS):
             chosen, what = before if is_unclear or turn.speed else learner, "taken back, since validation found no gain"
             advice = " Train for longer, or on more varied video." if turn.photometric and not turn.speed else ""
     if earlier is not None and ratio_of(*compared(chosen, earlier)) > 1:

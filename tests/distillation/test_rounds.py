@@ -196,7 +196,8 @@ def test_on_a_drive_a_preset_must_gain_more(camera, end, kept):
     assert errors[0] == pytest.approx(kept) and ("taken back" in remarks) == (kept == 4)
 
 
-def test_in_a_preset_a_gain_is_taken_back_if_the_mean_is_worse():
-    judge = SimpleNamespace(**vars(validation) | {"compared": lambda one, *_: ({3: 3}.get(error(one), 4.01), 4)})
-    errors, _, remarks = run(4, 4, [3], judge, student_steps=0)
-    assert errors[0] == 4 and "taken back" in remarks
+@pytest.mark.parametrize(("end", "kept"), [(3.5, 4), (3, 3)])
+def test_if_the_mean_is_worse_a_preset_is_taken_back_unless_the_new_weights_are_far_ahead(end, kept):
+    judge = SimpleNamespace(**vars(validation) | {"compared": lambda one, *_: ({end: end}.get(error(one), 4.01), 4)})
+    errors, _, remarks = run(4, 4, [end], judge, student_steps=0)
+    assert errors[0] == kept and ("taken back" in remarks) == (kept == 4)
