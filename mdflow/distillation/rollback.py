@@ -25,6 +25,16 @@ def is_clear_gain(turn: Turn, new: float, old: float) -> bool:
     return ratio_of(new, old) < needed and max(old - new, 0) >= turn.least_gain
 
 
+def may_keep_mean(turn: Turn, mean: float, old: float, after_clear_gain: bool) -> bool:
+    """Whether the mean of start and result is good enough by validation's figures of that mean and of the start.
+
+    In a preset it must gain, and do so clearly unless the trained weights have. Elsewhere it must only do no harm.
+    """
+    if not turn.speed:
+        return ratio_of(mean, old) < LOSS
+    return ratio_of(mean, old) < 1 if after_clear_gain else is_clear_gain(turn, mean, old)
+
+
 def settle(
     turn: Turn,
     learner: FlowNetwork,
@@ -36,8 +46,7 @@ def settle(
     """Leave the learner its trained weights if they clearly gained, or else give it safer ones; a remark on that.
 
     The mean of start and result has most of a gain, and little of what training has forgotten (Wortsman et al., CVPR
-    2022). In a preset and on a drive it is preferred to all but a great gain. A preset keeps the mean only if it
-    gains, and if it or the trained weights do so clearly.
+    2022). In a preset and on a drive it is preferred, unless the trained weights gain greatly or are far ahead of it.
     `compared` gives validation's figures of two networks, in pixels.
     `earlier` is what the turn had ended with before it was resumed.
     """
@@ -49,18 +58,18 @@ def settle(
             return [f"{turn.stage}: keeps its result from before --resume, since it took no further step."]
     chosen, what, advice = learner, "", ""
     new, old = compared(learner, before)
-    is_unclear = not is_clear_gain(turn, new, old)
-    if is_unclear or ((turn.speed or turn.camera == "travels") and ratio_of(new, old) > GREAT_GAIN):
-        reason = "validation found no clear gain" if is_unclear else "the new ones alone tend to gain only"
-        what = f"keeps the mean of the old and the new weights, since {reason}"
-        set_holding(chosen := copy.deepcopy(before), turn.held_still)  # the head's limits have no meaningful mean
-        chosen.load_state_dict(mixed_weights(chosen.state_dict(), learner.state_dict(), 0.5))
-        mixed = compared(chosen, before)
-        has_gained = is_clear_gain(turn, *mixed) or (not is_unclear and ratio_of(*mixed) < 1)
-        if not is_unclear and ratio_of(new, old) < FAR_AHEAD * ratio_of(*mixed):
+    ratio, is_clear = ratio_of(new, old), is_clear_gain(turn, new, old)
+    if not is_clear or ((turn.speed or turn.camera == "travels") and ratio > GREAT_GAIN):
+        set_holding(mean := copy.deepcopy(before), turn.held_still)  # the head's limits have no meaningful mean
+        mean.load_state_dict(mixed_weights(mean.state_dict(), learner.state_dict(), 0.5))
+        mixed = compared(mean, before)
+        if is_clear and ratio < FAR_AHEAD * ratio_of(*mixed):
             chosen = learner
-        elif not (has_gained if turn.speed else ratio_of(*mixed) < LOSS):
-            chosen, what = before if is_unclear or turn.speed else learner, "taken back, since validation found no gain"
+        elif may_keep_mean(turn, *mixed, after_clear_gain=is_clear):
+            reason = "the new ones alone tend to gain only" if is_clear else "validation found no clear gain"
+            chosen, what = mean, f"keeps the mean of the old and the new weights, since {reason}"
+        elif turn.speed or not is_clear:
+            chosen, what = before, "taken back, since validation found no gain"
             advice = " Train for longer, or on more varied video." if turn.photometric and not turn.speed else ""
     if earlier is not None and ratio_of(*compared(chosen, earlier)) > 1:
         chosen, what, advice = earlier, "keeps its result from before --resume, since validation found no gain", ""
