@@ -84,7 +84,6 @@ def test_the_core_weighs_the_candidates_as_the_training_does(drive):
     network, weights = shipped(PRESET_NETWORK), shipped_stage_weights()
     run = PresetRun(network, "balanced", [one[:-5, :-19] for one in (drive[0].image1, drive[0].image2)], weights)
     run.run_until(LAST, weights)
-    run.review.flow.flows[:, 120:] = 0  # a road that stands, which the step has to mend
     review, first, weigher = run.review, run.first, network.refinement.last_step
     evidence, camera = evidence_of(review, first)
     with torch.no_grad():

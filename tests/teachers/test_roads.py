@@ -55,17 +55,21 @@ def test_a_given_size_holds_for_all_frames_and_a_given_fit_shrinks_them_once(pai
 def test_one_exported_file_gives_pytorchs_flow_at_every_size(size, pair, exported):
     images = [cv2.resize(image, size[::-1]) for image in (pair.image1, pair.image2)]
     tensors = (torch.from_numpy(image).permute(2, 0, 1)[None] for image in images)
-    wanted = mdflow.Predictor(load("fastflownet", "roads"))(*tensors)[0].permute(1, 2, 0).numpy()
-    assert length(exported.compute(images, False)[0] - wanted).mean() < 0.01
+    network, context = exported
+    wanted = mdflow.Predictor(network)(*tensors)[0].permute(1, 2, 0).numpy()
+    assert length(context.compute(images, False)[0] - wanted).mean() < 0.01
 
 
-@pytest.fixture(scope="module")
-def exported(tmp_path_factory):
+@pytest.fixture(scope="module", params=[("roads", {}), ("shipped", {"seen_side": 384, "fine_iterations": 0})], ids=str)
+def exported(request, tmp_path_factory):
+    """A network and its file in the core. Stored results of drives have a `seen_side`, which no shipped one has."""
     from mdflow.kernels.core_library import open_context
 
     file = tmp_path_factory.mktemp("roads") / "roads.mdflow"
-    assert main(["export", "--network", "fastflownet=roads", "-o", str(file)]) == 0
-    return open_context(file)
+    weights, options = request.param
+    flags = [f"--option={name}={value}" for name, value in options.items()]
+    assert main(["export", "--network", f"fastflownet={weights}", *flags, "-o", str(file)]) == 0
+    return load("fastflownet", weights, **options), open_context(file)
 
 
 def test_another_network_has_none_and_a_file_of_that_name_goes_first(tmp_path, monkeypatch):
@@ -74,6 +78,7 @@ def test_another_network_has_none_and_a_file_of_that_name_goes_first(tmp_path, m
     monkeypatch.chdir(tmp_path)
     torch.save(load("fastflownet").state_dict(), "roads")
     assert load("fastflownet", "roads").seen_side == 0
+    assert load("fastflownet", "roads").options == load("fastflownet").options != load("fastflownet", "default").options
 
 
 def test_they_add_at_most_14_megabytes():
