@@ -4,7 +4,7 @@ PYTHON ?= python$(PYTHON_VERSION)
 VENV ?= .venv
 BIN = $(VENV)/bin
 READY = $(VENV)/.ready
-CPP = $(shell find mdflow/kernels scripts/make_weights core/include core/src core/tests examples/c examples/camera -name '*.[ch]' -o -name '*.cpp')
+CPP = $(shell find mdflow/kernels scripts/make_weights core/include core/src core/tests tests examples/c examples/camera -name '*.[ch]' -o -name '*.cpp')
 # With worksteal each process takes a long row of tests, so that few fixtures are made twice, and none ends early.
 # Many tests start Python anew; where it may write no bytecode, each would compile the project again.
 # A test's second thread must not spin on the other process's core (mdflow/system/threads.py).

@@ -18,7 +18,7 @@ import torch
 from scipy.stats import gmean
 from torch import Tensor
 
-from benchmarks.shares import pairs_at
+from benchmarks.errors import pairs_at
 from mdflow.data.large_frames import binned, part_of
 from mdflow.data.sample import Sample, spread
 from mdflow.inference.predictor import image_tensor

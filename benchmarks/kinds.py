@@ -17,7 +17,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from benchmarks.shares import error, pairs_at
+from benchmarks.errors import error, pairs_at
 from mdflow.data.sample import Sample
 from mdflow.kernels.core_library import open_context
 from mdflow.reports.tables import text_table

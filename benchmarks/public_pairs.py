@@ -13,7 +13,7 @@ import cv2
 import numpy as np
 import yaml
 
-from benchmarks.shares import error, from_frames
+from benchmarks.errors import error, from_frames
 from mdflow import InputError, Predictor, read_flow, write_flow, write_image
 from mdflow.commands.evaluate import FITS_OF_SETS
 from mdflow.commands.predictor import name_and_checkpoint

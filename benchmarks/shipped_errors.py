@@ -15,8 +15,8 @@ from typing import Any
 
 import yaml
 
+from benchmarks.errors import error, from_frames, pairs_at
 from benchmarks.public_pairs import SETS, SPEEDS
-from benchmarks.shares import error, from_frames, pairs_at
 from mdflow import InputError, Predictor
 from mdflow.commands.evaluate import FITS_OF_SETS
 from mdflow.commands.predictor import name_and_checkpoint

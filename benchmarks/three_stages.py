@@ -30,7 +30,7 @@ from tensorboard.backend.event_processing.event_file_loader import EventFileLoad
 
 from benchmarks import results
 from benchmarks.cameras import finished_run
-from benchmarks.shares import error, from_frames, pairs_at
+from benchmarks.errors import error, from_frames, pairs_at
 from mdflow import Predictor
 from mdflow.data.sample import Sample
 from mdflow.evaluation.paired import paired_ratio

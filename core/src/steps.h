@@ -1,5 +1,5 @@
 // For the libraries that export single kernels to Python: mdflow/kernels/core_steps.cpp, and
-// scripts/make_weights/refiner/kernels.cpp. The last argument of each STEP is the number of threads, or 0 for one a core.
+// scripts/make_weights/stages/inputs.cpp. The last argument of each STEP is the number of threads, or 0 for one a core.
 // It returns false if memory ran out.
 
 #pragma once

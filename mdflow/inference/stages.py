@@ -28,6 +28,7 @@ SWEEPS = 10, 10, 12, 8  # of the head's steps; the finer two have more than in P
 FAR, FAR_STEP, FAR_SWEEPS = "head/far", 2, 24
 # Without the neighbours' matches a road would be a little better, but fast things would be lost.
 CANDIDATES = own(CAMERA) + sides(1) + corners(2) + sides(6) + sides(1, MATCHES)
+FUSION_WIDTH = 24  # of its scorer's first layer
 
 
 class Stage(NamedTuple):
@@ -46,7 +47,7 @@ def head_step(number: int, cell: int, times: int) -> Stage:
 def model(times: int) -> list[Stage]:
     """The search, the fusion and the head's steps, as on frames that are so many `times` smaller."""
     searches = Stage(Search(16 * times, 3, 8)), Stage(Search(8 * times, 1, 4))
-    fusion = Stage(Vote(8 * times, CANDIDATES, 24), FUSION)
+    fusion = Stage(Vote(8 * times, CANDIDATES, FUSION_WIDTH), FUSION)
     return [*searches, fusion, *(head_step(number, times * step.cell, times) for number, step in enumerate(STEPS))]
 
 

@@ -2,8 +2,7 @@
 
 python -m scripts.make_weights.pack_presets
 
-Run it after a change of the default's weights or of a preset's stages. The flows are those of the reference
-steps in Python.
+Run it after a change of the default's weights or of a preset's stages. The flows are this machine's.
 """
 
 from pathlib import Path
@@ -14,7 +13,7 @@ import numpy as np
 from mdflow.inference.core.plan import packed
 from mdflow.inference.core.preset import built_in_plan
 from mdflow.inference.presets import DEFAULT, PRESETS
-from scripts.make_weights.refiner.preset import preset_flow
+from mdflow.kernels.core_library import open_context
 
 CORE = Path(__file__).resolve().parents[2] / "core"
 WEIGHTS, RECORDED = CORE / "weights" / "presets.mdflow", CORE / "tests" / "recorded"
@@ -26,19 +25,19 @@ def presets() -> bytes:
     return packed({speed: built_in_plan(speed) for speed in sorted(PRESETS, key=lambda speed: speed != DEFAULT)})
 
 
-def reference_flow(speed: str) -> np.ndarray:
-    """Of the recorded frames, (rows,columns,2) float32."""
+def compute_flow(speed: str) -> np.ndarray:
+    """A preset's flow of the recorded frames, (rows,columns,2) float32."""
     one, two = (cv2.imread(str(RECORDED / name), cv2.IMREAD_COLOR_RGB) for name in ("1.ppm", "2.ppm"))
     assert one is not None and two is not None
-    flow = preset_flow(speed, one, two)
-    return flow.transpose(1, 2, 0)[::EVERY, ::EVERY].astype("<f4")
+    (flow,) = open_context(WEIGHTS, preset=speed).compute([one, two], False)
+    return np.asarray(flow[::EVERY, ::EVERY], "<f4")
 
 
 def main() -> None:
     """Write them all."""
     WEIGHTS.write_bytes(presets())
     for speed in PRESETS:
-        (RECORDED / f"{speed}.f32").write_bytes(reference_flow(speed).tobytes())
+        (RECORDED / f"{speed}.f32").write_bytes(compute_flow(speed).tobytes())
     print(f"Wrote {WEIGHTS} and the flows in {RECORDED}.")
 
 

@@ -13,7 +13,6 @@ from itertools import cycle
 from pathlib import Path
 from typing import NamedTuple, cast
 
-import cv2
 import numpy as np
 import torch
 from safetensors.numpy import load_file, save
@@ -23,23 +22,21 @@ from torch.utils.data import default_collate
 from mdflow.data.augment.head_crops import Example, crop_of
 from mdflow.inference.core.preset import CONFIDENCE, stage_weights
 from mdflow.inference.refiner.cells import Grid
-from mdflow.inference.refiner.plans import Step, Vote
-from mdflow.inference.refiner.stored import Weights
-from mdflow.inference.stages import FUSION, LAST
+from mdflow.inference.stages import FUSION, FUSION_WIDTH, LAST
 from mdflow.networks.checkpoint import save_network
-from mdflow.networks.head import HEAD, STEPS, TREND_CELL, TREND_CELLS, Head
+from mdflow.networks.head import HEAD, STEPS, TREND_CELL, Head, trend_of
 from mdflow.networks.last_step import WIDTHS, LastStep, Layer
 from mdflow.networks.mixing import mixed_weights
 from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
+from mdflow.ops.last_step_evidence import CELL
 from mdflow.stored.shipped import PRESET_NETWORK, PRESET_STAGES
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
 from mdflow.training.devices import to_device
 from mdflow.training.head import head_loss
 from scripts.make_weights import video_textures
-from scripts.make_weights.refiner import last_step, train
-from scripts.make_weights.refiner.grids import shrunk
-from scripts.make_weights.refiner.preset import CELL, PresetRun
+from scripts.make_weights.stages import fusion, last_step
+from scripts.make_weights.stages.inputs import StageInputs, shrink_truth
 from scripts.make_weights.students import Stage
 from scripts.make_weights.students.descent import Losses, descend, soap
 from scripts.make_weights.students.drives import Pair
@@ -55,73 +52,65 @@ CROPS, PAIRS = 3, 4  # of a batch for the head, and for the last step
 
 
 class Lesson(NamedTuple):
-    """A preset under way on a pair, with the true flow (H,W,2) and each pixel's weight (H,W) in half precision."""
+    """A pair for a preset, with the true flow (H,W,2) and each pixel's weight (H,W) in half precision."""
 
-    run: PresetRun
+    speed: str
+    images: tuple[np.ndarray, np.ndarray]
     truth: np.ndarray
     weight: np.ndarray
 
 
-def lesson_of(pair: Pair, network: ScaledFastFlowNet, weights: Weights, rng: np.random.Generator) -> Lesson:
-    """The network's flow of a pair, in one of the presets."""
+Inputs = Iterator[tuple[list[Grid], np.ndarray, np.ndarray]]  # a stage's of each pair, with its truth and weight
+
+
+def make_lesson(pair: Pair, rng: np.random.Generator) -> Lesson:
+    """The pair with one of the presets."""
     speed = str(rng.choice(list(SHARES), p=list(SHARES.values())))
-    run = PresetRun(network, speed, (pair.image1, pair.image2), weights)
     truth = np.where(pair.valid1[..., None] > 0, pair.flow12, 0)
-    return Lesson(run, truth.astype(np.float16), pair.valid1.astype(np.float16))
+    return Lesson(speed, (pair.image1, pair.image2), truth.astype(np.float16), pair.valid1.astype(np.float16))
 
 
-def brought_to(name: str, lessons: Sequence[Lesson], weights: Weights) -> Iterator[tuple[Lesson, Step]]:
-    """Each lesson just before the first stage that has the weights of this name, and that stage's step."""
-    for lesson in lessons:
-        yield lesson, lesson.run.run_until(name, weights)
-        lesson.run.review.forget_images()
-
-
-def train_fusion(lessons: Sequence[Lesson], weights: Weights, stage: Stage) -> np.ndarray:
+def train_fusion(inputs: Inputs, old: np.ndarray, stage: Stage) -> np.ndarray:
     """A mix of the fusion's new and old weights. The new ones alone take very small things for their background."""
     rng, parts = np.random.default_rng(stage.seed), []
-    for ((run, truth, weight), vote), (kind, _) in zip(brought_to(FUSION, lessons, weights), cycle(list_kinds())):
-        assert isinstance(vote, Vote)
-        part = train.examples_of(train.Lesson(run.review, truth.transpose(2, 0, 1), weight > 0), vote, 400, rng)
+    for ((grid,), truth, weight), (kind, _) in zip(inputs, cycle(list_kinds())):
+        part = fusion.draw_examples(grid, truth, weight, rng)
         parts.append(part._replace(weights=FUSION_FACTORS.get(kind, 1) * part.weights))
     evidence, errors, counts = (torch.cat(column) for column in zip(*parts, strict=True))
-    scorer = train.Scorer(evidence[:: len(evidence) // 10_000 + 1].float(), cast(Vote, vote).hidden)
-    scorer.unpack(weights[FUSION])
+    scorer = fusion.Scorer(evidence[:: len(evidence) // 10_000 + 1].float(), FUSION_WIDTH)
+    scorer.unpack(old)
 
     def losses() -> Losses:
-        batch = torch.randint(len(evidence), (2 * train.BATCH,))
-        return {FUSION: train.fusion_loss(scorer, evidence[batch], errors[batch], counts[batch]).mean()}
+        batch = torch.randint(len(evidence), (fusion.BATCH,))
+        return {FUSION: fusion.fusion_loss(scorer, evidence[batch], errors[batch], counts[batch]).mean()}
 
     descend(losses, [soap(scorer)], stage)
-    return np.asarray(NEW_FUSION * scorer.packed() + (1 - NEW_FUSION) * weights[FUSION])
+    return np.asarray(NEW_FUSION * scorer.packed() + (1 - NEW_FUSION) * old)
 
 
-def head_example(lesson: Lesson, step: Step) -> Example:
+def make_head_example(grids: Sequence[Grid], truth: np.ndarray, weight: np.ndarray) -> Example:
     """A pair before the head's first step, shrunk until that step's cells have 8 pixels, as they have in the head."""
-    review, times = lesson.run.review, step.cell // STEPS[0].cell
-    images = [image[..., :3] for image in review.pixels(2 * times)]
-    rows, columns = (side // STEPS[0].cell for side in images[0].shape[:2])
-    flow, coarse = (review.on(cell, review.flow) for cell in (step.cell, times * TREND_CELL))
-    blurred = np.stack([cv2.blur(one, (TREND_CELLS,) * 2, borderType=cv2.BORDER_REPLICATE) for one in coarse])
-    start = np.concatenate([flow, review.on(step.cell, Grid(blurred, times * TREND_CELL))])[:, :rows, :columns]
-    truth, weight = (one.astype(np.float32) for one in (lesson.truth, lesson.weight))
-    known = shrunk((weight > 0).astype(np.float32), times) == 1
-    maps = (
-        (shrunk(truth, times) / times).astype(np.float16),
-        (known * shrunk(weight, times)).astype(np.float16)[..., None],
+    (flow, *frames), cell = grids, STEPS[0].cell
+    times, (rows, columns) = frames[0].cell, (side // cell for side in frames[0].flows.shape[1:])
+    whole = TREND_CELL // cell
+    padded = torch.from_numpy(
+        np.pad(flow.flows, [(0, 0), *((0, -side % whole) for side in flow.flows.shape[1:])], "edge")
     )
-    cut = (one[: rows * STEPS[0].cell, : columns * STEPS[0].cell] for one in (*maps, *images))
-    return Example(start.transpose(1, 2, 0).copy(), *(one.copy() for one in cut))
+    start = torch.cat([padded, trend_of(padded[None], cell)[0]])[:, :rows, :columns]
+    truth, weight = shrink_truth(truth, weight, times)
+    maps = (truth / times).astype(np.float16), weight.astype(np.float16)[..., None]
+    images = (planes.transpose(1, 2, 0).astype(np.uint8) for planes, _ in frames)
+    cut = (one[: rows * cell, : columns * cell].copy() for one in (*maps, *images))
+    return Example(start.permute(1, 2, 0).numpy().copy(), *cut)
 
 
-def train_head(head: Head, lessons: Sequence[Lesson], weights: Weights, stage: Stage) -> None:
+def train_head(head: Head, inputs: Inputs, stage: Stage) -> None:
     """Train the head's variational steps together, on crops, and keep the mean of their new and old weights.
 
     The new ones alone have learned from still scenes to take faint motion for none.
     """
     old = {name: one.clone() for name, one in head.steps.state_dict().items()}
-    found = brought_to("head/0", lessons, weights)
-    examples = [head_example(lesson, step) for lesson, step in found]
+    examples = [make_head_example(*one) for one in inputs]
     rng = np.random.default_rng(stage.seed)
 
     def losses() -> Losses:
@@ -134,17 +123,17 @@ def train_head(head: Head, lessons: Sequence[Lesson], weights: Weights, stage: S
     head.half().float().requires_grad_(False)
 
 
-def train_last_step(step: LastStep, lessons: Sequence[Lesson], weights: Weights, stage: Stage) -> np.ndarray:
+def train_last_step(step: LastStep, inputs: Inputs, confidence: np.ndarray, stage: Stage) -> np.ndarray:
     """Train the last step, and return the weights of its layer for the confidence.
 
     The step keeps a mix of its new and old weights. The new ones alone let noise move, and blur particles.
     """
     examples = [
-        (last_step.example_of(run.review, run.first, truth, weight), min(run.first.cell // (2 * CELL), CONFIDENCES - 1))
-        for (run, truth, weight), _ in brought_to(LAST, lessons, weights)
+        (last_step.make_example(grids, truth, weight), min(grids[0].cell // (2 * CELL), CONFIDENCES - 1))
+        for grids, truth, weight in inputs
     ]
     rng, layer = np.random.default_rng(stage.seed), Layer(WIDTHS[0], CONFIDENCES, slope=1)
-    torch.nn.utils.vector_to_parameters(torch.tensor(weights[CONFIDENCE]).float(), layer.parameters())
+    torch.nn.utils.vector_to_parameters(torch.tensor(confidence).float(), layer.parameters())
 
     def loss_of(example: last_step.Example, logit: int) -> Tensor:
         example = example.mirrored() if rng.random() < 0.5 else example
@@ -166,7 +155,7 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("folder", type=Path)
     parser.add_argument("--network", type=Path, required=True, metavar="FILE", help="a FastFlowNet for shrunk frames")
     parser.add_argument("--videos", type=Path, nargs="+", required=True, metavar="CLIP", help="none may be a drive")
-    parser.add_argument("--pairs", type=int, default=1936, help="each takes 4 MB of disk and 8 MB of memory")
+    parser.add_argument("--pairs", type=int, default=1936, help="each takes 4 MB of disk and 6 MB of memory")
     parser.add_argument("--minutes", type=float, nargs=3, default=(2, 14, 7), help="of processor time for each stage")
     parser.add_argument("--seed", type=int, default=31)
     arguments = parser.parse_args(words)
@@ -180,8 +169,10 @@ def main(words: Sequence[str] | None = None) -> None:
     network._set_head(True, head)
     network.options["head"] = True
 
-    def weights() -> Weights:
-        return stage_weights(head, stored[FUSION], last.packed()) | {CONFIDENCE: stored[CONFIDENCE]}
+    def compute_inputs(name: str) -> Inputs:
+        weights = stage_weights(head, stored[FUSION], np.concatenate([last.packed(), stored[CONFIDENCE]]))
+        inputs_of = StageInputs(network, weights, name)
+        return ((inputs_of(speed, images), truth, weight) for speed, images, truth, weight in lessons)
 
     def stage(minutes: float) -> Stage:
         return sources.model_copy(update={"minutes": minutes, "learning_rate": 1.5e-3, "decay": 0.9})
@@ -194,16 +185,16 @@ def main(words: Sequence[str] | None = None) -> None:
     sources = Stage(textures=folder / "textures", drives=folder / "drives", known=8000, seed=arguments.seed)
     sources = sources.model_copy(update={"videos": arguments.videos})
     torch.manual_seed(arguments.seed)
-    rng, first = np.random.default_rng(arguments.seed), weights()
-    lessons = [lesson_of(pair, network, first, rng) for pair in scenes(sources, folder / "scenes", arguments.pairs)]
+    rng = np.random.default_rng(arguments.seed)
+    lessons = [make_lesson(pair, rng) for pair in scenes(sources, folder / "scenes", arguments.pairs)]
     if fusion_minutes:
-        stored[FUSION] = train_fusion(lessons, weights(), stage(fusion_minutes))
+        stored[FUSION] = train_fusion(compute_inputs(FUSION), stored[FUSION], stage(fusion_minutes))
         write()
     if head_minutes:
-        train_head(head, lessons, weights(), stage(head_minutes))
+        train_head(head, compute_inputs("head/0"), stage(head_minutes))
         write()
     if last_minutes:
-        stored[CONFIDENCE] = train_last_step(last, lessons, weights(), stage(last_minutes))
+        stored[CONFIDENCE] = train_last_step(last, compute_inputs(LAST), stored[CONFIDENCE], stage(last_minutes))
     write()
     print(f"Wrote {model_file} and {stages_file}.")
 

@@ -4,8 +4,8 @@ import cv2
 import numpy as np
 import pytest
 
+from benchmarks.errors import pairs_at
 from benchmarks.public_pairs import main, read_truth
-from benchmarks.shares import pairs_at
 
 
 @pytest.fixture

@@ -1,9 +1,14 @@
-"""The core against its reference, the steps in Python; its built-in weights; and how a predictor uses it."""
+"""The core's steps against recorded flows; its built-in weights; and how a predictor uses it.
+
+Stored plans rely on what each kind of step computes. So refiner_flows.npz must not change: it has every fifth row and
+column of flows by an independent implementation in NumPy, scripts/make_weights/refiner/ of commit a9da4157.
+"""
 
 import copy
 import pickle
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from pathlib import Path
 
 import cv2
 import numpy as np
@@ -42,9 +47,7 @@ from mdflow.opencv import DenseFlow
 from mdflow.ops.confidence import confidence_of
 from mdflow.ops.directions import forward_backward
 from scripts.make_weights import pack_presets
-from scripts.make_weights.refiner.kernels import FEATURES, SECOND
-from scripts.make_weights.refiner.pipeline import Review, reviewed, sketch
-from scripts.make_weights.refiner.preset import preset_flow
+from scripts.make_weights.stages.inputs import FEATURES, SECOND
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
@@ -55,6 +58,15 @@ STALE = "run python -m scripts.make_weights.pack_presets"
 
 def apart(one, other):
     return np.linalg.norm(one - other, axis=2).mean()
+
+
+def recorded(name):
+    with np.load(Path(__file__).with_name("refiner_flows.npz")) as flows:
+        return flows[name]
+
+
+def is_recorded(flow, name):
+    return apart(flow[::5, ::5], recorded(name)) < 0.01
 
 
 def with_plan(plan, fit="quarter", network=None):
@@ -76,20 +88,17 @@ def test_the_built_in_weights_are_those_of_the_plans():
 
 
 @speeds
-def test_the_recorded_flows_are_those_of_the_reference(speed):
-    flow = pack_presets.reference_flow(speed)
+def test_the_recorded_flows_are_those_of_the_presets(speed):
+    flow = pack_presets.compute_flow(speed)
     assert apart(np.fromfile(pack_presets.RECORDED / f"{speed}.f32", "<f4").reshape(flow.shape), flow) < 0.01, STALE
 
 
 @speeds
 @pytest.mark.parametrize("size", [(150, 203), (128, 192), (37, 50), (5, 3)])
-def test_a_predictor_computes_by_the_core_what_the_reference_does(speed, size, monkeypatch):
-    one, two = (image[-size[0] :, -size[1] :] for image in PAIR)
-    predictors = Predictor(speed=speed), behind_ladderflow(speed)
-    flows = preset_flow(speed, one, two), reviewed(speed, one, two, sketch(predictors[1], one, two))
+def test_the_core_alone_computes_the_refiner_behind_ladderflow(speed, size, monkeypatch):
     monkeypatch.setattr("mdflow.inference.in_pytorch.NetworkPredictor.first_flow", None)
-    for predict, expected in zip(predictors, flows, strict=True):
-        assert apart(predict(one, two), expected.transpose(1, 2, 0)) < 0.01
+    flow = behind_ladderflow(speed)(*(image[-size[0] :, -size[1] :] for image in PAIR))
+    assert is_recorded(flow, f"{speed} {size[0]}")
 
 
 @pytest.mark.parametrize(("name", "fit"), [("raft_small", "half"), ("fastflownet", "pad"), ("dis", "quarter")])
@@ -98,8 +107,8 @@ def test_the_core_refines_the_flow_of_any_network_as_the_reference_does(name, fi
     network = load(name)
     predict = Predictor._of(replace(resolve("fast", network, fit=fit, review=True), stages=False), network)
     both = predict.both(one, two)
-    for found, pair in ((both.flow12, (one, two)), (both.flow21, (two, one)), (predict(one, two), (one, two))):
-        assert apart(found, reviewed("fast", *pair, sketch(predict, *pair)).transpose(1, 2, 0)) < 0.01
+    assert is_recorded(both.flow12, f"{name} forward") and is_recorded(both.flow21, f"{name} backward")
+    assert is_recorded(predict(one, two), f"{name} forward")
 
 
 @pytest.mark.parametrize("raised", [KeyboardInterrupt, MemoryError, ValueError])
@@ -122,21 +131,26 @@ def test_a_plan_without_a_network_is_refused_where_none_is_given():
 
 @pytest.mark.parametrize("fit", ["half", "quarter"])
 @pytest.mark.parametrize(
-    "plan",
-    [
-        (),
-        (Search(32, 1, 2), Settle(16, 8, 0, 2), Solve(4, 3, 2), Vote(2, own(CAMERA) + sides(3, NETWORK), 40, calm=0.1)),
-        (Search(4, 1, 1), Search(1, 1, 1), Settle(1, 8, 5, 1), Vote(8, own(EARLIER), 8), Solve(2, 2, 3, 0.1)),
-        (Search(8, 1, 1), PlanarSettle(16), Vote(4, own(PLANAR)), PlanarSettle(2, 8, 1, 3)),
-        (Reverse(8), Meet(4), Vote(4, own(NETWORK)), Meet(8, last=True), Vote(1, own(CAMERA))),
-    ],
-    ids=len,
+    ("number", "plan"),
+    list(
+        enumerate(
+            [
+                (),
+                (
+                    Search(32, 1, 2),
+                    Settle(16, 8, 0, 2),
+                    Solve(4, 3, 2),
+                    Vote(2, own(CAMERA) + sides(3, NETWORK), 40, calm=0.1),
+                ),
+                (Search(4, 1, 1), Search(1, 1, 1), Settle(1, 8, 5, 1), Vote(8, own(EARLIER), 8), Solve(2, 2, 3, 0.1)),
+                (Search(8, 1, 1), PlanarSettle(16), Vote(4, own(PLANAR)), PlanarSettle(2, 8, 1, 3)),
+                (Reverse(8), Meet(4), Vote(4, own(NETWORK)), Meet(8, last=True), Vote(1, own(CAMERA))),
+            ]
+        )
+    ),
 )
-def test_other_plans_need_no_other_code(plan, fit):
-    context, weights = with_plan(plan, fit)
-    review = Review(*PAIR, sketch(Predictor(load("ladderflow"), fit), *PAIR))
-    review.follow(plan, weights)
-    assert apart(context.compute(PAIR, False)[0], review.result().transpose(1, 2, 0)) < 0.01
+def test_other_plans_need_no_other_code(number, plan, fit):
+    assert is_recorded(with_plan(plan, fit)[0].compute(PAIR, False)[0], f"plan {number} {fit}")
 
 
 @pytest.mark.parametrize(
@@ -160,10 +174,9 @@ def test_the_pair_before_is_a_start_as_in_the_reference():
     one, two, blind = PAIR[0], np.roll(PAIR[0], 24, axis=1), load("ladderflow").requires_grad_(False)
     blind.head2.weight.zero_()
     before = np.float32([24, 0]) * np.ones((150, 1, 1), np.float32) * (np.arange(203) % 50 < 40)[:, None]
-    review, (context, _) = Review(one, two, sketch(Predictor(blind, "quarter"), one, two)), with_plan((), network=blind)
-    review.recall(before.transpose(2, 0, 1))
+    context, _ = with_plan((), network=blind)
     (flow,) = context.compute((one, two), False, before=before)
-    assert apart(flow, review.result().transpose(1, 2, 0)) < 0.01
+    assert is_recorded(flow, "before")
     assert apart(flow, context.compute((one, two), False)[0]) > 5
 
 
@@ -186,22 +199,21 @@ def sprites(count, ground, noise=0.0, size=(150, 203)):
 
 
 @pytest.mark.parametrize(
-    ("frames", "stilled"),
+    ("number", "frames", "stilled"),
     [
-        (sprites(3, 0), True),
-        (sprites(9, (20, 190, 40), 3, (161, 230)), True),
-        (sprites(40, 255, size=(300, 400)), False),
-        (sprites(3, np.linspace(0, 90, 203)[:, None]), False),
-        ([np.roll(126 + PAIR[0] // 50, 6 * time, axis=1) for time in (0, 1)], False),
+        (0, sprites(3, 0), True),
+        (1, sprites(9, (20, 190, 40), 3, (161, 230)), True),
+        (2, sprites(40, 255, size=(300, 400)), False),
+        (3, sprites(3, np.linspace(0, 90, 203)[:, None]), False),
+        (4, [np.roll(126 + PAIR[0] // 50, 6 * time, axis=1) for time in (0, 1)], False),
     ],
 )
-def test_a_blank_background_stands_still_as_in_the_reference(frames, stilled):
-    start = sketch(behind_ladderflow("fast"), *frames)
+def test_a_blank_background_stands_still_as_in_the_reference(number, frames, stilled):
     for background in ("moving", "still"):
         whole = preset_plan(shipped_network("fast", "ladderflow"), 4, (), {})
         (flow,) = open_context(packed({"own": whole}), 2, background).compute(frames, False)
-        expected = Review(*frames, start).result(background).transpose(1, 2, 0)
-        assert apart(flow, expected) < 0.01 and np.array_equal(flow == 0, expected == 0)
+        name = f"background {number} {background}"
+        assert is_recorded(flow, name) and np.array_equal(flow[::5, ::5] == 0, recorded(name) == 0)
         assert (flow == 0).any() == (stilled and background == "still")
 
 

@@ -15,8 +15,7 @@ from mdflow.kernels.core_library import has_core
 from mdflow.networks.last_step import FINER, LEAST_SHARE
 from mdflow.ops.geometry import enlarge
 from mdflow.stored.shipped import PRESET_NETWORK
-from scripts.make_weights.refiner.last_step import after_last_step, evidence_of
-from scripts.make_weights.refiner.preset import PresetRun
+from scripts.make_weights.stages.inputs import StageInputs
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
 DATA = Path(__file__).parents[2] / "data"
@@ -81,16 +80,18 @@ def test_a_checkpoint_runs_as_it_was_trained_in_dense_flow_track_and_interpolate
 
 
 def test_the_core_weighs_the_candidates_as_the_training_does(drive):
-    network, weights = shipped(PRESET_NETWORK), shipped_stage_weights()
-    run = PresetRun(network, "balanced", [one[:-5, :-19] for one in (drive[0].image1, drive[0].image2)], weights)
-    run.run_until(LAST, weights)
-    review, first, weigher = run.review, run.first, network.refinement.last_step
-    evidence, camera = evidence_of(review, first)
+    network, pair = shipped(PRESET_NETWORK), [one[:-5, :-19] for one in (drive[0].image1, drive[0].image2)]
+    evidence, refined, first, camera = StageInputs(network, shipped_stage_weights(), LAST)("balanced", pair)
     with torch.no_grad():
-        own, its, zero = (weigher(evidence[None]).softmax(1)[0, 1:] - LEAST_SHARE).relu() / (1 - LEAST_SHARE)
-    kept = 1 - own - its - zero
-    taken = torch.cat([kept[None], FINER * (own * torch.from_numpy(first.flows) + its * camera)])
-    refined = review.on(2, review.flow)
-    taken = enlarge(taken[None], FINER)[0, :, : refined.shape[1], : refined.shape[2]].numpy()
-    found = after_last_step(review, first, weights[LAST]).flows
-    assert np.abs(found - (taken[0] * refined + taken[1:])).max() < 0.02 < 0.5 < np.abs(found - refined).mean()
+        shares = network.refinement.last_step(torch.from_numpy(evidence.flows)[None]).softmax(1)[0, 1:]
+    own, its, zero = (shares - LEAST_SHARE).relu().numpy() / (1 - LEAST_SHARE)
+    taken = np.concatenate([[1 - own - its - zero], FINER * (own * first.flows + its * camera.flows)])
+    rows, columns = refined.flows.shape[1:]
+    taken = enlarge(torch.from_numpy(taken)[None], FINER)[0, :, :rows, :columns].numpy()
+    blended, cell = taken[0] * refined.flows + taken[1:], refined.cell
+    expected, before = (
+        cell * cv2.resize(one.transpose(1, 2, 0), None, fx=cell, fy=cell)[:355, :621]
+        for one in (blended, refined.flows)
+    )
+    found = Predictor()(*pair)
+    assert np.abs(found - expected).max() < 0.04 < 1 < length(found - before)

@@ -10,14 +10,14 @@ import torch
 from mdflow import InputError, Predictor, open_dataset, read_flow, read_image, write_image
 from mdflow.commands import main
 from mdflow.deployment.runtime import OnnxPredictor
-from mdflow.inference.core.preset import shipped
+from mdflow.inference.core.plan import packed
+from mdflow.inference.core.preset import model_plan, shipped
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.presets import PRESETS
 from mdflow.inference.resolve import resolve
 from mdflow.kernels.core_library import has_core, open_context
 from mdflow.networks.checkpoint import save_network
 from mdflow.stored.shipped import PRESET_NETWORK
-from scripts.make_weights.refiner.preset import flow_at_shrink, preset_flow, shrunk_flow
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
@@ -126,17 +126,16 @@ def test_the_confidence_is_the_same_by_every_way(tmp_path):
 def test_motion_beyond_the_networks_reach_is_found_on_smaller_frames():
     photo, network = cv2.resize(open_dataset(ROOT / "data/room.mp4")[0].image1, (1400, 640)), shipped(PRESET_NETWORK)
     pair = photo[:, 380:1340].copy(), photo[:, :960].copy()
-    grids = shrunk_flow(network, "balanced", *pair), flow_at_shrink(network, 2, pair)
-    retried, once = (np.abs(cell * flows[0, :, :60] - 380).mean() for flows, cell in grids)
-    assert retried < 0.2 * once
+    (retried,) = open_context(packed({"own": model_plan(network, "balanced", [])})).compute(pair, False)
+    once = Predictor(load("fastflownet", PRESET_NETWORK, head=False, shrink=2, coarse_passes=0))(*pair)
+    assert np.abs(retried[:, :480, 0] - 380).mean() < 0.2 * np.abs(once[:, :480, 0] - 380).mean()
 
 
 @pytest.mark.skipif(not FLIGHT.is_dir(), reason="the shared material is not here")
-def test_the_core_finds_a_fast_flight_as_its_reference_does():
+def test_the_core_finds_a_fast_flight():
     pair = open_dataset(FLIGHT)[0]
     flow = Predictor()(pair.image1, pair.image2)
     assert np.linalg.norm(flow - pair.flow12, axis=2)[pair.known1].mean() < 2.5
-    assert apart(flow, preset_flow("balanced", pair.image1, pair.image2).transpose(1, 2, 0)) < 0.1
 
 
 @pytest.mark.parametrize("speed", ["balanced", "best"])

@@ -4,12 +4,12 @@ import cv2
 import numpy as np
 import pytest
 import torch
+from single_kernels import FEATURES, MARGIN, Pair
 
 from mdflow.errors import InputError
 from mdflow.inference.refiner.plans import CAMERA, Candidate, corners, own, sides
 from mdflow.kernels.core_library import has_core
-from scripts.make_weights.refiner.kernels import FEATURES, MARGIN, Pair
-from scripts.make_weights.refiner.train import Scorer
+from scripts.make_weights.stages.fusion import Scorer
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler and AVX2")
 CANDIDATES = own(CAMERA) + sides(1) + corners(3) + sides(40)

@@ -4,15 +4,14 @@ import cv2
 import numpy as np
 import pytest
 import torch
+from single_kernels import rgba
 
 from mdflow.errors import InputError
-from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import Settle
 from mdflow.kernels.core_library import has_core
-from mdflow.kernels.variational import CLUES, Overlay
+from mdflow.kernels.variational import CLUES, Overlay, rimmed
 from mdflow.networks.solver import relaxed
-from scripts.make_weights.refiner.pipeline import Review
-from scripts.make_weights.refiner.variational import Settler
+from mdflow.networks.variational import VariationalStep
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler and AVX2")
 
@@ -21,9 +20,11 @@ def overlay(flow):
     """Of a texture that moves by half a cell to the right and one cell up."""
     noise = np.random.default_rng(0).normal(128, 400, (2 * flow.shape[1] - 1, 2 * flow.shape[2], 3))
     image = cv2.GaussianBlur(noise, (0, 0), 4).clip(0, 255).astype(np.uint8)
-    review = Review(image, np.roll(image, (-2, 1), (0, 1)), Grid(flow, 2))
-    review.camera(2, chance(*flow.shape[1:]))
-    return review.overlay(2, flow)
+    frames = rgba((image, np.roll(image, (-2, 1), (0, 1))))
+    halves = [
+        cv2.resize(cv2.GaussianBlur(one, (3, 3), 0), flow.shape[:0:-1], interpolation=cv2.INTER_AREA) for one in frames
+    ]
+    return Overlay(halves, list(map(rimmed, frames)), flow, np.float32([[0.1, -0.2], [0.01, 0], [0, -0.01]]))
 
 
 def chance(rows, columns):
@@ -32,7 +33,9 @@ def chance(rows, columns):
 
 def settler(step):
     torch.manual_seed(0)
-    made = Settler(step, torch.from_numpy(overlay(chance(20, 20)).evidence())).requires_grad_(False)
+    made = VariationalStep(*step[1:]).requires_grad_(False)
+    clues = torch.from_numpy(overlay(chance(20, 20)).evidence())[:CLUES].flatten(1)
+    made.mean, made.deviation = clues.mean(1), clues.std(1) + 0.1
     made.last.weight.normal_(0, 0.15)
     made.last.bias.zero_()
     return made

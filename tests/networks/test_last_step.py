@@ -4,6 +4,7 @@ from pathlib import Path
 
 import numpy as np
 import pytest
+import single_kernels
 import torch
 
 from mdflow import Predictor, open_dataset
@@ -16,7 +17,6 @@ from mdflow.networks.last_step import INPUTS
 from mdflow.ops.geometry import resize_flow
 from mdflow.ops.last_step_evidence import evidence_of
 from mdflow.training.head import learning_head
-from scripts.make_weights.refiner import kernels
 from teachers import load
 
 needs_core = pytest.mark.skipif(not has_core(), reason="needs a compiler")
@@ -43,7 +43,7 @@ def given(pair):
 def test_tensor_operations_give_the_cores_evidence(given):
     (images, refined, first), wanted = given, torch.empty(INPUTS + 2, 44, 76)
     pixels = map(torch.from_numpy, KernelFrames(*images).at(1)[0])
-    kernels.call("last_evidence", [*pixels, refined[0], first[0], wanted], [352, 608, 8])
+    single_kernels.call("last_evidence", [*pixels, refined[0], first[0], wanted], [352, 608, 8])
     frames = TensorFrames(*images)
     found = torch.cat(evidence_of(frames.at(1), (frames.grays(2), frames.grays(4)), refined, first), 1)[0]
     assert (found - wanted).abs().mean((1, 2)).tolist() == pytest.approx([0] * len(wanted), abs=1e-3)

@@ -5,7 +5,7 @@ import numpy as np
 import pytest
 
 from mdflow.ops.directions import warp
-from scripts.make_weights.refiner.occluders import smeared, with_bands, with_fence, with_subtitles
+from scripts.make_weights.scenes.occluders import smeared, with_bands, with_fence, with_subtitles
 
 
 def pan():

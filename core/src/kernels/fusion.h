@@ -1,5 +1,5 @@
 // Each cell takes the motion of one of its candidates: its own, a neighbour's, that of another flow. A small network
-// scores the evidence for each (scripts/make_weights/refiner/train.py has it in PyTorch), and their softmax weighs the
+// scores the evidence for each (scripts/make_weights/stages/fusion.py has it in PyTorch), and their softmax weighs the
 // motions.
 
 #pragma once

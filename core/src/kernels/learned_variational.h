@@ -1,7 +1,7 @@
 // A variational step whose weights a small network gives, cell by cell: how far gradients, gray level, tint and detail are
 // believed, how firmly the flow goes with the camera, and how it is tied to its neighbours. The equations are solved by
 // over-relaxation in the order of a chessboard, each sweep a row behind the one before. The plain twin, from which the
-// weights come, is scripts/make_weights/refiner/variational.py.
+// weights come, is mdflow/networks/variational.py.
 
 #pragma once
 

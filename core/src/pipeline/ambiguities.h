@@ -1,5 +1,4 @@
 // Motion that no patch can tell, but a whole region or a single pixel does. Flows are (height, width, 2), in pixels.
-// scripts/make_weights/refiner/ambiguities.py has the reasons for the numbers.
 
 #pragma once
 
@@ -16,8 +15,8 @@ struct Place {
 };
 
 constexpr Place WAYS[] = {{0, 1}, {0, -1}, {1, 0}, {-1, 0}};
-constexpr int FEWEST = 128;                 // cells of a region
-constexpr int SAME = 12, NOISE_LEVELS = 8;  // gray levels
+constexpr int FEWEST = 128;                 // cells of a region: the learned steps know smaller ones better
+constexpr int SAME = 12, NOISE_LEVELS = 8;  // gray levels: between pixels of one colour, and of a still pixel's change
 
 // Cells of a mask that are joined by their sides.
 struct Region {
@@ -281,6 +280,7 @@ template <class Visit> void each_staying(const Picture &one, const Picture &two,
 }
 
 // Stops the pixels whose strong pattern stays in place, where many such do not fit their motion: letters and logos.
+// An edge that moves along itself stays in place too, so the pixels that do not fit must have edges both ways.
 inline void hold_overlays(const Picture &one, const Picture &two, float *flow)
 {
     const auto own = [&](Index y, int x) { return flow + 2 * (y * one.width + x); };

@@ -1,5 +1,5 @@
 // Flows carried to where they end: the pair before as a second guess in a video, and the inverse of the backward flow.
-// As mdflow/inference/refiner/carrying.py and scripts/make_weights/refiner/backward.py.
+// mdflow/inference/refiner/carrying.py has the first of these for the plain refinement, with the reasons for the numbers.
 
 #pragma once
 

@@ -1,5 +1,5 @@
-// Two frames brought to the same light, and enough of it. scripts/make_weights/refiner/lighting.py has the reasons for the
-// numbers.
+// Two frames brought to the same light, and enough of it. The network and the steps take a change of brightness for
+// motion, and judge contrast in gray levels. All statistics are medians, so that things that move do not count.
 
 #pragma once
 
@@ -10,8 +10,10 @@
 namespace mdflow {
 namespace {
 
-constexpr int LATTICE = 32;  // samples a side, at most
-constexpr float DARK = 4, MOST_CHANGE = 1.4f, MIDDLE_LEVEL = 110, BRIGHTEST = 6;
+constexpr int LATTICE = 32;                         // samples a side, at most
+constexpr float DARK = 4;                           // gray levels, added to both sides of a ratio
+constexpr float MOST_CHANGE = 1.4f;                 // the largest logarithm of a ratio that is divided out
+constexpr float MIDDLE_LEVEL = 110, BRIGHTEST = 6;  // a dim frame's median is raised to that level, by at most this factor
 
 // Of two in the middle the larger.
 template <class At> float median_of(int count, At at)
@@ -151,7 +153,7 @@ inline Picture without_bands(Frame &one, Frame &two, bool upright)
 // A picture times a gain, and then up to a knee times `raised`.
 inline Picture toned(const Picture &picture, float gain, float raised)
 {
-    constexpr float KNEE = 170;
+    constexpr float KNEE = 170;  // gray levels: above it the factor falls off, so that nothing is clipped
     const float above = (255 - KNEE) / (255 - KNEE / raised);
     return scaled(picture, nearest(255 * (1 - above)), [=](int) { return std::array{gain * raised, gain * above}; });
 }
@@ -159,7 +161,8 @@ inline Picture toned(const Picture &picture, float gain, float raised)
 // The frames without a change of exposure or rolling bands, brighter if they are dim; none for one that stays as it is.
 inline std::array<std::optional<Frame>, 2> evenly_lit(Frame &one, Frame &two)
 {
-    constexpr float SUSPECT = 0.5f, CONTRAST = 6;
+    constexpr float SUSPECT = 0.5f;  // times their scatter, by which rows differ before they are compared along the motion
+    constexpr float CONTRAST = 6;    // gray levels from pixel to pixel, as in daylight: beyond it only the noise would grow
     std::array<std::optional<Frame>, 2> lit;
     if (std::min(one.height, one.width) < 64) return lit;
     const Grid changes = light_samples(one.whole()), second = light_samples(two.whole());
@@ -168,6 +171,7 @@ inline std::array<std::optional<Frame>, 2> evenly_lit(Frame &one, Frame &two)
     const Ratios columns(changes.columns, changes.rows, [&](int x, int y) { return changes.row(0, y)[x]; });
     Picture mended = rows.banded(SUSPECT) ? without_bands(one, two, false) : Picture();
     if (!mended.pixels && columns.banded(SUSPECT)) mended = without_bands(one, two, true);
+    // Motion alone shifts the median by half the scatter.
     const bool exposed = !mended.pixels && std::abs(rows.middle) >= std::max(0.01f, rows.scatter);
     const float exposure = exposed ? within(rows.middle, -MOST_CHANGE, MOST_CHANGE) : 0;
     const float gains[] = {std::exp(std::max(exposure, 0.f)), std::exp(std::max(-exposure, 0.f))};

@@ -1,4 +1,8 @@
-// The interpreter of a plan. Its reference, which also trains the steps, is scripts/make_weights/refiner/pipeline.py.
+// The interpreter of a plan: a network's flow, and then steps from coarse cells to fine ones. A light network blurs motion
+// across edges, and loses what is smaller than the way it moves. So a SEARCH finds each cell's best match however far off,
+// a VOTE chooses among a cell's own motion, its neighbours' and that match, a SETTLE is a variational step with learned
+// weights, and a SOLVE is a plain one for the last part of a pixel. The backward flow may take the same steps, and at a
+// MEET each direction gets what the other has found.
 
 #pragma once
 
@@ -29,6 +33,8 @@ inline int shrink_below_1080p(const Frame &frame)
 
 // The flow from one frame to another, step by step.
 class Refiner {
+    friend struct StepInputs;  // of scripts/make_weights/stages/inputs.cpp, for training
+
     Frame &one, &two;
     const Step &first_step;
     Grid flow, earlier, network, matches;  // matches: those of image 1, then those of image 2
@@ -60,6 +66,11 @@ class Refiner {
         return std::max(cell * std::max(shrink_for(first_step, one), 2) / first_step.cell, std::min(cell, least));
     }
 
+    int last_cell(const Step &step) const
+    {
+        return std::max(cell_for(step.cell, 8), first_step.kind == FASTFLOWNET ? 8 : 8 * shrink_below_1080p(one));
+    }
+
     Grid searched(const Step &step, const Grid &start) const
     {
         const Grid guesses = matches.planes ? on(start.cell, matches, true) : start.alike(2), result = start.alike(2);
@@ -78,7 +89,8 @@ class Refiner {
         return on(cell, result);
     }
 
-    Grid voted(const Step &step, const Grid &start)
+    // use(pair, election) for the candidates of a VOTE.
+    template <class Use> void with_election(const Step &step, const Grid &start, Use use)
     {
         Grid fields[FIELDS] = {start, on(start.cell, matches, true), camera(start).flow_like(start)};
         for (const Candidate &candidate : step.candidates)
@@ -88,8 +100,15 @@ class Refiner {
         for (int i = 0; i < FIELDS; i++) flows[i] = fields[i].planes ? fields[i][0] : nullptr;
         const Election election{flows, fields[MATCHES][2], step.candidates.data(), int(step.candidates.size()),
                                 step.calm / start.cell};
+        use(Pair{one.looks(start.cell), two.looks(start.cell)}, election);
+    }
+
+    Grid voted(const Step &step, const Grid &start)
+    {
         const Grid result = start.alike();
-        vote_flow({one.looks(start.cell), two.looks(start.cell)}, election, step.weights.data(), step.hidden, result[0]);
+        with_election(step, start, [&](const Pair &pair, const Election &election) {
+            vote_flow(pair, election, step.weights.data(), step.hidden, result[0]);
+        });
         if (start.cell > 1) return result;
         keep_where_exact(one.whole(), two.whole(), start, result);
         return unless_worse(one.gray(1), two.gray(1), start, result);
@@ -106,6 +125,7 @@ class Refiner {
 
     void solve(const Step &step, const Grid &start, float *result, bool by_pixel) const
     {
+        // FLAT_GRADIENT and BEYOND are bolder than behind a network alone, since this flow starts from coarser cells.
         constexpr float SMOOTHNESS = 1.2f, EDGE = 10, FLAT_GRADIENT = 0.5f, BEYOND = 1.9f;
         refine_flow({one.gray(start.cell), two.gray(start.cell), start.rows, start.columns},
                     {SMOOTHNESS, step.softness, EDGE, FLAT_GRADIENT, BEYOND}, start[0], result, step.points, step.sweeps,
@@ -160,8 +180,7 @@ class Refiner {
             return;
         }
         if (step.kind == LAST_STEP) {
-            const int cell =
-                std::max(cell_for(step.cell, 8), first_step.kind == FASTFLOWNET ? 8 : 8 * shrink_below_1080p(one));
+            const int cell = last_cell(step);
             const Grid refined = on(std::min(flow.cell, cell / 4), flow);
             earlier = flow, flow = last_step(*step.last_step, one, two, refined, on(cell, unrefined), takes_camera,
                                              !step.without_zero, wants_confidence ? &confidence : nullptr);
@@ -220,11 +239,11 @@ inline const Step *final_solve(const std::vector<Step> &plan)
     return plan.back().kind == SOLVE && plan.back().cell == 1 ? &plan.back() : nullptr;
 }
 
-// The refiner after all steps but a `final_solve`. network(one, two) is the flow of the plan's first step.
-// `before`: null, or the flow (height, width, 2) of the pair before.
+// The refiner after all steps but a `final_solve`, or before the step `until`. network(one, two) is the flow of the plan's
+// first step. `before`: null, or the flow (height, width, 2) of the pair before.
 template <class Network>
 Refiner follow(const std::vector<Step> &plan, Frame &one, Frame &two, Network network, const float *before,
-               bool wants_confidence)
+               bool wants_confidence, const Step *until = nullptr)
 {
     constexpr int MOST_VOTERS = 9000000;  // in larger frames than 4K single pixels have no vote: it would take gigabytes
     const bool keeps_scale = plan[0].kind == GIVEN && !plan[0].takes_pyramid;
@@ -235,6 +254,7 @@ Refiner follow(const std::vector<Step> &plan, Frame &one, Frame &two, Network ne
     std::optional<Refiner> back;
     if (before) forth.recall(before);
     for (const Step &step : plan) {
+        if (&step == until) break;
         if (&step == &plan[0] || &step == final_solve(plan) || step.kind == PYRAMID) continue;
         if (step.cell == 1 && step.kind != SOLVE && one.height * one.width > MOST_VOTERS) continue;
         if (step.kind == BACKWARD) {

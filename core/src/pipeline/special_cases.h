@@ -1,5 +1,5 @@
-// Two cases of made pictures and studios in which the learned steps err. scripts/make_weights/refiner/special_cases.py has
-// the reasons for the numbers.
+// Two cases of made pictures and studios in which the learned steps err. They have learned from frames with noise, so
+// they do not know a fit as exact as a screen's; and they give a blank background the motion of the things on it.
 
 #pragma once
 
@@ -14,7 +14,7 @@ inline int whole_pixels(float length) { return length == length ? nearest(within
 // Whether the 3x3 pixels around a place have a pattern, and are found again to the last bit.
 inline bool found_exactly(const Picture &one, const Picture &two, int y, int x, int down, int right)
 {
-    constexpr int PATTERN = 2;
+    constexpr int PATTERN = 2;  // gray levels: a patch with less is found again anywhere
     int low[3] = {255, 255, 255}, high[3] = {};
     for (int i = 0; i < 9; i++) {
         const int row = y + i / 3 - 1, column = x + i % 3 - 1;
@@ -53,7 +53,7 @@ inline uint32_t smooth_at(const Picture &picture, int y, int x)
 }
 
 constexpr int NOISIEST = 10;  // gray levels
-constexpr int WIDE = 33;      // pixels
+constexpr int WIDE = 33;      // pixels: narrower gaps move with what is around them
 
 struct Histogram {
     int counts[256] = {}, all = 0;
@@ -72,7 +72,8 @@ struct Colours {
     int low[3], high[3];
 };
 
-// Those of an even background along the frame's border, if there is one.
+// Those of an even background along the frame's border, if there is one. It covers three quarters of the border and a
+// fifth of each side; a sky or a wall has less. It may vary by four deviations of its noise.
 inline std::optional<Colours> background_colours(const Picture &picture)
 {
     const int height = picture.height, width = picture.width, across = parts_of(width, 4), down = parts_of(height, 4);
@@ -202,6 +203,7 @@ inline int things_on(const Mask &even)
 }
 
 // Whether the frames fit clearly better along the flow (height, width, 2) than without, where a mask has twos.
+// They are compared at whole pixels, since interpolation takes noise away, and not where a thing has come to lie.
 inline bool shows_motion(const Picture &one, const Picture &two, const float *flow, const Mask &where)
 {
     int64_t moved = 0, stood = 0;
@@ -224,6 +226,8 @@ inline bool shows_motion(const Picture &one, const Picture &two, const float *fl
 // No motion in a flow (height, width, 2) on one even colour that lies around all things; some if they are many.
 inline void still_background(const Picture &one, const Picture &two, float *flow)
 {
+    // More THINGS, such as particles or stars, show a motion that goes on between them. Up to a CROWD the background keeps a
+    // growing share of that motion, so that one more thing changes little.
     constexpr int THINGS = 16, CROWD = 64;
     if (std::min(one.height, one.width) < WIDE) return;
     const std::optional<Colours> colours = background_colours(one);

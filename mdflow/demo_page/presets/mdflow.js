@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 4f0f58a3f42bc83c90096e9361853bdecbb4343225400609a920fc4a3540abdf
+// Sources: 6c8b9f3629ca9b819c2cca07536b2e2e6a1f177740a422a6eceffce311366cd6

@@ -82,16 +82,16 @@ def stages_of(
     return [*kept, Stage(plans.Solve(1, refine))] if refine else kept
 
 
-def model_plan(network: Any, speed: str, stages: Sequence[Stage]) -> Plan:
-    """A FastFlowNet at a preset's scale, and behind it some stages."""
+def model_plan(network: Any, speed: str, stages: Sequence[Stage], weights: Weights | None = None) -> Plan:
+    """A FastFlowNet at a preset's scale, and behind it some stages; by default with `shipped_stage_weights`."""
     preset, marks = PRESETS[speed], marks_of(options_of(network))
 
     def first() -> PackedStep:
         settings, added = wholes(True, preset.least_side), {ONE_MODEL: wholes(*marks)}
-        weights = network_weights(state_of(network), network.preprocessing)
-        return PackedStep(Kind.SHRUNK, SHRINK[preset.fit], weights, settings, added, ONE_MODEL)
+        own = network_weights(state_of(network), network.preprocessing)
+        return PackedStep(Kind.SHRUNK, SHRINK[preset.fit], own, settings, added, ONE_MODEL)
 
-    return stages_plan(first, (speed, marks), network, stages)
+    return stages_plan(first, (speed, marks), network, stages, weights)
 
 
 @cache
@@ -105,11 +105,17 @@ def given_model_plan(network: Any, takes_pyramid: bool, stages: Sequence[Stage])
     return stages_plan(partial(given_step, takes_pyramid), takes_pyramid, network, stages)
 
 
-def stages_plan(first: Callable[[], PackedStep], settings: object, network: Any, stages: Sequence[Stage]) -> Plan:
+def stages_plan(
+    first: Callable[[], PackedStep],
+    settings: object,
+    network: Any,
+    stages: Sequence[Stage],
+    weights: Weights | None = None,
+) -> Plan:
     """Stages with a FastFlowNet's head behind a `first` step, which depends on these `settings`."""
 
     def steps() -> Iterable[PackedStep]:
-        return refiner_plan(first, settings, *with_weights(stages, shipped_stage_weights(network))).steps()
+        return refiner_plan(first, settings, *with_weights(stages, weights or shipped_stage_weights(network))).steps()
 
     return Plan(steps, [*network.parameters(), *network.buffers()], (settings, stages))
 

@@ -12,7 +12,7 @@ import numpy as np
 from mdflow.data.batches import Batch
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.synthetic.drives.chance import Chance
-from scripts.make_weights.refiner.pairs import Pairs
+from scripts.make_weights.scenes.pairs import Pairs
 from scripts.make_weights.students import Stage
 from scripts.make_weights.students.blank_scenes import (
     blank_scene,

@@ -21,11 +21,11 @@ from mdflow.inference.refiner.plans import PLANS, Settle, weights_of
 from mdflow.networks.head import STEPS, Head, HeadStep
 from mdflow.training.devices import to_device
 from mdflow.training.head import example_of, head_loss
-from scripts.make_weights.refiner.lessons import DRAWN, with_bends
-from scripts.make_weights.refiner.noisy_pairs import with_grain
-from scripts.make_weights.refiner.occluders import encoded
-from scripts.make_weights.refiner.pairs import SIZE, Pairs
-from scripts.make_weights.refiner.plain_scenes import with_noise
+from scripts.make_weights.scenes.additions import DRAWN, with_bends
+from scripts.make_weights.scenes.noisy_pairs import with_grain
+from scripts.make_weights.scenes.occluders import encoded
+from scripts.make_weights.scenes.pairs import SIZE, Pairs
+from scripts.make_weights.scenes.plain_scenes import with_noise
 from scripts.make_weights.students import Stage
 from scripts.make_weights.students.camera_motion import filmed
 from scripts.make_weights.students.descent import descend, soap

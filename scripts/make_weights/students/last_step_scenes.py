@@ -7,13 +7,10 @@ from pathlib import Path
 import numpy as np
 
 from mdflow.data.datasets.synthetic import Synthetic
-from mdflow.inference.refiner.cells import Grid
 from mdflow.synthetic.drives.chance import Chance
-from scripts.make_weights.refiner.lessons import ADDED, INTRUDED
-from scripts.make_weights.refiner.missed_objects import with_intruder
-from scripts.make_weights.refiner.noisy_pairs import dots_in_eddies
-from scripts.make_weights.refiner.pipeline import Review
-from scripts.make_weights.refiner.train import Lesson
+from scripts.make_weights.scenes.additions import ADDED, INTRUDED
+from scripts.make_weights.scenes.missed_objects import with_intruder
+from scripts.make_weights.scenes.noisy_pairs import dots_in_eddies
 from scripts.make_weights.students import Stage, cutouts, head
 from scripts.make_weights.students.all_video import upright
 from scripts.make_weights.students.blank_scenes import (
@@ -119,10 +116,9 @@ class Makers:
         rng, pair = self.drives.rng, self.sources.scenes.made(next(self.sources.numbers))
         for add, share in ADDED:
             pair = add(pair, rng) if rng.random() < share else pair
-        lesson = Lesson(Review(pair[0], pair[1], Grid(pair[2].astype(np.float32), 1)), *pair[2:])
         for _ in range(rng.integers(1, 4) if rng.random() < INTRUDED else 0):
-            lesson = with_intruder(lesson, self.chance.photo(lesson.known.shape).astype(np.uint8), rng)
-        return Pair.of(head.as_sample((*lesson.review.images, lesson.truth, lesson.known)))
+            pair = with_intruder(pair, self.chance.photo(pair[3].shape).astype(np.uint8), rng)
+        return Pair.of(head.as_sample(pair))
 
     def faint(self) -> Pair:
         """Real motion of clouds, of a weave or of colour alone."""

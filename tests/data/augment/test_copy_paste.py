@@ -11,7 +11,7 @@ from mdflow.data.augment import copy_paste as collages
 from mdflow.data.augment.distractors import add_wall
 from mdflow.data.sample import Sample
 from mdflow.ops.directions import warp
-from scripts.make_weights.refiner.occluders import cluttered, encoded
+from scripts.make_weights.scenes.occluders import cluttered, encoded
 from teachers import load
 
 TEXTURE = cv2.resize(np.random.default_rng(0).integers(0, 256, (28, 38, 3), np.uint8), (304, 224))

@@ -19,7 +19,7 @@ from mdflow.data.sample import Sample
 from mdflow.labels.samples import LabelSamples
 from mdflow.ops.arrays import pixel_grid
 from mdflow.training.augment import draw_geometry
-from scripts.make_weights.refiner.lessons import with_bends
+from scripts.make_weights.scenes.additions import with_bends
 from scripts.make_weights.students.camera_motion import filmed
 
 FRAME, SIZE = (96, 120), (64, 80)

@@ -10,24 +10,22 @@ import numpy as np
 import pytest
 import torch
 import torch.nn.functional as F
+from single_kernels import rgba
 
 from mdflow import DenseFlow, Predictor, interpolate, read_flow, track, write_image
 from mdflow.commands import main
 from mdflow.inference.core.choice import exported_plan
 from mdflow.inference.core.plan import packed
 from mdflow.inference.predictor import image_tensor
-from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import PLANS, CameraStep
 from mdflow.inference.refiner.stored import parsed
-from mdflow.kernels.core_library import has_core, library
+from mdflow.kernels.core_library import call, has_core, library
 from mdflow.kernels.native import without_kernels
 from mdflow.migrations.refiners import unstored_plan
 from mdflow.networks.checkpoint import load_network, save_network
 from mdflow.networks.head_frames import KernelFrames, TensorFrames
 from mdflow.networks.sizes import on_binned_video
 from mdflow.ops import camera_step as _camera_step
-from scripts.make_weights.refiner.pipeline import Review
-from scripts.make_weights.refiner.preset import preset_flow
 from teachers import load
 
 needs_core = pytest.mark.skipif(not has_core(), reason="needs a compiler")
@@ -58,9 +56,11 @@ def constant(dx, dy=0):
 
 
 def after_step(one, two, flow):
-    review = Review(one, two, Grid(np.ascontiguousarray(flow.transpose(2, 0, 1)), 1))
-    review.take(CameraStep())
-    return review.flow.flows.transpose(1, 2, 0)
+    planes = np.ascontiguousarray(flow.transpose(2, 0, 1))
+    call(
+        "camera", [*rgba((one, two)), planes, result := np.empty_like(planes)], [*flow.shape[:2], 1, CameraStep().cell]
+    )
+    return result.transpose(1, 2, 0)
 
 
 def error(flow, truth, part=np.s_[:]):
@@ -91,7 +91,8 @@ def test_like_windows_that_were_matched_one_period_off_follow_the_camera(monkeyp
     flow[windows] = PAN - 24, 0
     assert error(after_step(*frames_of(picture), flow), constant(PAN), windows) < 0.1
     monkeypatch.setattr(_camera_step, "RIDGE_LEVELS", (255, 256))  # without that sign nothing else mends them
-    assert error(after_step(*frames_of(picture), flow), constant(PAN), windows) > 23
+    unmended = after_step_of_head(TensorFrames, *frames_of(picture), flow)
+    assert error(unmended, np.float32([PAN, 0]), np.s_[50:110, 110:190]) > 23
 
 
 def after_step_of_head(form, one, two, flow, compared=4):
@@ -271,7 +272,6 @@ def test_no_preset_has_a_hole_in_a_compressed_sky(speed, compressed):
     predictor, odd = Predictor(speed=speed), [np.ascontiguousarray(one[3:-2, :-5]) for one in compressed]
     flow = predictor(*odd)
     assert error(flow, np.float32([PAN, 0]), SKY) < 0.3
-    assert error(flow, preset_flow(speed, *odd).transpose(1, 2, 0)) < 0.01
 
 
 @needs_core

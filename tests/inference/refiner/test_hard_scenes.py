@@ -1,4 +1,4 @@
-"""Changes of light, and motion that only a whole region or a single pixel tells: in the reference and in the core."""
+"""Changes of light, and motion that only a whole region or a single pixel tells."""
 
 from pathlib import Path
 
@@ -6,15 +6,11 @@ import cv2
 import numpy as np
 import pytest
 import torch
+from single_kernels import apply_rule, evenly_lit, unless_worse
 
 from mdflow import Predictor
 from mdflow.inference.matching import shipped_network
 from mdflow.kernels.core_library import has_core
-from scripts.make_weights.refiner.ambiguities import follow_outlines, hold_overlays
-from scripts.make_weights.refiner.grids import halved
-from scripts.make_weights.refiner.lighting import evenly_lit
-from scripts.make_weights.refiner.preset import preset_flow
-from scripts.make_weights.refiner.special_cases import unless_worse
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
 SIZE, INNER = (160, 224), np.s_[16:-16, 16:-16]
@@ -97,7 +93,6 @@ def test_a_preset_finds_the_motion_of_the_scene(scene, speed):
     predict = Predictor(speed=speed)
     flow = predict(*pair)
     assert error(flow, truth, where) < 0.8
-    assert error(flow, preset_flow(speed, *pair).transpose(1, 2, 0), ...) < 0.05
 
 
 def test_another_network_sees_the_even_light_too():
@@ -109,13 +104,13 @@ def test_another_network_sees_the_even_light_too():
 
 def test_frames_in_good_light_are_left_alone_though_stripes_move():
     pair = panned(texture() * (1 + 0.2 * np.sin(ROWS / 8)[..., None]), 0, 6)
-    assert all(lit is image for lit, image in zip(evenly_lit(*pair), pair, strict=True))
+    assert np.array_equal(evenly_lit(*pair), pair)
 
 
 def test_a_pan_towards_the_light_is_no_change_of_exposure():
     scene = texture(contrast=8) + 0.15 * COLUMNS[..., None]
     pair = frames(scene[:, :-24], scene[:, 24:])
-    assert all(lit is image for lit, image in zip(evenly_lit(*pair), pair, strict=True))
+    assert np.array_equal(evenly_lit(*pair), pair)
 
 
 def test_dim_frames_are_raised_alike_and_keep_their_lights():
@@ -129,7 +124,7 @@ def test_dim_frames_are_raised_alike_and_keep_their_lights():
 def test_particles_on_black_are_not_dim():
     spots = cv2.GaussianBlur(800.0 * (np.random.default_rng(0).random(SIZE) < 0.03), (0, 0), 0.8)
     pair = panned(np.dstack([spots] * 3), 2, 1)
-    assert np.median(pair) < 20 and all(lit is image for lit, image in zip(evenly_lit(*pair), pair, strict=True))
+    assert np.median(pair) < 20 and np.array_equal(evenly_lit(*pair), pair)
 
 
 def test_the_default_preset_does_not_slip_on_a_fence():
@@ -141,14 +136,14 @@ def test_a_small_flat_region_is_left_to_the_learned_steps():
     scene, flow = texture(), even(0, 0)
     scene[60:104, 80:124] = 250
     pair = panned(scene, 4, 0)
-    follow_outlines(pair, halved(halved(pair[0])), flow)
+    flow = apply_rule("outlines", pair, flow)
     assert not flow.any()
 
 
 @pytest.mark.parametrize("widened", [0, 12])
 def test_an_outline_owns_its_inside_only_if_it_keeps_its_shape(widened):
     (pair, truth, inside), flow = cartoon(-19, 13, widened), even(0, 0)
-    follow_outlines(pair, halved(halved(pair[0])), flow)
+    flow = apply_rule("outlines", pair, flow)
     assert error(flow.transpose(1, 2, 0), (0, 0) if widened else truth, inside) < 0.1
 
 
@@ -157,7 +152,7 @@ def test_letters_are_held_but_not_an_edge_that_moves_along_itself():
     for image in pair:
         image[100:103], image[103:106] = 0, 255
     flow = np.where((ROWS > 108) & (COLUMNS % 4 == 0), 0, even(14, 0))
-    hold_overlays(pair, flow)
+    flow = apply_rule("overlays", pair, flow)
     assert (flow[0][letters] == 0).mean() > 0.8 and (flow[0, 100:106, :200] == 14).all()
 
 

@@ -2,10 +2,10 @@
 
 import numpy as np
 import pytest
+from single_kernels import planar_flow
 
 from mdflow.errors import InputError
 from mdflow.kernels.core_library import has_core
-from scripts.make_weights.refiner.kernels import planar_flow
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
 ROWS, COLUMNS = np.indices((41, 62), np.float32)

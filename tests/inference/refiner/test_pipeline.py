@@ -8,14 +8,16 @@ import torch
 from mdflow import Predictor
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.errors import InputError
+from mdflow.inference.core.contexts import Contexts
+from mdflow.inference.core.preset import given_plan
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.refiner.cells import Grid, grid_of
 from mdflow.inference.refiner.plans import PLANS
+from mdflow.inference.refiner.stored import plan_of
 from mdflow.kernels.core_library import has_core
 from mdflow.kernels.native import without_kernels
 from mdflow.ops.padding import FITS
 from mdflow.stored.shipped import PRESET_NETWORK
-from scripts.make_weights.refiner.pipeline import reviewed
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler and AVX2")
@@ -38,7 +40,8 @@ def crossing(right):
 
 @speeds
 def test_a_thing_that_the_network_missed_is_found(speed):
-    flow = reviewed(speed, *crossing(50), Grid(np.zeros((2, 24, 32), np.float32), 8))
+    plan, start = given_plan(False, *plan_of(speed)), Grid(np.zeros((2, 24, 32), np.float32), 8)
+    flow = Contexts("still")(plan, crossing(50), ["flow"], network=lambda *_: start)[0].transpose(2, 0, 1)
     assert np.median(flow[:, 72:120, 48:96], axis=(1, 2)) == pytest.approx((50, 0), abs=1)
     assert np.abs(flow[:, :40]).mean() < 0.1
 

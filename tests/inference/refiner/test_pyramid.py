@@ -7,13 +7,15 @@ from own_refiner import with_plan
 
 from mdflow import Predictor
 from mdflow.inference.core.choice import exported_plan
+from mdflow.inference.core.contexts import Contexts
 from mdflow.inference.core.plan import packed
+from mdflow.inference.core.preset import given_plan
 from mdflow.inference.matching import behind_ladderflow
+from mdflow.inference.presets import input_scale
+from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.refiner.plans import PLANS, Pyramid
 from mdflow.inference.refiner.stored import plan_of
 from mdflow.kernels.core_library import has_core
-from scripts.make_weights.refiner.pipeline import count_halvings, sketch
-from scripts.make_weights.refiner.preset import preset_flow
 from teachers import load
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler")
@@ -41,7 +43,15 @@ def error(flow, truth):
     ("size", "halvings"), [((720, 1280), 0), ((1080, 1920), 1), ((1920, 1080), 1), ((2160, 3840), 2), ((4320, 7680), 3)]
 )
 def test_frames_are_halved_until_they_are_below_1080p(size, halvings):
-    assert [count_halvings(plan_of(speed)[0], size) for speed in ("fastest", *PLANS)] == [0, *[halvings] * 3]
+    seen, frame = [], np.zeros((*size, 3), np.uint8)
+
+    def network(image, _):
+        seen.append(size[0] // len(image))
+        return Grid(np.zeros((2, *(-(-side // 8) for side in image.shape[:2])), np.float32), 8)
+
+    Contexts("still")(given_plan(True, [Pyramid()], {}), [frame, frame], ["flow"], network=network)
+    assert seen == [2**halvings] == [input_scale("balanced", size) // 2]
+    assert [Pyramid in map(type, plan_of(speed)[0]) for speed in ("fastest", *PLANS)] == [False, True, True, True]
 
 
 @pytest.mark.parametrize("speed", ["fast", "balanced"])
@@ -55,13 +65,16 @@ def test_a_fast_thing_is_kept_at_4k_and_a_stored_plan_goes_without_the_pyramid(s
 
 
 @pytest.mark.parametrize("speed", PLANS)
-def test_the_core_computes_the_reference(speed):
-    (pair, _), predictor = flight(1083, 1917, 120, (90, -20)), Predictor(speed=speed)
-    apart = predictor(*pair) - preset_flow(speed, *pair).transpose(1, 2, 0)
-    assert np.quantile(np.abs(apart), 0.9) < 1e-4  # on the square, rounding decides between matches
+def test_a_fast_thing_is_found_in_frames_of_odd_sides(speed):
+    pair, inside = flight(1083, 1927, 120, (90, -20))
+    flow = Predictor(speed=speed)(*pair)
+    assert error(flow[inside], (90, -20)) < 1 and error(flow[:500, :-16], (8, 0)) < 0.05
 
 
-def test_another_network_keeps_its_scale():
-    (pair, _), network = flight(1080, 1920, 120, (9, 2)), load("fastflownet", fine_iterations=0)
-    sketches = (sketch(Predictor(network, fit="eighth", review=review), *pair) for review in (True, False))
-    assert np.array_equal(*(one.flows for one in sketches))
+def test_another_network_keeps_its_scale(monkeypatch):
+    (pair, _), network, seen = flight(1080, 1920, 120, (9, 2)), load("fastflownet", fine_iterations=0), []
+    predict = Predictor(network, fit="eighth", review=True)
+    first_flow = predict._engine.first_flow
+    monkeypatch.setattr(predict._engine, "first_flow", lambda *two: seen.append(two[0].shape) or first_flow(*two))
+    predict(*pair)
+    assert set(seen) == {(1080, 1920, 3)}

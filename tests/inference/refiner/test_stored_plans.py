@@ -13,6 +13,7 @@ from mdflow import Predictor
 from mdflow.errors import InputError
 from mdflow.inference.core.plan import packed
 from mdflow.inference.core.preset import preset_plan
+from mdflow.inference.matching import behind_ladderflow
 from mdflow.inference.refiner.plans import (
     PLANAR,
     PLANS,
@@ -31,8 +32,7 @@ from mdflow.migrations.refiners import unstored_plan
 from mdflow.networks.checkpoint import load_network, save_network
 from mdflow.stored.shipped import PRESET_LADDERFLOW
 from scripts.make_weights.pack_presets import RECORDED
-from scripts.make_weights.refiner.kernels import FEATURES, SECOND
-from scripts.make_weights.refiner.pipeline import Review, sketch
+from scripts.make_weights.stages.inputs import FEATURES, SECOND
 
 needs_core = pytest.mark.skipif(not has_core(), reason="needs a compiler")
 RELEASED = Path(__file__).with_name("released")  # the refiners of release 0.1 with their plans, and their flows
@@ -60,9 +60,8 @@ def predictor_of(refiner, speed, folder, **options):
 def test_a_file_is_followed_by_its_own_plan(tmp_path):
     plan, weights = (*PLANS["fast"][:3], Solve(4)), {"2": weights_of("fast")["2"]}
     predict = predictor_of(with_plan(plan, weights), "fast", tmp_path)
-    review = Review(*PAIR, sketch(predict, *PAIR))
-    review.follow(plan, weights)
-    assert np.abs(predict(*PAIR) - review.result().transpose(1, 2, 0)).mean() < 0.01
+    (flow,) = open_context(packed({"own": preset_plan(predict.network, 4, plan, weights)})).compute(PAIR, False)
+    assert np.array_equal(predict(*PAIR), flow) and not np.array_equal(flow, behind_ladderflow("fast")(*PAIR))
 
 
 @needs_core

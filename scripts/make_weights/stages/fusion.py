@@ -7,27 +7,12 @@ import torch
 from torch import Tensor, nn
 
 from mdflow.inference.refiner.cells import Grid
-from mdflow.inference.refiner.plans import Vote
-from scripts.make_weights.refiner.kernels import FEATURES, SECOND
-from scripts.make_weights.refiner.pipeline import Review, shrunk
+from scripts.make_weights.stages.inputs import FEATURES, SECOND, shrink_truth
 
-CELLS, BATCH = 700, 384  # cells that are taken of a pair, and for a step
+CELLS, BATCH = 400, 768  # cells that are taken of a pair, and for a step
 DECIDED = 0.1  # weight of the candidates' own errors: a right mean of wrong motions is luck
-_HOPELESS = 30.0  # below the best score: smaller shares give denormal gradients, which slow every step
+HOPELESS = 30.0  # below the best score: smaller shares give denormal gradients, which slow every step
 SMALL = 0.3  # pixels of mean error: beyond it a pair counts less, so that a few lost ones do not decide
-
-
-class Lesson(NamedTuple):
-    """A review under way, the true flow (2,H,W) in pixels, and where that is known (H,W)."""
-
-    review: Review
-    truth: np.ndarray
-    known: np.ndarray
-
-    def on(self, cell: int) -> tuple[np.ndarray, np.ndarray]:
-        """The true flow on such cells, and those where all of it is known."""
-        truth = self.review.on(cell, Grid(self.truth.astype(np.float32), 1))
-        return truth, shrunk(self.known.astype(np.float32), cell) == 1
 
 
 class Examples(NamedTuple):
@@ -56,7 +41,7 @@ class Scorer(nn.Module):
         own = evidence[:, :1]
         units = self.of_candidate(evidence - own) + self.of_own(own) + self.biases
         scores = self.last(self.second(units.relu_()).relu())[..., 0]
-        return (scores - scores.detach().amax(1, keepdim=True)).clamp(min=-_HOPELESS).softmax(1)
+        return (scores - scores.detach().amax(1, keepdim=True)).clamp(min=-HOPELESS).softmax(1)
 
     @torch.no_grad()
     def packed(self) -> np.ndarray:
@@ -67,7 +52,7 @@ class Scorer(nn.Module):
 
     @torch.no_grad()
     def unpack(self, packed: np.ndarray) -> None:
-        """Take on the weights that `packed` gave; candidates that were added since begin as the second one."""
+        """Take on the weights that `packed` gave."""
         hidden = self.biases.shape[1]
         sizes = [FEATURES * hidden, FEATURES * hidden, hidden * SECOND, SECOND, SECOND]
         *parts, biases = torch.tensor(packed).split([*sizes, len(packed) - sum(sizes)])
@@ -76,26 +61,22 @@ class Scorer(nn.Module):
         self.of_own.weight.copy_((candidate + shared) * self.deviation)
         self.second.load_state_dict({"weight": parts[2].view(hidden, SECOND).T, "bias": parts[3]})
         self.last.weight.copy_(parts[4])
-        biases = (biases.view(-1, hidden) + (candidate + shared) @ self.mean)[: len(self.biases)]
-        self.biases[:] = biases[1]
-        self.biases[: len(biases)] = biases
+        self.biases.copy_(biases.view(-1, hidden) + (candidate + shared) @ self.mean)
 
 
-def examples_of(lesson: Lesson, vote: Vote, count: int, rng: np.random.Generator) -> Examples:
-    """About so many cells of a pair: wrong ones are drawn more often, and count as much less."""
-    review = lesson.review
-    fields, back = review.fields(vote)
-    truth, known = lesson.on(vote.cell)
-    error = vote.cell * np.linalg.norm(fields[0] - truth, axis=0) * known
+def draw_examples(inputs: Grid, truth: np.ndarray, weight: np.ndarray, rng: np.random.Generator) -> Examples:
+    """About CELLS cells of a pair with a true flow (H,W,2): wrong ones are drawn more often, and count as much less."""
+    planes, cell = inputs
+    seen = planes.reshape(-1, 2 + FEATURES, *planes.shape[1:]).transpose(2, 3, 0, 1)
+    truth, weight = shrink_truth(truth, weight, cell)
+    errors = cell * seen[..., :2] - truth[:, :, None]
+    known = (weight > 0) & np.isfinite(errors[..., 0, 0])
+    error = np.where(known, np.linalg.norm(errors[..., 0, :], axis=2), 0)  # the first candidate is the flow so far
     need = (error + 0.5 * error.mean() + 0.01) ** 0.8
-    chance = np.minimum(count * need / need.sum(), 1)
+    chance = np.minimum(CELLS * need / need.sum(), 1)
     chosen = known & (rng.random(chance.shape, np.float32) < chance)
-    motions, evidence = review.pair(vote.cell).evidence(fields, back, vote.candidates, vote.calm / vote.cell, chosen)
-    errors = vote.cell * (motions - truth[:, chosen].T[:, None])
-    weights = count / (chance[chosen] * chance.size * (error.mean() + SMALL) ** 0.75)
-    votes = np.isfinite(errors[:, 0, 0])
-    seen, off, counts = (torch.from_numpy(each[votes]) for each in (evidence, errors, weights))
-    return Examples(seen.half(), off, counts)
+    weights = CELLS / (chance * chance.size * (error.mean() + SMALL) ** 0.75)
+    return Examples(*(torch.from_numpy(one[chosen]) for one in (seen[..., 2:].astype(np.float16), errors, weights)))
 
 
 def fusion_loss(scorer: Scorer, evidence: Tensor, errors: Tensor, weights: Tensor) -> Tensor:

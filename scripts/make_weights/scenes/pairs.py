@@ -8,7 +8,7 @@ import numpy as np
 
 from mdflow.data.datasets.synthetic import Synthetic
 from scripts.make_weights.featureless import WithFeatureless
-from scripts.make_weights.refiner.occluders import Labelled, cluttered, encoded, smeared, with_decoys
+from scripts.make_weights.scenes.occluders import Labelled, cluttered, encoded, smeared, with_decoys
 
 SIZE = (320, 448)
 GRAY = 0.1  # the share of pairs without colour

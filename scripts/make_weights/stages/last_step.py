@@ -1,6 +1,6 @@
-"""What the last step learns from, and its loss. The core gives its evidence."""
+"""What the last step learns from, and its loss."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 import cv2
@@ -10,11 +10,9 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from mdflow.inference.refiner.cells import Grid
-from mdflow.kernels.core_library import call
-from mdflow.networks.last_step import CANDIDATES, FINER, INPUTS, LastStep
+from mdflow.networks.last_step import CANDIDATES, FINER, LastStep
 from mdflow.ops.geometry import enlarge
-from scripts.make_weights.refiner import kernels
-from scripts.make_weights.refiner.pipeline import Review, shrunk
+from scripts.make_weights.stages.inputs import shrink_truth
 
 POWER = 0.7  # of an error, so that small ones count too
 # The other candidates' errors count by this share more, and by this amount. So the refined flow wins a tie, since real
@@ -22,28 +20,6 @@ POWER = 0.7  # of an error, so that small ones count too
 HANDICAP, LEAST_GAIN = 0.2, 0.15
 CONFIDENCE = 0.5  # the weight of its loss
 AGAINST_SURROUNDINGS = 6  # more weight of a pixel that moves otherwise than those around it
-
-
-def kernel_inputs(review: Review, refined: Grid, first: Grid) -> list[Tensor]:
-    """Both images and both flows, as the core's functions take them."""
-    return [torch.from_numpy(np.ascontiguousarray(one)) for one in (*review.pixels(2), refined.flows, first.flows)]
-
-
-def evidence_of(review: Review, first: Grid) -> tuple[Tensor, Tensor]:
-    """What the step sees (INPUTS,h,w) on the cells of the network's `first` flow, and the camera's flow (2,h,w)."""
-    refined = Grid(review.on(first.cell // FINER, review.flow), first.cell // FINER)
-    result = torch.empty(INPUTS + 2, *first.flows.shape[1:])
-    kernels.call("last_evidence", [*kernel_inputs(review, refined, first), result], [*review.size, first.cell])
-    return result[:INPUTS], result[INPUTS:]
-
-
-def after_last_step(review: Review, first: Grid, weights: np.ndarray, takes_camera: bool = True) -> Grid:
-    """A review's flow after the step, by the core."""
-    cell = min(review.flow.cell, first.cell // FINER)
-    refined = Grid(review.on(cell, review.flow), cell)
-    maps = [*kernel_inputs(review, refined, first), torch.tensor(weights, dtype=torch.float32)]
-    call("last", [*maps, result := torch.empty(refined.flows.shape)], [*review.size, cell, first.cell, takes_camera])
-    return Grid(result.numpy(), cell)
 
 
 class Example(NamedTuple):
@@ -64,22 +40,20 @@ class Example(NamedTuple):
         return Example(*(one.flip(-1) for one in self))
 
 
-def example_of(review: Review, first: Grid, truth: np.ndarray, weight: np.ndarray) -> Example:
-    """That of a review before its last step, with the true flow (H,W,2) and each pixel's weight (H,W)."""
-    evidence, camera = evidence_of(review, first)
-    cell, (rows, columns) = first.cell // FINER, camera.shape[1:]
-    known = shrunk((weight > 0).astype(np.float32), cell) == 1
-    flow = shrunk(np.where(weight[..., None] > 0, truth, 0).astype(np.float32), cell)
+def make_example(inputs: Sequence[Grid], truth: np.ndarray, weight: np.ndarray) -> Example:
+    """The example of the step's inputs, with the true flow (H,W,2) and each pixel's weight (H,W)."""
+    evidence, refined, first, camera = inputs
+    (flow, weight), (rows, columns) = shrink_truth(truth, weight, refined.cell), first.flows.shape[1:]
     unusual = np.linalg.norm(flow - cv2.blur(flow, (33, 33)), axis=2) / (1 + np.linalg.norm(flow, axis=2) / 4)
-    counts = known * shrunk(weight.astype(np.float32), cell) * (1 + AGAINST_SURROUNDINGS * (unusual - 0.5).clip(0, 1))
+    counts = weight * (1 + AGAINST_SURROUNDINGS * (unusual - 0.5).clip(0, 1))
     planes = flow.transpose(2, 0, 1)
-    fine = torch.from_numpy(np.concatenate([cell * review.on(cell, review.flow) - planes, planes, counts[None]]))
+    fine = torch.from_numpy(np.concatenate([refined.cell * refined.flows - planes, planes, counts[None]]))
     fine = F.pad(fine, (0, FINER * columns - fine.shape[2], 0, FINER * rows - fine.shape[1]))
-    others = first.cell * torch.cat([torch.from_numpy(first.flows), camera])
-    return Example(evidence.half(), others, *fine.half().split([2, 2, 1]))
+    others = first.cell * torch.from_numpy(np.concatenate([first.flows, camera.flows]))
+    return Example(torch.from_numpy(evidence.flows).half(), others, *fine.half().split([2, 2, 1]))
 
 
-def last_step_loss(step: LastStep, example: Example, confidence: Callable[[Tensor], Tensor] | None = None) -> Tensor:
+def last_step_loss(step: LastStep, example: Example, confidence: Callable[[Tensor], Tensor]) -> Tensor:
     """The logarithm of the blended flow's error, and a cross-entropy towards each cell's best candidates.
 
     By the logarithm a tenth of the error counts alike in slow and in fast video. Without the cross-entropy, a candidate
@@ -104,7 +78,7 @@ def last_step_loss(step: LastStep, example: Example, confidence: Callable[[Tenso
     error = (weight * powered(miss)).mean() + (shares * handicaps).sum(1).mean() + 0.2
     matters = ((shares * regret).sum(1) / error).detach().clamp(max=3)
     loss = error.log() - 0.1 * (matters * ((-regret / (0.05 + 0.1 * least)).softmax(1) * logs).sum(1)).mean()
-    return loss if confidence is None else loss + CONFIDENCE * confidence_loss(confidence(features), miss, weight > 0)
+    return loss + CONFIDENCE * confidence_loss(confidence(features), miss, weight > 0)
 
 
 def confidence_loss(logits: Tensor, miss: Tensor, known: Tensor) -> Tensor:

@@ -1,25 +1,22 @@
-"""Things put into a pair behind the network's back, so that the review learns to find what a network has missed.
+"""Fast things pasted into a pair, which a network tends to miss, so that the fusion learns to find them.
 
-In rendered scenes alone that is too rare, and the votes would reject even a perfect match. Intruders shine and are lit
-unevenly, as cars are. Some are put into the network's flow too: what fits badly is not always wrong.
+In rendered scenes alone that is too rare, and the fusion would reject even a perfect match. The things shine and are
+lit unevenly, as cars are.
 """
 
 import cv2
 import numpy as np
 
 from mdflow.data.augment.copy_paste import pasted_over
-from mdflow.inference.refiner.cells import Grid
 from mdflow.synthetic.scenery import random_direction, shape
-from scripts.make_weights.refiner.pipeline import Review, shrunk
-from scripts.make_weights.refiner.train import Lesson
+from scripts.make_weights.scenes.occluders import Labelled
 
-NOTICED = 0.5  # the share of intruders whose motion the network is said to have found
 SHINE = 0.5  # the strongest reflections, which do not move with an intruder
 
 
-def with_intruder(lesson: Lesson, texture: np.ndarray, rng: np.random.Generator) -> Lesson:
-    """A lesson that has not begun, with a shape in front that is cut from `texture`, an image of the same size."""
-    height, width = lesson.review.size
+def with_intruder(pair: Labelled, texture: np.ndarray, rng: np.random.Generator) -> Labelled:
+    """The pair with a shape in front that is cut from `texture`, an image of the same size."""
+    height, width = pair[3].shape
     side = min(height, width)
     thing = shape(rng, [texture[:side, :side]], side * np.exp(rng.uniform(np.log(0.06), np.log(0.3))))
     way = random_direction(rng) * np.exp(rng.uniform(np.log(12), np.log(150)))
@@ -30,17 +27,11 @@ def with_intruder(lesson: Lesson, texture: np.ndarray, rng: np.random.Generator)
     shine = SHINE * rng.random()
     (image1, covered), (image2, _) = (
         pasted(image, cv2.warpAffine(thing, place, (width, height)), texture, shine, rng)
-        for image, place in zip(lesson.review.images, (first, second), strict=True)
+        for image, place in zip(pair[:2], (first, second), strict=True)
     )
     from_middle = np.indices((height, width))[::-1] - middle[:, None, None]
     motion = (way[:, None, None] + np.tensordot(turn, from_middle, 1)).astype(np.float32)
-    flows, cell = lesson.review.flow
-    if rng.random() < NOTICED:
-        share = cv2.GaussianBlur(shrunk(covered.astype(np.float32), cell), (0, 0), rng.uniform(3, 14) / cell)
-        share = share * min(rng.uniform(0.5, 1.5), 1)  # or only a part of the way
-        flows = flows + share * (lesson.review.on(cell, Grid(motion, 1)) - flows)
-    truth = np.where(covered, motion, lesson.truth)
-    return Lesson(Review(image1, image2, Grid(flows, cell)), truth, lesson.known | covered)
+    return image1, image2, np.where(covered, motion, pair[2]), pair[3] | covered
 
 
 def pasted(

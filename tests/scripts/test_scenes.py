@@ -1,23 +1,19 @@
-"""The review's training: its scenes are as their labels say, and it learns."""
+"""The scenes that the stages learn from move as their labels say, and a fusion goes on from given weights."""
 
 import cv2
 import numpy as np
 import pytest
 import torch
 
-from mdflow.inference.refiner.cells import Grid
-from mdflow.inference.refiner.plans import PLANS, Vote, weights_of
+from mdflow.inference.refiner.plans import PLANS, weights_of
 from mdflow.kernels.core_library import has_core
-from mdflow.kernels.variational import CLUES
 from mdflow.ops.arrays import sampled, stays_inside
 from mdflow.ops.directions import warp
-from scripts.make_weights.refiner import missed_objects as intruders
-from scripts.make_weights.refiner import plain_scenes
-from scripts.make_weights.refiner.kernels import FEATURES
-from scripts.make_weights.refiner.lessons import with_bends
-from scripts.make_weights.refiner.pipeline import Review
-from scripts.make_weights.refiner.train import Lesson, Scorer
-from scripts.make_weights.refiner.variational import Settler
+from scripts.make_weights.scenes import missed_objects as intruders
+from scripts.make_weights.scenes import plain_scenes
+from scripts.make_weights.scenes.additions import with_bends
+from scripts.make_weights.stages.fusion import Scorer
+from scripts.make_weights.stages.inputs import FEATURES
 
 pytestmark = pytest.mark.skipif(not has_core(), reason="needs a compiler and AVX2")
 
@@ -27,13 +23,12 @@ def test_an_intruder_moves_as_its_label_says(monkeypatch, seed):
     monkeypatch.setattr(intruders, "SHINE", 0)
     rng, black = np.random.default_rng(seed), np.zeros((320, 448, 3), np.uint8)
     texture = cv2.resize(rng.integers(0, 256, (80, 112, 3), np.uint8), (448, 320))
-    review = Review(black, black, Grid(np.zeros((2, 40, 56), np.float32), 8))
-    lesson = intruders.with_intruder(Lesson(review, np.zeros((2, 320, 448)), black[..., 0] > 0), texture, rng)
-    one, two = lesson.review.images
-    x, y = np.indices((320, 448))[::-1] + lesson.truth
-    stays = lesson.known & (x >= 0) & (x < 447) & (y >= 0) & (y < 319)
-    assert np.median(np.abs(warp(two, lesson.truth.transpose(1, 2, 0)) - one)[stays]) < 4
-    assert not lesson.truth[:, ~lesson.known].any()
+    pair = black, black, np.zeros((2, 320, 448)), black[..., 0] > 0
+    one, two, truth, known = intruders.with_intruder(pair, texture, rng)
+    x, y = np.indices((320, 448))[::-1] + truth
+    stays = known & (x >= 0) & (x < 447) & (y >= 0) & (y < 319)
+    assert np.median(np.abs(warp(two, truth.transpose(1, 2, 0)) - one)[stays]) < 4
+    assert not truth[:, ~known].any()
 
 
 @pytest.mark.parametrize("seed", range(4))
@@ -50,13 +45,9 @@ def test_a_bent_pair_moves_as_its_label_says(seed):
     assert misfit < 1 and misfit < 0.5 * unbent
 
 
-@pytest.mark.parametrize("place", ["2", "3"])
-def test_a_training_begins_with_the_weights_it_is_given(place):
-    step, weights = PLANS["balanced"][int(place)], weights_of("balanced")[place]
-    if isinstance(step, Vote):
-        network = Scorer(3 + 2 * torch.randn(9, len(step.candidates), FEATURES), step.hidden)
-    else:
-        network = Settler(step, 3 + 2 * torch.randn(CLUES, 9))
+def test_a_fusions_training_begins_with_the_weights_it_is_given():
+    step, weights = PLANS["balanced"][2], weights_of("balanced")["2"]
+    network = Scorer(3 + 2 * torch.randn(9, len(step.candidates), FEATURES), step.hidden)
     network.unpack(weights)
     assert network.packed() == pytest.approx(weights, abs=1e-3)
 

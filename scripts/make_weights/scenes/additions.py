@@ -4,9 +4,9 @@ import cv2
 import numpy as np
 
 from mdflow.data.augment.distractors import waves
-from scripts.make_weights.refiner.noisy_pairs import dots_in_eddies
-from scripts.make_weights.refiner.occluders import Labelled, with_bands, with_fence, with_subtitles
-from scripts.make_weights.refiner.plain_scenes import cells_in_noise, panelled_wall
+from scripts.make_weights.scenes.noisy_pairs import dots_in_eddies
+from scripts.make_weights.scenes.occluders import Labelled, with_bands, with_fence, with_subtitles
+from scripts.make_weights.scenes.plain_scenes import cells_in_noise, panelled_wall
 
 INTRUDED = 0.3  # the share of pairs with one to three intruders
 DRAWN = (dots_in_eddies, cells_in_noise, dots_in_eddies, panelled_wall)  # by turns

@@ -1,41 +1,30 @@
-"""Search for matches and vote among motions, on a CPU, by the core's descriptor.h, patchmatch.h and fusion.h.
+"""The core's search, candidate fusion, local planes and rules, each by itself.
 
 Flows here are float32 arrays (2,rows,columns) on *cells* of 2×2 pixels, with lengths in cells.
 """
 
-import ctypes
 from collections.abc import Sequence
-from functools import cache
 from pathlib import Path
 from typing import Any
 
+import cv2
 import numpy as np
 
 from mdflow.errors import InputError
 from mdflow.inference.refiner.plans import CAMERA, Candidate
-from mdflow.kernels import building, core_library, loading
+from mdflow.kernels import core_library, loading
 from mdflow.kernels.core_library import checked
 from mdflow.kernels.variational import LARGEST
+from scripts.make_weights.stages.inputs import FEATURES, SECOND, compile_with_core
 
 SOURCE = Path(__file__).with_suffix(".cpp")
 MARGIN = 4  # as in descriptor.h
-FEATURES, SECOND, MOST = 22, 8, 64  # as in core/src/model.h
-
-
-@cache
-def library(*flags: str) -> ctypes.CDLL:
-    """kernels.cpp for a processor with these flags, compiled once and kept."""
-    compiler = building.compiler_command()
-    if compiler is None:
-        raise InputError("Training the refiner needs a C++ compiler; install g++, or name one in $CXX.")
-    sources = [SOURCE, building.CORE / "src" / "heap.cpp", building.CORE / "src" / "team.cpp"]
-    name = building.core_name([*compiler, *flags, SOURCE.read_text(encoding="utf-8")])
-    return loading.kept(name, building.core_command(compiler, flags), list(map(str, sources)))
+MOST = 64  # as in core/src/model.h
 
 
 def call(step: str, maps: Sequence[Any], sizes: Sequence[int], *numbers: float) -> None:
-    """Call a function of kernels.cpp."""
-    core_library.call(step, maps, sizes, *numbers, within=library(*loading.core_flags()))
+    """Call a function of single_kernels.cpp."""
+    core_library.call(step, maps, sizes, *numbers, within=compile_with_core(SOURCE, *loading.core_flags()))
 
 
 class Pair:
@@ -87,9 +76,9 @@ class Pair:
         """
         given = self._ballots(fields, back, candidates)
         mask = checked("a mask", chosen, self.cells, bool).flatten()
-        places = np.where(mask, mask.cumsum() - 1, -1).astype(np.int32)
-        result = np.full((int(mask.sum()), len(candidates), 2 + FEATURES), np.nan, np.float32)
-        call("vote_evidence", [*given, places, result], [*self.size, len(fields), len(candidates)], float(calm))
+        planes = np.empty((len(candidates), 2 + FEATURES, mask.size), np.float32)
+        call("vote_evidence", [*given, planes], [*self.size, len(fields), len(candidates)], float(calm))
+        result = planes.transpose(2, 0, 1)[mask]
         return result[..., :2], result[..., 2:]
 
     def _ballots(self, fields: np.ndarray, back: np.ndarray, candidates: Sequence[Candidate]) -> list[np.ndarray]:
@@ -107,4 +96,37 @@ def planar_flow(flow: np.ndarray, back: np.ndarray) -> np.ndarray:
     result = np.empty_like(given[0])
     if flow.size:
         call("planar", [*given, result], cells)
+    return result
+
+
+def rgba(images):
+    return [cv2.cvtColor(image, cv2.COLOR_RGB2RGBA) for image in images]
+
+
+def evenly_lit(*images):
+    """Two images (H,W,3) as the network and the steps get them."""
+    call("evenly_lit", frames := rgba(images), images[0].shape[:2])
+    return [frame[..., :3] for frame in frames]
+
+
+def apply_rule(rule, images, flow):
+    """A flow (2,H,W) in pixels after a rule."""
+    result = np.array(flow.transpose(1, 2, 0), np.float32, order="C")
+    call("rule", [*rgba(images), result], [*flow.shape[1:], ("outlines", "overlays", "background").index(rule)])
+    return result.transpose(2, 0, 1)
+
+
+def keep_where_exact(images, before, voted):
+    call("keep_where_exact", [*rgba(images), before, result := voted.copy()], before.shape[1:])
+    return result
+
+
+def unless_worse(gray1, gray2, before, voted):
+    grays = (np.pad(gray.ravel(), (0, 16)) for gray in (gray1, gray2))  # the core reads whole registers
+    call("unless_worse", [*grays, before, result := np.array(voted, np.float32)], gray1.shape)
+    return result
+
+
+def invert(flow, otherwise):
+    call("invert", [flow, result := otherwise.copy()], flow.shape[1:])
     return result

@@ -5,8 +5,8 @@ import numpy as np
 
 from mdflow.data.augment.distractors import waves
 from mdflow.ops.arrays import sampled, stays_inside
-from scripts.make_weights.refiner.occluders import Labelled
-from scripts.make_weights.refiner.pairs import SIZE
+from scripts.make_weights.scenes.occluders import Labelled
+from scripts.make_weights.scenes.pairs import SIZE
 
 
 def dots_in_eddies(rng: np.random.Generator) -> Labelled:

@@ -1,0 +1,1 @@
+"""Rendered pairs with exact flow and many motion boundaries, from which the shipped weights learn."""
