@@ -1,20 +1,16 @@
 """Error against time of ways to flow on a processor: which of them no other beats in both.
 
 python -m benchmarks.frontier --middlebury ROOT --kitti2015 ROOT --chairs ROOT --sintel ROOT
-    [--data PATH ...] [--network NAME=FILE ...] [--only TEXT ...] [--size HxW ...] [--yardstick NAME]
-    [--runs 7] [--threads 1] [--chart FILE.png] [--json FILE]
+    [--data PATH ...] [--network NAME=FILE ...] [--only TEXT ...] [--size HxW ...] [--runs 7] [--threads 1]
 
 Time: of a pair at 448x1024, by turns in one process, as a multiple of OpenCV's DIS (medium); each `--size` adds a table
 of times. Error: the mean EPE on each set as a share of DIS's; the passes of a root in Sintel's layout are one set, and
-so is each `--data`. Besides OpenCV's ways and the shipped networks, `--network` adds a checkpoint, of a published
-release too; ONNX Runtime and OpenVINO run one of the networks where they are installed, with its error.
+so is each `--data`. Besides OpenCV's ways and the presets, `--network` adds a network, shipped or of a file.
 """
 
 import argparse
-import json
 import statistics
-import tempfile
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
@@ -31,12 +27,9 @@ from mdflow.data import open_dataset
 from mdflow.data.datasets.labelled import labelled_only
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.data.sample import Dataset
-from mdflow.deployment.export import to_onnx, write_model
-from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
 from mdflow.evaluation.evaluate import evaluate_pairs, figures_of
 from mdflow.inference.presets import PRESETS
-from mdflow.networks.network import FlowNetwork
 from mdflow.reports.tables import text_table
 from teachers import load
 
@@ -51,7 +44,6 @@ class Way:
 
     name: str
     predict: Callable[[str], Predict]
-    errors_of: str | None = None  # another way that computes the same
     turns: list[Turn] = field(default_factory=list)
     errors: dict[str, float] = field(default_factory=dict)
 
@@ -95,46 +87,9 @@ def at_speed(speed: str, fit: str) -> Predict:
     return Predictor(speed=speed)
 
 
-def network_ways(given: Sequence[str]) -> Iterator[Way]:
-    """The shipped networks, and those of --network."""
-    yield network_way("FastFlowNet, as published", load("fastflownet", fine_iterations=0))
-    yield network_way("FastFlowNet, as shipped", load("fastflownet"))
-    yield network_way("FastFlowNet, 1 finest iteration", load("fastflownet", finest_iterations=1))
-    yield network_way("RAFT (small), 4 iterations", load("raft_small", iterations=4, fine_iterations=0))
-    yield network_way("RAFT (small), as shipped", load("raft_small"))
-    for text in given:
-        yield network_way(text, load(*name_and_checkpoint(text, None)))
-
-
-def network_way(name: str, network: FlowNetwork) -> Way:
-    """A network as it is."""
-    return Way(name, lambda fit: Predictor(network, fit))
-
-
-def runtime_ways(network: FlowNetwork, same: str, threads: int, folder: Path) -> Iterator[Way]:
-    """A network by ONNX Runtime and by OpenVINO; `same`: the way that is the network itself."""
-    try:
-        import onnxruntime  # noqa: F401
-    except ImportError:
-        print("ONNX Runtime is not measured: it is not installed.")
-        return
-    file = folder / "network.onnx"
-    write_model(to_onnx(network, SIZE), file)
-    yield Way(f"{same}, by ONNX Runtime", lambda fit: OnnxPredictor(file, threads), same)
-    try:
-        import openvino
-    except ImportError:
-        print("OpenVINO is not measured: it is not installed.")
-        return
-    # Else it takes half precision where the processor has it.
-    hints = {"INFERENCE_NUM_THREADS": threads, "INFERENCE_PRECISION_HINT": "f32"}
-    compiled = openvino.Core().compile_model(str(file), "CPU", hints)
-    yield Way(f"{same}, by OpenVINO", lambda fit: lambda *images: compiled([planes(one) for one in images])[0], same)
-
-
-def planes(image: np.ndarray) -> np.ndarray:
-    """(H,W,3) as (1,3,H,W)."""
-    return np.ascontiguousarray(image.transpose(2, 0, 1)[None])
+def network_way(text: str) -> Way:
+    """A --network as it is."""
+    return Way(text, partial(Predictor, load(*name_and_checkpoint(text, None))))
 
 
 def measure_times(ways: list[Way], runs: int, size: tuple[int, int] = SIZE) -> None:
@@ -149,13 +104,10 @@ def measure_times(ways: list[Way], runs: int, size: tuple[int, int] = SIZE) -> N
 def measure_errors(ways: list[Way], sets: dict[str, list[Dataset]]) -> None:
     """The mean EPE of each way on each set, whose pairs may lie in several datasets."""
     for way in ways:
-        for name, datasets in sets.items() if way.errors_of is None else ():
+        for name, datasets in sets.items():
             predict = way.predict(FITS_OF_SETS.get(name, "pad"))
             results = [result for dataset in datasets for result in evaluate_pairs(predict, dataset)]
             way.errors[name] = figures_of(results)["epe"]
-    errors = {way.name: way.errors for way in ways}
-    for way in ways:
-        way.errors = errors[way.errors_of or way.name]
 
 
 def open_sets(arguments: argparse.Namespace) -> dict[str, list[Dataset]]:
@@ -198,30 +150,6 @@ def table(ways: list[Way], yardstick: Way) -> str:
     return text_table(heads, lines)
 
 
-def draw(ways: list[Way], yardstick: Way, path: Path) -> None:
-    """The mean error over the time, the frontier as a line."""
-    import matplotlib as mpl
-
-    mpl.use("Agg")
-    import matplotlib.pyplot as plt
-
-    figure, axes = plt.subplots(figsize=(9, 4.5), layout="constrained")
-    best = frontier(ways, yardstick)
-    places = {way.name: (way.times_of(yardstick).processor, mean_share(way, yardstick)) for way in ways}
-    axes.plot(*zip(*(places[way.name] for way in best), strict=True), color="#2563eb", linewidth=1)
-    for way in ways:
-        axes.plot(*places[way.name], "o", color="#2563eb" if way in best else "#94a3b8")
-        axes.annotate(way.name, places[way.name], xytext=(7, 5), textcoords="offset points", fontsize=9)
-    axes.set_xscale("log")
-    axes.xaxis.set_major_formatter("{x:g}")
-    axes.set_xlim(right=6 * max(time for time, _ in places.values()))  # room for the last name
-    axes.set_ylim(0, 1.1 * max(mean_share(way, yardstick) for way in ways))
-    axes.grid(alpha=0.3)
-    axes.set_xlabel(f"processor time of a pair at {SIZE[0]}×{SIZE[1]}, {yardstick.name} = 1")
-    axes.set_ylabel(f"mean error over the sets, {yardstick.name} = 1")
-    figure.savefig(path, dpi=100)
-
-
 def main() -> None:
     """Measure all, print the table, draw the chart."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -231,28 +159,20 @@ def main() -> None:
         parser.add_argument(f"--{name}", action="append", default=[], metavar="ROOT")
     parser.add_argument("--data", action="append", default=[], metavar="PATH", help="one more labelled set")
     parser.add_argument("--size", action="append", default=[], type=parse_size, metavar="HxW", help="times there too")
-    parser.add_argument("--yardstick", choices=[way.name for way in opencv_ways()], default=YARDSTICK)
     parser.add_argument("--network", action="append", default=[], metavar="NAME=FILE", help="one more")
     parser.add_argument("--only", action="append", default=[], metavar="TEXT", help="ways with it in their names")
-    parser.add_argument("--chart", type=Path, metavar="FILE")
-    parser.add_argument("--json", type=Path, metavar="FILE")
     arguments = parser.parse_args()
     prepare(arguments)
     cv2.setNumThreads(arguments.threads)
     sets = open_sets(arguments)
-    with tempfile.TemporaryDirectory() as folder:
-        ways = chosen_ways(arguments, Path(folder))
-        measure_times(ways, arguments.runs)
-        measure_errors(ways, sets)
-    yardstick = next(way for way in ways if way.name == arguments.yardstick)
+    ways = [*opencv_ways(), *speed_ways(), *map(network_way, arguments.network)]
+    ways = [way for way in ways if way.name == YARDSTICK or wanted(way.name, arguments.only)]
+    measure_times(ways, arguments.runs)
+    measure_errors(ways, sets)
+    yardstick = next(way for way in ways if way.name == YARDSTICK)
     print(f"{machine()}\n\n{table(ways, yardstick)}")
-    if arguments.chart:
-        draw(ways, yardstick, arguments.chart)
-    if arguments.json:
-        figures = {way.name: {"ms": way.turns, "epe": way.errors} for way in ways}
-        arguments.json.write_text(json.dumps(figures, indent=2) + "\n")
     for size in arguments.size:
-        print(f"\n{times_at([way for way in ways if way.errors_of is None], yardstick, tuple(size), arguments.runs)}")
+        print(f"\n{times_at(ways, yardstick, tuple(size), arguments.runs)}")
 
 
 def times_at(ways: list[Way], yardstick: Way, size: tuple[int, int], runs: int) -> str:
@@ -263,16 +183,6 @@ def times_at(ways: list[Way], yardstick: Way, size: tuple[int, int], runs: int) 
         times, median = way.times_of(yardstick), statistics.median(turn.processor for turn in way.turns)
         lines.append([way.name, f"{times.processor:.2f}", f"{times.wall:.2f}", f"{median:.1f}"])
     return text_table([f"at {size[0]}x{size[1]}", "time", "on the wall", "ms"], lines)
-
-
-def chosen_ways(arguments: argparse.Namespace, folder: Path) -> list[Way]:
-    """Those that --only names, by default all; the yardstick always. `folder` is for exported networks."""
-    ways = [*opencv_ways(), *speed_ways(), *network_ways(arguments.network)]
-    chosen = [way for way in ways if way.name == arguments.yardstick or wanted(way.name, arguments.only)]
-    published = "FastFlowNet, as published"
-    if wanted(f"{published}, by ONNX Runtime, by OpenVINO", arguments.only) and published in (w.name for w in chosen):
-        chosen += runtime_ways(load("fastflownet", fine_iterations=0), published, arguments.threads, folder)
-    return chosen
 
 
 def wanted(name: str, texts: list[str]) -> bool:

@@ -55,7 +55,7 @@ def figures_of(run: Path, test: str, runs: int) -> results.Figures:
     seconds, errors = np.array(found[1:]).T  # the first turn has warmed them up
     times = np.quantile(seconds / seconds[0], (0.5, 0, 1), axis=1).T
     return {
-        "speed": resolve(checkpoint=result).speed,
+        "speed": resolve(checkpoint=result).preset.speed,
         "test": Path(test).name,
         "frame": list(pairs[0].image1.shape[:2]),
         "epe": dict(zip(ways, errors.mean(1).round(4).tolist(), strict=True)),

@@ -38,7 +38,6 @@ import json
 import os
 import sys
 from collections.abc import Iterator
-from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
@@ -226,13 +225,13 @@ def measure(
         is_scene = arguments.json and source in arguments.data and was_read_as_frames(Path(split_options(source)[0]))
         methods, label_free = [], arguments.label_free or bool(is_scene)
         for (label, name, setup), network in networks:
-            predictor = predictor_of(setup, network, arguments.device, usual)
+            predictor = predictor_of(setup, network, usual)
             announce(predictor, name=f"{name} on {shown}")
             results = list(evaluate_pairs(predictor, dataset, label_free, progress=True, timed=True))
-            fit = shown_fit(predictor, setup.fit or usual, arguments.size)
-            if setup.network != "zero" or len(networks) == 1:  # its picture is blank
+            fit = shown_fit(predictor, setup.preset.fit or usual, arguments.size)
+            if setup.weights.network != "zero" or len(networks) == 1:  # its picture is blank
                 methods.append(Method(name, predictor, results))
-            method = replace(setup, binning=getattr(predictor, "_setup", setup).binning).describe()
+            method = setup.with_binning(getattr(predictor, "_setup", setup).weights.binning).describe()
             yield Measured(set_name, source, shown, label, name, method, fit, results)
         if panels is not None and methods:
             panels += error_maps(set_name if sources.count(source) > 1 else shown, dataset, methods)
@@ -258,7 +257,7 @@ def submit(arguments: argparse.Namespace) -> None:
         folder.require_free(folder.path / f"{benchmark}.zip" for benchmark in roots)
         network = open_setup(networks[0])
         for benchmark, root in roots.items():
-            predictor = predictor_of(networks[0], network, arguments.device, FITS_OF_SETS.get(benchmark, "pad"))
+            predictor = predictor_of(networks[0], network, FITS_OF_SETS.get(benchmark, "pad"))
             announce(predictor)
             print(f"Wrote {write_submission(predictor, benchmark, Path(root), folder.path)}.")
 

@@ -20,7 +20,6 @@ Other runtimes:
 import argparse
 import sys
 from collections.abc import Iterator
-from dataclasses import replace
 from pathlib import Path
 
 from mdflow.commands.binned import say_binning
@@ -97,7 +96,7 @@ def run(arguments: argparse.Namespace) -> None:
         arguments.speed = DEFAULT
     with own_file(arguments.out, arguments.overwrite, inputs_of(arguments, "out")):
         setup = _setup_of(arguments)
-        is_preset = setup.speed and arguments.out.suffix == ".mdflow"
+        is_preset = setup.preset.speed and arguments.out.suffix == ".mdflow"
         (_export_preset if is_preset else _export_network)(arguments, setup)
 
 
@@ -105,18 +104,19 @@ def _setup_of(arguments: argparse.Namespace) -> Setup:
     name, checkpoint = name_and_checkpoint(arguments.network or "", arguments.checkpoint)
     if checkpoint and not name and not Path(checkpoint).exists():
         raise InputError(f"'{checkpoint}' does not exist; give a .safetensors file.")
-    return resolve(arguments.speed, name or None, checkpoint, dict(map(parse_option, arguments.option)), for_core=True)
+    options = dict(map(parse_option, arguments.option))
+    return resolve(arguments.speed, name or None, checkpoint, options, camera_step=arguments.camera_step, for_core=True)
 
 
 def _export_network(arguments: argparse.Namespace, setup: Setup) -> None:
-    name, network = setup.network, network_of_setup(setup)
-    if setup.speed and not setup.preset_scale:
+    name, network = setup.weights.network, network_of_setup(setup)
+    if setup.preset.speed and not setup.preset.sets_scale:
         raise InputError(
             f"In ONNX a preset is a FastFlowNet with its head and no --option, not this {name}; export the preset to a "
             ".mdflow file, or leave out --speed."
         )
-    if setup.speed and not setup.trained_for:  # else the file has the scale for its video's frames
-        network = at_shrink(network, SHRINK[PRESETS[setup.speed].fit])
+    if setup.preset.speed and not setup.weights.trained_for:  # else the file has the scale for its video's frames
+        network = at_shrink(network, SHRINK[PRESETS[setup.preset.speed].fit])
     if not arguments.camera_step:
         network = without_camera_step(network)
     if arguments.out.suffix == ".mdflow":
@@ -129,8 +129,10 @@ def _export_network(arguments: argparse.Namespace, setup: Setup) -> None:
         )
     size = tuple(arguments.size)
     samples = images_of(arguments.data, size, arguments.dynamic)
-    if setup.speed:
-        print(f"The file gets the network and the head of the preset {setup.speed}, without its search and fusion.")
+    if setup.preset.speed:
+        print(
+            f"The file gets the network and the head of the preset {setup.preset.speed}, without its search and fusion."
+        )
     elif arguments.dynamic:
         say_binning(binning_of(network), _sizes_in(arguments.data))
     else:
@@ -162,9 +164,9 @@ def _export_network(arguments: argparse.Namespace, setup: Setup) -> None:
 def _export_preset(arguments: argparse.Namespace, setup: Setup) -> None:
     """Write a preset with the default's weights or with given ones, if the core accepts them."""
     _refuse_onnx_flags(arguments)
-    speed, out = str(setup.speed), arguments.out
-    name, checkpoint = setup.network, setup.weights
-    found = exported_preset(network_of_setup(setup), replace(setup, camera_step=arguments.camera_step))
+    speed, out = str(setup.preset.speed), arguments.out
+    name, checkpoint = setup.weights.network, setup.weights.file
+    found = exported_preset(network_of_setup(setup), setup)
     if isinstance(found, str):
         raise InputError(
             "In the C library a preset takes a fastflownet without options, or a ladderflow with its usual hidden, "

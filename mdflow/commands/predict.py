@@ -218,11 +218,11 @@ def choose_predictor(arguments: argparse.Namespace) -> Predictor | ExportedNetwo
         name, checkpoint = name_and_checkpoint(name, checkpoint)
         name = name if checkpoint else with_weights(name)
     setup = setup_of(arguments, speed, name, stage_file(checkpoint, arguments.stage))
-    predictor = predictor_of(setup, None, arguments.device)
-    if setup.speed and not isinstance(predictor, ExportedNetwork):
-        print(say_speed(setup.speed, predictor._setup), flush=True)
+    predictor = predictor_of(setup, None)
+    if setup.preset.speed and not isinstance(predictor, ExportedNetwork):
+        print(say_speed(setup.preset.speed, predictor._setup), flush=True)
         if is_run(arguments.checkpoint):
-            print(f"Its weights are {setup.weights}.", flush=True)
+            print(f"Its weights are {setup.weights.file}.", flush=True)
     announce(predictor)
     return predictor
 

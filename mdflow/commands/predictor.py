@@ -18,7 +18,7 @@ from mdflow.inference.core.file import in_core
 from mdflow.inference.exported import ExportedNetwork
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.resolve import resolve
-from mdflow.inference.setup import Setup, is_core_file
+from mdflow.inference.setup import Device, Setup, is_core_file
 
 if TYPE_CHECKING:
     from mdflow.networks.network import FlowNetwork
@@ -101,9 +101,9 @@ def setup_of(
         _refuse_flags("A .mdflow file", arguments)
     elif is_exported(checkpoint):
         refuse_flags_of_networks(arguments, speed)
-    names = ("fit", "refine", "review", "compile", "precision", "background", "camera_step")
+    names = ("fit", "refine", "review", "background", "camera_step")
     flags: dict[str, Any] = {name: getattr(arguments, name) for name in names}
-    flags["on_gpu"] = arguments.device not in ("auto", "cpu")
+    flags["device"] = Device(arguments.device, arguments.compile, arguments.precision)
     if options is None:
         options = dict(map(parse_option, arguments.option))
     return resolve(speed, network, checkpoint or None, options, size=arguments.size and tuple(arguments.size), **flags)
@@ -132,14 +132,14 @@ def open_setup(setup: Setup) -> FlowNetwork | ExportedNetwork:
     """The exported file of a setup, or else its network."""
     if setup.is_core_file and (file := in_core(setup)):
         return file
-    return OnnxPredictor(str(setup.weights)) if is_exported(setup.weights) else network_of_setup(setup)
+    return OnnxPredictor(str(setup.weights.file)) if is_exported(setup.weights.file) else network_of_setup(setup)
 
 
 def network_of_setup(setup: Setup) -> FlowNetwork:
     """The network of a setup, whose warnings are printed."""
-    if is_exported(setup.weights):
+    if is_exported(setup.weights.file):
         raise InputError(
-            f"'{setup.weights}' is already exported; give the .safetensors file that it was exported from."
+            f"'{setup.weights.file}' is already exported; give the .safetensors file that it was exported from."
         )
     import torch
 
@@ -149,16 +149,16 @@ def network_of_setup(setup: Setup) -> FlowNetwork:
     for sentence in setup.warnings:
         print(f"Warning: {sentence}", file=sys.stderr, flush=True)
     try:
-        if setup.weights == UNTRAINED:
+        if setup.weights.file == UNTRAINED:
             with torch.random.fork_rng(devices=[]):
                 torch.manual_seed(0)
-                return untrained(setup.network, **dict(setup.options)).eval()
+                return untrained(setup.weights.network, **dict(setup.weights.options)).eval()
         return setup.load()
     except TypeError as error:
-        if not setup.options:
+        if not setup.weights.options:
             raise
-        options = ", ".join(f"{key}={value}" for key, value in setup.options)
-        raise InputError(f"The network '{setup.network}' cannot be created with {options}: {error}.") from error
+        options = ", ".join(f"{key}={value}" for key, value in setup.weights.options)
+        raise InputError(f"The network '{setup.weights.network}' cannot be created with {options}: {error}.") from error
 
 
 def parse_option(text: str) -> tuple[str, object]:
@@ -185,21 +185,27 @@ def stage_file(folder: str | None, stage: str | None) -> str | None:
 
 
 def predictor_of(
-    setup: Setup, network: FlowNetwork | ExportedNetwork | None, device: str, fit: str | None = None
+    setup: Setup, network: FlowNetwork | ExportedNetwork | None, fit: str | None = None
 ) -> Predictor | ExportedNetwork:
     """The predictor of a setup, whose network may be open already; `fit` is the one that is usual for the data."""
-    setup = replace(setup, fit=setup.fit or fit)
+    setup, device = replace(setup, preset=replace(setup.preset, fit=setup.preset.fit or fit)), str(setup.device.name)
     device = "cpu" if device == "auto" and setup.stages else device  # where all of a preset's stages run
-    if device == "cpu" and not is_exported(setup.weights) and (file := in_core(setup)):
+    if device == "cpu" and not is_exported(setup.weights.file) and (file := in_core(on_device(setup, device))):
         return Predictor._of(setup, file)
     network = open_setup(setup) if network is None else network
     if isinstance(network, ExportedNetwork):
-        network.refine = setup.refine
+        network.refine = setup.preset.refine
         return network
     from mdflow.training.devices import pick_device
 
     chosen = pick_device(device)
-    return Predictor._of(setup, (device == "auto" and chosen.type == "cpu" and in_core(setup)) or network, chosen)
+    setup = on_device(setup, str(chosen))
+    return Predictor._of(setup, (device == "auto" and chosen.type == "cpu" and in_core(setup)) or network)
+
+
+def on_device(setup: Setup, name: str) -> Setup:
+    """The setup with the device that "auto" has turned out to be."""
+    return replace(setup, device=replace(setup.device, name=name))
 
 
 def refuse_flags_of_networks(arguments: argparse.Namespace, speed: str | None = None) -> None:

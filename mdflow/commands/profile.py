@@ -97,7 +97,7 @@ def plan_of(speed: str | None, file: str | None) -> tuple[str, list[PackedStep]]
         )
     weights = opened.pool.weights
     steps = unpacked(weights if isinstance(weights, bytes) else weights.read_bytes())[opened.preset]
-    return " in ".join(filter(None, [file, setup.speed])), steps
+    return " in ".join(filter(None, [file, setup.preset.speed])), steps
 
 
 def _profile(arguments: argparse.Namespace) -> dict[str, object]:

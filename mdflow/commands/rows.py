@@ -46,9 +46,15 @@ def chosen_rows(arguments: argparse.Namespace, compare: bool = True) -> list[Row
         of_networks.fit = arguments.fit or "resize"
     rows = []
     for row in network_rows(of_networks, None):
-        if len(speeds) == 1 and row.setup.network.lower() not in BASELINES and not is_exported(row.setup.weights):
-            options = {} if row.setup.trained_for else dict(row.setup.options)  # not those of its own preset
-            within = setup_of(of_networks, speeds[0], row.setup.network, row.setup.weights, options)
+        if (
+            len(speeds) == 1
+            and row.setup.weights.network.lower() not in BASELINES
+            and not is_exported(row.setup.weights.file)
+        ):
+            options = (
+                {} if row.setup.weights.trained_for else dict(row.setup.weights.options)
+            )  # not those of its own preset
+            within = setup_of(of_networks, speeds[0], row.setup.weights.network, row.setup.weights.file, options)
             rows.append(Row(row.label, f"{row.name} --speed {speeds[0]}", within))
             if within != row.setup:  # a result that was trained for this preset runs in it anyway
                 # Weights that the row above uses were not given in vain.
@@ -89,7 +95,7 @@ def stage_rows(
     for stage in arguments.stage or [None]:
         label = f"{text} {stage}" if stage else text
         setup = setup_of(arguments, speed, network, stage_file(checkpoint, stage))
-        other = [f"({setup.network})"] if speed and not setup.own_network else []
+        other = [f"({setup.weights.network})"] if speed and not setup.weights.is_default else []
         yield Row(label, " ".join([label, *other, *flags_of(arguments)]), setup)
 
 

@@ -3,7 +3,6 @@
 import warnings
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, nullcontext, suppress
-from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -56,8 +55,9 @@ PRECISIONS = {"float32": torch.float32, "bfloat16": torch.bfloat16}
 class NetworkPredictor:
     """What `Predictor` calls for a module, for tensors, and for all that the core cannot open alone."""
 
-    def __init__(self, setup: Setup, network: Any, device: torch.device | str | None) -> None:
-        fit, size, precision, background = setup.fit or "pad", setup.size, setup.precision, setup.background
+    def __init__(self, setup: Setup, network: Any) -> None:
+        preset, precision = setup.preset, setup.device.precision
+        fit, size, background = preset.fit or "pad", preset.size, preset.background
         if background not in binding.BACKGROUNDS:
             raise InputError(f"Unknown background '{background}'; choose from {', '.join(binding.BACKGROUNDS)}.")
         if fit not in FITS:
@@ -68,21 +68,21 @@ class NetworkPredictor:
             raise InputError(f"A size goes with the fit 'resize', not with '{fit}'.")
         if isinstance(network, torch.nn.Module) and not hasattr(network, "both_directions"):
             network = as_flow_network(network)
-        self.network: FlowNetwork = network.to(device).eval()
-        if setup.preset_scale:
+        self.network: FlowNetwork = network.to(setup.device.name).eval()
+        if setup.preset.sets_scale:
             self.network, fit = at_shrink(self.network, SHRINK[fit]), "pad"
         self.network = for_shrunk_frames(self.network, fit in SHRUNK_TO)
-        if not setup.camera_step:
+        if not setup.preset.camera_step:
             self.network = without_camera_step(self.network)
         if precision == "bfloat16":
             require_bfloat16(self._device())
-        if setup.compile:
+        if setup.device.compile:
             require_triton(self._device())
-        setup = replace(setup, binning=_binning_of(network))
+        setup = setup.with_binning(_binning_of(network))
         self._setup = setup
         # Who gives a module and a fit has chosen the scale, as training does for the networks that label.
-        self._watch = Watch(unused=setup.unused_binning() if setup.weights or setup.options else None)
-        self._fit = partial(resize if setup.speed else stretch, size=size) if fit == "resize" else FITS[fit]
+        self._watch = Watch(unused=setup.unused_binning() if setup.weights.file or setup.weights.options else None)
+        self._fit = partial(resize if setup.preset.speed else stretch, size=size) if fit == "resize" else FITS[fit]
         self._mixed = partial(torch.autocast, dtype=PRECISIONS[precision], enabled=precision != "float32")
         self._core = Contexts(background)
         self._running: Any = None
@@ -97,7 +97,7 @@ class NetworkPredictor:
 
     @property
     def _binning(self) -> int:
-        return 1 if self._setup.preset_scale else _binning_of(self.network)
+        return 1 if self._setup.preset.sets_scale else _binning_of(self.network)
 
     def _plan(self, fit: Fit | None = None) -> Plan | str:
         """`core_plan` for the network as it is now."""
@@ -108,10 +108,12 @@ class NetworkPredictor:
         network: Any = in_float32(self.network, self._running)
         if network is not self._running:
             self._running = network
-            self._forward = compiled(network.forward) if self._setup.compile else network.forward
-            self._sketch = compiled(network.sketch) if self._setup.compile and self._setup.refiner else None
+            self._forward = compiled(network.forward) if self._setup.device.compile else network.forward
+            self._sketch = (
+                compiled(network.sketch) if self._setup.device.compile and self._setup.preset.refiner else None
+            )
             self._both_directions = (
-                compiled(network.both_directions) if self._setup.compile else network.both_directions
+                compiled(network.both_directions) if self._setup.device.compile else network.both_directions
             )
 
     @contextmanager
@@ -168,11 +170,11 @@ class NetworkPredictor:
             return self._by_core(*self._prepare(image1, image2), list(wanted), before)
 
     def _has_stages(self) -> bool:
-        return bool(self._setup.stages and self._setup.refiner and has_core())
+        return bool(self._setup.stages and self._setup.preset.refiner and has_core())
 
     def _as_tensors(self, pair: list[Image], fit: Fit, wanted: list[str], before: Image | None = None) -> list[Tensor]:
         """The `wanted` outputs (B,C,H,W) of two prepared images or batches: the forward flow, or both, or more."""
-        if self._setup.refiner and has_core():
+        if self._setup.preset.refiner and has_core():
             frames = [rgb_batch(image) for image in pair]
             earlier = flows_before(before, (len(frames[0]), 2, *fit.original))
             found = [self._by_refiner(two, fit, wanted, one) for *two, one in zip(*frames, earlier, strict=True)]
@@ -223,10 +225,10 @@ class NetworkPredictor:
         if isinstance(plan := self._plan(fit), Plan):
             return self._core(plan, images, wanted, before)
         # Another network, or one that sees whole frames, keeps the scale that was chosen for it.
-        takes_pyramid = (self._setup.own_network or name_of(self._running) == "ladderflow") and fit.by_area
-        speed, camera_step = str(self._setup.refiner), self._setup.camera_step
+        takes_pyramid = (self._setup.weights.is_default or name_of(self._running) == "ladderflow") and fit.by_area
+        speed, camera_step = str(self._setup.preset.refiner), self._setup.preset.camera_step
         if self._setup.stages:
-            stages = stages_of(speed, camera_step, refine=self._setup.refine, fusion=self._setup.fusion)
+            stages = stages_of(speed, camera_step, refine=self._setup.preset.refine, fusion=self._setup.fusion)
             plan = given_model_plan(self._running, takes_pyramid, stages)
         else:
             plan = given_plan(takes_pyramid, *plan_of(speed, self.network, camera_step))
@@ -234,7 +236,7 @@ class NetworkPredictor:
 
     def _by_core(self, pair: list[Any], fit: Fit, wanted: list[str], before: Image | None = None) -> list[np.ndarray]:
         """The core's outputs for two arrays; none where PyTorch runs."""
-        if self._setup.refiner and has_core():
+        if self._setup.preset.refiner and has_core():
             return self._by_refiner(pair, fit, wanted, *flows_before(before, (1, 2, *fit.original)))
         if isinstance(plan := self._plan(fit), Plan):
             with suppress(InputError):  # the core refuses weights that are no numbers, which PyTorch runs
@@ -249,13 +251,15 @@ class NetworkPredictor:
             pair = list(rgb_arrays(image1, image2))
         require_one_size(pair[0].shape, pair[1].shape, slice(2, 4) if isinstance(pair[0], Tensor) else slice(2))
         fit = self._fit_for(size_of(pair[0]))
-        self._watch(self._binning, fit.inner if self._setup.size else fit.original)
+        self._watch(self._binning, fit.inner if self._setup.preset.size else fit.original)
         return pair, fit
 
     def _fit_for(self, size: Size) -> Fit:
         if not isinstance(self.network, FlowNetwork):
             return self._fit(size, self.network.stride)
-        return self._fit(size, self.network._least_stride() if self._setup.size else self.network.stride_for(size))
+        return self._fit(
+            size, self.network._least_stride() if self._setup.preset.size else self.network.stride_for(size)
+        )
 
     def _fitted(self, image: Image, fit: Fit) -> Tensor:
         """An image of `_prepare` as the network wants it."""
@@ -268,12 +272,14 @@ class NetworkPredictor:
 
     def _refined(self, image1: Image, image2: Image, flows: Tensor, before: Image | None = None) -> Tensor:
         """The flows (B,2,H,W), refined on the processor if that is asked for."""
-        if not self._setup.refine:
+        if not self._setup.preset.refine:
             return flows
         grays, planes = [gray_batch(image) for image in (image1, image2)], flows.cpu().numpy()
         earlier = flows_before(before, planes.shape)
         each = zip(grays[0], grays[1], planes, earlier, strict=True)
-        found = [refine_planes(gray1, gray2, flow, self._setup.refine, guess) for gray1, gray2, flow, guess in each]
+        found = [
+            refine_planes(gray1, gray2, flow, self._setup.preset.refine, guess) for gray1, gray2, flow, guess in each
+        ]
         return torch.from_numpy(np.stack(found)).to(flows.device)
 
     def _device(self) -> torch.device:

@@ -17,9 +17,13 @@ def shipped_network(speed: str, network: str = "fastflownet") -> FlowNetwork:
     return resolve(speed, network, review=False).load()
 
 
-def by_matching(network: FlowNetwork, fit: str) -> Predictor:
-    """The refiner of `balanced` behind a network."""
-    return Predictor._of(replace(resolve("balanced", network, fit=fit, review=True), stages=False), network)
+def by_matching(network: FlowNetwork, fit: str, refiner: str = "balanced") -> Predictor:
+    """A preset's refiner behind a network, also behind a FastFlowNet, which in that preset has its stages.
+
+    With the fit "pad" a FastFlowNet has the preset's input scale.
+    """
+    setup = resolve(refiner, network, fit=fit, review=True)
+    return Predictor._of(replace(setup, preset=replace(setup.preset, speed=None)), network)
 
 
 def behind_ladderflow(speed: str) -> Predictor:

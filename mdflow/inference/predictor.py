@@ -7,7 +7,6 @@ import tempfile
 import warnings
 from collections.abc import Sequence
 from contextlib import nullcontext
-from dataclasses import replace
 from importlib import import_module
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -18,7 +17,7 @@ from mdflow.errors import InputError
 from mdflow.inference.binned import Watch
 from mdflow.inference.core.file import CoreFile, in_core
 from mdflow.inference.resolve import resolve
-from mdflow.inference.setup import Setup
+from mdflow.inference.setup import Device, Setup
 from mdflow.inference.stream import Streaming
 from mdflow.kernels.core_library import binding, has_core
 from mdflow.ops.directions import JudgedDirections
@@ -89,6 +88,8 @@ class Predictor(Streaming):
             raise InputError(
                 f"A network has its weights already; give a preset in its place, or leave out '{checkpoint}'."
             )
+        own = _device_of(network)
+        name = str(device) if device else own if Device(own).is_gpu else None
         setup = resolve(
             speed,
             network,
@@ -97,23 +98,19 @@ class Predictor(Streaming):
             size=size,
             refine=refine,
             review=review,
-            compile=compile,
-            precision=precision,
             background=background,
             camera_step=camera_step,
-            on_gpu=_is_gpu(device or _device_of(network)),
+            device=Device(name, compile, precision),
         )
         for sentence in setup.warnings:
             warnings.warn(sentence, stacklevel=2)
-        self._engine = _engine_of(setup, network, device)
+        self._engine = _engine_of(setup, network)
 
     @classmethod
-    def _of(
-        cls, setup: Setup, network: torch.nn.Module | CoreFile, device: torch.device | str | None = None
-    ) -> Predictor:
+    def _of(cls, setup: Setup, network: torch.nn.Module | CoreFile) -> Predictor:
         """The predictor of a setup whose network is open, as a module or in the core."""
         predictor = cls.__new__(cls)
-        predictor._engine = network if isinstance(network, CoreFile) else _engine_of(setup, network, device)
+        predictor._engine = network if isinstance(network, CoreFile) else _engine_of(setup, network)
         return predictor
 
     def describe(self) -> str:
@@ -149,12 +146,12 @@ class Predictor(Streaming):
     @property
     def review(self) -> str | None:
         """The preset whose stages or refiner follow the network, if any."""
-        return self._setup.refiner
+        return self._setup.preset.refiner
 
     @property
     def refine(self) -> int:
         """How thorough the plain variational refinement is."""
-        return self._setup.refine
+        return self._setup.preset.refine
 
     @property
     def _setup(self) -> Setup:
@@ -184,19 +181,19 @@ class Predictor(Streaming):
         if not isinstance(file := self._engine, CoreFile):
             return file
         if file._setup.is_core_file:
-            raise AttributeError(f"'{file._setup.weights}' runs in the C library alone, and has no network in PyTorch.")
-        engine = _opened(file._setup, None, None, file.source)
+            raise AttributeError(
+                f"'{file._setup.weights.file}' runs in the C library alone, and has no network in PyTorch."
+            )
+        engine = _opened(file._setup, None, file.source)
         self._engine, engine._watch = engine, file._watch
         return engine
 
 
-def _engine_of(setup: Setup, network: Any, device: torch.device | str | None) -> CoreFile | NetworkPredictor:
-    return (network is None and not _is_gpu(device) and in_core(setup)) or _opened(setup, network, device)
+def _engine_of(setup: Setup, network: Any) -> CoreFile | NetworkPredictor:
+    return (network is None and not setup.device.is_gpu and in_core(setup)) or _opened(setup, network)
 
 
-def _opened(
-    setup: Setup, network: Any, device: torch.device | str | None, source: bytes | None = None
-) -> NetworkPredictor:
+def _opened(setup: Setup, network: Any, source: bytes | None = None) -> NetworkPredictor:
     """The engine with PyTorch. `source`: what the file of weights held when the core opened it."""
     import torch
 
@@ -208,8 +205,8 @@ def _opened(
         if source is not None:
             with tempfile.TemporaryDirectory() as folder:
                 (file := Path(folder, "weights.safetensors")).write_bytes(source)
-                network = replace(setup, weights=str(file)).load()
-        return NetworkPredictor(setup, setup.load() if network is None else network, device)
+                network = setup.load(file)
+        return NetworkPredictor(setup, setup.load() if network is None else network)
 
 
 def _needs_pytorch(given: object) -> bool:
@@ -219,12 +216,8 @@ def _needs_pytorch(given: object) -> bool:
     return "torch" in sys.modules and isinstance(given, sys.modules["torch"].Tensor)
 
 
-def _device_of(network: Any) -> torch.device | None:
-    return next((one.device for one in network.parameters()), None) if hasattr(network, "parameters") else None
-
-
-def _is_gpu(device: torch.device | str | None) -> bool:
-    return device is not None and str(device).partition(":")[0] != "cpu"
+def _device_of(network: Any) -> str | None:
+    return next((str(one.device) for one in network.parameters()), None) if hasattr(network, "parameters") else None
 
 
 def __getattr__(name: str) -> Any:

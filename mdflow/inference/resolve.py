@@ -4,25 +4,23 @@ PyTorch is imported by the functions that need it alone: an exported network run
 """
 
 from collections.abc import Mapping
-from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from mdflow.errors import InputError
 from mdflow.inference.presets import DEFAULT, PRESETS, Preset
-from mdflow.inference.setup import Setup, is_core_file
+from mdflow.inference.setup import MODEL, Device, PresetOptions, Setup, Weights, is_core_file
 from mdflow.kernels import core_library
 from mdflow.kernels.core_library import has_core
 from mdflow.migrations.adapted import file_at, is_run
 from mdflow.stored.trained_for import TrainedFor
-from mdflow.stored.weights import REFINER, metadata_of, opened
+from mdflow.stored.weights import REFINER, opened
 from mdflow.system.values import named
 
 if TYPE_CHECKING:
     from torch.nn import Module
 
-LIGHT_NETWORKS = ("fastflownet", "ladderflow")  # those behind which the refiner was trained
-PLAIN_NETWORK = "fastflownet"  # where neither a preset nor the weights name one
+LIGHT_NETWORKS = (MODEL, "ladderflow")  # those behind which the refiner was trained
 
 
 def resolve(
@@ -35,88 +33,85 @@ def resolve(
     size: tuple[int, int] | None = None,
     refine: bool | int | None = None,
     review: bool | None = None,
-    compile: bool = False,
-    precision: str = "float32",
     background: str = "still",
-    for_core: bool = False,
     camera_step: bool = True,
-    on_gpu: bool = False,
+    device: Device = Device(),  # noqa: B008  # it is frozen
+    for_core: bool = False,
 ) -> Setup:
     """What runs for the arguments of `Predictor`: what is given wins, and the preset settles the rest.
 
-    `network` is a module, or a name with the `options` of its constructor. `for_core`: the result is exported to a core
-    elsewhere, so this machine needs none. `on_gpu`: a preset's FastFlowNet then runs with its head alone. Raises
+    `network` is a module, or a name with the `options` of its constructor. On a GPU a preset's FastFlowNet runs with
+    its head alone. `for_core`: the result is exported to a core elsewhere, so this machine needs none. Raises
     InputError for an unknown preset, and for a refiner without the core.
     """
     if is_core_file(checkpoint):
-        if fit not in (None, "pad") or size or compile or review or precision != "float32" or on_gpu:
+        if fit not in (None, "pad") or size or review or device.is_gpu or device != Device(device.name):
             raise InputError(
                 f"'{checkpoint}' runs as it was exported, on the processor; leave out fit, size, compile, review, "
                 "precision and device."
             )
-        exported = Setup("exported", weights=str(checkpoint), speed=speed, refine=int(refine or 0))
-        return replace(exported, background=background, camera_step=camera_step)
+        preset = PresetOptions(speed, refine=int(refine or 0), background=background, camera_step=camera_step)
+        return Setup(Weights("exported", str(checkpoint)), preset, device)
+    is_unfitted = fit in (None, "pad") and not (size or options)
+    speed, weights = choose_weights(speed, network, checkpoint, options or {}, is_unfitted)
+    row, stages = PRESETS[speed] if speed else Preset("pad"), bool(speed and weights.network == MODEL)
+    adds_step = bool(speed) and refine is True  # which keeps the preset's own steps; False and numbers replace them
+    refine = None if adds_step else refine
+    has_refiner = weights.network in row.options and not (stages and device.is_gpu)
+    wants_refiner = has_refiner and review is None and refine is None
+    if review and not has_core():
+        raise InputError("The refiner needs mdflow's kernels (a wheel, or g++ or Clang); leave it out here.")
+    refiner = (speed or "best") if review or (wants_refiner and (for_core or has_core())) else None
+    if refine is None:
+        has_learned_steps = stages and (refiner or weights.is_default or device.is_gpu)
+        refine = 0 if has_learned_steps and not adds_step else row.refine
+    if sets_scale := stages and is_unfitted:
+        fit = row.fit
+    elif speed and not fit:
+        fit = "resize" if size else row.fit if weights.is_default or weights.network == "ladderflow" else row.other_fit
+    preset = PresetOptions(speed, fit, size, sets_scale, refiner, int(refine), background, bool(camera_step))
+    warnings = missing_core(speed) if wants_refiner and not refiner else []
+    if not (refiner and is_run(checkpoint)):  # a folder serves some presets by another's network
+        warnings += unused_refiners(weights, refiner)
+    return Setup(weights, preset, device, tuple(warnings))
+
+
+def choose_weights(
+    speed: str | None,
+    network: str | Module | None,
+    checkpoint: Path | str | None,
+    options: Mapping[str, object],
+    is_unfitted: bool,
+) -> tuple[str | None, Weights]:
+    """The preset and the weights. A result of `distill` brings its preset, unless a fit, size or option is given."""
     if checkpoint is not None and not Path(checkpoint).exists():
         from mdflow.config import SHIPPED  # here, since the settings' models take long to import
 
         checkpoint = None if str(checkpoint) == SHIPPED else checkpoint
-    if network is None and checkpoint is None and not options:
-        speed = speed or DEFAULT
-    trained_for = preset_of(checkpoint if network is None or isinstance(network, str) else network)
-    if trained_for and not (speed or options or size) and fit in (None, "pad"):
-        speed = trained_for.speed
-    if speed and speed not in PRESETS:
+    if network is None and checkpoint is None and (speed or not options):
+        return known_preset(speed or DEFAULT), Weights(MODEL, options=tuple(options.items()), is_default=True)
+    file = file_at(Path(checkpoint), known_preset(speed)) if checkpoint and speed and network is None else checkpoint
+    metadata, refiners = read_header(file)
+    is_module = not (network is None or isinstance(network, str))
+    trained_for = getattr(network, "_trained_for", None) if is_module else TrainedFor.of(metadata)
+    speed = speed or (trained_for.speed if trained_for and is_unfitted else None)
+    name = name_of(network) if network is not None else MODEL if metadata.get("network") == MODEL else network_in(file)
+    usual = PRESETS[known_preset(speed)].options.get(name, {}) if speed else {}
+    merged = tuple(options_of(name if network is None else network, usual, options).items())
+    trained_for = trained_for if trained_for and trained_for.speed == speed else None
+    return speed, Weights(name, None if file is None else str(file), merged, False, trained_for, refiners)
+
+
+def known_preset(speed: str) -> str:
+    """The name itself; InputError if no preset has it."""
+    if speed not in PRESETS:
         raise InputError(f"Unknown preset '{speed}'; choose from {', '.join(PRESETS)}.")
-    chosen = PRESETS[speed] if speed else Preset("pad")
-    is_own = speed is not None and network is None and checkpoint is None
-    weights = file_at(Path(checkpoint), speed) if checkpoint and speed and network is None else checkpoint
-    name = network_in(weights, PLAIN_NETWORK) if network is None else name_of(network)
-    stages = bool(speed and name == PLAIN_NETWORK)
-    adds_step = bool(speed) and refine is True  # which keeps the preset's own steps; False and numbers replace them
-    refine = None if adds_step else refine
-    wants_refiner = review is None and refine is None and name in chosen.options and not (stages and on_gpu)
-    if review and not has_core():
-        raise InputError("The refiner needs mdflow's kernels (a wheel, or g++ or Clang); leave it out here.")
-    refiner = (speed or "best") if review or (wants_refiner and (for_core or has_core())) else None
-    usual, adapted = {} if is_own else chosen.options.get(name, {}), refiners_in(weights)
-    preset_scale = stages and fit in (None, "pad") and not (size or options)
-    usual_fit = chosen.fit if speed and (is_own or name == "ladderflow") else chosen.other_fit
-    if refine is None:
-        has_learned_steps = stages and (refiner or is_own or on_gpu)
-        refine = 0 if has_learned_steps and not adds_step else chosen.refine
-    setup = Setup(
-        network=name,
-        options=tuple(options_of(name if network is None else network, usual, options or {}).items()),
-        weights=None if weights is None else str(weights),
-        speed=speed,
-        fit=chosen.fit if preset_scale else fit or ("resize" if size and speed else usual_fit),
-        size=size,
-        refiner=refiner,
-        own_refiner=refiner in adapted,
-        stages=stages,
-        trained_for=trained_for if trained_for and trained_for.speed == speed else None,
-        preset_scale=preset_scale,
-        refine=int(refine),
-        background=background,
-        compile=compile,
-        precision=precision,
-        camera_step=bool(camera_step),
-        own_network=is_own,
-    )
-    meant = [] if refiner and is_run(checkpoint) else adapted  # a folder serves some presets by another's network
-    return replace(setup, warnings=(*missing_core(setup, wants_refiner), *unused(setup, meant)))
+    return speed
 
 
 def speed_for(speed: str | None, checkpoint: Path | str | None, usual: str) -> str | None:
     """The preset that was asked for, else the `usual` one; but a network's own weights run as they were trained."""
-    return speed or (usual if checkpoint is None or is_run(checkpoint) or refiners_in(checkpoint) else None)
-
-
-def preset_of(weights: Module | Path | str | None) -> TrainedFor | None:
-    """The preset that a module or a file of weights was trained for, if it was."""
-    if not isinstance(weights, Path | str):
-        return getattr(weights, "_trained_for", None)
-    return TrainedFor.of(metadata_of(Path(weights)))
+    return speed or (usual if checkpoint is None or is_run(checkpoint) or read_header(checkpoint)[1] else None)
 
 
 def name_of(network: str | Module) -> str:
@@ -134,27 +129,26 @@ def options_of(network: str | Module, usual: Mapping[str, object], given: Mappin
     return {key: value for key, value in getattr(network, "options", {}).items() if key in usual}
 
 
-def network_in(file: Path | str | None, otherwise: str) -> str:
+def network_in(file: Path | str | None) -> str:
     """The network that a file of weights names, as those that mdflow wrote and its networks' state dicts do."""
     if file is None or not Path(file).is_file() or Path(file).suffix.lower() in (".onnx", ".mdflow"):
-        return otherwise
-    if metadata_of(Path(file)).get("network") == PLAIN_NETWORK:
-        return PLAIN_NETWORK
+        return MODEL
     from mdflow.networks.checkpoint import described_in, read_network
     from mdflow.system.pickled import read_states
 
     if is_safetensors(path := Path(file)):
         return read_network(path)[0]
     names = [name for state in read_states(path) for name, *_ in described_in(state, path)]
-    return names[0] if names and otherwise not in names else otherwise
+    return names[0] if names and MODEL not in names else MODEL
 
 
-def refiners_in(file: Path | str | None) -> list[str]:
-    """The presets for whose refiner a file has weights."""
+def read_header(file: Path | str | None) -> tuple[dict[str, str], tuple[str, ...]]:
+    """The metadata of a .safetensors file, and the presets for whose refiner it has weights; of other files nothing."""
     if file is None or not is_safetensors(file):
-        return []
+        return {}, ()
     with opened(Path(file)) as weights:
-        return list(dict.fromkeys(found[1] for found in map(REFINER.fullmatch, weights.keys()) if found))
+        refiners = dict.fromkeys(found[1] for found in map(REFINER.fullmatch, weights.keys()) if found)
+        return weights.metadata() or {}, tuple(refiners)
 
 
 def is_safetensors(file: Path | str) -> bool:
@@ -162,21 +156,21 @@ def is_safetensors(file: Path | str) -> bool:
     return Path(file).suffix == ".safetensors" and Path(file).is_file()
 
 
-def missing_core(setup: Setup, wants_refiner: bool) -> list[str]:
+def missing_core(speed: str | None) -> list[str]:
     """The warning for a preset that lacks its refiner for want of a compiler, and not by `without_kernels`."""
-    if setup.refiner or not wants_refiner or core_library.library() is not None:
+    if core_library.library() is not None:
         return []
     return [
-        f"mdflow's core is not compiled, so the preset '{setup.speed}' runs without its refiner and has more error; "
+        f"mdflow's core is not compiled, so the preset '{speed}' runs without its refiner and has more error; "
         "install g++, or name a compiler in $CXX."
     ]
 
 
-def unused(setup: Setup, refiners: list[str]) -> list[str]:
-    """The warning that a file's adapted `refiners` do not run."""
-    if not refiners or setup.own_refiner:
+def unused_refiners(weights: Weights, refiner: str | None) -> list[str]:
+    """The warning that a file's adapted refiners do not run."""
+    if not weights.refiners or refiner in weights.refiners:
         return []
     return [
-        f"The adapted refiner in '{setup.weights}' is not used, only the network. For both, take the preset "
-        f"{' or '.join(map(repr, refiners))} with its refiner."
+        f"The adapted refiner in '{weights.file}' is not used, only the network. For both, take the preset "
+        f"{' or '.join(map(repr, weights.refiners))} with its refiner."
     ]

@@ -1,6 +1,6 @@
-"""The record of what computes a flow."""
+"""The record of what computes a flow: weights, a preset and a device."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -10,6 +10,7 @@ from mdflow.stored.trained_for import TrainedFor
 if TYPE_CHECKING:
     from mdflow.networks.network import FlowNetwork
 
+MODEL = "fastflownet"  # the network of the presets, and of weights that name none
 SHRUNK_TO = {"half": "1/2", "small": "2/5", "quarter": "1/4", "eighth": "1/8"}
 
 
@@ -19,90 +20,126 @@ def is_core_file(checkpoint: Path | str | None) -> bool:
 
 
 @dataclass(frozen=True)
-class Setup:
-    """What runs, as `resolve` decided it. Whoever has this does not look at the arguments again."""
+class Weights:
+    """A network, and what is known of its weights."""
 
     network: str
-    options: tuple[tuple[str, object], ...] = ()  # of the constructor, in place of those that the weights record
-    weights: str | None = None  # None: the shipped ones, or those of a module that was given
+    file: str | None = None  # None: the shipped ones, or those of a module that was given
+    options: tuple[tuple[str, object], ...] = ()  # of the constructor, in place of those that the file records
+    is_default: bool = False
+    trained_for: TrainedFor | None = None  # only if that is the preset which runs
+    refiners: tuple[str, ...] = ()  # the presets for whose refiner the file has weights
+    binning: int = 1  # known once the weights are open
+
+
+@dataclass(frozen=True)
+class PresetOptions:
+    """A preset, if there is one, as the arguments of `Predictor` have changed it."""
+
     speed: str | None = None
     fit: str | None = None  # None: padded, as is usual for the data
     size: tuple[int, int] | None = None
-    refiner: str | None = None  # the preset whose plan the refiner follows
-    own_refiner: bool = False  # its weights are in `weights` too
-    refine: int = 0  # how thorough the plain variational refinement is, which runs where the refiner does not
+    sets_scale: bool = False  # whether the preset alone says at which scale a FastFlowNet runs
+    refiner: str | None = None  # the preset whose learned steps follow the network
+    refine: int = 0  # how thorough the plain variational step is
     background: str = "still"
+    camera_step: bool = True
+
+
+@dataclass(frozen=True)
+class Device:
+    """Where a network in PyTorch runs, and how. Without a name it stays where it is."""
+
+    name: str | None = None
     compile: bool = False
     precision: str = "float32"
+
+    @property
+    def is_gpu(self) -> bool:
+        """Whether a GPU is named."""
+        return (self.name or "cpu").partition(":")[0] not in ("cpu", "auto")
+
+
+@dataclass(frozen=True)
+class Setup:
+    """What runs, as `resolve` decided it. Whoever has this does not look at the arguments again."""
+
+    weights: Weights
+    preset: PresetOptions
+    device: Device
     warnings: tuple[str, ...] = ()  # what was asked for and does not run
-    binning: int = 1  # of the network; only a predictor's setup has it, since the weights must be open
-    camera_step: bool = True  # whether a refiner or a head that has the step takes it
-    stages: bool = False  # whether a preset's stages stand for the refiner, as they do behind a FastFlowNet
-    trained_for: TrainedFor | None = None  # what the weights say, if they were trained for this preset
-    preset_scale: bool = False  # whether the preset alone says at which scale that FastFlowNet runs
-    own_network: bool = False  # whether the weights are the default's
+
+    @property
+    def stages(self) -> bool:
+        """Whether it is a FastFlowNet in a preset, whose stages then stand for the refiner."""
+        return bool(self.preset.speed) and self.weights.network == MODEL
 
     @property
     def fusion(self) -> bool:
         """Whether a preset's stages have the candidate fusion."""
-        return self.trained_for is None or self.trained_for.fusion
+        return self.weights.trained_for is None or self.weights.trained_for.fusion
 
     @property
     def is_unchanged(self) -> bool:
         """Whether no plain variational step, compilation or lower precision was asked for."""
-        return not (self.refine or self.compile) and self.precision == "float32"
+        return not (self.preset.refine or self.device.compile) and self.device.precision == "float32"
 
     @property
     def built_in(self) -> bool:
         """Whether it is a preset just as the core has it."""
-        return bool(self.own_network and self.refiner and self.preset_scale and self.is_unchanged)
+        return bool(self.weights.is_default and self.preset.refiner and self.preset.sets_scale and self.is_unchanged)
 
     @property
     def is_core_file(self) -> bool:
         """Whether the weights are a .mdflow file, which runs as it was exported."""
-        return is_core_file(self.weights)
+        return is_core_file(self.weights.file)
 
-    def load(self) -> FlowNetwork:
-        """The network with its weights."""
+    def with_binning(self, binning: int) -> Setup:
+        """The setup of weights that were opened, and have this binning."""
+        return replace(self, weights=replace(self.weights, binning=binning))
+
+    def load(self, file: Path | None = None) -> FlowNetwork:
+        """The network with its weights, or with those of another `file`."""
         from teachers import load  # here, since it imports PyTorch
 
-        if self.own_network:
-            return load(self.network, PRESET_NETWORK, **dict(self.options))
-        is_presets = self.speed and self.network == "ladderflow" and self.weights is None
-        return load(self.network, PRESET_LADDERFLOW if is_presets else self.weights, **dict(self.options))
+        weights = self.weights
+        in_preset = PRESET_LADDERFLOW if self.preset.speed and weights.network == "ladderflow" else None
+        shipped = PRESET_NETWORK if weights.is_default else in_preset
+        return load(weights.network, file or weights.file or shipped, **dict(weights.options))
 
     def describe(self) -> str:
         """All of it in a line, such as "ladderflow, on frames of 1/4 the size, then the refiner"."""
-        network = f"{self.network}={self.weights}" if self.weights else self.network
-        options = " and ".join(f"{name}={value}" for name, value in self.options)
+        weights, preset, device = self.weights, self.preset, self.device
+        network = f"{weights.network}={weights.file}" if weights.file else weights.network
+        options = " and ".join(f"{name}={value}" for name, value in weights.options)
         parts = [f"{network} with {options}" if options else network]
         if self.unused_binning():
-            parts.append(f"without its binning of {self.binning}")
-        elif self.binning > 1 and not self.preset_scale and "binning" not in dict(self.options):
-            parts.append(f"with a binning of {self.binning}")
-        if self.size:
-            parts.append(f"on frames resized to {self.size[0]}x{self.size[1]}")
-        elif self.fit:
-            parts.append(f"on frames of {SHRUNK_TO[self.fit]} the size" if self.fit in SHRUNK_TO else f"fit {self.fit}")
-        parts += [f"in {self.precision}"] if self.precision != "float32" else []
-        parts += ["compiled"] if self.compile else []
-        if self.refiner and self.stages:
+            parts.append(f"without its binning of {weights.binning}")
+        elif weights.binning > 1 and not preset.sets_scale and "binning" not in dict(weights.options):
+            parts.append(f"with a binning of {weights.binning}")
+        if preset.size:
+            parts.append(f"on frames resized to {preset.size[0]}x{preset.size[1]}")
+        elif fit := preset.fit:
+            parts.append(f"on frames of {SHRUNK_TO[fit]} the size" if fit in SHRUNK_TO else f"fit {fit}")
+        parts += [f"in {device.precision}"] if device.precision != "float32" else []
+        parts += ["compiled"] if device.compile else []
+        if preset.refiner and self.stages:
             parts.append(f"then {'a search, candidate fusion and ' * self.fusion}the refinement head")
-        elif self.refiner:
-            plan = "" if self.refiner == self.speed else f" of {self.refiner}"
-            parts.append(f"then the refiner{plan}{' as adapted' if self.own_refiner else ''}")
-        parts += ["then a variational refinement"] if self.refine and (self.stages or not self.refiner) else []
-        parts += ["with a moving background"] if self.refiner and self.background == "moving" else []
-        parts += [] if self.camera_step else ["without the camera step"]
+        elif preset.refiner:
+            plan = "" if preset.refiner == preset.speed else f" of {preset.refiner}"
+            parts.append(f"then the refiner{plan}{' as adapted' if preset.refiner in weights.refiners else ''}")
+        parts += ["then a variational refinement"] if preset.refine and (self.stages or not preset.refiner) else []
+        parts += ["with a moving background"] if preset.refiner and preset.background == "moving" else []
+        parts += [] if preset.camera_step else ["without the camera step"]
         return ", ".join(parts)
 
     def unused_binning(self) -> str | None:
         """The warning that the fit shrinks the frames in place of the network's binning, if it does."""
-        if self.binning == 1 or self.fit not in SHRUNK_TO or (self.trained_for and self.preset_scale):
+        weights, speed, fit = self.weights, self.preset.speed, self.preset.fit
+        if weights.binning == 1 or fit not in SHRUNK_TO or (weights.trained_for and self.preset.sets_scale):
             return None
-        who = f"preset '{self.speed}'" if self.speed else f"fit '{self.fit}'"
-        remedy = f"leave out the {'preset' if self.speed else 'fit'}"
         return (
-            f"The {who} shrinks the frames to {SHRUNK_TO[self.fit]} of their size, so the network's binning of "
-            f"{self.binning} is not used. To keep it, {remedy}."
+            f"The {f"preset '{speed}'" if speed else f"fit '{fit}'"} shrinks the frames to {SHRUNK_TO[fit]} of their "
+            f"size, so the network's binning of {weights.binning} is not used. To keep it, leave out the "
+            f"{'preset' if speed else 'fit'}."
         )

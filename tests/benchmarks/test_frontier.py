@@ -33,12 +33,10 @@ def test_the_frontier_has_what_nothing_beats_in_both():
     assert [way.name for way in frontier.frontier(WAYS, YARDSTICK)] == ["fast", "DIS, medium", "slow and good"]
 
 
-def test_the_table_and_the_chart(tmp_path):
+def test_the_table():
     lines = frontier.table(WAYS, YARDSTICK).splitlines()
     assert lines[2].split() == ["fast", "0.50", "0.50", "10", "1.50", "1.50", "1.50", "1.50", "*"]
     assert lines[-1].split()[-3:] == ["0.50", "0.35", "*"]
-    frontier.draw(WAYS, YARDSTICK, tmp_path / "chart.png")
-    assert (tmp_path / "chart.png").stat().st_size > 1000
 
 
 def test_opencv_finds_a_shift():

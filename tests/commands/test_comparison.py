@@ -80,4 +80,4 @@ def test_a_result_has_one_row_in_the_preset_that_it_was_trained_for(speed, expec
     save_network(file := tmp_path / "teacher.safetensors", network)
     add_arguments(parser := argparse.ArgumentParser())
     rows = chosen_rows(parser.parse_args(["--speed", speed, "--network", f"fastflownet={file}"]))
-    assert [row.setup.refiner for row in rows] == expected and all(row.setup.preset_scale for row in rows)
+    assert [row.setup.preset.refiner for row in rows] == expected and all(row.setup.preset.sets_scale for row in rows)

@@ -112,7 +112,7 @@ def test_the_name_of_a_row_says_all_that_made_it(flags, rows, monkeypatch):
     parser = argparse.ArgumentParser()
     add_arguments(parser)
     found = chosen_rows(parser.parse_args(flags.split()))
-    assert [(row.name, (row.setup.weights, row.setup.refiner)) for row in found] == list(rows.items())
+    assert [(row.name, (row.setup.weights.file, row.setup.preset.refiner)) for row in found] == list(rows.items())
 
 
 def test_folders_of_one_name_are_told_apart(sintel, tmp_path, capsys):

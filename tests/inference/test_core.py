@@ -7,7 +7,6 @@ column of flows by an independent implementation in NumPy, scripts/make_weights/
 import copy
 import pickle
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import replace
 from pathlib import Path
 
 import cv2
@@ -20,7 +19,7 @@ from mdflow.commands import main
 from mdflow.errors import InputError
 from mdflow.inference.core.plan import packed
 from mdflow.inference.core.preset import built_in_plan, given_plan, preset_plan
-from mdflow.inference.matching import behind_ladderflow, shipped_network
+from mdflow.inference.matching import behind_ladderflow, by_matching, shipped_network
 from mdflow.inference.presets import PRESETS, SHRINK
 from mdflow.inference.refiner.plans import (
     CAMERA,
@@ -37,7 +36,6 @@ from mdflow.inference.refiner.plans import (
     own,
     sides,
 )
-from mdflow.inference.resolve import resolve
 from mdflow.kernels import core_library
 from mdflow.kernels.core_library import has_core, open_context
 from mdflow.kernels.variational import CLUES, VERDICTS
@@ -104,8 +102,7 @@ def test_the_core_alone_computes_the_refiner_behind_ladderflow(speed, size, monk
 @pytest.mark.parametrize(("name", "fit"), [("raft_small", "half"), ("fastflownet", "pad"), ("dis", "quarter")])
 def test_the_core_refines_the_flow_of_any_network_as_the_reference_does(name, fit):
     one, two = PAIR[0], PAIR[1] // 2  # the network must see the frames after their light was evened
-    network = load(name)
-    predict = Predictor._of(replace(resolve("fast", network, fit=fit, review=True), stages=False), network)
+    predict = by_matching(load(name), fit, "fast")
     both = predict.both(one, two)
     assert is_recorded(both.flow12, f"{name} forward") and is_recorded(both.flow21, f"{name} backward")
     assert is_recorded(predict(one, two), f"{name} forward")

@@ -15,6 +15,7 @@ from mdflow.inference.core.preset import model_plan, shipped
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.presets import PRESETS
 from mdflow.inference.resolve import resolve
+from mdflow.inference.setup import Device
 from mdflow.kernels.core_library import has_core, open_context
 from mdflow.networks.checkpoint import save_network
 from mdflow.stored.shipped import PRESET_NETWORK
@@ -70,8 +71,13 @@ def test_a_frames_features_do_not_depend_on_the_other_frame():
 
 
 def test_on_a_gpu_a_preset_is_the_network_and_its_head():
-    setup = resolve("fast", on_gpu=True)
-    assert (setup.refiner, setup.refine, setup.built_in, setup.preset_scale) == (None, 0, False, True)
+    setup = resolve("fast", device=Device("cuda"))
+    assert (setup.preset.refiner, setup.preset.refine, setup.built_in, setup.preset.sets_scale) == (
+        None,
+        0,
+        False,
+        True,
+    )
 
 
 @pytest.mark.slow

@@ -98,7 +98,7 @@ def by_flags(speed, **given):
 def what_runs(predictor):
     mark = next((weight.flatten()[0].item() for weight in predictor.network.parameters()), None)
     fit = next((name for name in FITS if FITS[name] is predictor._engine._fit), "resize")
-    if predictor._setup.preset_scale:
+    if predictor._setup.preset.sets_scale:
         assert fit == "pad"
         fit = predictor.network.input_scale.factor
     return predictor.network.name, FILES.get(mark), fit, predictor.review or predictor.refine

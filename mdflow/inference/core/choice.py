@@ -27,23 +27,25 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
 
     `fit`: how the frames at hand meet the network, if there are any.
     """
-    if setup.built_in and setup.refiner and core_library.has_core():
-        return built_in_plan(setup.refiner, setup.camera_step)
-    if setup.compile or setup.precision != "float32":
-        return f"{'compilation' if setup.compile else setup.precision} was asked for"
-    plan = exported_preset(network, setup) if setup.refiner else exported_plan(network)
+    if setup.built_in and setup.preset.refiner and core_library.has_core():
+        return built_in_plan(setup.preset.refiner, setup.preset.camera_step)
+    if setup.device.compile or setup.device.precision != "float32":
+        return f"{'compilation' if setup.device.compile else setup.device.precision} was asked for"
+    plan = exported_preset(network, setup) if setup.preset.refiner else exported_plan(network)
     if isinstance(plan, str):
         return f"the C library does not compute {plan}"
     reasons: dict[str, object] = {
         "the network is not on the CPU": not plan.tensors[0].is_cpu,
         "the frames are too large for the C library": fit and not core_library.binding.takes(*fit.original),
     }
-    if not setup.refiner:
-        is_padded = fit == pad(fit.original, network.stride_for(fit.original)) if fit else setup.fit in (None, "pad")
-        is_padded = is_padded or setup.preset_scale
+    if not setup.preset.refiner:
+        is_padded = (
+            fit == pad(fit.original, network.stride_for(fit.original)) if fit else setup.preset.fit in (None, "pad")
+        )
+        is_padded = is_padded or setup.preset.sets_scale
         reasons |= {
             "the network has no head": not network.head,  # and so needs no compiled core
-            "a variational refinement follows": setup.refine,
+            "a variational refinement follows": setup.preset.refine,
             "the frames are not simply padded": not is_padded,
         }
     reason = next((reason for reason, holds in reasons.items() if holds), None)
@@ -52,14 +54,16 @@ def core_plan(network: Any, setup: Setup, fit: Fit | None = None) -> Plan | str:
 
 def exported_preset(network: Any, setup: Setup) -> Plan | str:
     """The plan of a setup's preset, whose network is open; or else what no core can compute."""
-    speed = setup.refiner or setup.speed
+    speed = setup.preset.refiner or setup.preset.speed
     if not (speed and setup.stages and type(network) is ScaledFastFlowNet):
-        return exported_plan(network, speed, setup.fit, setup.camera_step)
-    if not setup.preset_scale:
+        return exported_plan(network, speed, setup.preset.fit, setup.preset.camera_step)
+    if not setup.preset.sets_scale:
         return "a preset with a fit, a size or options of its own"
     if part := changed_part(network):
         return f"{part}, which is quantised or otherwise changed"
-    return model_plan(network, speed, stages_of(speed, setup.camera_step, refine=setup.refine, fusion=setup.fusion))
+    return model_plan(
+        network, speed, stages_of(speed, setup.preset.camera_step, refine=setup.preset.refine, fusion=setup.fusion)
+    )
 
 
 def exported_plan(

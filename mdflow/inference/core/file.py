@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
@@ -13,8 +12,8 @@ from mdflow.inference.core.plan import binning_in
 from mdflow.inference.core.pool import Pool
 from mdflow.inference.core.result import packed_result
 from mdflow.inference.exported import ExportedNetwork
-from mdflow.inference.resolve import PLAIN_NETWORK, is_safetensors
-from mdflow.inference.setup import Setup
+from mdflow.inference.resolve import is_safetensors
+from mdflow.inference.setup import MODEL, Setup
 from mdflow.kernels import core_library
 from mdflow.kernels.building import PRESETS
 
@@ -26,13 +25,17 @@ class CoreFile(ExportedNetwork):
     _has_confidence = True
 
     def __init__(self, setup: Setup, weights: bytes | Path, preset: str | None = None) -> None:
-        self.pool = Pool(weights, setup.background, preset, setup.camera_step)
+        self.pool = Pool(weights, setup.preset.background, preset, setup.preset.camera_step)
         with self.pool.context() as context:
             self.preset: str = context.preset
         if setup.is_core_file:  # which may be replaced while it is in use
-            self.pool.weights = content = Path(str(setup.weights)).read_bytes()
-            setup = replace(setup, binning=binning_in(content))
-        self._setup, self.refine, self._binning = setup, setup.refine, 1 if setup.preset_scale else setup.binning
+            self.pool.weights = content = Path(str(setup.weights.file)).read_bytes()
+            setup = setup.with_binning(binning_in(content))
+        self._setup, self.refine, self._binning = (
+            setup,
+            setup.preset.refine,
+            1 if setup.preset.sets_scale else setup.weights.binning,
+        )
         self._watch = Watch(BY_EXPORT) if setup.is_core_file else Watch(unused=setup.unused_binning())
 
     def describe(self) -> str:
@@ -62,16 +65,16 @@ class CoreFile(ExportedNetwork):
 
 def in_core(setup: Setup) -> CoreFile | None:
     """A setup as the core runs it alone; None if it needs PyTorch. InputError for a .mdflow file that cannot run."""
-    path = Path(setup.weights or "")
+    path = Path(setup.weights.file or "")
     if setup.is_core_file:
         if core_library.library() is None:
             raise InputError(f"'{path}' needs the C library; install g++, or give the .safetensors file in its place.")
-        return CoreFile(setup, path, setup.speed)
+        return CoreFile(setup, path, setup.preset.speed)
     with suppress(InputError, OSError):  # on the way through PyTorch the error is explained
         if setup.built_in and core_library.has_core():
-            return CoreFile(setup, PRESETS, setup.refiner)
+            return CoreFile(setup, PRESETS, setup.preset.refiner)
         if _may_be_result(setup) and (found := packed_result(setup, content := path.read_bytes())):
-            file = CoreFile(replace(setup, binning=found[1]), found[0])
+            file = CoreFile(setup.with_binning(found[1]), found[0])
             file.source = content
             return file
     return None
@@ -79,7 +82,8 @@ def in_core(setup: Setup) -> CoreFile | None:
 
 def _may_be_result(setup: Setup) -> bool:
     """Whether it is a file's FastFlowNet, alone or within a preset, with nothing that changes how it runs."""
-    if setup.network != PLAIN_NETWORK or not is_safetensors(setup.weights or ""):
+    weights, preset = setup.weights, setup.preset
+    if weights.network != MODEL or not is_safetensors(weights.file or ""):
         return False
-    is_alone = not (setup.speed or setup.refiner or setup.options or setup.size) and setup.fit in (None, "pad")
-    return bool((is_alone or (setup.refiner and setup.preset_scale)) and setup.is_unchanged and core_library.has_core())
+    is_alone = not (preset.speed or preset.refiner or weights.options or preset.size) and preset.fit in (None, "pad")
+    return bool((is_alone or (preset.refiner and preset.sets_scale)) and setup.is_unchanged and core_library.has_core())

@@ -28,9 +28,9 @@ def packed_result(setup: Setup, content: bytes) -> tuple[bytes, int] | None:
     None unless it is an intact FastFlowNet with a head. PyTorch opens all others, and says what is wrong with them.
     """
     with suppress(ValueError, LookupError, TypeError, AttributeError, SafetensorError, struct.error):
-        options, state = _read(metadata_of(Path(str(setup.weights))), content)
-        if setup.refiner or not options["finest_iterations"]:
-            steps = _in_preset(setup, options, state) if setup.refiner else fastflownet_steps(options, state)
+        options, state = _read(metadata_of(Path(str(setup.weights.file))), content)
+        if setup.preset.refiner or not options["finest_iterations"]:
+            steps = _in_preset(setup, options, state) if setup.preset.refiner else fastflownet_steps(options, state)
             return packed({"own": Plan(lambda: steps, [], None)}), options["binning"]
     return None
 
@@ -51,7 +51,7 @@ def _in_float32(state: State) -> State:
 
 def _in_preset(setup: Setup, options: Options, state: State) -> Iterator[PackedStep]:
     """The steps that the core's own file has for the preset, with this network and head in place of the default's."""
-    first, *stages = unpacked(PRESETS.read_bytes())[str(setup.refiner)]
+    first, *stages = unpacked(PRESETS.read_bytes())[str(setup.preset.refiner)]
     marks = wholes(*marks_of(options))
     weights = network_weights(state, options["preprocessing"])
     yield first._replace(weights=weights, settings=first.settings[: -len(marks)] + marks)
