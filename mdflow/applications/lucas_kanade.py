@@ -19,7 +19,9 @@ STEADY_MISS, STEADY_CHANGE = 0.1, 0.03  # px of that error, and dissimilarity, o
 UNCHANGED, ALIKE = 0.05, 0.2  # dissimilarity to a point's first appearance
 SAMPLING = 0.002  # the dissimilarity that resampling explains
 CLEARLY = 0.3  # the ratio of two dissimilarities that decides between them
-TEXTURED = 0.4  # the share of a patch's energy that must be more than noise
+# The least eigenvalue of a window's structure tensor, in OpenCV's unit: slopes of about two gray levels a pixel in each
+# direction. A codec copies fainter texture in place, as on asphalt, and Lucas-Kanade would find it standing.
+CORNER = 5e-3
 FLAT = 0.1  # the share of the wide patch's energy below which the small one counts as flat
 NOISE = 2.0  # gray levels
 RADII = np.array([[1, 2, 3, 4], [3, 5.5, 8, 10]])  # px, of two patches: the point itself, and Lucas-Kanade's window
@@ -92,7 +94,7 @@ class LucasKanade:
         own, found = _step(self.images[0], self.images[1], start)
         miss = np.linalg.norm(_step(self.images[1], self.images[0], own)[0] - start, axis=1)
         last, here, there = (_patches(self.smooth[frame], at) for frame, at in ((0, start), (1, own), (1, others)))
-        found &= (miss < LOST) & inside(own, self.images[1], 0.5) & (_energy(here[:, 1]) > TEXTURED)
+        found &= (miss < LOST) & inside(own, self.images[1], 0.5)
         unlike, others_unlike = (_dissimilarity(self.templates[points], each) for each in (here, there))
         change, others_change = (_dissimilarity(last, each) for each in (here, there))
         found &= self.has_twin[points] | ~_on_edge(self.smooth[1], own)
@@ -120,7 +122,7 @@ class LucasKanade:
 
 
 def _step(image1: np.ndarray, image2: np.ndarray, points: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
-    moved, found, _ = cv2.calcOpticalFlowPyrLK(image1, image2, points, points.copy())
+    moved, found, _ = cv2.calcOpticalFlowPyrLK(image1, image2, points, points.copy(), minEigThreshold=CORNER)
     return moved, found.ravel() == 1
 
 

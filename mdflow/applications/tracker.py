@@ -1,8 +1,8 @@
 """Point tracking by chains of flows over several gaps, after MFT (Neoral, Šerých & Matas, WACV 2024).
 
 MFT learns the uncertainty and the occlusion of a flow. Here one cost stands for both: the squared forward-backward
-error, plus how unlike the patches are that the flow joins. Each point takes its most certain chain, and a hidden one
-moves with its neighbours.
+error, plus how unlike the patches are that the flow joins. Each point takes its most certain chain, and one that stays
+hidden moves with its neighbours.
 """
 
 from collections import deque
@@ -96,7 +96,7 @@ class Tracker:
         now.positions[begun] = (weights * positions).sum(0) / weights.sum(0)
         now.visible[begun], now.cost[begun] = visible[best], cost[best]
         self.lucas_kanade.correct(now.positions[: self.count], now.visible[: self.count])
-        self._move_hidden(now)
+        self._move_hidden(now, chains[0][0])
         self.lucas_kanade.refuse_twins(now.positions[: self.count], now.visible[: self.count])
         return now
 
@@ -110,10 +110,11 @@ class Tracker:
         positions[points], cost[points] = _link(stream(image1, image2, "backward_flow"), positions[points])
         return positions, source.visible & (cost < OCCLUDED) & inside(positions, image2, 0.5), source.cost + cost
 
-    def _move_hidden(self, now: Tracked) -> None:
+    def _move_hidden(self, now: Tracked, by_flow: np.ndarray) -> None:
         """Move hidden points with the visible ones that began near them and have moved like them.
 
-        Only the tracker's own grid counts, so a track does not depend on the other points of its query frame.
+        A point that was visible a frame ago goes where that frame's flow leads, `by_flow`. Only the tracker's own grid
+        counts, so a track does not depend on the other points of its query frame.
         """
         before = self.recent[-1]
         seen = self.count + np.flatnonzero((now.visible & before.visible)[self.count :])
@@ -124,6 +125,8 @@ class Tracker:
                 change = before.positions[hidden, None] - before.positions[seen] - then
                 weights = (1 + _lengths(then) + LIKE_MOTION * _lengths(change)) ** -4
                 now.positions[hidden] = before.positions[hidden] + weights / weights.sum(1, keepdims=True) @ steps
+        lost = before.visible & ~now.visible
+        now.positions[lost] = by_flow[lost]
 
 
 def _lengths(vectors: np.ndarray) -> np.ndarray:

@@ -67,14 +67,23 @@ def test_noise_beside_a_moving_thing_stands_still(drive, seed):
     assert length(flow[:, 200:]) < 0.5 and length(flow[50:110, 70:130] - (4, 2)) < 1
 
 
+def test_points_on_the_road_are_tracked_as_well_as_its_flow_is_found(drive):
+    points, predict, missed = np.indices((16, 6)).reshape(2, -1).T * 10 + (240, 250), Predictor(speed="fast"), []
+    for pair in drive:
+        images, at = (pair.image1, pair.image2), (points[:, 1], points[:, 0])
+        steps = mdflow.track(images, points)[0][1] - points, predict(*images)[at]
+        missed.append([length(one - pair.flow12[at]) for one in steps])
+    by_track, by_flow = np.mean(missed, 0)
+    assert by_track < 1.1 * by_flow
+
+
 def test_a_checkpoint_runs_as_it_was_trained_in_dense_flow_track_and_interpolate(drive):
     pair = drive[0].image1, drive[0].image2
     flow = Predictor(checkpoint=PRESET_NETWORK)(*pair)
     assert np.array_equal(DenseFlow(checkpoint=PRESET_NETWORK).calc(*(image[..., ::-1] for image in pair), None), flow)
     points = np.array([[280, 270], [320, 290], [360, 270]])
     own = flow[points[:, 1], points[:, 0]]
-    apart = np.linalg.norm(mdflow.track(pair, points, checkpoint=PRESET_NETWORK)[0][1] - points - own, axis=1)
-    assert np.median(apart) < 0.05 * length(own)  # on one of the points Lucas-Kanade overrules the flow
+    assert length(mdflow.track(pair, points, checkpoint=PRESET_NETWORK)[0][1] - points - own) < 0.05 * length(own)
     frames = (mdflow.interpolate(*pair, checkpoint=PRESET_NETWORK, speed=speed) for speed in (None, "fastest"))
     assert not np.array_equal(*frames)
 
