@@ -429,8 +429,6 @@ class DistillConfig(RunConfig):
     """Whether pseudo-labels are corrected by the default preset, and a drive's completed by its ground plane."""
     from_default: OnlyOffline[bool] = False
     """Whether FastFlowNet starts from the default's weights, unless `init` is given or it is to have no head."""
-    road_weights: OnlyOffline[bool] = False
-    """Whether on a drive RAFT starts from `roads` and FastFlowNet from the default, unless `init` is given."""
     label_folder: Path | None = None
     """Folder of flow files, named as the frames, that are the pseudo-labels in place of a network's flow."""
     check_labels: bool = True

@@ -51,7 +51,6 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     """
     name = known_name(name)
     is_default = str(checkpoint) == DEFAULT_MODEL and not Path(DEFAULT_MODEL).is_file()
-    knows_roads = is_default or _means_roads(checkpoint)
     if is_published := published_weights.is_asked_for(checkpoint):
         weights = weights_to_fetch(name, str(checkpoint))
         checkpoint = weights.fetch() if weights else None
@@ -59,7 +58,7 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
         checkpoint = None
     elif is_default:
         checkpoint = PRESET_NETWORK
-    elif knows_roads:
+    elif str(checkpoint) == ROADS and not Path(ROADS).is_file():
         checkpoint = _road_weights(name)
     if checkpoint is not None and not has_publisher(name):
         require_file(Path(checkpoint))
@@ -76,16 +75,10 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
         network = load_release(name, Path(checkpoint), options)
     network._trained_on = network._trained_on or benchmarks
     is_trained = says_fine_tuned(Path(checkpoint)) if checkpoint else has_shipped(name)
-    network._fine_tuned = is_published or knows_roads or is_trained
-    network.knows_roads = knows_roads
+    network._fine_tuned = is_published or checkpoint in _KNOW_ROADS.values() or is_trained
     if checkpoint and not options:  # with other options it is not the network that was validated
         network._trained_for = TrainedFor.of(metadata_of(Path(checkpoint)))
     return network.eval()
-
-
-def _means_roads(checkpoint: str | Path | None) -> bool:
-    """Whether a checkpoint names the shipped weights for drives, and no file of the user's."""
-    return str(checkpoint) == ROADS and not Path(ROADS).is_file()
 
 
 def _road_weights(name: str) -> Path:

@@ -8,7 +8,7 @@ from mdflow.system.settings import flat
 
 
 def planned(request):
-    """The settings for config.yaml and the turns, as for a video that is no drive."""
+    """The settings for config.yaml and the turns."""
     plan = make_plan(read_request(request), download=False)
     return plan.config, plan.turns
 

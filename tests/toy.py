@@ -83,7 +83,7 @@ def distil(config, teacher, student, pairs, held_out) -> None:
     settings |= {"reference_flow": False, "never_worse": False}
     asked = {"teacher": teacher, "student": student, "recipe": "offline" if config.offline else "paper"}
     with (
-        patch("mdflow.distillation.drive_search.open_training_data", lambda *_: pairs),
+        patch("mdflow.distillation.plan.open_training_data", lambda *_: pairs),
         patch("mdflow.distillation.session.whole_held_out", lambda *_: held_out),
         patch("mdflow.distillation.session.conclude"),
         patch("mdflow.distillation.distill.say_time"),

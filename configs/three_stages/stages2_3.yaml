@@ -8,7 +8,6 @@ precision: float32
 reference_flow: false  # every turn is taken and kept
 refiner: false  # the pseudo-labels go through a classical variational step
 complete_labels: false
-road_weights: false
 data: {workers: 0}
 augment: {crop: [192, 256]}
 teacher:

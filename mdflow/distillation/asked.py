@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from mdflow.config import FROM_TEACHER, SHIPPED, DistillConfig, recipe_settings
 from mdflow.distillation.checks import check_settings
-from mdflow.distillation.recipe import OTHER, recipe_of, steps_of
+from mdflow.distillation.recipe import OTHER, recipe_of
 from mdflow.distillation.stored_plan import stored_turns
 from mdflow.distillation.turn import RATE, Turn, is_per_turn
 from mdflow.errors import InputError
@@ -29,14 +29,6 @@ class Asked(NamedTuple):
     stored: list[Turn]  # the turns of the file, if that is a plan
     of_last_role: bool  # whether the file's settings are the last role's, of which the other has only changed ones
     resumed: list[Turn] | None  # the turns in the folder of a run that goes on
-
-    def cameras(self, role: str) -> set[str]:
-        """What was given as the `camera` of a role's turns."""
-        if role not in steps_of(self.config):
-            return set()
-        if (key := f"{role}_turn.camera") in self.typed:
-            return {str(self.typed[key]).lower()}
-        return {turn.camera for turn in self.resumed or self.stored if turn.role == role}
 
 
 def read_request(request: Request) -> Asked:

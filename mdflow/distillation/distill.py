@@ -1,9 +1,10 @@
-"""A whole distillation: read the request, look at the video, plan, take the turns, and report."""
+"""A whole distillation: read the request, plan, look at the video, take the turns, and report."""
 
 import copy
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from functools import partial
+from typing import NamedTuple
 
 from mdflow.config import UNTRAINED, DistillConfig
 from mdflow.data.io import write_image
@@ -11,12 +12,13 @@ from mdflow.distillation import method, session
 from mdflow.distillation.asked import read_request, require_data
 from mdflow.distillation.binning import binning_of_turns, binning_role
 from mdflow.distillation.checks import require_inputs
-from mdflow.distillation.drive_search import Video, look_for_drive, open_video, travel_at
+from mdflow.distillation.facts import Drive, Facts, can_label_ground, find_drive
 from mdflow.distillation.plan import Plan, make_plan
 from mdflow.distillation.plan_text import facts_lines, lost_head, plan_lines
 from mdflow.distillation.recipe import is_outmatched, recipe_of
 from mdflow.distillation.run import Run
 from mdflow.distillation.starts import is_downloaded
+from mdflow.distillation.stored_plan import stored_facts
 from mdflow.distillation.training_data import Material
 from mdflow.distillation.turn import Turn
 from mdflow.distillation.validation.figures import missed_road
@@ -37,6 +39,14 @@ from mdflow.training.start import origin_of
 PASSES = {True: 1.3, False: 3.0}  # offline: samples and labels; online: both directions, and the other network
 
 
+class Video(NamedTuple):
+    """A run's video with its split, and the facts that a resumed run has `stored`."""
+
+    material: Material
+    drive: Drive | None
+    stored: Facts | None
+
+
 @training_modes()
 def run_distillation(request: Request) -> session.Trained:
     """Train, then write teacher.safetensors, student.safetensors and report.html into the run folder."""
@@ -44,12 +54,9 @@ def run_distillation(request: Request) -> session.Trained:
     asked = read_request(request)
     if not request.goes_on(asked.config):
         require_data(asked.request)
-    began, video = session.get_ready(asked.config, request), open_video(asked)
-    plan = make_plan(asked, look_for_drive(video))
+    began, plan = session.get_ready(asked.config, request), make_plan(asked)
     warn_of_new_student(plan.starts)
-    return local_ranks.run_on(
-        session.processes_of(plan.config, request, plan.turns), partial(train, plan, video, began)
-    )
+    return local_ranks.run_on(session.processes_of(plan.config, request, plan.turns), partial(train, plan, began))
 
 
 @training_modes()
@@ -62,79 +69,78 @@ def dry_run(request: Request) -> None:
     elif not request.file:  # the plan of a config file is worth seeing without a video too
         require_data(asked.request)
     session.get_ready(asked.config, request, download=False)
+    plan = make_plan(asked, download=False)
     try:
         if asked.resumed is None:
             require_data(asked.request)
-        on_drive = look_for_drive(video := open_video(asked))
+        has_video = bool(len(plan.dataset))
     except InputError as error:
-        on_drive, video = False, None
+        has_video = False
         warn(f"{str(error).rstrip('.')}. The plan below has not seen the video, and may change once it does.")
-    plan = make_plan(asked, on_drive, download=False)
     warn_of_new_student(plan.starts)
     say(" ".join(f"The {role} starts {origin_of(getattr(plan.starts, role))}." for role in plan.networks))
     if any(is_downloaded(getattr(plan.starts, role)) for role in plan.networks):
         warn("a dry run downloads no weights, so the run itself may measure the video's noise differently.")
     processes = session.processes_of(plan.config, request, plan.turns)
-    if video:
-        local_ranks.run_on(processes, partial(print_plan, plan, video))
+    if has_video:
+        local_ranks.run_on(processes, partial(print_plan, plan))
     else:
         say_plan(plan, plan.turns, processes)
 
 
-def print_plan(plan: Plan, video: Video) -> None:
+def print_plan(plan: Plan) -> None:
     """What each rank does in a dry run."""
-    with begun(plan, video, split(plan, video), Onlooker(plan.config.out)):
+    with begin_run(plan, look_at_video(plan), Onlooker(plan.config.out)):
         pass
 
 
-def train(plan: Plan, video: Video, began: float) -> session.Trained:
+def train(plan: Plan, began: float) -> session.Trained:
     """What each rank does."""
-    config, request, material = plan.starts, plan.request, split(plan, video)
+    config, request, video = plan.starts, plan.request, look_at_video(plan)
     steps = {role: sum(turn.steps or 0 for turn in plan.turns if turn.role == role) for role in plan.networks}
     with open_run(plan.config, request.resume, request.overwrite, request.file) as folder, advice_on_memory(config):
         folder.judges = request.judges or folder.judges
         lead = announce(folder, config, [(getattr(config, role), steps[role]) for role in steps])
         work = {turn.role: (plan.networks[turn.role], turn.config(config), steps[turn.role]) for turn in plan.turns}
         say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
-        with begun(plan, video, material, folder) as (run, turns, learned):
+        with begin_run(plan, video, folder) as (run, turns, learned):
             run.clock = session.clock_of(config, folder, began, run.validation, learned)
             try:
                 method.follow(run, turns)
             finally:
-                list_left_out(folder, video.dataset)
+                list_left_out(folder, plan.dataset)
             write_results(folder, run.networks, request)
             report(run, learned, lead, request)
     return session.Trained(config.out, list(run.networks.values())[-1], run.remarks, run.networks.get("student"))
 
 
-def split(plan: Plan, video: Video) -> Material:
-    """Hold out a part of the video, and choose its binning. What is wrong is refused before a run is replaced."""
-    config, networks, turns = plan.starts, plan.networks, plan.turns
+def look_at_video(plan: Plan) -> Video:
+    """Look for a drive, choose the binning, and hold pairs out. What is wrong is refused before a run is replaced."""
+    config, networks, turns, dataset = plan.starts, plan.networks, plan.turns, plan.dataset
     for new in {turn.role for turn in turns if turn.one_decoder and turn.start == UNTRAINED}:
         start_with_one_decoder(networks[new])
-    require_inputs(turns, networks, video.dataset)
-    binning = binning_of_turns(config, networks, turns)
-    video.travel = travel_at(video, binning, networks, turns)
-    material = session.material_of(config, video.dataset, plan.request, binning, travels=bool(video.travel))
+    require_inputs(turns, networks, dataset)
+    stored = stored_facts(config.out) if plan.request.goes_on(config) else None
+    drive, binning = find_drive(config, turns, dataset, stored), binning_of_turns(config, networks, turns)
+    if drive and binning and not stored and not can_label_ground(dataset, binning, binning_role(networks, turns)):
+        drive = None
+    material = session.material_of(config, dataset, plan.request, binning, travels=bool(drive))
     material.order.index_of(0)  # which checks the flow files
-    return material
+    return Video(material, drive, stored)
 
 
 @contextmanager
-def begun(
-    plan: Plan, video: Video, material: Material, folder: RunFolder
-) -> Iterator[tuple[Run, list[Turn], dict[str, Learned]]]:
+def begin_run(plan: Plan, video: Video, folder: RunFolder) -> Iterator[tuple[Run, list[Turn], dict[str, Learned]]]:
     """Measure the video and print the plan; the run, its decided turns, and each network with a copy of its start."""
-    on_roads = [role for role, network in plan.networks.items() if network.knows_roads]
+    material, (travel, survey) = video.material, video.drive or (None, None)
     networks = dict(zip(plan.networks, folder.keep_start(**plan.networks), strict=True))
     with ExitStack() as stack:
         stack.enter_context(material.binned_for(networks, plan.turns))
-        say_data(video.dataset)
+        say_data(plan.dataset)
         session.say_split(material, binning_role(networks, plan.turns) or "teacher")
-        survey = video.survey if video.travel else None
-        run = Run(plan.starts, networks, material, folder, survey=survey, on_roads=on_roads)
+        run = Run(plan.starts, networks, material, folder, survey=survey)
         headless = {role for role, network in networks.items() if not size_of(network).get("head", True)}
-        turns, learned = run.begin(plan.turns, video.travel, video.stored), dict[str, Learned]()
+        turns, learned = run.begin(plan.turns, travel, video.stored), dict[str, Learned]()
         for role, network in networks.items():
             own = [turn for turn in turns if turn.role == role]
             is_halved = own[-1].halved if own else role == "student"

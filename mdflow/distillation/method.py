@@ -60,7 +60,7 @@ def learn_offline(run: Run, turn: Turn, by: str, before: FlowNetwork) -> None:
     """Label and mask pairs as the turn goes on, make augmented samples of them, and train on those."""
     config, learner = turn.config(run.config), run.networks[turn.role]
     flow_of = RefinedFlow(run.networks[by], config.refiner)
-    *completion, mask = stages_of(config, turn.camera, run.survey, run.device, run.road_student)
+    *completion, mask = stages_of(config, turn.camera, run.survey, run.device)
     source = run.source(turn, flow_of, before, context=bool(completion) and turn.camera == "travels")
 
     def label(index: int) -> Sample:

@@ -9,6 +9,8 @@ from functools import cached_property
 from typing import Any
 
 from mdflow.config import AUTO, SHIPPED, UNTRAINED, DistillConfig, only_in
+from mdflow.data.for_threads import keep_one_file_open
+from mdflow.data.sample import Dataset
 from mdflow.distillation.asked import Asked
 from mdflow.distillation.checks import check_turns, reset_factors, runnable, unread, with_fitting_weights
 from mdflow.distillation.paper import without_effect
@@ -21,7 +23,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import build, flat, nested, overlay
 from mdflow.training.messages import warn
 from mdflow.training.request import Request, for_device
-from mdflow.training.start import start_of
+from mdflow.training.start import open_training_data, start_of
 
 
 @dataclass
@@ -39,13 +41,21 @@ class Plan:
         """The networks by role, which each further process opens for itself."""
         return networks_of(self.starts, self.request, self.download)
 
+    @cached_property
+    def dataset(self) -> Dataset:
+        """All pairs of the video, which each further process opens for itself too."""
+        dataset = open_training_data(self.config)
+        if self.config.offline:  # which reads single pairs from all over the video
+            keep_one_file_open(dataset)
+        return dataset
+
     def __getstate__(self) -> dict[str, Any]:
-        return {key: one for key, one in vars(self).items() if key != "networks"}
+        return {key: one for key, one in vars(self).items() if key not in ("networks", "dataset")}
 
 
-def make_plan(asked: Asked, on_drive: bool = False, download: bool = True) -> Plan:
+def make_plan(asked: Asked, download: bool = True) -> Plan:
     """Nothing is written; InputError for a value that cannot apply. Only with `download` are published weights read."""
-    request, goes_on, chosen = asked.request, asked.resumed is not None, starts_for(asked, on_drive)
+    request, goes_on, chosen = asked.request, asked.resumed is not None, starts_for(asked)
     options = {role: {"options": options_of(with_starts(asked.config, chosen), role, asked)} for role in OTHER}
     starts = with_starts(request.config(DistillConfig, overlay(options, asked.base)), chosen)
     networks = networks_of(starts, request, download)

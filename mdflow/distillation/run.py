@@ -2,7 +2,7 @@
 
 import math
 from collections import deque
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -38,7 +38,6 @@ from mdflow.labels.stages import stages_of
 from mdflow.networks.modes import frozen_update
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.one_decoder import one_decoder
-from mdflow.networks.raft import RAFT
 from mdflow.networks.sizes import in_preset, size_of
 from mdflow.system import ranks
 from mdflow.system.ownership import OutputFolder
@@ -65,7 +64,6 @@ class Run:
     validation: ByReference | None = None
     facts: Facts | None = None  # known once the run has begun
     survey: Survey | None = None  # of a drive's clips
-    on_roads: Collection[str] = ()  # the roles whose starting weights know roads
     remarks: list[str] = field(default_factory=list)
     lines: list[str] = field(default_factory=list)
     examples: dict[str, Sample] = field(default_factory=dict)  # a labelled pair of each role, for the report
@@ -214,12 +212,6 @@ class Run:
         reason = behind if other == "student" else "is ahead of the teacher already."
         self.remarks.append(f"{turn.stage}: left out, since the student {reason}")
         return None
-
-    @property
-    def road_student(self) -> RAFT | None:
-        """The student, if it has started from RAFT's weights for roads."""
-        student = self.networks.get("student")
-        return student if isinstance(student, RAFT) and "student" in self.on_roads else None
 
     @property
     def device(self) -> torch.device:

@@ -10,7 +10,6 @@ from mdflow.config import (
     CLASSICAL,
     DEFAULT_MODEL,
     FROM_TEACHER,
-    ROADS,
     SHIPPED,
     UNTRAINED,
     DistillConfig,
@@ -30,7 +29,7 @@ STUDENTS = "raft", "pwcnet", "lightflow"  # the paper trains them from nothing, 
 DEEPER = {"coarse_steps": 1, "finest_steps": 1, "coarse_passes": 1, "iterations": 4}  # of a student than its teacher
 
 
-def starts_for(asked: Asked, on_drive: bool) -> dict[str, dict[str, Any]]:
+def starts_for(asked: Asked) -> dict[str, dict[str, Any]]:
     """For each role its network's name as mdflow writes it, and its starting weights in place of `auto`."""
     config, starts = asked.config, {}
     may_ship = config.offline and asked.resumed != []  # a run without a plan has begun with a random student
@@ -38,16 +37,11 @@ def starts_for(asked: Asked, on_drive: bool) -> dict[str, dict[str, Any]]:
         own, name = getattr(config, role), asked.request.name_of(role, config)
         start = str(own.init) if is_code(name) else start_of(own)
         if str(own.init) == AUTO and start == SHIPPED:
-            wants_roads = (
-                on_drive and config.road_weights and config.refiner and asked.cameras(role) <= {AUTO, "travels"}
-            )
             wants_default = may_ship and config.from_default and config.refiner
             if name in STUDENTS and not (may_ship and fits_shipped(name, own.options)):
                 start = UNTRAINED
-            elif name == "fastflownet" and (wants_default or wants_roads) and own.options.get("head", True):
+            elif name == "fastflownet" and wants_default and own.options.get("head", True):
                 start = DEFAULT_MODEL
-            elif name == "raft" and wants_roads and fits_shipped(name, own.options):
-                start = ROADS
             start = next((turn.start for turn in asked.resumed or () if turn.role == role), start)
         starts[role] = {"name": name, "init": Path(start)}
     return starts

@@ -18,32 +18,23 @@ from mdflow.kernels.core_library import has_core
 from mdflow.labels.default_flow import WithDefault
 from mdflow.labels.drives.frame_before import from_frame_before
 from mdflow.labels.drives.ground import from_ground, with_still_bonnet
-from mdflow.labels.drives.road_network import RoadNetwork
 from mdflow.labels.drives.travel import Survey, with_ego_motion
 from mdflow.labels.labels import LabelledPair, Stage
 from mdflow.labels.mask import masked
-from mdflow.networks.raft import RAFT
 
 
-def stages_of(
-    config: DistillConfig,
-    camera: str,
-    survey: Survey | None,
-    device: torch.device,
-    student: RAFT | None = None,
-) -> list[Stage]:
+def stages_of(config: DistillConfig, camera: str, survey: Survey | None, device: torch.device) -> list[Stage]:
     """The stages of a turn with this config and `camera`, in their order. The confidence mask is always the last.
 
-    Without a `survey` the ground is not known, and only the frame before completes a travelling camera's labels. A
-    `student` that knows roads says where the ground is, or else the shipped RAFT does. The default preset corrects
-    the labels that are left, if the run may use the refiner. Before the ground plane it would hide the standing road
-    behind its own rough one, which the plane does not replace.
+    Without a `survey` the ground is not known, and only the frame before completes a travelling camera's labels.
+    The default preset corrects the labels that are left, if the run may use the refiner. Before the ground plane it
+    would hide the standing road behind its own rough one, which the plane does not replace.
     """
     stages: list[Stage] = []
     completes = config.complete_labels and not config.label_folder
     if completes and camera == "travels":
         if survey:
-            stages += [partial(with_ego_motion, survey, RoadNetwork(student, device) if student else survey.network)]
+            stages += [partial(with_ego_motion, survey, survey.network)]
         stages += [from_frame_before, from_ground, with_still_bonnet]
     if completes and config.refiner and config.reference_flow is True and has_core():
         stages += [WithDefault()]

@@ -39,6 +39,7 @@ IN_FIRST_PLANS = (
 ENDED = (
     *("copied_blocks", "mask_copied", "bonnet"),  # two values of a turn and a fact of a drive, up to release 0.5.0
     *("seen_side", "binnings", "sizes"),  # a value of a turn, and the facts of the trials of scales, up to 0.7.0
+    "road_weights",
 )
 # How the papers' configs began before they named their recipe. A user's edited copy begins so too.
 PAPERS_HEADING = re.compile(
@@ -71,7 +72,9 @@ def first_line(file: Path) -> bytes:
 def without_ended(values: Any) -> Any:
     """The values without the ENDED keys, however deep those lie."""
     if isinstance(values, dict):
-        return {key: without_ended(one) for key, one in values.items() if key not in ENDED}
+        kept = {key: without_ended(one) for key, one in values.items() if key not in ENDED}
+        # Release 0.7.0 so chose the weights for roads, which are the default's now.
+        return {"from_default": values["road_weights"]} | kept if "road_weights" in values else kept
     return [without_ended(one) for one in values] if isinstance(values, list) else values
 
 

@@ -39,7 +39,6 @@ class FlowNetwork(nn.Module, ABC):
 
     stride: int
     stepwise: bool = False
-    knows_roads: bool = False  # whether its weights have learned that blank asphalt moves; set where they are opened
     parameter_groups: ClassVar[dict[str, tuple[str, ...]]] = {}
     name: str
     options: dict[str, object]

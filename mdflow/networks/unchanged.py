@@ -16,7 +16,7 @@ from mdflow.networks.last_step import LastStep
 from mdflow.networks.modes import MEANT
 
 # Attributes that no layer computes with.
-NOTES = {"_refiners", "_trained_on", "_fine_tuned", "_trained_for", "knows_roads", "stride", MEANT}
+NOTES = {"_refiners", "_trained_on", "_fine_tuned", "_trained_for", "stride", MEANT}
 CLASSES: dict[type, dict[str, Any]] = {}  # as they were defined
 
 

@@ -17,7 +17,7 @@ def test_the_stages_use_nothing_that_has_learned_from_ground_truth():
     config, turns = planned(Request({"teacher__init": "untrained"}, file=three_stages.CONFIGS / "stages2_3.yaml"))
     assert [(turn.network, turn.labels) for turn in turns] == [("raft_small", "teacher"), ("fastflownet", "student")]
     assert turns[0].start == "untrained" and not config.teacher.options["head"]
-    assert not any((config.refiner, config.reference_flow, config.road_weights, config.complete_labels))
+    assert not any((config.refiner, config.reference_flow, config.complete_labels))
 
 
 @pytest.mark.parametrize(("of_seeds", "of_pairs"), [(0.1, 0.001), (0.001, 0.3)])

@@ -244,7 +244,7 @@ def test_an_onnx_file_is_asked_for_nothing_that_it_cannot_do(flags):
     parser = argparse.ArgumentParser()
     add_predictor_arguments(parser)
     exported = OnnxPredictor.__new__(OnnxPredictor)
-    assert setup_of(parser.parse_args(["--fit", "pad"]), None, "own", "a.onnx").weights == "a.onnx"
+    assert setup_of(parser.parse_args(["--fit", "pad"]), None, "own", "a.onnx").weights.file == "a.onnx"
     assert shown_fit(exported, "pad-bottom", None) == "pad (in the file)"
     with pytest.raises(InputError, match=rf"leave out {flags[0]}"):
         setup_of(parser.parse_args(flags), None, "own", "a.onnx")

@@ -171,13 +171,12 @@ def starts_of(plan):
 @pytest.mark.parametrize(
     ("flags", "teacher", "student"),
     [
-        ("", "default", "roads"),
-        ("--init shipped", "shipped", "roads"),
-        ("--set road_weights=false", "default", "shipped"),
-        ("--set teacher_turn.camera=turns", "default", "roads"),
+        ("", "default", "shipped"),
+        ("--init shipped", "shipped", "shipped"),
+        ("--student-init roads", "default", "roads"),
     ],
 )
-def test_a_drive_starts_from_the_default_and_from_raft_for_roads(flags, teacher, student, monkeypatch):
+def test_a_drive_starts_as_any_video_does(flags, teacher, student, monkeypatch):
     clip(count=5)
     taken = []
     monkeypatch.setattr(method, "take", lambda run, _: taken.append(run) or False)
@@ -187,7 +186,6 @@ def test_a_drive_starts_from_the_default_and_from_raft_for_roads(flags, teacher,
     assert torch.equal(
         taken[0].networks["teacher"].decoder4.conv7.bias, load("fastflownet", teacher).decoder4.conv7.bias
     )
-    assert (taken[0].road_student is not None) == (student == "roads")
     assert all(turn["held_still"] == 1 for turn in plan["turns"])
 
 
@@ -199,16 +197,20 @@ def test_a_stored_plan_keeps_its_start(monkeypatch):
     assert starts_of(yaml.safe_load(Path("again/plan.yaml").read_text())) == {"teacher": "roads"}
 
 
-def test_a_config_from_before_the_choice_of_a_start_keeps_the_shipped_weights(monkeypatch):
+@pytest.mark.parametrize(
+    ("stored", "start"), [({}, "shipped"), ({"road_weights": False}, "shipped"), ({"road_weights": True}, "default")]
+)
+def test_a_config_of_an_earlier_release_has_the_default_for_the_weights_for_roads(stored, start, monkeypatch):
     clip(count=5)
     monkeypatch.setattr(method, "take", lambda *_: False)
     run("--steps 1 --set reference_flow=false")
     config = yaml.safe_load(Path("run/config.yaml").read_text())
-    for key in ("road_weights", "from_default"):
-        del config[key], config["recipe_values"][0][key]
+    for part in config, config["recipe_values"][0]:
+        del part["from_default"]
+        part.update(stored)
     Path("old.yaml").write_text(yaml.safe_dump(config))
     assert main(["distill", "--config", "old.yaml", "-o", "again"]) == 0
-    assert starts_of(yaml.safe_load(Path("again/plan.yaml").read_text())) == {"teacher": "shipped"}
+    assert starts_of(yaml.safe_load(Path("again/plan.yaml").read_text())) == {"teacher": start}
 
 
 def test_a_run_without_shipped_weights_opens_none_on_a_drive_and_says_why_it_labels_no_ground(monkeypatch, capsys):

@@ -4,7 +4,6 @@ never_worse: true
 refiner: true
 complete_labels: true
 from_default: true
-road_weights: true
 renew: true
 pairs: 128
 score_every: 1000

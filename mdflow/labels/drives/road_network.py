@@ -1,6 +1,5 @@
 """What RAFT's weights for roads see in a drive: the flow of small frames, and which part each pixel shows."""
 
-import copy
 from functools import cached_property
 from typing import NamedTuple
 
@@ -48,16 +47,16 @@ def gray_cells(image: np.ndarray) -> np.ndarray:
 
 
 class RoadNetwork:
-    """A copy of a `student` that has started from the weights for roads, or else those weights themselves."""
+    """RAFT with its weights for roads, and the output that tells the parts of a drive apart."""
 
-    def __init__(self, student: RAFT | None = None, device: torch.device | str = "cpu") -> None:
-        self.student, self.device = copy.deepcopy(student), device
+    def __init__(self, device: torch.device | str = "cpu") -> None:
+        self.device = device
 
     @cached_property
     def modules(self) -> tuple[RAFT, PartsHead]:
         """Opened when the first pair comes, without drawing a random number."""
         with torch.random.fork_rng(devices=[]):
-            raft, parts = self.student or load("raft", ROADS), PartsHead()
+            raft, parts = load("raft", ROADS), PartsHead()
         assert isinstance(raft, RAFT)
         parts.load_state_dict(load_file(WEIGHTS / "raft_roads_parts.safetensors"))
         raft.seen_side = 0
