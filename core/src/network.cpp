@@ -18,8 +18,8 @@ struct Shape {
     int length() const { return side * padded(inputs, 2); }  // of a line
     int units() const { return padded(outputs, PANEL) * lines(); }
     int weights() const { return outputs * inputs * side * side; }
-    int terms() const { return filtered() ? inputs : 9 * padded(inputs, 4); }  // of a FloatLayer
-    int floats() const { return padded(outputs, PANEL) * (filtered() ? 36 : 1) * terms(); }
+    int floats() const { return padded(outputs, PANEL) * 9 * padded(inputs, 4); }  // of FloatLayer::weights
+    int transformed() const { return padded(outputs, PANEL) * 36 * inputs * filtered(); }
 };
 
 constexpr Shape SHAPES[] = {{16, 3, 3, 2, 1},  {16, 16, 3, 1, 1},     {32, 16, 3, 2, 1},          {32, 32, 3, 1, 1},
@@ -89,18 +89,17 @@ void transform_kernel(const float *kernel, float *to, int apart)
     }
 }
 
-// As FloatLayer::weights.
-void arrange_layer(const Shape &shape, const float *weights, float *arranged)
+// As FloatLayer has them.
+void arrange_layer(const Shape &shape, const float *weights, float *arranged, float *transformed)
 {
-    const int of_panel = shape.floats() / padded(shape.outputs, PANEL) * PANEL;
+    const int place = padded(shape.inputs, 4) * PANEL;
     for (int input = 0; input < shape.inputs; input++)
         for (int output = 0; output < shape.outputs; output++) {
             const float *kernel = weights + 9 * (output * shape.inputs + input);
-            float *to = arranged + output / PANEL * of_panel + input * PANEL + output % PANEL;
+            const int panel = output / PANEL, own = input * PANEL + output % PANEL;
+            for (int i = 0; i < 9; i++) arranged[(9 * panel + i) * place + own] = kernel[i];
             if (shape.filtered())
-                transform_kernel(kernel, to, shape.terms() * PANEL);
-            else
-                for (int i = 0; i < 9; i++) to[i * shape.terms() / 9 * PANEL] = kernel[i];
+                transform_kernel(kernel, transformed + 36 * panel * shape.inputs * PANEL + own, shape.inputs * PANEL);
         }
 }
 
@@ -115,16 +114,17 @@ size_t parameters_of(const std::vector<Shape> &shapes)
 std::vector<FloatLayer> float_layers(const std::vector<Shape> &shapes, const float *from, std::vector<float> &numbers)
 {
     size_t count = LINE;
-    for (const Shape &shape : shapes) count += shape.floats() + padded(shape.outputs, PANEL);
+    for (const Shape &shape : shapes) count += shape.floats() + padded(shape.outputs, PANEL) + shape.transformed();
     numbers.resize(count);
     float *to = numbers.data() + -reinterpret_cast<uintptr_t>(numbers.data()) % LINE / sizeof(float);
     std::vector<FloatLayer> table;
     for (const Shape &shape : shapes) {
         const int outputs = padded(shape.outputs, PANEL);
-        arrange_layer(shape, from, to);
-        std::copy_n(from + shape.weights(), shape.outputs, to + shape.floats());
-        table.push_back({to, to + shape.floats(), shape.terms(), outputs / PANEL, shape.groups, shape.stride});
-        from += shape.weights() + shape.outputs, to += shape.floats() + outputs;
+        float *biases = to + shape.floats(), *transformed = biases + outputs;
+        arrange_layer(shape, from, to, transformed);
+        std::copy_n(from + shape.weights(), shape.outputs, biases);
+        table.push_back({to, biases, transformed, shape.inputs, outputs / PANEL, shape.groups, shape.stride});
+        from += shape.weights() + shape.outputs, to = transformed + shape.transformed();
     }
     return table;
 }

@@ -20,11 +20,11 @@ struct Layer {
     int64_t inputs, outputs, groups, side, stride;  // inputs: of a group
 };
 
-// A kernel of 3x3. With stride 1 it has the 6x6 places of Winograd's F(4x4, 3x3), each of which sums over a group's inputs.
-// With stride 2 it has one place, which sums over rows, columns and inputs, these padded to a multiple of 4.
+// A kernel of 3x3. Each of its places sums over a group's inputs, which are padded to a multiple of 4 in `weights`.
 struct FloatLayer {
-    const float *weights, *biases;  // (panels, places, terms, PANEL), (panels, PANEL)
-    int terms, panels, groups, stride;
+    const float *weights, *biases;  // (panels, 9, padded inputs, PANEL), (panels, PANEL)
+    const float *transformed;       // with stride 1 the 6x6 places of Winograd's F(4x4, 3x3): (panels, 36, inputs, PANEL)
+    int inputs, panels, groups, stride;
 };
 
 template <class AnyLayer> struct Encoder {

@@ -39,7 +39,7 @@ template <int channels, int used = channels> class StridedConvolution {
     {
         Map result(parts_of(map.height, 2), parts_of(map.width, 2), layer.panels * PANEL);
         const Index line = Index(2 * TILES * parts_of(result.width, TILES) + 1) * channels;
-        in_bands(result.height, Index(result.width) * layer.terms * layer.panels, [&](int first, int last) {
+        in_bands(result.height, Index(result.width) * 9 * channels * layer.panels, [&](int first, int last) {
             const Buffer<float> lines = Buffer<float>::zeros(4 * line);  // the last three rows with zeros around, and zeros
             const auto kept = [&](int y) { return &lines[(y >= 0 && y < map.height ? y % 3 : 3) * line]; };
             for (int y = first, next = std::max(2 * y - 1, 0); y < last; y++) {
@@ -48,7 +48,7 @@ template <int channels, int used = channels> class StridedConvolution {
                 const float *rows[] = {kept(2 * y - 1), kept(2 * y), kept(2 * y + 1)};
                 for (int output = 0; output < result.channels; output += PANEL)
                     for (int x = 0; x < result.width; x += TILES)
-                        cells(rows, Index(2) * x * channels, layer.weights + output * layer.terms, layer.biases + output,
+                        cells(rows, Index(2) * x * channels, layer.weights + output * 9 * channels, layer.biases + output,
                               slope, result.at(y, x) + output, result.width - x, result.channels);
             }
         });
@@ -63,8 +63,8 @@ class WinogradConvolution {
     const FloatLayer &layer;
     const Map &map, &result;
     const float slope;
-    const int columns = parts_of(result.width, SIDE), slabs = parts_of(layer.terms, PANEL);  // slabs: of a group
-    const Buffer<float> inputs = Buffer<float>(layer.groups * slabs * PLACES * SLAB);        // (slabs, places, tiles, PANEL)
+    const int columns = parts_of(result.width, SIDE), slabs = parts_of(layer.inputs, PANEL);  // slabs: of a group
+    const Buffer<float> inputs = Buffer<float>(layer.groups * slabs * PLACES * SLAB);  // (slabs, places, tiles, PANEL)
     const Buffer<float> sums = Buffer<float>(PLACES * SLAB), zeros = Buffer<float>::zeros(map.channels);
 
     const float *cell(int y, int x) const
@@ -154,7 +154,8 @@ class WinogradConvolution {
                                      : count - i > TILES / 3   ? multiply<2 * TILES / 3>
                                                                : multiply<TILES / 3>;
                     const int at = place * SLAB + i * PANEL;
-                    sum(group + at, layer.weights + (panel * PLACES + place) * layer.terms * PANEL, layer.terms, &sums[at]);
+                    sum(group + at, layer.transformed + (panel * PLACES + place) * layer.inputs * PANEL, layer.inputs,
+                        &sums[at]);
                 }
             for (int i = 0; i < count * PARTS; i++)
                 give(ys[i / PARTS], xs[i / PARTS], panel * PANEL + i % PARTS * LANES, &sums[i * LANES]);
@@ -171,10 +172,60 @@ class WinogradConvolution {
     {
         Map result(map.height, map.width, layer.panels * PANEL);
         const int tiles = parts_of(result.height, SIDE) * parts_of(result.width, SIDE);
-        in_bands(parts_of(tiles, BLOCK), BLOCK * PLACES * layer.terms * layer.panels, [&](int first, int last) {
+        in_bands(parts_of(tiles, BLOCK), BLOCK * PLACES * layer.inputs * layer.panels, [&](int first, int last) {
             const WinogradConvolution own(layer, map, result, slope);
             for (int i = first; i < last; i++) own.block(i * BLOCK, std::min(BLOCK, tiles - i * BLOCK));
         });
+        return result;
+    }
+};
+
+// A layer of stride 1 on a map of a few cells. There the time goes into reading the weights, of which Winograd's transform
+// has four times as many.
+class SmallConvolution {
+    // Of so many cells in a row. `from` has a line of cells for each input, whose rows are `down` apart.
+    template <int cells> __attribute__((noinline)) static void multiply(const float *from, int down, int line,
+                                                                        const float *weights, int inputs, float *to)
+    {
+        Lanes found[cells * PARTS] = {};
+        for (int tap = 0; tap < 9; tap++, weights += (-inputs & 3) * PANEL) {
+            const float *own = from + tap / 3 * down + tap % 3;
+            for (int i = 0; i < inputs; i++, own += line, weights += PANEL)
+#pragma GCC unroll 12
+                for (int j = 0; j < cells * PARTS; j++) found[j] += own[j / PARTS] * load(weights + j % PARTS * LANES);
+        }
+#pragma GCC unroll 12
+        for (int j = 0; j < cells * PARTS; j++) store(to + j * LANES, found[j]);
+    }
+
+  public:
+    static constexpr int MOST_CELLS = 24;
+
+    static Map of(const FloatLayer &layer, const Map &map, float slope)
+    {
+        // One column of zeros serves the ends of two rows.
+        const int down = map.width + 1, count = map.height * down - 1, line = count + 2 * (down + 1) + TILES;
+        const Buffer<float> lines = Buffer<float>::zeros(map.channels * line), sums((count + TILES) * PANEL);
+        for (int y = 0; y < map.height; y++)
+            for (int x = 0; x < map.width; x++)
+                for (int c = 0; c < map.channels; c++) lines[c * line + (y + 1) * down + x + 1] = map.at(y, x)[c];
+        Map result(map.height, map.width, layer.panels * PANEL);
+        for (int panel = 0; panel < layer.panels; panel++) {
+            const float *group = &lines[panel * layer.groups / layer.panels * layer.inputs * line];
+            const float *weights = layer.weights + panel * 9 * 4 * parts_of(layer.inputs, 4) * PANEL;
+            for (int i = 0; i < count; i += TILES) {
+                const auto sum = count - i > 2 * TILES / 3 ? multiply<TILES>
+                                 : count - i > TILES / 3   ? multiply<2 * TILES / 3>
+                                                           : multiply<TILES / 3>;
+                sum(group + i, down, line, weights, layer.inputs, &sums[i * PANEL]);
+            }
+            for (int y = 0; y < map.height; y++)
+                for (int x = 0; x < map.width; x++)
+                    for (int c = 0; c < PANEL; c += LANES) {
+                        const Lanes sum = load(&sums[(y * down + x) * PANEL + c]) + load(layer.biases + panel * PANEL + c);
+                        store(result.at(y, x) + panel * PANEL + c, activated(sum, Lanes{} + slope));
+                    }
+        }
         return result;
     }
 };
@@ -183,6 +234,7 @@ class WinogradConvolution {
 // is an image.
 inline Map convolved(const FloatLayer &layer, const Map &map, float slope = 0.1f)
 {
+    if (layer.stride == 1 && map.cells() <= SmallConvolution::MOST_CELLS) return SmallConvolution::of(layer, map, slope);
     return (layer.stride == 1    ? WinogradConvolution::of
             : map.channels == 4  ? StridedConvolution<4, 3>::of
             : map.channels == 16 ? StridedConvolution<16>::of

@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 6c8b9f3629ca9b819c2cca07536b2e2e6a1f177740a422a6eceffce311366cd6
+// Sources: 6cbf2e056ef450de524bf4e1e2254e6112bd293b65e9385abf766f688245cea6
