@@ -1,6 +1,6 @@
 """Whether the confidence of a flow can be believed: of the pixels with 0.9, nine in ten should be right within 1 px.
 
-python -m benchmarks.reliability [--network NAME[=FILE]] [--middlebury ROOT ...] [--kitti2015 ROOT ...] ... [--fit]
+python -m benchmarks.reliability [--network NAME[=FILE]] [--data SET ...] [--fit]
 
 A row a set: the share of pixels that are right, by their confidence. A preset has learned its own. For a network alone,
 `--fit` prints the coefficients of mdflow.ops.confidence anew, from the exact flow of synthetic scenes not used for
@@ -10,17 +10,17 @@ training; no labelled set takes part in them.
 import argparse
 from collections.abc import Iterable, Iterator
 from itertools import pairwise
+from pathlib import Path
 
 import numpy as np
 import torch
 from torch import Tensor
 
-from benchmarks.frontier import open_sets
+from benchmarks.errors import pairs_at
 from mdflow import Predictor
-from mdflow.commands.evaluate import ROOTS
 from mdflow.commands.predictor import name_and_checkpoint
 from mdflow.data.datasets.synthetic import Synthetic
-from mdflow.data.sample import Dataset, Sample
+from mdflow.data.sample import Sample
 from mdflow.inference.predictor import image_tensor
 from mdflow.inference.presets import DEFAULT
 from mdflow.ops.confidence import RIGHT_WITHIN, evidence
@@ -40,8 +40,6 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--network", metavar="NAME[=FILE]", help="a network alone, in place of the default speed")
     parser.add_argument("--fit", action="store_true", help="print the coefficients that these scenes give")
-    for name in ROOTS:
-        parser.add_argument(f"--{name}", nargs="+", default=[], metavar="ROOT")
     parser.add_argument("--data", nargs="+", default=[], metavar="PATH", help="labelled sets of any layout")
     arguments = parser.parse_args()
     network = load(*name_and_checkpoint(arguments.network, None)) if arguments.network else None
@@ -49,16 +47,14 @@ def main() -> None:
     if arguments.fit:
         fit(predictor)
         return
-    sets: dict[str, list[Dataset]] = {"synthetic": [SCENES]}
-    if arguments.data or any(getattr(arguments, name) for name in ROOTS):
-        sets |= open_sets(arguments)
+    sets = {"synthetic": SCENES} | {Path(root).name: pairs_at(root) for root in arguments.data}
     heads = ["set", *(f"{low:g} to {high:g}" for low, high in pairwise(BINS)), "all"]
-    print(text_table(heads, [[name, *row(predictor, datasets)] for name, datasets in sets.items()]))
+    print(text_table(heads, [[name, *row(predictor, samples)] for name, samples in sets.items()]))
 
 
-def row(predictor: Predictor, datasets: Iterable[Dataset]) -> Iterator[str]:
+def row(predictor: Predictor, samples: Iterable[Sample]) -> Iterator[str]:
     """The share of right pixels in each bin, and of all."""
-    pairs = [judged(predictor, sample) for dataset in datasets for sample in dataset]
+    pairs = [judged(predictor, sample) for sample in samples]
     said, right = (torch.cat(values) for values in zip(*pairs, strict=True))
     for low, high in pairwise(BINS):
         chosen = right[(said >= low) & (said < high + (high == 1))]

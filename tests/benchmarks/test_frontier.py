@@ -3,12 +3,10 @@
 import sys
 
 import numpy as np
-import pytest
 
 from benchmarks import frontier
 from benchmarks.frontier import Way
 from benchmarks.timing import Turn
-from mdflow.errors import InputError
 
 
 def measured(name, *milliseconds, **errors):
@@ -43,11 +41,15 @@ def test_opencv_finds_a_shift():
     rng = np.random.default_rng(0)
     scene = np.kron(rng.integers(0, 256, (20, 24, 3)), np.ones((8, 8, 1))).astype(np.uint8)
     for way in frontier.opencv_ways():
-        flow = way.predict("pad")(scene[:, 2:], scene[:, :-2])
+        flow = way.predict(scene[:, 2:], scene[:, :-2])
         assert abs(np.median(flow[..., 0]) - 2) < 0.5, way.name
 
 
-def test_errors_need_a_set(monkeypatch):
-    monkeypatch.setattr(sys, "argv", ["frontier.py"])
-    with pytest.raises(InputError, match="--middlebury"):
-        frontier.main()
+def test_the_manuals_command_measures_a_set_and_a_size(monkeypatch, capsys):
+    words = "frontier --data synthetic?length=1&texture_count=2 --only fastest --size 96x128 --runs 1"
+    monkeypatch.setattr(sys, "argv", words.split())
+    monkeypatch.setattr(frontier, "prepare", lambda _: None)
+    monkeypatch.setattr(frontier.cv2, "setNumThreads", lambda _: None)
+    frontier.main()
+    rows = [line.split() for line in capsys.readouterr().out.splitlines() if line.startswith("--speed")]
+    assert [row[1] for row in rows] == ["fastest"] * 2 and 0 < float(rows[0][5]) < 2

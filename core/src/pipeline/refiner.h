@@ -71,7 +71,7 @@ class Refiner {
         return std::max(cell_for(step.cell, 8), first_step.kind == FASTFLOWNET ? 8 : 8 * shrink_below_1080p(one));
     }
 
-    Grid searched(const Step &step, const Grid &start) const
+    Grid search(const Step &step, const Grid &start) const
     {
         const Grid guesses = matches.planes ? on(start.cell, matches, true) : start.alike(2), result = start.alike(2);
         for (Index i = 0; !matches.planes && i < 2 * start.cells(); i++)
@@ -103,7 +103,7 @@ class Refiner {
         use(Pair{one.looks(start.cell), two.looks(start.cell)}, election);
     }
 
-    Grid voted(const Step &step, const Grid &start)
+    Grid fuse_candidates(const Step &step, const Grid &start)
     {
         const Grid result = start.alike();
         with_election(step, start, [&](const Pair &pair, const Election &election) {
@@ -114,7 +114,7 @@ class Refiner {
         return unless_worse(one.gray(1), two.gray(1), start, result);
     }
 
-    Grid settled(const Step &step, const Grid &start)
+    Grid run_learned_step(const Step &step, const Grid &start)
     {
         if (std::min(start.rows, start.columns) < 2) return start;
         if (step.trend) return variational_step(step, one, two, start, nullptr, trend = on(start.cell, trend));
@@ -132,7 +132,7 @@ class Refiner {
                     by_pixel);
     }
 
-    Grid solved(const Step &step, const Grid &start) const
+    Grid run_plain_step(const Step &step, const Grid &start) const
     {
         if (!solvable(start)) return start;
         const Grid result = start.alike();
@@ -191,13 +191,13 @@ class Refiner {
         if (step.trend && cell > flow.cell) return;  // a head never makes the flow coarser
         const Grid start = on(cell, flow);
         if (step.kind == SEARCH) {
-            matches = searched(step, start);
+            matches = search(step, start);
             return;
         }
-        const Grid found = step.kind == VOTE     ? voted(step, start)
-                           : step.kind == SETTLE ? settled(step, start)
+        const Grid found = step.kind == VOTE     ? fuse_candidates(step, start)
+                           : step.kind == SETTLE ? run_learned_step(step, start)
                            : step.kind == STILL  ? held_still(start, one, two, step.weights.data())
-                                                 : solved(step, start);
+                                                 : run_plain_step(step, start);
         earlier = flow, flow = found;
     }
 
@@ -212,7 +212,7 @@ class Refiner {
 };
 
 // A refiner that starts from sketch(one, two), which with a PYRAMID is of smaller frames and is refined there.
-template <class Sketch> Refiner begun(const std::vector<Step> &plan, Frame &one, Frame &two, Sketch sketch)
+template <class Sketch> Refiner start_refiner(const std::vector<Step> &plan, Frame &one, Frame &two, Sketch sketch)
 {
     const auto pyramid = std::find_if(plan.begin(), plan.end(), [](const Step &step) { return step.kind == PYRAMID; });
     const int times = pyramid == plan.end() ? 1 : shrink_below_1080p(one);
@@ -248,7 +248,7 @@ Refiner follow(const std::vector<Step> &plan, Frame &one, Frame &two, Network ne
     constexpr int MOST_VOTERS = 9000000;  // in larger frames than 4K single pixels have no vote: it would take gigabytes
     const bool keeps_scale = plan[0].kind == GIVEN && !plan[0].takes_pyramid;
     const auto start = [&](Frame &from, Frame &to) {
-        return keeps_scale ? Refiner(plan[0], from, to, network(from, to)) : begun(plan, from, to, network);
+        return keeps_scale ? Refiner(plan[0], from, to, network(from, to)) : start_refiner(plan, from, to, network);
     };
     Refiner forth = start(one, two);
     std::optional<Refiner> back;
@@ -263,7 +263,7 @@ Refiner follow(const std::vector<Step> &plan, Frame &one, Frame &two, Network ne
             const auto backward = [&](Frame &from, Frame &to) {
                 return backward_flow(step, to.pixels(step.cell), from.pixels(step.cell));
             };
-            back.emplace(begun(plan, two, one, backward));
+            back.emplace(start_refiner(plan, two, one, backward));
         } else if (step.kind == MEET) {
             forth.meet(*back, step.cell);
             step.last ? back.reset() : back->meet(forth, step.cell);

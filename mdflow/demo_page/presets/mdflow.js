@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 6cbf2e056ef450de524bf4e1e2254e6112bd293b65e9385abf766f688245cea6
+// Sources: c63d40c159214c7b69d1b4b5a7da3524bb41471e25eb7d63a6b454151c8fbd49

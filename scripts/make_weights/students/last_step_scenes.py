@@ -1,6 +1,6 @@
 """The pairs that the stages behind the network learn from. For each guess, some of them prove it wrong."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from functools import cached_property
 from pathlib import Path
 
@@ -34,11 +34,13 @@ from scripts.make_weights.students.drives import Drives, Pair
 KINDS = {"general": 24, "layers": 56, "blank": 14, "drive": 22, "waiting": 5, "clouds": 7, "speaker": 5, "birds": 4}
 KINDS |= {"fast": 6, "convoy": 4, "swaying": 8, "upright": 7, "sprites": 9, "flat": 4, "flying": 1, "swing": 5}
 KINDS |= {"noisy": 6, "dots": 7, "rain": 5, "flight": 9, "faint": 34}
+DRAWN = {"clouds": far_clouds, "birds": birds, "fast": fast_things, "swing": fast_camera, "convoy": convoy}
+DRAWN |= {"swaying": swaying, "speaker": speaker, "sprites": sprites, "faint": faint_scene, "noisy": noisy_motion}
 LARGE = 0.2  # share of the drives that are enlarged, to 720p at most
 
 
 class Makers:
-    """A method for each of the KINDS."""
+    """A method for each of the KINDS that is not among the DRAWN."""
 
     def __init__(self, stage: Stage) -> None:
         self.stage, self.drives = stage, Drives(stage, reuse=100)
@@ -67,38 +69,6 @@ class Makers:
         pair = blank_scene(self.chance)
         return pair.transposed() if self.chance.odds(0.1) else pair
 
-    def clouds(self) -> Pair:
-        """Clouds that do not move as the land does."""
-        return far_clouds(self.chance)
-
-    def birds(self) -> Pair:
-        """Small things that do not move as the camera does."""
-        return birds(self.chance)
-
-    def fast(self) -> Pair:
-        """Things that the network misses."""
-        return fast_things(self.chance)
-
-    def swing(self) -> Pair:
-        """A camera that the network may lose."""
-        return fast_camera(self.chance)
-
-    def convoy(self) -> Pair:
-        """Many things that move alike, and are no pan."""
-        return convoy(self.chance)
-
-    def swaying(self) -> Pair:
-        """Real motion of a part of a pixel."""
-        return swaying(self.chance)
-
-    def speaker(self) -> Pair:
-        """A webcam's picture."""
-        return speaker(self.chance)
-
-    def sprites(self) -> Pair:
-        """A game."""
-        return sprites(self.chance)
-
     def flat(self) -> Pair:
         """Things on one colour."""
         return cutouts.on_flat_ground(self.drives.rng)
@@ -119,14 +89,6 @@ class Makers:
         for _ in range(rng.integers(1, 4) if rng.random() < INTRUDED else 0):
             pair = with_intruder(pair, self.chance.photo(pair[3].shape).astype(np.uint8), rng)
         return Pair.of(head.as_sample(pair))
-
-    def faint(self) -> Pair:
-        """Real motion of clouds, of a weave or of colour alone."""
-        return faint_scene(self.chance)
-
-    def noisy(self) -> Pair:
-        """A scene that moves under strong noise."""
-        return noisy_motion(self.chance)
 
     def dots(self) -> Pair:
         """Particles in eddies."""
@@ -156,9 +118,9 @@ def scenes(stage: Stage, folder: Path, count: int) -> Iterator[Pair]:
         turns, (kind, place) = number // len(turn), turn[number % len(turn)]
         if not (file := folder / f"{kind}_{turns * KINDS[kind] + place:04d}.npz").exists():
             makers = makers or Makers(stage.model_copy(update={"seed": stage.seed * 10**5 + number}))
-            make: Callable[[], Pair] = getattr(makers, kind)
+            pair = DRAWN[kind](makers.chance) if kind in DRAWN else getattr(makers, kind)()
             with (unfinished := file.with_suffix(".part")).open("wb") as out:
-                np.savez(out, *map(np.ascontiguousarray, vars(make()).values()))
+                np.savez(out, *map(np.ascontiguousarray, vars(pair).values()))
             unfinished.replace(file)
         with np.load(file) as stored:
             yield Pair(*stored.values())
