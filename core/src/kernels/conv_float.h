@@ -139,14 +139,15 @@ class WinogradConvolution {
             join_line([&](int j) { return half[i][j]; }, [&](int j, Lanes value) { put(i, j, value); });
     }
 
-    void block(int first, int count) const
+    // Of `count` tiles from the `first` on, the outputs in the panels from `low` to below `high`.
+    void block(int first, int count, int low, int high) const
     {
         int ys[BLOCK], xs[BLOCK];
         for (int i = 0; i < TILES / 3 * parts_of(count, TILES / 3); i++) {  // the last tile again, to fill the registers
             const int tile = first + std::min(i, count - 1);
             gather(ys[i] = tile / columns * SIDE, xs[i] = tile % columns * SIDE, &inputs[i * PANEL]);
         }
-        for (int panel = 0; panel < layer.panels; panel++) {
+        for (int panel = low; panel < high; panel++) {
             const float *group = &inputs[panel * layer.groups / layer.panels * slabs * PLACES * SLAB];
             for (int place = 0; place < PLACES; place++)
                 for (int i = 0; i < count; i += TILES) {
@@ -172,10 +173,15 @@ class WinogradConvolution {
     {
         Map result(map.height, map.width, layer.panels * PANEL);
         const int tiles = parts_of(result.height, SIDE) * parts_of(result.width, SIDE);
-        in_bands(parts_of(tiles, BLOCK), BLOCK * PLACES * layer.inputs * layer.panels, [&](int first, int last) {
+        const auto compute = [&](int first, int last, int low, int high) {
             const WinogradConvolution own(layer, map, result, slope);
-            for (int i = first; i < last; i++) own.block(i * BLOCK, std::min(BLOCK, tiles - i * BLOCK));
-        });
+            for (int i = first; i < last; i++) own.block(i * BLOCK, std::min(BLOCK, tiles - i * BLOCK), low, high);
+        };
+        const int blocks = parts_of(tiles, BLOCK), work = BLOCK * PLACES * layer.inputs;
+        if (blocks < std::min(threads(), layer.panels))
+            in_bands(layer.panels, work, [&](int low, int high) { compute(0, blocks, low, high); });
+        else
+            in_bands(blocks, work * layer.panels, [&](int first, int last) { compute(first, last, 0, layer.panels); });
         return result;
     }
 };
@@ -205,12 +211,13 @@ class SmallConvolution {
     {
         // One column of zeros serves the ends of two rows.
         const int down = map.width + 1, count = map.height * down - 1, line = count + 2 * (down + 1) + TILES;
-        const Buffer<float> lines = Buffer<float>::zeros(map.channels * line), sums((count + TILES) * PANEL);
+        const Buffer<float> lines = Buffer<float>::zeros(map.channels * line);
         for (int y = 0; y < map.height; y++)
             for (int x = 0; x < map.width; x++)
                 for (int c = 0; c < map.channels; c++) lines[c * line + (y + 1) * down + x + 1] = map.at(y, x)[c];
         Map result(map.height, map.width, layer.panels * PANEL);
-        for (int panel = 0; panel < layer.panels; panel++) {
+        parallel(layer.panels, [&](int panel) {
+            const Buffer<float> sums((count + TILES) * PANEL);
             const float *group = &lines[panel * layer.groups / layer.panels * layer.inputs * line];
             const float *weights = layer.weights + panel * 9 * 4 * parts_of(layer.inputs, 4) * PANEL;
             for (int i = 0; i < count; i += TILES) {
@@ -225,7 +232,7 @@ class SmallConvolution {
                         const Lanes sum = load(&sums[(y * down + x) * PANEL + c]) + load(layer.biases + panel * PANEL + c);
                         store(result.at(y, x) + panel * PANEL + c, activated(sum, Lanes{} + slope));
                     }
-        }
+        });
         return result;
     }
 };

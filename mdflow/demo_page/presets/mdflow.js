@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: c63d40c159214c7b69d1b4b5a7da3524bb41471e25eb7d63a6b454151c8fbd49
+// Sources: 9b727f3c61d97a25cdc5819200335258e010e4ce330dac7246e1567b4c7bcc65
