@@ -1,30 +1,30 @@
 # The manual's results. After a change, run: python -m benchmarks.results
 headline:
-  commit: 73666d90
+  commit: 6deea00f
   machine: AMD EPYC, 2 cores; torch 2.16.0+cu132, 1 threads
   figures:
     room:
       speed: fast
       test: room_test
       frame: [384, 512]
-      epe: {DIS: 0.7719, balanced: 0.3744, fast: 0.4008, trained: 0.3922}
+      epe: {DIS: 0.7719, balanced: 0.3744, fast: 0.4008, trained: 0.3952}
       time:
         DIS: [1.0, 1.0, 1.0]
-        balanced: [1.506, 0.716, 1.873]
-        fast: [0.683, 0.324, 1.04]
-        trained: [0.692, 0.32, 0.895]
-      dis_ms: 33.0
+        balanced: [1.263, 0.728, 1.645]
+        fast: [0.582, 0.39, 0.835]
+        trained: [0.58, 0.372, 1.267]
+      dis_ms: 23.5
     drive:
       speed: fast
       test: drive_test
       frame: [360, 640]
-      epe: {DIS: 6.5767, balanced: 2.4138, fast: 3.7185, trained: 3.1001}
+      epe: {DIS: 6.5767, balanced: 2.4139, fast: 3.7185, trained: 2.8657}
       time:
         DIS: [1.0, 1.0, 1.0]
-        balanced: [1.442, 0.904, 2.299]
-        fast: [0.678, 0.395, 0.906]
-        trained: [0.674, 0.378, 1.179]
-      dis_ms: 31.9
+        balanced: [1.174, 0.751, 1.577]
+        fast: [0.532, 0.407, 0.625]
+        trained: [0.537, 0.439, 0.624]
+      dis_ms: 26.6
 cameras:
   commit: 73666d90
   machine: AMD EPYC, 2 cores; torch 2.16.0+cu132, 1 threads
@@ -250,9 +250,9 @@ cameras:
         trained: [1.467, 1.186, 1.813]
       dis_ms: 48.6
 demo:
-  commit: ce8e5eed
+  commit: 6deea00f
   machine: AMD EPYC, 2 cores; torch 2.16.0+cu132, 2 threads
-  figures: {zero flow: 7.923, after pretrain: 0.8, after distill: 0.418, DIS: 0.772}
+  figures: {zero flow: 7.923, after pretrain: 0.804, after distill: 0.384, DIS: 0.772}
 stages:
   commit: bc1c70c5
   machine: AMD EPYC, 2 cores; torch 2.13.0+cpu, 2 threads

@@ -66,7 +66,7 @@ def find_drive(config: DistillConfig, turns: Sequence[Turn], video: Dataset, sto
             if survey
             else f"{NO_GROUND} that takes the shipped weights for roads, and this run opens none."
         )
-    return travel and Drive(travel, survey)
+    return Drive(travel, survey) if travel else None
 
 
 def can_label_ground(video: Dataset, binning: int, role: str | None) -> bool:
