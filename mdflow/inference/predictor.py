@@ -88,7 +88,7 @@ class Predictor(Streaming):
             raise InputError(
                 f"A network has its weights already; give a preset in its place, or leave out '{checkpoint}'."
             )
-        own = _device_of(network)
+        own, device = _device_of(network), f"cuda:{device}" if isinstance(device, int) else device  # as in PyTorch
         name = str(device) if device else own if Device(own).is_gpu else None
         setup = resolve(
             speed,

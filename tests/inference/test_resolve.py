@@ -165,3 +165,11 @@ def test_a_preset_with_ladderflow_has_the_one_that_its_refiner_was_trained_behin
     own = shipped_network(speed, "ladderflow").update.weight
     assert torch.equal(own, load("ladderflow", PRESET_LADDERFLOW).update.weight)
     assert not torch.equal(own, load("ladderflow").update.weight)
+
+
+@pytest.mark.parametrize(("device", "name"), [(0, "cuda:0"), (torch.device("cuda", 1), "cuda:1"), (None, None)])
+def test_a_device_is_named_as_in_pytorch(device, name, monkeypatch):
+    setups = []
+    monkeypatch.setattr("mdflow.inference.predictor._engine_of", lambda setup, _: setups.append(setup))
+    Predictor(speed="fast", device=device)
+    assert (setups[0].device.name, setups[0].device.is_gpu) == (name, name is not None)

@@ -3,7 +3,7 @@
 The refiner follows LadderFlow and other networks; ../stages.py has what a preset runs behind FastFlowNet.
 
 Stored plans name the steps by their classes: a `Vote` is a candidate fusion, and a `Settle` a learned variational step.
-Weights belong to their plan: after a change, `make refiner` makes new ones.
+The plans are frozen, as their weights are (../weights/README.md).
 """
 
 import struct
