@@ -96,7 +96,7 @@ class Tracker:
         now.positions[begun] = (weights * positions).sum(0) / weights.sum(0)
         now.visible[begun], now.cost[begun] = visible[best], cost[best]
         self.lucas_kanade.correct(now.positions[: self.count], now.visible[: self.count])
-        self._move_hidden(now, chains[0][0])
+        self._move_hidden(now, by_flow=chains[0][0])  # the first source is the frame before
         self.lucas_kanade.refuse_twins(now.positions[: self.count], now.visible[: self.count])
         return now
 

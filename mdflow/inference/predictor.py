@@ -27,7 +27,6 @@ if TYPE_CHECKING:
 
     from mdflow.inference.images import Image, image_tensor, rgb_batch, shrunk_to
     from mdflow.inference.in_pytorch import NetworkPredictor
-    from mdflow.inference.refiner.cells import Grid
     from mdflow.networks.network import FlowNetwork
 
 __all__ = ["Predictor", "image_tensor", "rgb_batch", "shrunk_to"]
@@ -133,10 +132,6 @@ class Predictor(Streaming):
         """Flows in both directions, the visibility by their forward-backward check, and how likely they are right."""
         found: JudgedDirections = self._engine_for(image1, image2).both(image1, image2)
         return found
-
-    def first_flow(self, image1: np.ndarray, image2: np.ndarray) -> Grid:
-        """The network's flow of two arrays (H,W,3), on the cells from which the refiner starts."""
-        return self._in_pytorch().first_flow(image1, image2)
 
     @property
     def network(self) -> FlowNetwork:

@@ -23,16 +23,7 @@ EVIDENCE = CLUES, 20, 2, 2  # channels: the network's inputs, four terms of five
 LARGEST = 2**28  # pixels: the kernels count them in 32 bits
 
 
-def refine_flow(
-    gray1: np.ndarray,
-    gray2: np.ndarray,
-    flow: np.ndarray,
-    points: int,
-    sweeps: int,
-    softness: float = SOFTNESS,
-    flat: float = FLAT,
-    beyond: float = BEYOND,
-) -> np.ndarray:
+def refine_flow(gray1: np.ndarray, gray2: np.ndarray, flow: np.ndarray, points: int, sweeps: int) -> np.ndarray:
     """The flow (2,H,W) in pixels after the plain step, on gray images (H,W) of 0 to 255.
 
     `points`: how often the equations are made anew from the flow so far; `sweeps` over the image solve them each time.
@@ -45,7 +36,7 @@ def refine_flow(
         raise InputError(f"Expected two images (H,W) of 2x2 pixels or more and a flow (2,H,W), got {shapes}.")
     maps = [np.ascontiguousarray(one, np.float32) for one in (gray1, gray2, flow)]
     result = np.empty_like(maps[-1])
-    call("solve", [*maps, result], [height, width, points, sweeps], SMOOTHNESS, softness, EDGE, flat, beyond)
+    call("solve", [*maps, result], [height, width, points, sweeps], SMOOTHNESS, SOFTNESS, EDGE, FLAT, BEYOND)
     return result
 
 

@@ -34,7 +34,7 @@ def stages_of(config: DistillConfig, camera: str, survey: Survey | None, device:
     completes = config.complete_labels and not config.label_folder
     if completes and camera == "travels":
         if survey:
-            stages += [partial(with_ego_motion, survey, survey.network)]
+            stages += [partial(with_ego_motion, survey)]
         stages += [from_frame_before, from_ground, with_still_bonnet]
     if completes and config.refiner and config.reference_flow is True and has_core():
         stages += [WithDefault()]

@@ -31,11 +31,8 @@ class CoreFile(ExportedNetwork):
         if setup.is_core_file:  # which may be replaced while it is in use
             self.pool.weights = content = Path(str(setup.weights.file)).read_bytes()
             setup = setup.with_binning(binning_in(content))
-        self._setup, self.refine, self._binning = (
-            setup,
-            setup.preset.refine,
-            1 if setup.preset.sets_scale else setup.weights.binning,
-        )
+        self._setup, self.refine = setup, setup.preset.refine
+        self._binning = 1 if setup.preset.sets_scale else setup.weights.binning
         self._watch = Watch(BY_EXPORT) if setup.is_core_file else Watch(unused=setup.unused_binning())
 
     def describe(self) -> str:

@@ -1,7 +1,7 @@
 """Whether a video's camera travels as on a vehicle, and how it is mounted in each clip."""
 
 import threading
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -189,13 +189,11 @@ class Survey:
             return self.mountings[pair.clip]
 
 
-def with_ego_motion(
-    mounting_in: Callable[[LabelledPair], Mounting | None], network: RoadNetwork, pair: LabelledPair
-) -> LabelledPair:
+def with_ego_motion(survey: Survey, pair: LabelledPair) -> LabelledPair:
     """The stage that finds a pair's views, and the camera's motion if it is known."""
-    if not (mounting := mounting_in(pair)):
+    if not (mounting := survey(pair)):
         return pair
-    views = network(pair.images[1], pair.images[2], backward=BACKWARD in pair.labels)
+    views = survey.network(pair.images[1], pair.images[2], backward=BACKWARD in pair.labels)
     if stands(views[0]) or views[0].gray.shape != mounting.fixed.shape:  # the second is a crop of the clip's frames
         return pair
     guess = fitted_motion(views[0], mounting.focus) or Motion(mounting.focus)
