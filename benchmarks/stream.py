@@ -44,7 +44,7 @@ def ways_for(frames: Sequence[np.ndarray], speed: str) -> dict[str, Iterator[obj
     new = partial(Predictor, speed=speed)
     return {
         "DIS (medium)": (dis.calc(*two, None) for two in pairwise(grays)),
-        "C": (context.compute(two, False, before=flow, flow=flow) for two in pairwise(frames)),
+        "C": (context.compute(two, False, flow=flow) for two in pairwise(frames)),
         "Predictor, unrelated pairs": map(new(), frames[1:], frames[:-1], strict=True),
         "Predictor.video": new().video(frames),
         "with confidence and is_cut": ((pair.confidence, pair.is_cut) for pair in new().video(frames)),

@@ -67,7 +67,7 @@ QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, exc
     "evaluation": "examine label_quality metrics quality submission validation",
     "inference": "*",
     "inference/outputs": "*",
-    "inference/refiner": "backward carrying hard_scenes local_planes pipeline special_cases stored_plans",
+    "inference/refiner": "backward hard_scenes local_planes pipeline special_cases stored_plans",
     "kernels": "activation census cosines gates half kept ladder listed_correlation mixing native normalization "
     "refine_flow second_derivatives settling shapes windows winograd",
     "networks": "checkpoint create one_decoder raft_update recorded sizes upsampling",

@@ -61,7 +61,7 @@ class Wheel(unittest.TestCase):
     def test_a_flow_that_is_given_takes_the_result(self):
         for given in (np.zeros((150, 203, 2), np.float32), np.zeros((150, 203, 2), np.float32, order="F")):
             assert self.dis.calc(*BGR, given) is given
-            assert np.abs(given - self.flow).mean() < 0.1
+            assert np.array_equal(given, self.flow)
         assert np.array_equal(self.dis.calc(*BGR, np.zeros(0)), self.flow)
 
     def test_what_is_wrong_is_said(self):
@@ -96,7 +96,7 @@ class Wheel(unittest.TestCase):
         assert np.array_equal(self.dis.calc(*images, None).get(), self.flow)
         assert np.array_equal(self.dis.calc(*images, cv2.UMat()).get(), self.flow)
         self.dis.calc(*images, given)
-        assert np.abs(given.get() - self.flow).mean() < 0.1
+        assert np.array_equal(given.get(), self.flow)
 
 
 if __name__ == "__main__":

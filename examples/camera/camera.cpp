@@ -57,8 +57,7 @@ void run(const std::string &source, const std::string &out)
     const mdflow_outputs outputs = {flow.ptr<float>()};
     for (int pair = 0; capture.read(frame); pair++, std::swap(before, frame)) {
         const mdflow_image one = image_of(before), two = image_of(frame);
-        const float *start = pair ? outputs.flow : nullptr;  // things tend to move on as they did
-        if (mdflow_compute(context, &one, &two, start, &outputs, &error)) throw std::runtime_error(error.text);
+        if (mdflow_compute(context, &one, &two, nullptr, &outputs, &error)) throw std::runtime_error(error.text);
         const cv::Scalar mean = cv::mean(flow);
         std::printf("pair %d: mean motion %.3f %.3f px\n", pair, mean[0], mean[1]);
         if (film.isOpened()) {

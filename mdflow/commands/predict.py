@@ -8,8 +8,7 @@ Other weights:
 Presets:
     A preset runs in the C library, whatever --device and --precision say. With --option, --fit, --size or --compile its
     network runs in PyTorch. So it does with --no-refine or --no-review, which leave out the refiner and the last step.
-    In a video each flow starts the next pair. The refiner sees frames in 8 bits and brightens dim ones, and it can make
-    the flow of a much stronger network worse.
+    The refiner sees frames in 8 bits and brightens dim ones, and it can make the flow of a much stronger network worse.
 
 Many clips:
     clips.jsonl records what is done. A clip whose content has changed, or of whose results one is missing, is done

@@ -47,7 +47,7 @@ class OnnxPredictor(ExportedNetwork):
         with suppress(KeyError, TypeError, ValueError):  # another network, or a file that was made by other means
             self._binning = int(json.loads(metadata["options"])["binning"])
 
-    def _flow(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None) -> np.ndarray:
+    def _flow(self, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
         height, width = image1.shape[:2]
         self._check_levels(height, width)
         margins = self._margins(height, width)

@@ -30,33 +30,28 @@ class ExportedNetwork(Streaming):
         return Watch(BY_EXPORT)
 
     @abstractmethod
-    def _flow(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None) -> np.ndarray:
+    def _flow(self, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
         """The file's own flow of two RGB arrays of one size."""
 
-    def __call__(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None = None) -> np.ndarray:
+    def __call__(self, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
         """Flow (H,W,2) float32 in pixels from image1 to image2, (H,W,3) uint8 RGB.
 
         Pictures of other kinds are taken as mdflow.data.decoding.arrays has it; InputError for anything else.
-        `before`: as for mdflow.Predictor.
         """
-        image1, image2 = self._checked((image1, image2), before)
-        flow = self._flow(image1, image2, before)
-        return refine(image1, image2, flow, self.refine, before) if self.refine else flow
+        image1, image2 = self._checked((image1, image2))
+        flow = self._flow(image1, image2)
+        return refine(image1, image2, flow, self.refine) if self.refine else flow
 
-    def _checked(self, frames: Sequence[np.ndarray], before: np.ndarray | None) -> list[np.ndarray]:
+    def _checked(self, frames: Sequence[np.ndarray]) -> list[np.ndarray]:
         """Both frames as (H,W,3) uint8 RGB."""
         image1, image2 = pair = rgb_arrays(*frames)
         require_one_size(image1.shape, image2.shape)
-        if before is not None and np.shape(before) != (*image1.shape[:2], 2):
-            raise InputError(f"The flow before must have the images' size, got {np.shape(before)}.")
         self._watch(self._binning, image1.shape[:2])
         return pair
 
-    def _outputs(
-        self, frames: Sequence[np.ndarray], wanted: Sequence[str], before: np.ndarray | None = None
-    ) -> list[np.ndarray]:
+    def _outputs(self, frames: Sequence[np.ndarray], wanted: Sequence[str]) -> list[np.ndarray]:
         image1, image2 = rgb_arrays(*frames)
-        flow = self(image1, image2, before)
+        flow = self(image1, image2)
         if list(wanted) == ["flow"]:
             return [flow]
         return JudgedDirections.of(checked(flow, self(image2, image1)), image1, image2).as_core(wanted)

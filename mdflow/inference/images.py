@@ -88,21 +88,6 @@ def size_of(image: Image) -> Size:
     return height, width
 
 
-def flow_planes(flow: Image) -> np.ndarray:
-    """A flow (H,W,2) or a tensor of such (B,2,H,W) as an array (B,2,H,W)."""
-    return flow.detach().float().cpu().numpy() if isinstance(flow, Tensor) else flow.transpose(2, 0, 1)[None]
-
-
-def flows_before(before: Image | None, shape: tuple[int, ...]) -> list[np.ndarray | None]:
-    """For each flow of a batch (B,2,H,W) the one before it, if any; InputError for another shape."""
-    if before is None:
-        return [None] * shape[0]
-    planes = flow_planes(before)
-    if planes.shape != shape:
-        raise InputError(f"The flow before must have the images' size, got {tuple(before.shape)}.")
-    return list(planes)
-
-
 def rgb_batch(image: Image) -> list[np.ndarray]:
     """An array, or each image of a tensor, as (H,W,3) uint8."""
     if isinstance(image, Tensor):

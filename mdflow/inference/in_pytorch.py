@@ -23,7 +23,6 @@ from mdflow.inference.host import float32_by_default, in_float32, processor_by_d
 from mdflow.inference.images import (
     Image,
     as_array,
-    flows_before,
     gray_batch,
     image_tensor,
     rgb_batch,
@@ -132,59 +131,56 @@ class NetworkPredictor:
             with evaluating(self._running) if _is_training(self._running) else nullcontext():
                 yield
 
-    def __call__(self, image1: Image, image2: Image, before: Image | None = None) -> Image:
+    def __call__(self, image1: Image, image2: Image) -> Image:
         """As `Predictor.__call__`."""
         if not isinstance(image1, Tensor) and not isinstance(image2, Tensor):  # the core needs none of PyTorch's modes
             self._follow_network()
             (image1, image2), fit = self._prepare(image1, image2)
-            if found := self._by_core([image1, image2], fit, ["flow"], before):
+            if found := self._by_core([image1, image2], fit, ["flow"]):
                 return found[0]
         with self._predicting(image1, image2):
-            (flow,) = self._as_tensors(*self._prepare(image1, image2), ["flow"], before)
+            (flow,) = self._as_tensors(*self._prepare(image1, image2), ["flow"])
             return flow.contiguous() if isinstance(image1, Tensor) else as_array(flow)
 
-    def both(self, image1: Image, image2: Image, before: Image | None = None) -> JudgedDirections:
-        """As `Predictor.both`. The forward flow starts from the one `before`."""
+    def both(self, image1: Image, image2: Image) -> JudgedDirections:
+        """As `Predictor.both`."""
         with self._predicting(image1, image2):
             pair, fit = self._prepare(image1, image2)
             learned = CONFIDENCES if self._has_stages() else []
-            if not isinstance(pair[0], Tensor) and (found := self._by_core(pair, fit, BOTH_WAYS + learned, before)):
+            if not isinstance(pair[0], Tensor) and (found := self._by_core(pair, fit, BOTH_WAYS + learned)):
                 return JudgedDirections.of_core(found, *pair)
-            flow12, flow21, *sure = self._as_tensors(pair, fit, BOTH_WAYS[:2] + learned, before)
+            flow12, flow21, *sure = self._as_tensors(pair, fit, BOTH_WAYS[:2] + learned)
             both = flow12, flow21, forward_backward(flow12, flow21), forward_backward(flow21, flow12)
             if isinstance(image1, Tensor):
                 return JudgedDirections.of(BothDirections(*(tensor.contiguous() for tensor in both)), *pair, *sure)
             arrays = [as_array(tensor) for tensor in both]
             return JudgedDirections.of(BothDirections(*arrays[:2], *(one[..., 0] > 0.5 for one in arrays[2:])), *pair)
 
-    def _outputs(
-        self, frames: Sequence[np.ndarray], wanted: Sequence[str], before: np.ndarray | None = None
-    ) -> list[np.ndarray]:
+    def _outputs(self, frames: Sequence[np.ndarray], wanted: Sequence[str]) -> list[np.ndarray]:
         """As `Streaming._outputs`. A preset's stages need no backward flow for the confidence."""
         image1, image2 = frames
         if list(wanted) == ["flow"]:
-            return [np.asarray(self(image1, image2, before))]
+            return [np.asarray(self(image1, image2))]
         if not self._has_stages():
-            return self.both(image1, image2, before).as_core(wanted)
+            return self.both(image1, image2).as_core(wanted)
         with self._predicting():
-            return self._by_core(*self._prepare(image1, image2), list(wanted), before)
+            return self._by_core(*self._prepare(image1, image2), list(wanted))
 
     def _has_stages(self) -> bool:
         return bool(self._setup.stages and self._setup.preset.refiner and has_core())
 
-    def _as_tensors(self, pair: list[Image], fit: Fit, wanted: list[str], before: Image | None = None) -> list[Tensor]:
+    def _as_tensors(self, pair: list[Image], fit: Fit, wanted: list[str]) -> list[Tensor]:
         """The `wanted` outputs (B,C,H,W) of two prepared images or batches: the forward flow, or both, or more."""
         if self._setup.preset.refiner and has_core():
             frames = [rgb_batch(image) for image in pair]
-            earlier = flows_before(before, (len(frames[0]), 2, *fit.original))
-            found = [self._by_refiner(two, fit, wanted, one) for *two, one in zip(*frames, earlier, strict=True)]
+            found = [self._by_refiner(two, fit, wanted) for two in zip(*frames, strict=True)]
             batches = (np.stack([np.atleast_3d(one) for one in maps]) for maps in zip(*found, strict=True))
             return [torch.from_numpy(batch).permute(0, 3, 1, 2).to(self._device()) for batch in batches]
         with self._mixed(self._device().type):
             run = self._both_directions if len(wanted) > 1 else self._forward
             levels = run(*(self._fitted(image, fit) for image in pair), last_only=True)
-        ways = zip((pair, pair[::-1]), levels if len(wanted) > 1 else [levels], (before, None), strict=False)
-        return [self._refined(one, two, fit.undo(flows[-1].float()), start) for (one, two), flows, start in ways]
+        ways = zip((pair, pair[::-1]), levels if len(wanted) > 1 else [levels], strict=False)
+        return [self._refined(one, two, fit.undo(flows[-1].float())) for (one, two), flows in ways]
 
     def first_flow(self, image1: np.ndarray, image2: np.ndarray) -> Grid:
         """The network's flow of two arrays (H,W,3), on the cells from which the refiner starts."""
@@ -213,9 +209,7 @@ class NetworkPredictor:
 
         return first_flow
 
-    def _by_refiner(
-        self, images: Sequence[np.ndarray], fit: Fit, wanted: list[str], before: np.ndarray | None = None
-    ) -> list[np.ndarray]:
+    def _by_refiner(self, images: Sequence[np.ndarray], fit: Fit, wanted: list[str]) -> list[np.ndarray]:
         """The core's outputs for two arrays. A network that the core cannot compute runs in PyTorch."""
         if not binding.takes(*fit.original):
             raise InputError(
@@ -223,7 +217,7 @@ class NetworkPredictor:
                 f"{binding.MAX_SIDE} and at most {binding.MAX_PIXELS} pixels; shrink them, or cut them into tiles."
             )
         if isinstance(plan := self._plan(fit), Plan):
-            return self._core(plan, images, wanted, before)
+            return self._core(plan, images, wanted)
         # Another network, or one that sees whole frames, keeps the scale that was chosen for it.
         takes_pyramid = (self._setup.weights.is_default or name_of(self._running) == "ladderflow") and fit.by_area
         speed, camera_step = str(self._setup.preset.refiner), self._setup.preset.camera_step
@@ -232,12 +226,12 @@ class NetworkPredictor:
             plan = given_model_plan(self._running, takes_pyramid, stages)
         else:
             plan = given_plan(takes_pyramid, *plan_of(speed, self.network, camera_step))
-        return self._core(plan, images, wanted, before, self._first_flows() if len(wanted) > 1 else self.first_flow)
+        return self._core(plan, images, wanted, self._first_flows() if len(wanted) > 1 else self.first_flow)
 
-    def _by_core(self, pair: list[Any], fit: Fit, wanted: list[str], before: Image | None = None) -> list[np.ndarray]:
+    def _by_core(self, pair: list[Any], fit: Fit, wanted: list[str]) -> list[np.ndarray]:
         """The core's outputs for two arrays; none where PyTorch runs."""
         if self._setup.preset.refiner and has_core():
-            return self._by_refiner(pair, fit, wanted, *flows_before(before, (1, 2, *fit.original)))
+            return self._by_refiner(pair, fit, wanted)
         if isinstance(plan := self._plan(fit), Plan):
             with suppress(InputError):  # the core refuses weights that are no numbers, which PyTorch runs
                 return self._core(plan, pair, wanted)
@@ -270,16 +264,13 @@ class NetworkPredictor:
             return fit.pad(image_tensor(small).to(self._device()))
         return fit.apply(image_tensor(image).to(self._device()))
 
-    def _refined(self, image1: Image, image2: Image, flows: Tensor, before: Image | None = None) -> Tensor:
+    def _refined(self, image1: Image, image2: Image, flows: Tensor) -> Tensor:
         """The flows (B,2,H,W), refined on the processor if that is asked for."""
         if not self._setup.preset.refine:
             return flows
         grays, planes = [gray_batch(image) for image in (image1, image2)], flows.cpu().numpy()
-        earlier = flows_before(before, planes.shape)
-        each = zip(grays[0], grays[1], planes, earlier, strict=True)
-        found = [
-            refine_planes(gray1, gray2, flow, self._setup.preset.refine, guess) for gray1, gray2, flow, guess in each
-        ]
+        each = zip(grays[0], grays[1], planes, strict=True)
+        found = [refine_planes(gray1, gray2, flow, self._setup.preset.refine) for gray1, gray2, flow in each]
         return torch.from_numpy(np.stack(found)).to(flows.device)
 
     def _device(self) -> torch.device:

@@ -116,17 +116,16 @@ class Predictor(Streaming):
         """What computes the flow of two arrays, in a line: network, weights, binning, fit, refinement and back end."""
         return str(self._engine_for().describe())
 
-    def __call__(self, image1: Image, image2: Image, before: Image | None = None) -> Any:
+    def __call__(self, image1: Image, image2: Image, before: object = None) -> Any:
         """Flow from image1 to image2 in pixels, of the images' size.
 
         Two (H,W,3) uint8 RGB arrays, or pictures of another kind (mdflow.data.decoding.arrays), give an (H,W,2) float32
         array; two (B,3,H,W) tensors, uint8 or float in [0,1], give a (B,2,H,W) tensor on the network's device. Raises
         InputError for anything else, and for NaN.
 
-        `before`: in a video, the flow of the pair before, which `video` hands on by itself. A preset and the plain
-        refinement start from it where it fits (mdflow.inference.refiner.carrying).
+        The flow depends on the two images alone; `before` is not read.
         """
-        return self._engine_for(image1, image2, before)(image1, image2, before)
+        return self._engine_for(image1, image2)(image1, image2)
 
     def both(self, image1: Image, image2: Image) -> JudgedDirections:
         """Flows in both directions, the visibility by their forward-backward check, and how likely they are right."""
@@ -160,10 +159,8 @@ class Predictor(Streaming):
     def _binning(self) -> int:
         return self._engine._binning
 
-    def _outputs(
-        self, frames: Sequence[np.ndarray], wanted: Sequence[str], before: np.ndarray | None = None
-    ) -> list[np.ndarray]:
-        return list(self._engine_for(*frames)._outputs(frames, wanted, before))
+    def _outputs(self, frames: Sequence[np.ndarray], wanted: Sequence[str]) -> list[np.ndarray]:
+        return list(self._engine_for(*frames)._outputs(frames, wanted))
 
     def _engine_for(self, *given: object) -> Any:
         """The core alone, until it is switched off or meets what it does not take."""

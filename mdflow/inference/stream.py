@@ -18,9 +18,7 @@ class Streaming(ABC):
     """A predictor that takes a video."""
 
     @abstractmethod
-    def _outputs(
-        self, frames: Sequence[np.ndarray], wanted: Sequence[str], before: np.ndarray | None = None
-    ) -> list[np.ndarray]:
+    def _outputs(self, frames: Sequence[np.ndarray], wanted: Sequence[str]) -> list[np.ndarray]:
         """The `wanted` fields of mdflow_outputs (core/include/mdflow.h) for two arrays."""
 
     def video(self, frames: Iterable[np.ndarray]) -> Iterator[Any]:
@@ -29,7 +27,7 @@ class Streaming(ABC):
         `frames` are RGB or gray arrays of one size, read once and in order, so a camera's generator will do. `flow` is
         (H,W,2) float32 in pixels, and `confidence` (H,W) the chance that it is right within a pixel. `is_cut` says that
         the frames are of different shots. The last two are computed only if they are read. A preset keeps its work on
-        each frame, and starts from the last flow. Raises InputError for a path, a single image, and other frames.
+        each frame. Raises InputError for a path, a single image, and other frames.
         """
         try:
             pairs: Iterator[Any] = Stream(self._outputs).video(frames, _own_pixels)
@@ -41,7 +39,7 @@ class Streaming(ABC):
 def stream_of(predict: Any) -> Any:
     """A new `Stream` of a predictor, or of any function that gives the flow of two arrays."""
 
-    def by_calls(frames: Sequence[np.ndarray], wanted: Sequence[str], before: np.ndarray | None) -> list[np.ndarray]:
+    def by_calls(frames: Sequence[np.ndarray], wanted: Sequence[str]) -> list[np.ndarray]:
         return [predict(*{"flow": frames, "backward_flow": frames[::-1]}[name]) for name in wanted]
 
     return Stream(predict._outputs if isinstance(predict, Streaming) else by_calls)

@@ -12,7 +12,6 @@ import pytest
 from mdflow import InputError, Predictor, read_flow, read_image, write_image
 from mdflow.commands import main
 from mdflow.data.decoding.video import Video
-from mdflow.inference.stream import Stream
 from mdflow.kernels import building
 from mdflow.kernels.core_library import binding, has_core, library
 from teachers import load
@@ -40,9 +39,9 @@ def calls(monkeypatch):
     """What each call of the core was asked for."""
     compute, asked = binding.Context.compute, []
 
-    def noted(context, images, blue_first, wanted, before):
+    def noted(context, images, blue_first, wanted):
         asked.append(list(wanted))
-        return compute(context, images, blue_first, wanted, before)
+        return compute(context, images, blue_first, wanted)
 
     monkeypatch.setattr(binding.Context, "compute", noted)
     return asked
@@ -57,10 +56,10 @@ KINDS = {
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_a_video_has_the_flow_of_calls_that_hand_it_on_and_its_cuts(kind):
-    predict, frames, flow = KINDS[kind](), shot(ROOM, 3) + shot(ROAD, 2), None
+def test_a_video_has_the_flow_of_single_calls_and_its_cuts(kind):
+    predict, frames = KINDS[kind](), shot(ROOM, 3) + shot(ROAD, 2)
     for number, pair in enumerate(predict.video(frames)):
-        flow = predict(*frames[number : number + 2], before=flow)
+        flow = predict(*frames[number : number + 2])
         assert np.array_equal(pair.flow, flow)
         assert pair.is_cut is (number == 2) and pair.confidence.shape == (160, 256)
         assert pair.is_cut or np.median(flow, (0, 1)) == pytest.approx((-3, 0), abs=0.3)
@@ -84,14 +83,6 @@ def test_only_what_is_read_is_computed_and_the_confidence_comes_with_the_flow(ca
     for number, pair in enumerate(Predictor(speed="fast").video(shot(ROOM, 6))):
         assert not pair.is_cut and (number not in (1, 2) or pair.confidence.any())
     assert calls == [["flow"], ["flow"], ["confidence"], ["flow", "confidence"], ["flow", "confidence"], ["flow"]]
-
-
-def test_a_pair_starts_from_the_last_flow_only_if_it_follows():
-    seen, frames = [], [np.full((2, 2), number) for number in range(4)]
-    stream = Stream(lambda pair, wanted, before: seen.append(before) or [sum(pair)])
-    first = stream(*frames[:2])
-    stream(frames[1].copy(), frames[2]), stream(frames[3], frames[0])
-    assert seen[0] is seen[2] is None and seen[1] is first.flow
 
 
 def test_a_stream_keeps_nothing_of_earlier_pairs():
@@ -124,7 +115,7 @@ def test_the_core_package_and_the_command_give_the_same(core, tmp_path):
     for number, (pair, other) in enumerate(zip(Predictor().video(frames), in_core, strict=True)):
         assert np.array_equal(pair.flow, other.flow) and np.array_equal(pair.confidence, other.confidence)
         assert np.array_equal(read_flow(tmp_path / f"out/flow/{number}.flo")[0], pair.flow)
-    assert not np.array_equal(pair.flow, Predictor()(*frames[2:]))
+    assert np.array_equal(pair.flow, Predictor()(*frames[2:]))
 
 
 @pytest.mark.parametrize(

@@ -87,15 +87,14 @@ class DenseFlow:
     def calc(self, I0: Any, I1: Any, flow: Any = None) -> Any:
         """The flow (H,W,2) float32 in pixels from I0 to I1; cv2.UMat gives cv2.UMat.
 
-        `flow`: in a video that of the pair before, a start where it fits; as in OpenCV a float32 array takes the result
-        too, and one of another size is passed over.
+        `flow`: as in OpenCV a float32 array takes the result too, and one of another size is passed over. Its values
+        are not read.
         """
         images, given = [_array(I0), _array(I1)], _array(flow)
         fits = isinstance(given, np.ndarray) and given.shape == (*np.shape(images[0])[:2], 2)
         takes_result = fits and given is flow and given.dtype == np.float32 and given.flags.writeable
         place = given if takes_result and given.flags.carray else None
-        before = given if fits else None
-        (found,) = self._context.compute(images, self._blue_first, before=before, flow=place, levels=self._levels)
+        (found,) = self._context.compute(images, self._blue_first, flow=place, levels=self._levels)
         if takes_result and place is None:
             flow[:] = found
         if _is_umat(flow):
@@ -104,19 +103,17 @@ class DenseFlow:
 
     def both(self, I0: Any, I1: Any) -> BothWays:
         """The flow both ways with occlusion and confidence, as arrays."""
-        return BothWays(*self._outputs([_array(I0), _array(I1)], tuple(OUTPUTS), None))
+        return BothWays(*self._outputs([_array(I0), _array(I1)], tuple(OUTPUTS)))
 
     def video(self, frames: Iterable[Any]) -> Iterator[PairFlow]:
         """For each pair of consecutive frames its `flow`, `confidence` and `is_cut`, as soon as its second has come.
 
-        The frames are read once and in order, so a camera's generator will do. A preset starts from the last flow.
+        The frames are read once and in order, so a camera's generator will do.
         """
         return Stream(self._outputs).video(frames, lambda frame: np.array(_array(frame)))
 
-    def _outputs(
-        self, images: Sequence[np.ndarray], wanted: Sequence[str], before: np.ndarray | None
-    ) -> list[np.ndarray]:
-        return self._context.compute(images, self._blue_first, wanted, before, levels=self._levels)
+    def _outputs(self, images: Sequence[np.ndarray], wanted: Sequence[str]) -> list[np.ndarray]:
+        return self._context.compute(images, self._blue_first, wanted, levels=self._levels)
 
     def collectGarbage(self) -> None:
         """Free the working memory, which otherwise stays for the next frames."""

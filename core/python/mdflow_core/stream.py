@@ -7,8 +7,8 @@ from itertools import pairwise
 
 import numpy as np
 
-# Of two frames, the names of outputs in mdflow.h, and the flow of the pair before or None.
-Compute = Callable[[Sequence[np.ndarray], Sequence[str], np.ndarray | None], Sequence[np.ndarray]]
+# Of two frames, and the names of outputs in mdflow.h.
+Compute = Callable[[Sequence[np.ndarray], Sequence[str]], Sequence[np.ndarray]]
 
 CELL = 4  # pixels a side, on which cuts are looked for
 CHANGE = 4.0  # gray levels by which noise may change a blank wall, which matches nothing
@@ -25,18 +25,16 @@ class PairFlow:
     frames: both of them. flow: (H,W,2) float32, in pixels from the first to the second.
     """
 
-    def __init__(
-        self, compute: Compute, frames: Sequence[np.ndarray], before: np.ndarray | None, wanted: Sequence[str]
-    ) -> None:
-        self.frames, self._compute, self._before, self._read = frames, compute, before, set[str]()
-        self._found = dict(zip(wanted, compute(frames, wanted, before), strict=True))
+    def __init__(self, compute: Compute, frames: Sequence[np.ndarray], wanted: Sequence[str]) -> None:
+        self.frames, self._compute, self._read = frames, compute, set[str]()
+        self._found = dict(zip(wanted, compute(frames, wanted), strict=True))
         self.flow = self._found["flow"]
 
     def output(self, name: str) -> np.ndarray:
         """One of mdflow_outputs in mdflow.h."""
         self._read.add(name)
         if name not in self._found:
-            (self._found[name],) = self._compute(self.frames, [name], self._before)
+            (self._found[name],) = self._compute(self.frames, [name])
         return self._found[name]
 
     @property
@@ -59,7 +57,7 @@ class PairFlow:
 
 
 class Stream:
-    """Pairs of frames in their order. One that begins with the frame at which the last ended starts from its flow."""
+    """Pairs of frames in their order."""
 
     def __init__(self, compute: Compute) -> None:
         self._compute = compute
@@ -67,10 +65,7 @@ class Stream:
 
     def __call__(self, image1: np.ndarray, image2: np.ndarray, *more: str) -> PairFlow:
         """The next pair. The outputs with the names `more` are computed along with its flow."""
-        last = self._last
-        follows = last is not None and (image1 is last.frames[1] or np.array_equal(image1, last.frames[1]))
-        before = last.flow if last and follows else None
-        self._last = PairFlow(self._compute, (image1, image2), before, ["flow", *more])
+        self._last = PairFlow(self._compute, (image1, image2), ["flow", *more])
         return self._last
 
     def video(

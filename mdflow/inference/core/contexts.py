@@ -37,16 +37,14 @@ class Contexts:
         plan: Plan,
         images: Sequence[np.ndarray],
         wanted: Sequence[str],
-        before: np.ndarray | None = None,
         network: FirstFlow | None = None,
     ) -> list[np.ndarray]:
-        """The `wanted` fields of mdflow_outputs (core/include/mdflow.h) for two RGB images; `before` is (2,H,W).
+        """The `wanted` fields of mdflow_outputs (core/include/mdflow.h) for two RGB images.
 
         A plan that has no network of its own calls the given one.
         """
         with self._pool(plan).context() as context, nullcontext() if network is None else calling(context, network):
-            start = None if before is None else before.transpose(1, 2, 0)
-            return list(context.compute(images, False, wanted, start))
+            return list(context.compute(images, False, wanted))
 
     def _pool(self, plan: Plan) -> Pool:
         kept = self._kept

@@ -40,22 +40,18 @@ class CoreFile(ExportedNetwork):
         what = f"the exported {self.preset}" if self._setup.is_core_file else self._setup.describe()
         return f"{what}; in the C library"
 
-    def _flow(self, image1: np.ndarray, image2: np.ndarray, before: np.ndarray | None) -> np.ndarray:
-        return self._compute([image1, image2], ["flow"], before)[0]
+    def _flow(self, image1: np.ndarray, image2: np.ndarray) -> np.ndarray:
+        return self._compute([image1, image2], ["flow"])[0]
 
-    def _outputs(
-        self, frames: Sequence[np.ndarray], wanted: Sequence[str], before: np.ndarray | None = None
-    ) -> list[np.ndarray]:
+    def _outputs(self, frames: Sequence[np.ndarray], wanted: Sequence[str]) -> list[np.ndarray]:
         if self.refine:
-            return super()._outputs(frames, wanted, before)
-        return self._compute(self._checked(frames, before), wanted, before)
+            return super()._outputs(frames, wanted)
+        return self._compute(self._checked(frames), wanted)
 
-    def _compute(
-        self, frames: Sequence[np.ndarray], wanted: Sequence[str], before: np.ndarray | None
-    ) -> list[np.ndarray]:
+    def _compute(self, frames: Sequence[np.ndarray], wanted: Sequence[str]) -> list[np.ndarray]:
         try:
             with self.pool.context() as context:
-                return list(context.compute(frames, False, wanted, before))
+                return list(context.compute(frames, False, wanted))
         except ValueError as error:
             raise InputError(str(error)) from error
 

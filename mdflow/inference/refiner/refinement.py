@@ -8,7 +8,6 @@ and take away a tenth to a half of the error, most where motion is small.
 import cv2
 import numpy as np
 
-from mdflow.inference.refiner.carrying import better_of, carried
 from mdflow.kernels.core_library import has_core
 from mdflow.kernels.variational import refine_flow
 
@@ -17,16 +16,13 @@ SWEEPS = 10
 POINTS_AT_HALF = 2
 
 
-def refine(
-    image1: np.ndarray, image2: np.ndarray, flow: np.ndarray, points: int = 1, before: np.ndarray | None = None
-) -> np.ndarray:
+def refine(image1: np.ndarray, image2: np.ndarray, flow: np.ndarray, points: int = 1) -> np.ndarray:
     """The flow (H,W,2) of two images (H,W,3), RGB as uint8 or as float32 in [0,1], refined.
 
     `points`: how often the equations are made anew from the flow so far, at full size; 2 are a little better and take a
-    third longer. `before`: in a video, the flow to image 1 from the frame before; where it goes on so, it helps.
+    third longer.
     """
-    before = None if before is None else before.transpose(2, 0, 1)
-    planes = refine_planes(gray_levels(image1), gray_levels(image2), flow.transpose(2, 0, 1), points, before)
+    planes = refine_planes(gray_levels(image1), gray_levels(image2), flow.transpose(2, 0, 1), points)
     return np.ascontiguousarray(planes.transpose(1, 2, 0))
 
 
@@ -37,9 +33,7 @@ def gray_levels(image: np.ndarray) -> np.ndarray:
     return 255 * cv2.cvtColor(np.ascontiguousarray(image), cv2.COLOR_RGB2GRAY)
 
 
-def refine_planes(
-    gray1: np.ndarray, gray2: np.ndarray, flow: np.ndarray, points: int = 1, before: np.ndarray | None = None
-) -> np.ndarray:
+def refine_planes(gray1: np.ndarray, gray2: np.ndarray, flow: np.ndarray, points: int = 1) -> np.ndarray:
     """As `refine`, of gray images (H,W) float32 of 0 to 255 and a flow (2,H,W) in pixels."""
     for times, repeated in ((2, POINTS_AT_HALF), (1, points)):
         size = tuple(-(-side // times) for side in gray1.shape)
@@ -47,10 +41,7 @@ def refine_planes(
             continue
         start = resized(flow, size)
         images = resized(gray1, size), resized(gray2, size)
-        guess = start
-        if before is not None and times > 1:
-            guess = better_of(*images, start, carried(resized(before, size)))
-        found = solve(*images, guess, repeated)
+        found = solve(*images, start, repeated)
         # At half the size only the difference counts: what the flow has of finer detail stays.
         flow = found if times == 1 else flow + resized(found - start, gray1.shape)
     return flow
