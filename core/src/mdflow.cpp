@@ -184,7 +184,7 @@ void compute(mdflow_context &context, const mdflow_compute_args &args)
     Buffer<uint8_t> stretched;
     if (one.format == MDFLOW_GRAY16) stretched = to_8_bits<uint16_t>(images, {args.black, args.white});
     if (one.format == MDFLOW_GRAY_FLOAT) stretched = to_8_bits<float>(images, {args.black, args.white});
-    context.target.compute({context.model, one, two, args.before, outputs, context.still_background, context.team.kept()});
+    context.target.compute({context.model, one, two, outputs, context.still_background, context.team.kept()});
 }
 
 template <class Struct> Struct or_zeros(const Struct *given) { return given ? *given : Struct{}; }

@@ -19,7 +19,6 @@ namespace mdflow {
 struct Request {
     const Model &model;
     const mdflow_image &image1, &image2;
-    const float *before;
     const mdflow_outputs &outputs;
     bool still_background;
     std::shared_ptr<void> &kept;  // what the last call has left for this one

@@ -84,8 +84,7 @@ void quotas()
 
 void floating_point_modes()
 {
-    const std::vector<float> before(2 * 131 * 97, NAN);
-    const auto flow = [&] { return Context("fast", 2).flow(frames.one, frames.two, before.data()); };
+    const auto flow = [&] { return Context("fast", 2).flow(frames.one, frames.two); };
     const std::vector<float> expected = flow();
     std::fesetround(FE_UPWARD), std::feclearexcept(FE_ALL_EXCEPT);
 #ifdef __GLIBC__

@@ -143,9 +143,8 @@ void sizes_in_a_video()
         Context context(preset, 2);
         for (const auto &[width, height] : {std::pair{1, 1}, {2, 1}, {1, 37}, {90, 2}, {3, 3}, {17, 16}, {33, 35}}) {
             const Frames frames(width, height);
-            std::vector<float> before = context.flow(frames.one, frames.two);
-            before.front() = NAN, before.back() = 1e30f;
-            const std::vector<float> flow = context.flow(frames.one, frames.two, before.data());
+            context.flow(frames.two, frames.one);
+            const std::vector<float> flow = context.flow(frames.one, frames.two);
             CHECK(std::all_of(flow.begin(), flow.end(), [](float length) { return std::abs(length) < 200; }));
         }
     }

@@ -60,11 +60,11 @@ struct Context {
     }
     ~Context() { mdflow_destroy(context); }
 
-    std::vector<float> flow(const mdflow_image &one, const mdflow_image &two, const float *before = nullptr)
+    std::vector<float> flow(const mdflow_image &one, const mdflow_image &two)
     {
         std::vector<float> found(size_t(2) * one.width * one.height);
         const mdflow_outputs outputs = {found.data()};
-        CHECK(mdflow_compute(context, &one, &two, before, &outputs, &error) == MDFLOW_OK && !error.text[0]);
+        CHECK(mdflow_compute(context, &one, &two, nullptr, &outputs, &error) == MDFLOW_OK && !error.text[0]);
         return found;
     }
 };

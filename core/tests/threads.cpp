@@ -7,7 +7,7 @@
 
 using Results = std::vector<std::vector<float>>;
 
-// From creation to destruction: every output, a start from the pair before, a refusal, and another size.
+// From creation to destruction: every output, a second pair, a refusal, and another size.
 Results life(const char *preset, int threads)
 {
     const Frames frames(131, 97), smaller(40, 33);
@@ -21,7 +21,7 @@ Results life(const char *preset, int threads)
     return {flow,
             confidence,
             {occlusion.begin(), occlusion.end()},
-            made.flow(frames.one, frames.two, flow.data()),
+            made.flow(frames.one, frames.two),
             made.flow(smaller.one, smaller.two)};
 }
 

@@ -67,7 +67,7 @@ def is_recorded(flow, name):
     return apart(flow[::5, ::5], recorded(name)) < 0.01
 
 
-def with_plan(plan, fit="quarter", network=None):
+def with_plan(plan, fit="quarter"):
     """A context for a plan with weights by chance, and those."""
     chance, weights = np.random.default_rng(0), {}
     for place, step in enumerate(plan):
@@ -77,7 +77,7 @@ def with_plan(plan, fit="quarter", network=None):
         elif isinstance(step, Settle):
             count = (1 + CLUES) * step.hidden + (1 + 2 * step.hidden) * (step.depth * step.hidden + VERDICTS)
             weights[str(place)] = np.r_[np.ones(2 * step.sweeps), chance.normal(0, 0.05, count)].astype(np.float32)
-    whole = preset_plan(network or load("ladderflow"), SHRINK[fit], plan, weights)
+    whole = preset_plan(load("ladderflow"), SHRINK[fit], plan, weights)
     return open_context(packed({"own": whole})), weights
 
 
@@ -165,16 +165,6 @@ def test_other_plans_need_no_other_code(number, plan, fit):
 def test_plans_that_cannot_be_followed_are_refused(plan, said):
     with pytest.raises(InputError, match=said):
         with_plan(plan)
-
-
-def test_the_pair_before_is_a_start_as_in_the_reference():
-    one, two, blind = PAIR[0], np.roll(PAIR[0], 24, axis=1), load("ladderflow").requires_grad_(False)
-    blind.head2.weight.zero_()
-    before = np.float32([24, 0]) * np.ones((150, 1, 1), np.float32) * (np.arange(203) % 50 < 40)[:, None]
-    context, _ = with_plan((), network=blind)
-    (flow,) = context.compute((one, two), False, before=before)
-    assert is_recorded(flow, "before")
-    assert apart(flow, context.compute((one, two), False)[0]) > 5
 
 
 def test_occlusion_and_confidence_are_those_of_the_reference():

@@ -94,7 +94,6 @@ class Context:
         images: Sequence[np.ndarray],
         blue_first: bool,
         wanted: Sequence[str] = ("flow",),
-        before: np.ndarray | None = None,
         flow: np.ndarray | None = None,
         levels: tuple[float, float] | None = None,
     ) -> list[np.ndarray]:
@@ -103,17 +102,12 @@ class Context:
             self.lock, self.process = threading.Lock(), os.getpid()
         one, two = (rows_of(image) for image in images)
         size = one.shape[:2]
-        if before is not None:
-            before = np.require(before, np.float32, ("C", "A"))
-            if before.shape != (*size, 2):
-                raise ValueError(f"The flow before is {before.shape}, expected {(*size, 2)}.")
         found: dict[str, np.ndarray] = {name: np.empty(size + OUTPUTS[name][0], OUTPUTS[name][1]) for name in wanted}
         if flow is not None:
             found["flow"] = flow
         outputs = tuple(found[name].ctypes.data if name in found else None for name in OUTPUTS)
-        start = None if before is None else before.ctypes.data
         pair = described(one, blue_first), described(two, blue_first)
-        arguments = ComputeArgs(ctypes.sizeof(ComputeArgs), pair, start, outputs, levels or (0, 0))
+        arguments = ComputeArgs(ctypes.sizeof(ComputeArgs), pair, None, outputs, levels or (0, 0))
         self.call("mdflow_compute_ex", self.handle, byref(arguments))
         return [found[name] for name in wanted]
 

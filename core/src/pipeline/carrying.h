@@ -1,5 +1,4 @@
-// Flows carried to where they end: the pair before as a second guess in a video, and the inverse of the backward flow.
-// mdflow/inference/refiner/carrying.py has the first of these for the plain refinement, with the reasons for the numbers.
+// Flows carried to where they end, which inverts the backward flow, and how well a flow fits the frames.
 
 #pragma once
 
@@ -83,19 +82,6 @@ inline Grid gradient_misfit(const float *gray1, const float *gray2, const Grid &
         for (int x = 1; x < columns - 1; x++) to[x] = sobel(x - 1, x, x + 1);
         for (const int x : {0, columns - 1}) to[x] = sobel(mirrored(x - 1, columns), x, mirrored(x + 1, columns));
     }));
-}
-
-// The flow, replaced by the guess where the images fit that clearly better; NaN is no guess.
-inline Grid better_of(const float *gray1, const float *gray2, const Grid &flow, const Grid &guess)
-{
-    constexpr float BETTER = 0.8f, NOISE = 0.3f;
-    const Grid unfit = gradient_misfit(gray1, gray2, flow), other = gradient_misfit(gray1, gray2, guess);
-    return flow.alike().filled(8, [&](int part, int y, float *to) {
-        const float *known = guess.row(0, y), *old = unfit.row(0, y), *anew = other.row(0, y);
-        const float *kept = flow.row(part, y), *taken = guess.row(part, y);
-        for (int x = 0; x < flow.columns; x++)
-            to[x] = std::isfinite(known[x]) && anew[x] + NOISE < BETTER * old[x] ? taken[x] : kept[x];
-    });
 }
 
 // A vote's flow, but the one before it where that fits better all around: votes smooth eddies away.

@@ -15,17 +15,17 @@ inline void network_alone(const std::vector<Step> &plan, Frame &one, Frame &two,
 {
     const Padding padding(plan, one);
     const auto network = [&](Frame &from, Frame &to) { return padding.network_flow(from, to); };
-    padding.undo(follow(plan, padding.of(one), padding.of(two), network, nullptr, false).so_far(), result);
+    padding.undo(follow(plan, padding.of(one), padding.of(two), network, false).so_far(), result);
 }
 
 // A preset's flow, with the rules around its steps. Returns whether it has also written the `confidence`, which may be null.
-inline bool preset(const Request &request, Frame &one, Frame &two, const float *before, float *result, float *confidence)
+inline bool preset(const Request &request, Frame &one, Frame &two, float *result, float *confidence)
 {
     const Model &model = request.model;
     auto lit = evenly_lit(one, two);
     Frame &from = lit[0] ? *lit[0] : one, &to = lit[1] ? *lit[1] : two;
     const auto network = [&](Frame &first, Frame &second) { return initial_flow(model, first, second); };
-    const Refiner refiner = follow(model.steps, from, to, network, before, confidence);
+    const Refiner refiner = follow(model.steps, from, to, network, confidence);
     refiner.give(result, final_solve(model.steps));
     follow_outlines(from.whole(), to.whole(), from.pixels(8), result);
     hold_overlays(one.whole(), two.whole(), result);
@@ -38,7 +38,6 @@ inline bool preset(const Request &request, Frame &one, Frame &two, const float *
 struct Direction {
     const Request &request;
     Frame &one, &two;
-    const float *before;
     float *result;
     uint8_t *occlusion;
     float *confidence;  // null once it is written
@@ -51,7 +50,7 @@ struct Direction {
         if (!result) result = (own = Buffer<float>(Index(2) * one.height * one.width)).get();
         if (request.model.steps[0].kind == FASTFLOWNET)
             network_alone(request.model.steps, one, two, result);
-        else if (preset(request, one, two, before, result, confidence))
+        else if (preset(request, one, two, result, confidence))
             confidence = nullptr;
         return result;
     }
@@ -79,8 +78,8 @@ inline void compute(const Request &request)
 {
     const std::shared_ptr<Frame> one = first_frame(request), two = Frame::shared(picture_of(request.image2));
     const mdflow_outputs &to = request.outputs;
-    Direction forward{request, *one, *two, request.before, to.flow, to.occlusion, to.confidence};
-    Direction backward{request, *two, *one, nullptr, to.backward_flow, to.backward_occlusion, to.backward_confidence};
+    Direction forward{request, *one, *two, to.flow, to.occlusion, to.confidence};
+    Direction backward{request, *two, *one, to.backward_flow, to.backward_occlusion, to.backward_confidence};
     forward.give(backward), backward.give(forward);
     request.kept = two;
 }

@@ -52,26 +52,6 @@ inline Grid coarser(const Grid &grid)
     });
 }
 
-// A flow (height, width, 2) in pixels, on cells of 2 pixels or more, as `coarser` gives it.
-inline Grid on_cells(const float *pixels, int height, Index width, int cell)
-{
-    Grid grid(2, parts_of(height, 2), parts_of(width, 2), 2);
-    in_bands(grid.rows, 2 * width, [&, width](int first, int last) {
-        for (int y = first; y < last; y++) {
-            const float *above = pixels + 4 * y * width, *under = pixels + 2 * std::min(2 * y + 1, height - 1) * width;
-            float *__restrict u = grid.row(0, y), *__restrict v = grid.row(1, y);
-            const auto mean = [=](Index at, Index next) {
-                return 0.125f * ((above[at] + above[next]) + (under[at] + under[next]));
-            };
-            for (Index x = 0; x < width / 2; x++) u[x] = mean(4 * x, 4 * x + 2), v[x] = mean(4 * x + 1, 4 * x + 3);
-            if (const Index end = 2 * width - 2; width % 2)
-                u[width / 2] = mean(end, end), v[width / 2] = mean(end + 1, end + 1);
-        }
-    });
-    while (grid.cell < cell) grid = coarser(grid);
-    return grid;
-}
-
 // Finer cells repeat their cell's motion, so that none is made up.
 inline Grid repeated(const Grid &grid, int rows, int columns, int cell)
 {

@@ -164,14 +164,6 @@ class Refiner {
         last &&solvable(start) ? solve(*last, start, result, true) : give_pixels(start, one.height, one.width, result);
     }
 
-    // In a video, starts from the flow (height, width, 2) of the pair before where that goes on and fits better.
-    void recall(const float *before)
-    {
-        const int cell = std::min(flow.cell, std::max(flow.cell / 2, 4));
-        const Grid guess = carried(on_cells(before, one.height, one.width, cell));
-        flow = better_of(one.gray(cell), two.gray(cell), on(cell, flow), guess);
-    }
-
     void advance(const Step &step, bool wants_confidence = false)
     {
         if (step.kind == CAMERA_STEP) {
@@ -240,10 +232,10 @@ inline const Step *final_solve(const std::vector<Step> &plan)
 }
 
 // The refiner after all steps but a `final_solve`, or before the step `until`. network(one, two) is the flow of the plan's
-// first step. `before`: null, or the flow (height, width, 2) of the pair before.
+// first step.
 template <class Network>
-Refiner follow(const std::vector<Step> &plan, Frame &one, Frame &two, Network network, const float *before,
-               bool wants_confidence, const Step *until = nullptr)
+Refiner follow(const std::vector<Step> &plan, Frame &one, Frame &two, Network network, bool wants_confidence,
+               const Step *until = nullptr)
 {
     constexpr int MOST_VOTERS = 9000000;  // in larger frames than 4K single pixels have no vote: it would take gigabytes
     const bool keeps_scale = plan[0].kind == GIVEN && !plan[0].takes_pyramid;
@@ -252,7 +244,6 @@ Refiner follow(const std::vector<Step> &plan, Frame &one, Frame &two, Network ne
     };
     Refiner forth = start(one, two);
     std::optional<Refiner> back;
-    if (before) forth.recall(before);
     for (const Step &step : plan) {
         if (&step == until) break;
         if (&step == &plan[0] || &step == final_solve(plan) || step.kind == PYRAMID) continue;

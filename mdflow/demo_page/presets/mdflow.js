@@ -19,4 +19,4 @@ else if (typeof define === 'function' && define['amd'])
   define([], function() { return createMdflow; });
 else if (typeof exports === 'object')
   exports["createMdflow"] = createMdflow;
-// Sources: 9b727f3c61d97a25cdc5819200335258e010e4ce330dac7246e1567b4c7bcc65
+// Sources: 3c8e2f16fec17d9bf1cd924fc37d732d4a951ac6a735a4e145d59211df782e3b
