@@ -11,7 +11,7 @@ CPP = $(shell find mdflow/kernels scripts/make_weights core/include core/src cor
 RUN_TESTS = $(BIN)/python -m compileall -q mdflow teachers benchmarks && OMP_NUM_THREADS=1 GOMP_SPINCOUNT=1000 \
   $(BIN)/python -m pytest --dist worksteal $(TEST_FLAGS)
 
-.PHONY: help demo headline three-stages rain test test-all test-fast coverage lint types format settings sanitize package machines oldest browser hooks clean
+.PHONY: help demo headline three-stages rain test test-all test-fast other-blas coverage lint types format settings sanitize package machines oldest browser hooks clean
 
 help:  ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -51,6 +51,13 @@ test-all: $(READY)  ## Run all tests
 
 test-fast: $(READY)  ## Run the tests that are not marked as slow
 	$(RUN_TESTS) -n 2 -m "not slow"
+
+# Nehalem's kernels run on every x86-64, and round otherwise than those for AVX2 and AVX-512.
+other-blas: $(READY)  ## Test with another BLAS kernel, and without AVX, that weights pack to the same bytes
+	OPENBLAS_CORETYPE=Nehalem NPY_DISABLE_CPU_FEATURES="X86_V3 X86_V4 AVX512_ICL AVX512_SPR" OMP_NUM_THREADS=1 \
+	  $(BIN)/python -m pytest tests/inference/test_portable_packing.py \
+	  tests/inference/test_core.py::test_the_built_in_weights_are_those_of_the_plans \
+	  tests/inference/test_core_network.py::test_the_recorded_file_is_written_byte_for_byte
 
 coverage: $(READY)  ## Run all tests and print which lines they miss
 	$(RUN_TESTS) -n 2 --cov --cov-report=term-missing:skip-covered

@@ -56,14 +56,19 @@ def step_layers(state: Mapping[str, Any]) -> list[tuple[Any, Any]]:
     """Biases and weights of each layer of a variational step, for clues as they come; of arrays or of tensors."""
     first, depth = state["first.weight"] / state["deviation"], sum(key.startswith("between.") for key in state) // 2
     return [
-        (state["first.bias"] - first @ state["mean"], first),
+        # Not `@`: each BLAS kernel rounds in its own way, and the result is written to .mdflow and ONNX files.
+        (state["first.bias"] - (first * state["mean"]).sum(1), first),
         *((state[f"between.{number}.bias"], state[f"between.{number}.weight"]) for number in range(depth)),
         (LOUD * state["last.bias"], LOUD * state["last.weight"]),
     ]
 
 
 def step_weights(state: State) -> np.ndarray:
-    """The weights of a variational step in a row."""
+    """The float32 weights of a variational step in a row.
+
+    They are computed in float64 and rounded once, since the last bit of NumPy's `exp` depends on the processor.
+    """
+    state = {name: one.astype(np.float64) for name, one in state.items()}
     with np.errstate(all="ignore"):  # the core says so if they are no numbers
         layers = (one for bias, weight in step_layers(state) for one in (bias, weight.T))
-        return np.concatenate([2 / (1 + np.exp(-state["beyond"])), *layers], axis=None)
+        return np.concatenate([2 / (1 + np.exp(-state["beyond"])), *layers], axis=None, dtype=np.float32)
