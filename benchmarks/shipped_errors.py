@@ -20,7 +20,7 @@ from benchmarks.public_pairs import SETS, SPEEDS
 from mdflow import InputError, Predictor
 from mdflow.commands.evaluate import FITS_OF_SETS
 from mdflow.commands.predictor import name_and_checkpoint
-from teachers import KNOWN, load
+from teachers import KNOWN, has_own_file, load, shipped_file
 
 ROOT = Path(__file__).parents[1]
 RECORDS = Path(__file__).with_suffix(".yaml")
@@ -46,12 +46,12 @@ PEERS = {"zero": "zero flow", "dis": "DIS", "raft_small=raft-small.pth": "RAFT (
 
 def networks() -> list[str]:
     """Those with a whole file of shipped weights."""
-    return sorted(file.stem for file in (ROOT / "teachers" / "weights").glob("*.safetensors") if file.stem in KNOWN)
+    return sorted(filter(has_own_file, KNOWN))
 
 
 def hashes(name: str) -> dict[str, str]:
     """The SHA-256 of each shipped file that a preset or network reads."""
-    stems = [] if name in PEERS else [f"teachers/weights/{name}"]
+    stems = [] if name in PEERS else [f"teachers/weights/{shipped_file(name).stem}"]
     if name in (*SPEEDS, ALONE):
         stems = [f"mdflow/inference/weights/{one}" for one in ("stages", *["best"] * (name == "best"))]
         stems.append("teachers/weights/fastflownet_default")

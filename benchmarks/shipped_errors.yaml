@@ -102,20 +102,20 @@ fastest:
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 fastflownet:
   epe:
-    chairs: 2.0731
-    eth3d: 0.8563
-    kitti2015: 2.6441
-    kitti_stereo: 1.5298
-    middlebury: 0.2103
-    middlebury2014: 6.7127
-    oxford: 3.4677
-    piv: 0.305
-    room_test: 0.5318
-    sintel_alley_1: 0.1837
-    sintel_clean: 7.6408
-    sintel_final: 18.6804
+    chairs: 2.8557
+    eth3d: 0.7856
+    kitti2015: 3.045
+    kitti_stereo: 1.47
+    middlebury: 0.2083
+    middlebury2014: 9.1926
+    oxford: 3.7859
+    piv: 0.1713
+    room_test: 0.4222
+    sintel_alley_1: 0.177
+    sintel_clean: 4.5833
+    sintel_final: 20.676
   sha256:
-    teachers/weights/fastflownet.safetensors: 9b7a280000116141db8ee83b74f0969a8ceb106412554e63d0ba5550708ada05
+    teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 ladderflow:
   epe:
     chairs: 2.1185

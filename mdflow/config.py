@@ -63,7 +63,7 @@ def _whole_recipe(recipe: dict[str, Any]) -> dict[str, Any]:
     return recipe
 
 
-FORMAT = 1  # of config.yaml and plan.yaml; mdflow/migrations/configs.py reads the earlier ones
+FORMAT = 2  # of config.yaml and plan.yaml; mdflow/migrations/configs.py reads the earlier ones
 
 # Both recipes of `distill` read a setting, unless its type names one. Other commands read all that they have.
 _Type = TypeVar("_Type")
@@ -81,7 +81,8 @@ Seed = Annotated[int, Field(ge=0, lt=2**32)]
 # Words for weights to start from, where else a file is named.
 UNTRAINED, SHIPPED, AUTO = "untrained", "shipped", "auto"
 ROADS = "roads"  # the shipped weights for drives
-DEFAULT_MODEL = "default"  # the FastFlowNet and the head of the presets
+DEFAULT_MODEL = "default"  # the FastFlowNet and the head of the presets, which are also its shipped weights
+OLDER = "older"  # the FastFlowNet that files of format 1 and before mean by "shipped"
 FROM_TEACHER = "teacher"
 CLASSICAL = "classical"  # as `reference_flow`
 _Reference = Annotated[Literal["classical"] | bool, WrapValidator(_one_error)]
@@ -428,7 +429,7 @@ class DistillConfig(RunConfig):
     complete_labels: OnlyOffline[bool] = False
     """Whether pseudo-labels are corrected by the default preset, and a drive's completed by its ground plane."""
     from_default: OnlyOffline[bool] = False
-    """Whether FastFlowNet starts from the default's weights, unless `init` is given or it is to have no head."""
+    """Whether FastFlowNet starts from the default's weights unless `init` is given; false: from `older`."""
     label_folder: Path | None = None
     """Folder of flow files, named as the frames, that are the pseudo-labels in place of a network's flow."""
     check_labels: bool = True

@@ -1,10 +1,15 @@
 """Networks ready to teach: which release each comes from, and `load`."""
 
 import logging
+import math
+from operator import itemgetter
 from pathlib import Path
+from statistics import median_high
 from types import ModuleType
 
-from mdflow.config import DEFAULT_MODEL, ROADS, SHIPPED
+from torch import Tensor
+
+from mdflow.config import DEFAULT_MODEL, OLDER, ROADS, SHIPPED
 from mdflow.errors import InputError, hint
 from mdflow.migrations.weights import all_options
 from mdflow.networks import NETWORKS, create, options_of
@@ -30,9 +35,14 @@ from teachers.state_dicts import State, without_wrapper
 
 KNOWN = [*dict.fromkeys([*NETWORKS, *RELEASES])]
 WEIGHTS = Path(__file__).parent / "weights"
-_KNOW_ROADS = {"fastflownet": PRESET_NETWORK, "raft": WEIGHTS / "raft_roads.safetensors"}
+FURTHER_WEIGHTS = {  # the shipped files that a word names in place of a checkpoint, by word and network
+    ROADS: {"fastflownet": PRESET_NETWORK, "raft": WEIGHTS / "raft_roads.safetensors"},
+    DEFAULT_MODEL: {"fastflownet": PRESET_NETWORK},
+    OLDER: {"fastflownet": WEIGHTS / "fastflownet_older.safetensors"},
+}
 _HARMLESS = "iterations", "fine_training", "correlation", "uncertainty", "border", "head"  # how such options end
 _HARMLESS_SOLVING = "solver", "tolerance", "relative", "gradient", "gradient_steps", "damping", "corrections"
+_NEAR = 0.3  # of a layer's norm: fine-tuning moves most layers less
 _PUBLISHERS = {"torchvision": from_torchvision, "ptlflow": from_ptlflow}
 
 
@@ -40,8 +50,8 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     """The network `name` with weights, in evaluation mode.
 
     `checkpoint` is a released file as it was published (.pth, .pt) or one of mdflow's (.safetensors);
-    without it, or with "shipped", the weights that come with mdflow are taken, with "roads" those for drives, and with
-    "default" the presets' FastFlowNet.
+    without it, or with "shipped", the weights that come with mdflow are taken, which for FastFlowNet are the presets'
+    network and head. "roads" takes those for drives, and "older" the FastFlowNet that the default began from.
     "published" or "published:kitti" downloads the authors' once (docs/networks.md). `options` are the constructor's
     keywords and replace those of the release or file.
     Raises InputError for an unknown name and for weights that cannot be had or do not fit.
@@ -50,16 +60,14 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
     `file.py:callable` and `package.module:callable` run that code: never pass a name that a stranger chose.
     """
     name = known_name(name)
-    is_default = str(checkpoint) == DEFAULT_MODEL and not Path(DEFAULT_MODEL).is_file()
+    is_shipped = str(checkpoint) in FURTHER_WEIGHTS and not Path(str(checkpoint)).is_file()
     if is_published := published_weights.is_asked_for(checkpoint):
         weights = weights_to_fetch(name, str(checkpoint))
         checkpoint = weights.fetch() if weights else None
     elif str(checkpoint) == SHIPPED and not Path(SHIPPED).is_file():
         checkpoint = None
-    elif is_default:
-        checkpoint = PRESET_NETWORK
-    elif str(checkpoint) == ROADS and not Path(ROADS).is_file():
-        checkpoint = _road_weights(name)
+    elif is_shipped:
+        checkpoint = _further_weights(name, str(checkpoint))
     if checkpoint is not None and not has_publisher(name):
         require_file(Path(checkpoint))
     benchmarks = origin.benchmarks_in(Path(checkpoint).stem) if checkpoint and has_publisher(name) else ()
@@ -75,19 +83,22 @@ def load(name: str, checkpoint: str | Path | None = None, **options: object) -> 
         network = load_release(name, Path(checkpoint), options)
     network._trained_on = network._trained_on or benchmarks
     is_trained = says_fine_tuned(Path(checkpoint)) if checkpoint else has_shipped(name)
-    network._fine_tuned = is_published or checkpoint in _KNOW_ROADS.values() or is_trained
+    network._fine_tuned = is_published or is_shipped or checkpoint == PRESET_NETWORK or is_trained
     if checkpoint and not options:  # with other options it is not the network that was validated
         network._trained_for = TrainedFor.of(metadata_of(Path(checkpoint)))
     return network.eval()
 
 
-def _road_weights(name: str) -> Path:
-    """The file of a network's weights for drives; InputError if it has none."""
-    if name not in _KNOW_ROADS:
-        raise InputError(
-            f"mdflow ships no weights '{ROADS}' for '{name}'; choose the network {' or '.join(_KNOW_ROADS)}."
-        )
-    return _KNOW_ROADS[name]
+def _further_weights(name: str, word: str) -> Path:
+    """The file that a word of FURTHER_WEIGHTS names for a network; InputError if there is none."""
+    if name not in (files := FURTHER_WEIGHTS[word]):
+        raise InputError(f"mdflow ships no weights '{word}' for '{name}'; choose the network {' or '.join(files)}.")
+    return files[name]
+
+
+def shipped_file(name: str) -> Path:
+    """Where a network has its own shipped weights, if it has any."""
+    return PRESET_NETWORK if name == "fastflownet" else WEIGHTS / f"{name}.safetensors"
 
 
 def untrained(name: str, **options: object) -> FlowNetwork:
@@ -172,12 +183,12 @@ def has_shipped(name: str) -> bool:
 
 def has_own_file(name: str) -> bool:
     """Whether the network's shipped weights are not made of RAFT's. Only such weights are meant by `init: auto`."""
-    return (WEIGHTS / f"{named(name, KNOWN)}.safetensors").exists()
+    return shipped_file(named(name, KNOWN)).exists()
 
 
 def read_shipped(name: str) -> tuple[str, dict[str, object], State]:
     """What read_network gives, of shipped weights."""
-    return from_raft.read(name, WEIGHTS) if name in from_raft.NAMES else read_network(WEIGHTS / f"{name}.safetensors")
+    return from_raft.read(name, WEIGHTS) if name in from_raft.NAMES else read_network(shipped_file(name))
 
 
 def fits_shipped(name: str, options: dict[str, object]) -> bool:
@@ -190,20 +201,33 @@ def fits_shipped(name: str, options: dict[str, object]) -> bool:
 
 
 def is_near_shipped(network: FlowNetwork) -> bool:
-    """Whether its weights differ from the shipped ones by as little as fine-tuning moves them."""
+    """Whether its weights differ from the shipped or the older ones by as little as fine-tuning moves them."""
     if not has_shipped(name := network.description()["network"]):
         return False
-    shipped = read_shipped(known_name(name))[2]
-    both = [(one.detach().cpu(), shipped[key].float()) for key, one in network.named_parameters() if key in shipped]
-    both = [(own, its) for own, its in both if own.dim() > 1]  # a bias may be zero in any network
-    near = [own.shape == its.shape and bool((own - its).norm() <= 0.3 * its.norm()) for own, its in both]
-    return sum(near) > len(near) / 2
+    return _nearest_shipped(known_name(name), dict(network.named_parameters()))[0] <= _NEAR
+
+
+def _nearest_shipped(name: str, state: State) -> tuple[float, dict[str, object]]:
+    """The distance of some weights from the nearer of the shipped and the older ones, and the options of those.
+
+    It is the median over the layers, relative to the shipped layer's norm. Biases may be zero in any network.
+    """
+    older, found = FURTHER_WEIGHTS[OLDER].get(name), []
+    for _, options, shipped in [*([read_network(older)] if older else []), read_shipped(name)]:
+        layers = [(state[key].detach().cpu(), its.float()) for key, its in shipped.items() if key in state]
+        apart = [_relative_distance(own, its) for own, its in layers if own.dim() > 1]
+        found.append((median_high(apart or [math.inf]), options))
+    return min(found, key=itemgetter(0))
+
+
+def _relative_distance(own: Tensor, its: Tensor) -> float:
+    return float((own - its).norm() / its.norm().clamp_min(1e-12)) if own.shape == its.shape else math.inf
 
 
 def load_shipped(name: str, options: dict[str, object]) -> FlowNetwork:
     """The weights in teachers/weights; a network without parameters needs none."""
     if has_shipped(name):
-        file = WEIGHTS / f"{name if has_own_file(name) else 'raft'}.safetensors"
+        file = shipped_file(name if has_own_file(name) else "raft")
         return restore_named(name, [read_shipped(name)], options, file)
     if name in NETWORKS and name not in RELEASES:
         network = create(name, **options)
@@ -252,7 +276,7 @@ def _load_unnamed(name: str, state: State, options: dict[str, object], path: Pat
     """The network of tensors that do not say its options."""
     if name == "fastflownet" and has_head(state) and "head" not in options:
         options = {"head": True, "fine_iterations": 0} | options  # as `distill` leaves it
-        if "shrink" not in options:
+        if "shrink" not in options and usual_options(name, state)["shrink"] == 1:
             logging.getLogger(__name__).warning(
                 "'%s' has a refinement head, but does not say its input scale, so the network runs with shrink=1. Give "
                 "the options shrink and border that it was trained with, or take the run's .safetensors file.",
@@ -268,7 +292,7 @@ def _load_unnamed(name: str, state: State, options: dict[str, object], path: Pat
     else:
         has_our_keys = release.convert is dict
         first = published if has_our_keys else all_options(name, options)
-        network = recognised(name, state, [first, usual_options(name) | options], path)
+        network = recognised(name, state, [first, usual_options(name, state) | options], path)
         if has_our_keys and network.options != published:  # trained by mdflow
             return network
     if guess and "preprocessing" not in options:
@@ -277,9 +301,14 @@ def _load_unnamed(name: str, state: State, options: dict[str, object], path: Pat
     return network
 
 
-def usual_options(name: str) -> dict[str, object]:
-    """The options of the shipped weights, or else of a network as mdflow trains it."""
-    return read_shipped(name)[1] if has_own_file(name) else all_options(name, {})
+def usual_options(name: str, state: State) -> dict[str, object]:
+    """The options of the shipped weights that a state comes from; else of the first ones, or as mdflow trains it."""
+    if not has_own_file(name):
+        return all_options(name, {})
+    distance, options = _nearest_shipped(name, state)
+    if distance > _NEAR and (older := FURTHER_WEIGHTS[OLDER].get(name)):
+        return read_network(older)[1]
+    return options | ({"head": has_head(state)} if "head" in options else {})
 
 
 def where_to_find(name: str) -> str:

@@ -99,7 +99,7 @@ def test_a_binned_network_takes_the_sides_that_it_takes_without_binning(head: bo
     noise = np.random.default_rng(0).integers(0, 255, (30, 40, 3), np.uint8)
     scene = cv2.resize(noise, (480, 360), interpolation=cv2.INTER_CUBIC)
     frames = scene[8:328, 12:460], scene[:320, :448]  # 320x448 are odd multiples of 64; all moves by (12, 8)
-    network = teachers.load("fastflownet", "shipped", binning=2, head=head, fine_iterations=0).eval()
+    network = teachers.load("fastflownet", "older", binning=2, head=head, fine_iterations=0).eval()
     images = [image_tensor(frame) for frame in frames]
     with torch.no_grad():
         forward, backward = (flows[-1] for flows in network.both_directions(*images))

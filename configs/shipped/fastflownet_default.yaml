@@ -9,7 +9,7 @@ textures: [02_cups.mp4, 03_blocks.mp4, 04_coffee.mp4, aerial_clouds.mp4, bedroom
            tears_of_steel_3.mp4, traffic_bridge.mp4]
 shared: {pairs: 250, synthetic: 0.5, motion: [1, 64], hard: 0.35, regular: 0.05, filmed: 0.25, featureless: 0.15}
 stages:
-  roads1: {method: train_roads, network.init: shipped, seed: 1, minutes: 12, learning_rate: 6.0e-4, decay: 0.15}
+  roads1: {method: train_roads, network.init: older, seed: 1, minutes: 12, learning_rate: 6.0e-4, decay: 0.15}
   roads2: {method: train_roads, seed: 3, minutes: 14, learning_rate: 9.0e-4, decay: 0.2, synthetic: 0.4}
   roads3: {method: train_roads, seed: 5, minutes: 16, learning_rate: 9.0e-4, decay: 0.15, synthetic: 0.35, known: 650}
   roads4: {method: train_roads, seed: 6, minutes: 18, learning_rate: 8.0e-4, decay: 1, synthetic: 0.35, known: 1400}

@@ -7,6 +7,7 @@ from typing import Any
 from mdflow.commands.flags import parse_size
 from mdflow.config import UNTRAINED, DistillConfig, QuantizeConfig, RunConfig
 from mdflow.distillation.recipe import row_of
+from mdflow.migrations.runs import read_config
 from mdflow.training.runs.folder import run_config
 
 
@@ -70,7 +71,8 @@ def add_learning_arguments(parser: argparse.ArgumentParser, kind: type[RunConfig
 
 def build_config[Run: RunConfig](kind: type[Run], arguments: argparse.Namespace, **flags: Any) -> Run:
     """The verb's config from its file, flags and --set; of a resumed run over that run's own settings."""
-    return run_config(kind, arguments.resume, arguments.config, arguments.set, **flags_of(arguments) | flags)
+    values = read_config(arguments.config) if arguments.config else None
+    return run_config(kind, arguments.resume, values, arguments.set, **flags_of(arguments) | flags)
 
 
 def flags_of(arguments: argparse.Namespace) -> dict[str, Any]:

@@ -4,6 +4,7 @@ import math
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from mdflow.config import DEFAULT_MODEL, SHIPPED
 from mdflow.distillation.facts import Facts
 from mdflow.distillation.recipe import shared_out
 from mdflow.distillation.turn import CROP, Size, Turn
@@ -47,13 +48,15 @@ def with_size(turn: Turn, facts: Facts, own: Mapping[str, int], typed: Mapping[s
     """The turn with a size in place of `auto`: its preset's input scale and a head, but for options that were `typed`.
 
     `own` is the network's size, and empty unless it is a FastFlowNet. At another size than the preset's the turn has
-    no preset, and without a head its network keeps its size.
+    no preset, and without a head its network keeps its input scale.
     """
     shrink = max(min(input_scale(turn.speed or DEFAULT, facts.frame) // facts.binning, 2), 1)
     usual = {"shrink": shrink, "fine_iterations": 0, "head": True}
     if turn.size == "auto":
         has_head = own and typed.get("head", own["head"] or may_add_head)
-        size = (usual if has_head else dict(own)) | {name: own[name] for name in own if name in typed}
+        # The default's weights leave the detail to their head, so a fine iteration takes its place.
+        headless = dict(own) | ({"fine_iterations": 1} if own and turn.start in (DEFAULT_MODEL, SHIPPED) else {})
+        size = (usual if has_head else headless) | {name: own[name] for name in own if name in typed}
         size |= {"binning": facts.binning} if own and facts.binning > 1 else {}
         turn = turn.model_copy(update={"size": Size.model_validate(size)})
     is_usual = own and dict(own) | turn.options() == usual and not typed.keys() & OWN_SCALE

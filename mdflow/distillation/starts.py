@@ -10,6 +10,7 @@ from mdflow.config import (
     CLASSICAL,
     DEFAULT_MODEL,
     FROM_TEACHER,
+    OLDER,
     SHIPPED,
     UNTRAINED,
     DistillConfig,
@@ -37,11 +38,10 @@ def starts_for(asked: Asked) -> dict[str, dict[str, Any]]:
         own, name = getattr(config, role), asked.request.name_of(role, config)
         start = str(own.init) if is_code(name) else start_of(own)
         if str(own.init) == AUTO and start == SHIPPED:
-            wants_default = may_ship and config.from_default and config.refiner
             if name in STUDENTS and not (may_ship and fits_shipped(name, own.options)):
                 start = UNTRAINED
-            elif name == "fastflownet" and wants_default and own.options.get("head", True):
-                start = DEFAULT_MODEL
+            elif name == "fastflownet":
+                start = OLDER if config.offline and not config.from_default else DEFAULT_MODEL
             start = next((turn.start for turn in asked.resumed or () if turn.role == role), start)
         starts[role] = {"name": name, "init": Path(start)}
     return starts

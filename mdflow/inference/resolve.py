@@ -88,7 +88,8 @@ def choose_weights(
         from mdflow.config import SHIPPED  # here, since the settings' models take long to import
 
         checkpoint = None if str(checkpoint) == SHIPPED else checkpoint
-    if network is None and checkpoint is None and (speed or not options):
+    is_model = network is None or (speed and isinstance(network, str) and name_of(network) == MODEL)
+    if is_model and checkpoint is None and (speed or not options):
         return known_preset(speed or DEFAULT), Weights(MODEL, options=tuple(options.items()), is_default=True)
     file = file_at(Path(checkpoint), known_preset(speed)) if checkpoint and speed and network is None else checkpoint
     metadata, refiners = read_header(file)

@@ -4,7 +4,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from mdflow.stored.shipped import PRESET_LADDERFLOW, PRESET_NETWORK
+from mdflow.stored.shipped import PRESET_LADDERFLOW
 from mdflow.stored.trained_for import TrainedFor
 
 if TYPE_CHECKING:
@@ -104,8 +104,7 @@ class Setup:
 
         weights = self.weights
         in_preset = PRESET_LADDERFLOW if self.preset.speed and weights.network == "ladderflow" else None
-        shipped = PRESET_NETWORK if weights.is_default else in_preset
-        return load(weights.network, file or weights.file or shipped, **dict(weights.options))
+        return load(weights.network, file or weights.file or in_preset, **dict(weights.options))
 
     def describe(self) -> str:
         """All of it in a line, such as "ladderflow, on frames of 1/4 the size, then the refiner"."""

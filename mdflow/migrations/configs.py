@@ -12,7 +12,7 @@ from copy import deepcopy
 from pathlib import Path
 from typing import Any
 
-from mdflow.config import FORMAT, RECIPE_FOLDER, UNTRAINED, PretrainConfig, read_recipe
+from mdflow.config import AUTO, FORMAT, OLDER, RECIPE_FOLDER, SHIPPED, UNTRAINED, PretrainConfig, read_recipe
 from mdflow.errors import InputError
 from mdflow.system.settings import flat, nested, overlay, read_yaml
 
@@ -20,6 +20,7 @@ RECIPES = "recipe_values"
 
 # Every config.yaml of `pretrain` and `distill` has these keys, unlike a user's short file.
 STORED = {"keep", "loss.smooth_at"}
+STORED_BY_ANY = {"keep", "panel_every", "score_every", "checkpoint_every"}  # also by `supervise` and `quantize`
 # The top level of the config.yaml of `distill` when it had recipes, but not yet `student_turn` and `teacher_turn`.
 BEFORE_ROLE_TURNS = {
     *("out", "steps", "batch_size", "seed", "device", "precision", "deterministic", "checkpoint_every", "keep"),
@@ -53,6 +54,14 @@ class NewerFormat(InputError):
 
 def migrated(values: dict[str, Any], file: Path) -> dict[str, Any]:
     """The values of a config or plan in today's format. A user's own short file stays as it is."""
+    is_stored = values.keys() & {"format", "turns"} or values.keys() >= STORED_BY_ANY
+    is_earlier = is_stored and values.get("format", 1) == 1
+    values = with_recipes(values, file)
+    return with_older_weights(values) | {"format": FORMAT} if is_earlier else values
+
+
+def with_recipes(values: dict[str, Any], file: Path) -> dict[str, Any]:
+    """The values of a config or plan with the recipes that it was written with, and without the ENDED keys."""
     has_number, values = is_numbered(values, file), without_ended(values)
     if "turns" in values:
         return values if has_number else plan_with_recipes(values, file)
@@ -62,6 +71,35 @@ def migrated(values: dict[str, Any], file: Path) -> dict[str, Any]:
     if "network" in values:
         return whole_pretraining(values)
     return values if has_number else config_with_recipes(values)
+
+
+def with_older_weights(values: dict[str, Any]) -> dict[str, Any]:
+    """A config or plan of format 1 or before, with `older` wherever it meant that FastFlowNet."""
+    if "turns" not in values:
+        return values | older_starts(values, bool(values.get("offline")))
+    if not (isinstance(values["turns"], list) and isinstance(settings := values.get("settings") or {}, dict)):
+        return values
+    turns = [
+        one | {"start": OLDER}
+        if isinstance(one, dict) and (one.get("network"), one.get("start")) == ("fastflownet", SHIPPED)
+        else one
+        for one in values["turns"]
+    ]
+    return values | {"turns": turns, "settings": settings | older_starts(settings, values.get("recipe") == "offline")}
+
+
+def older_starts(settings: Mapping[str, Any], offline: bool) -> dict[str, Any]:
+    """The networks in such a file's settings that started from the older FastFlowNet, with that `init`.
+
+    `auto` meant the default's weights only in the recipe offline, with `from_default`, the refiner and a head.
+    """
+    found, may_be_default = {}, offline and settings.get("refiner") and settings.get("from_default")
+    for role in ("network", "teacher", "student"):
+        if isinstance(own := settings.get(role), dict) and str(own.get("name")).lower() == "fastflownet":
+            had_default = may_be_default and flat(own).get("options.head", True)
+            if own.get("init") == SHIPPED or (own.get("init") == AUTO and not had_default):
+                found[role] = own | {"init": OLDER}
+    return found
 
 
 def first_line(file: Path) -> bytes:

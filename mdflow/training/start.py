@@ -9,6 +9,7 @@ from mdflow.config import (
     AUTO,
     DEFAULT_MODEL,
     FROM_TEACHER,
+    OLDER,
     ROADS,
     SHIPPED,
     UNTRAINED,
@@ -28,7 +29,7 @@ from mdflow.networks.own import is_code
 from mdflow.networks.sizes import keep_size
 from mdflow.system import ranks
 from mdflow.training.devices import pick_device
-from teachers import has_own_file, has_publisher, is_near_shipped, load, untrained
+from teachers import FURTHER_WEIGHTS, has_own_file, has_publisher, is_near_shipped, load, untrained
 
 GIVEN = "the given module"  # as `init`
 
@@ -65,7 +66,8 @@ def is_trained(network: FlowNetwork, may_open_shipped: bool = True) -> bool:
 def start_of(config: NetworkConfig) -> str:
     """Where the network's weights come from: a file, SHIPPED or UNTRAINED."""
     start = str(config.init)
-    if start == AUTO or (start == DEFAULT_MODEL and config.name.lower() != "fastflownet"):  # as in a changed plan
+    is_of_another = start in (DEFAULT_MODEL, OLDER) and config.name.lower() not in FURTHER_WEIGHTS[start]
+    if start == AUTO or is_of_another:  # as in a stored plan that is given another network
         start = SHIPPED if has_own_file(config.name) or has_publisher(config.name) else UNTRAINED
     return start
 
@@ -75,7 +77,7 @@ def origin_of(config: NetworkConfig) -> str:
     start = start_of(config)
     words = {UNTRAINED: "scratch", SHIPPED: "the shipped weights", FROM_TEACHER: "the teacher's weights"}
     words |= {"published": "the published weights", ROADS: "the shipped weights for roads"}
-    words[DEFAULT_MODEL] = "the default's weights"
+    words |= {DEFAULT_MODEL: "the default's weights", OLDER: "the older shipped weights"}
     if has_publisher(config.name):
         words[SHIPPED] = "the published weights"
     elif is_code(config.name):

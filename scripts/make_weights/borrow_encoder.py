@@ -7,6 +7,7 @@ import argparse
 from collections.abc import Sequence
 from pathlib import Path
 
+from mdflow.config import OLDER
 from mdflow.networks.checkpoint import load_network, save_network
 from teachers import load
 
@@ -29,7 +30,7 @@ def main(words: Sequence[str] | None = None) -> None:
     """Write the LadderFlow with the other's encoder."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("ladder", type=Path, metavar="LADDER")
-    parser.add_argument("--of", type=Path, metavar="FASTFLOWNET", help="default: the weights that come with mdflow")
+    parser.add_argument("--of", type=Path, default=OLDER, metavar="FASTFLOWNET", help=f"default: {OLDER}")
     parser.add_argument("-o", "--out", type=Path, required=True)
     arguments = parser.parse_args(words)
     ladder, other = load_network(arguments.ladder), load("fastflownet", arguments.of)

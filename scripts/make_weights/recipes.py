@@ -1,6 +1,6 @@
 """Train the weights that ship with mdflow by a recipe in configs/shipped/: all of its stages, one after the other.
 
-python -m scripts.make_weights configs/shipped/fastflownet.yaml --videos CLIPS [-o OUT] [--only STAGE ...]
+python -m scripts.make_weights configs/shipped/fastflownet_older.yaml --videos CLIPS [-o OUT] [--only STAGE ...]
     [--set KEY=VALUE ...] [--dry-run]
 
 The same command continues after a stop. Finished stages are skipped: remove the result of one to make it again. The
@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 from pydantic import Field
 
 from mdflow.commands import main as mdflow
-from mdflow.config import AUTO, SHIPPED, UNTRAINED, PretrainConfig, RunConfig, SuperviseConfig
+from mdflow.config import AUTO, OLDER, SHIPPED, UNTRAINED, PretrainConfig, RunConfig, SuperviseConfig
 from mdflow.errors import InputError
 from mdflow.system.settings import Settings, build, split_setting
 from scripts.make_weights.students import Stage, check_method
@@ -169,7 +169,7 @@ def mean(network: str, stage: dict[str, Any], results: dict[str, Path]) -> list[
 
 def weights(name: str, results: dict[str, Path]) -> str:
     """The file of a stage's weights; STAGE/FILE is another file in its run folder."""
-    if name in (UNTRAINED, SHIPPED, AUTO):
+    if name in (UNTRAINED, SHIPPED, OLDER, AUTO):
         return name
     stage, _, file = name.partition("/")
     if stage not in results:

@@ -17,19 +17,19 @@ from mdflow.commands.predictor import parse_option
 from mdflow.networks.checkpoint import load_network, save_network
 from mdflow.networks.mixing import mixed_weights
 from mdflow.networks.network import FlowNetwork
-from teachers import WEIGHTS
+from teachers import shipped_file
 from teachers.from_raft import UPDATE
 
 
 def main(words: Sequence[str] | None = None) -> None:
-    """Write teachers/weights/NAME.safetensors, or the file of --out."""
+    """Write the shipped file of the network NAME, or the file of --out."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("checkpoints", type=Path, nargs="+")
     parser.add_argument("name")
     parser.add_argument("--option", action="append", default=[], metavar="KEY=VALUE", help="in place of the run's own")
     parser.add_argument("-o", "--out", type=Path, metavar="FILE", help="write there instead")
     arguments = parser.parse_args(words)
-    path = arguments.out or WEIGHTS / f"{arguments.name}.safetensors"
+    path = arguments.out or shipped_file(arguments.name)
     path.parent.mkdir(parents=True, exist_ok=True)
     options = dict(parse_option(option) for option in arguments.option)
     networks = [load_network(checkpoint, **options) for checkpoint in arguments.checkpoints]

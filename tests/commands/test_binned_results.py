@@ -18,7 +18,7 @@ SYNTHETIC = "synthetic?length=1&size=[64,128]&texture_count=4"
 @pytest.fixture(autouse=True)
 def result(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    save_network(Path("mine.safetensors"), load("fastflownet", fine_iterations=0, head=True, binning=2))
+    save_network(Path("mine.safetensors"), load("fastflownet", "older", fine_iterations=0, head=True, binning=2))
     written(Path("small"), panning(2))
     with warnings.catch_warnings():
         warnings.filterwarnings("error", ".*binning")  # a command prints its own line

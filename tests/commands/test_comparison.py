@@ -75,7 +75,7 @@ def test_long_names_and_many_columns_fit_the_width_and_lose_nothing():
 @pytest.mark.skipif(not has_core(), reason="needs a compiler")
 @pytest.mark.parametrize(("speed", "expected"), [("fast", ["fast", "fast"]), ("best", ["best", "fast", "best"])])
 def test_a_result_has_one_row_in_the_preset_that_it_was_trained_for(speed, expected, tmp_path):
-    network = load("fastflownet", head=True, fine_iterations=0)
+    network = load("fastflownet", "older", head=True, fine_iterations=0)
     network._trained_for = TrainedFor("fast")
     save_network(file := tmp_path / "teacher.safetensors", network)
     add_arguments(parser := argparse.ArgumentParser())

@@ -78,9 +78,9 @@ def test_the_review_can_be_left_out(frames, tmp_path, capsys, flags, review):
 
 
 def test_weights_that_are_given_at_fast_are_fastflownets(frames, tmp_path):
-    flags = ["--checkpoint", str(WEIGHTS / "fastflownet.safetensors")]
+    flags = ["--checkpoint", str(WEIGHTS / "fastflownet_older.safetensors")]
     assert main(["predict", frames, "--speed", "fast", *flags, "-o", str(tmp_path / "out")]) == 0
-    predict = Predictor(load("fastflownet"), speed="fast", review=has_core())
+    predict = Predictor(load("fastflownet", "older"), speed="fast", review=has_core())
     expected = predict(*(read_image(f"{frames}/{number}.png") for number in (0, 1)))
     assert np.array_equal(read_flow(tmp_path / "out" / "flow" / "0.flo")[0], expected)
     assert main(["evaluate", "--speed", "fast", *flags, "--data", frames]) == 0

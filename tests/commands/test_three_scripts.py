@@ -73,7 +73,7 @@ def test_beside_a_student_that_knows_nothing_a_gain_is_kept_and_harm_refused(tmp
 def test_in_the_papers_recipe_a_student_that_knows_nothing_leaves_the_teacher_as_it_is(call, tmp_path, capsys):
     flags = ["--student-init", "untrained", "--steps", 2, "--student", "ladderflow", "--recipe", "paper"]
     assert call("distill", *flags) == 0
-    assert same(load_file(tmp_path / "distill" / "teacher.safetensors"), load("fastflownet").state_dict())
+    assert same(load_file(tmp_path / "distill" / "teacher.safetensors"), load("fastflownet", head=False).state_dict())
     told = capsys.readouterr()
     assert "the student did not get ahead of the teacher" in told.out
     assert told.err.index("--student torchvision:raft_large") < told.err.index("round1_student")

@@ -154,14 +154,14 @@ def test_an_exported_network_gives_its_flow_beside_a_preset(page, tmp_path):
 @pytest.mark.parametrize("head", [False, True])
 @pytest.mark.parametrize("binning", [1, 4])
 def test_a_page_knows_which_file_bins_whatever_its_version(tmp_path, binning, head):
-    network = load("fastflownet", binning=binning, shrink=2, fine_iterations=0, head=head)
+    network = load("fastflownet", "older", binning=binning, shrink=2, fine_iterations=0, head=head)
     content = packed({"own": exported_plan(network)})
     write_page(tmp_path, {}, (64, 64), None, {}, {"whole": content, "cut": content[:1000], "empty": b""})
     assert [one["bins"] for one in json.loads((tmp_path / "networks.json").read_text())] == [binning > 1, False, False]
 
 
 def test_a_network_that_bins_gives_the_flow_of_whole_large_frames(page, tmp_path):
-    network = load("fastflownet", binning=4, shrink=2, fine_iterations=0, head=True)
+    network = load("fastflownet", "older", binning=4, shrink=2, fine_iterations=0, head=True)
     (file := tmp_path / "large.mdflow").write_bytes(packed({"own": exported_plan(network)}))
     assert main(["demo", "--static", str(tmp_path / "page"), "--network", str(file)]) == 0
     pair = [cv2.resize(one, (1920, 1080)) for one in PAIR]

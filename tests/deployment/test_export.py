@@ -46,7 +46,7 @@ def scenes():
 @pytest.fixture(scope="module")
 def exported(tmp_path_factory):
     """The network, its model and its file."""
-    network = load("fastflownet")
+    network = load("fastflownet", "older")
     with warnings.catch_warnings():
         warnings.simplefilter("error", FutureWarning)  # the exporter's own would tell a user nothing
         model = to_onnx(network, SIZE)

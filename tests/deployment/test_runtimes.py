@@ -21,12 +21,12 @@ def test_a_student_gives_its_flow_in_every_runtime(check_runtimes, name, options
 
 
 def test_a_shrunk_fastflownet_with_odd_levels_gives_its_flow_in_every_runtime(check_runtimes):
-    network = load("fastflownet", shrink=2, border="replicate")
+    network = load("fastflownet", "older", shrink=2, border="replicate")
     check_runtimes(network, to_onnx(network, (150, 190)), (150, 190))
 
 
 def test_fastflownet_with_its_head_gives_its_flow_in_every_runtime(check_runtimes):
-    network = load("fastflownet", shrink=2, fine_iterations=0, head=True)
+    network = load("fastflownet", "older", shrink=2, fine_iterations=0, head=True)
     check_runtimes(network, to_onnx(network, (150, 190)), (150, 190))
 
 

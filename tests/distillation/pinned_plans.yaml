@@ -255,7 +255,6 @@ student.name=raft offline=false:
     size.head: null
     size.shrink: null
     speed: null
-    start: shipped
 student.name=raft student.init=published:
   round1_student: {frozen_update: true, iterations: 4, network: raft, start: published, videos.travels.augment.flip_vertical: 0.0,
     videos.travels.frozen_update: false, videos.travels.lower_edge: 0.5, videos.travels.pair_every: 8, videos.travels.plain: 0.75,

@@ -173,6 +173,7 @@ def starts_of(plan):
     [
         ("", "default", "shipped"),
         ("--init shipped", "shipped", "shipped"),
+        ("--init older", "older", "shipped"),
         ("--student-init roads", "default", "roads"),
     ],
 )
@@ -198,7 +199,7 @@ def test_a_stored_plan_keeps_its_start(monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("stored", "start"), [({}, "shipped"), ({"road_weights": False}, "shipped"), ({"road_weights": True}, "default")]
+    ("stored", "start"), [({}, "older"), ({"road_weights": False}, "older"), ({"road_weights": True}, "default")]
 )
 def test_a_config_of_an_earlier_release_has_the_default_for_the_weights_for_roads(stored, start, monkeypatch):
     clip(count=5)
@@ -216,7 +217,7 @@ def test_a_config_of_an_earlier_release_has_the_default_for_the_weights_for_road
 def test_a_run_without_shipped_weights_opens_none_on_a_drive_and_says_why_it_labels_no_ground(monkeypatch, capsys):
     clip(count=5)
     monkeypatch.setattr(method, "take", lambda *_: False)
-    monkeypatch.setattr("teachers._road_weights", lambda _: pytest.fail("the weights for roads were opened"))
+    monkeypatch.setattr("teachers._further_weights", lambda *_: pytest.fail("the weights for roads were opened"))
     plan = run("--steps 1 --set reference_flow=classical --set refiner=false --set teacher_turn.camera=travels")
     assert "travel" not in plan["facts"] and "this run opens none" in capsys.readouterr().err
 

@@ -39,10 +39,10 @@ def is_shipped(head):
 
 
 def test_the_teacher_gets_a_head_that_learns_and_the_table_shows_each_gain(capsys):
-    distilled("run", init="shipped")
+    distilled("run", init="older")
     teacher = load("fastflownet", "run/teacher.safetensors")
     assert (teacher.head, teacher.fine_iterations) == (True, 0) and not is_shipped(teacher.refinement)
-    assert not torch.equal(teacher.decoder2.conv7.weight, load("fastflownet").decoder2.conv7.weight)
+    assert not torch.equal(teacher.decoder2.conv7.weight, load("fastflownet", "older").decoder2.conv7.weight)
     assert "head" in read_metrics(Path("run"))["round1_teacher"][0]
     told = capsys.readouterr().out
     assert all(row in told for row in ("at the chosen size", "with the shipped head", "teacher, --speed fast"))
@@ -90,7 +90,7 @@ def test_a_plan_from_before_the_head_repeats_without_it():
 
 
 def test_pretrain_and_the_papers_recipe_give_a_network_without_it_and_say_so(capsys):
-    save_network(start := Path("start.safetensors"), load("fastflownet", fine_iterations=0, head=True))
+    save_network(start := Path("start.safetensors"), load("fastflownet", "older", fine_iterations=0, head=True))
     small = ["augment.crop=64x64", "data.frame=64x64", "batch_size=1", "score_pairs=1", "data.workers=0"]
     mdflow.pretrain("clip", "first", steps=1, init=start, settings=small)
     assert "no longer has the refinement head of its starting weights, and its flow is worse" in capsys.readouterr().out

@@ -27,7 +27,7 @@ def here(tmp_path, monkeypatch):
 
 
 def test_pretrain_chooses_again_where_the_inherited_shrink_is_too_much():
-    save_network(Path("hd.safetensors"), load("fastflownet", shrink=4))
+    save_network(Path("hd.safetensors"), load("fastflownet", "older", shrink=4))
     written(Path("clip"), panning(3, step=3, size=(128, 192)))
     mdflow.pretrain("clip", "run", steps=1, init="hd.safetensors", settings=SMALL)
     assert load("fastflownet", "run/network.safetensors").shrink == 1
@@ -35,7 +35,7 @@ def test_pretrain_chooses_again_where_the_inherited_shrink_is_too_much():
 
 @pytest.mark.parametrize("size", [(128, 192), (600, 640)])
 def test_supervise_logs_the_error_of_the_file_that_it_writes(size):
-    save_network(Path("hd.safetensors"), load("fastflownet", shrink=2))
+    save_network(Path("hd.safetensors"), load("fastflownet", "older", shrink=2))
     written(Path("set"), frames := panning(2, step=3, size=size))
     mdflow.write_flow("set/0000.flo", truth := np.full((*size, 2), (-3, 0), np.float32))
     settings = " ".join(f"--set {one}" for one in SMALL)
@@ -50,7 +50,7 @@ def test_qat_does_not_shrink_the_loaders_shrunk_frames_again(resize):
     images = torch.from_numpy(panning(2, size=(128, 128))).permute(0, 3, 1, 2)[:, None] / 255
     config = QuantizeConfig(augment={"crop": (128, 128)}, data={"resize": resize})
     batch = {"coloured1": images[0], "coloured2": images[1]}
-    plain, halving = (load("fastflownet", shrink=shrink).eval() for shrink in (1, 2))
+    plain, halving = (load("fastflownet", "older", shrink=shrink).eval() for shrink in (1, 2))
     same, *mixed = (
         qat_step(*both, config, batch)["imitation"].item()
         for both in ((plain, plain), (plain, halving), (halving, plain))

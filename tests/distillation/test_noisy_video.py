@@ -94,7 +94,7 @@ def test_black_bars_are_neither_clear_video_nor_a_fixed_camera(bars, level):
 def test_a_typed_rate_is_the_one_that_applies(settings, encoder, head):
     turns = planning.planned(Request({}, overrides=[*settings.split(), "teacher_turn.size.head=true"]))[1]
     turn = planning.decide(turns, Facts(frame=(480, 640)))[1]
-    factors, rate = turn.rate_factors(load("fastflownet", head=True)), turn.values()["optimiser.learning_rate"]
+    factors, rate = turn.rate_factors(load("fastflownet", "older", head=True)), turn.values()["optimiser.learning_rate"]
     assert (rate * factors.get("encoder", 1), rate * factors["head"]) == pytest.approx((encoder, head))
 
 

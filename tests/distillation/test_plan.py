@@ -53,7 +53,7 @@ TABLE = {
     "label_folder=flow": [("default", "files", *TEACHER[2:])],
     "student.name=raft offline=false": [
         ("untrained", "teacher", 4e-4, SMALL, 1, 0),
-        ("shipped", "student", 4e-5, SMALL, 1, 0),
+        ("default", "student", 4e-5, SMALL, 1, 0),
     ],
 }
 

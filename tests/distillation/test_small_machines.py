@@ -57,7 +57,7 @@ def test_labels_and_the_heads_files_stay_within_the_room_on_the_disk(workers, ro
     monkeypatch.setattr("mdflow.distillation.training_data.room_at", lambda _: int(room))
     frame, flow, mask = np.zeros((60, 100, 3), np.uint8), np.zeros((60, 100, 2), np.float32), np.ones((60, 100), bool)
     pair = Sample("pair", frame, frame, flow12=flow, flow21=flow, valid1=mask, valid2=mask)
-    network, cache = load("fastflownet", fine_iterations=0, head=True), LabelCache(tmp_path)
+    network, cache = load("fastflownet", "older", fine_iterations=0, head=True), LabelCache(tmp_path)
     config = DistillConfig(offline=True, data={"workers": workers}, teacher_turn={"pair_every": 2})
     turn, example, sizes = plan_of(config, ["teacher"])[-1], example_of(network, pair, mask)._asdict(), []
     config = Material(config, [], Division([pair], frozenset(), [], 1), None).within_disk(

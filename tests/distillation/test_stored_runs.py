@@ -22,6 +22,7 @@ import planning
 import pytest
 import yaml
 
+from mdflow.commands import main
 from mdflow.config import DistillConfig, PretrainConfig
 from mdflow.data.split import Division
 from mdflow.distillation import pretraining
@@ -84,8 +85,18 @@ def changes(run):
         found = meaning(run, request)
         expected = {key: defaults.get(key.rpartition("/")[2], ...) for key in found}
         expected |= {key: one for key, one in recorded[way].items() if not key.endswith(ENDED)}
+        expected |= dict.fromkeys(older_starts(recorded[way]), "older") if run.parent.name != "today" else {}
         wrong += [f"{way}: {key} {one} -> {found.get(key)}" for key, one in expected.items() if found.get(key) != one]
     return wrong
+
+
+def older_starts(recorded):
+    """The keys of a release's meaning by which a FastFlowNet started from the weights that are called `older` now."""
+    for key, start in recorded.items():
+        name = recorded.get(key.replace(".init", ".name").replace("turn.start", "turn.network"))
+        is_older = start == "shipped" or (start == "auto" and not recorded.get("from_default"))
+        if key.endswith((".init", "turn.start")) and name == "fastflownet" and is_older:
+            yield key
 
 
 def begin(request):
@@ -179,7 +190,7 @@ def test_the_files_of_a_run_from_older_files_are_numbered_and_give_its_turns_aga
     for way, request in requests(runs / name).items():  # the last one replaces the older files
         turns = planned(request)[1]
         run = begin(request if request.resume else Request({"out": tmp_path / way}, file=request.file))
-        assert [yaml.safe_load(file.read_text())["format"] for file in run.glob("*.yaml")] == [1, 1]
+        assert [yaml.safe_load(file.read_text())["format"] for file in run.glob("*.yaml")] == [2, 2]
         for again in (one for key, one in requests(run).items() if key != "config.yaml" or not request.resume):
             assert planned(again)[1] == turns
 
@@ -189,6 +200,27 @@ def test_the_files_of_a_run_from_older_files_are_numbered_and_give_its_turns_aga
 def test_an_untrained_small_raft_has_the_options_and_the_loss_of_its_release(release, is_older, way, runs):
     config, (student, _) = planned(requests(runs / release / "untrained")[way])
     assert config.student.options.get("normalize", False) == bool(student.matching) == (not is_older)
+
+
+@pytest.mark.parametrize(
+    ("settings", "start"),
+    [("", "default"), *((one, "older") for one in ("teacher.init=shipped", "refiner=false", "offline=false"))],
+)
+def test_a_config_of_format_1_starts_from_the_fastflownet_that_it_meant(settings, start, tmp_path):
+    file = begin(Request({"out": tmp_path}, overrides=settings.split())) / "config.yaml"
+    assert planned(Request({}, file=file))[1][-1].start in ("default", "shipped")
+    file.write_text(file.read_text().replace("format: 2", "format: 1"))
+    config, turns = planned(Request({}, file=file))
+    assert (turns[-1].start, config.format) == (start, 2)
+
+
+@pytest.mark.parametrize(("stored", "start"), [("", "shipped"), ("format: 1", "older"), ("format: 2", "shipped")])
+def test_a_config_of_supervise_is_migrated_too(stored, start, tmp_path, monkeypatch):
+    (file := tmp_path / "config.yaml").write_text(f"network: {{name: fastflownet, init: shipped}}\n{stored}")
+    configs = []
+    monkeypatch.setattr("mdflow.commands.supervise.say_run", lambda config, *_: configs.append(config))
+    assert main(["supervise", "--config", str(file), "--dry-run", "-o", str(tmp_path / "run")]) == 0
+    assert str(configs[0].network.init) == start
 
 
 def test_a_resumed_turn_gets_the_settings_that_its_plan_lacks(runs):
@@ -206,12 +238,12 @@ def test_an_older_pretraining_goes_without_a_later_setting_of_its_recipe(runs):
 @pytest.mark.parametrize("name", ["config.yaml", "plan.yaml"])
 def test_a_file_of_a_later_format_is_refused_with_advice(name, tmp_path):
     file = begin(Request({"out": tmp_path})) / name
-    file.write_text(file.read_text().replace("format: 1", "format: 2"))
+    file.write_text(file.read_text().replace("format: 2", "format: 3"))
     for way in (name, "resume"):
-        with pytest.raises(InputError, match=f"{name}' has format 2.*install a newer one"):
+        with pytest.raises(InputError, match=f"{name}' has format 3.*install a newer one"):
             planned(requests(tmp_path)[way])
     with pytest.raises(InputError, match="install a newer one"):
-        build(DistillConfig, {"format": 2})
+        build(DistillConfig, {"format": 3})
 
 
 @pytest.mark.parametrize(

@@ -102,7 +102,7 @@ def walkers(count):
 
 
 def test_no_size_is_chosen_that_loses_small_moving_things():
-    assert best_size(load("fastflownet"), ByReference(walkers(3)), [])["shrink"] == 1
+    assert best_size(load("fastflownet", "older"), ByReference(walkers(3)), [])["shrink"] == 1
 
 
 def test_the_error_on_small_moving_things_is_given_apart_and_their_pair_is_shown_first():

@@ -211,7 +211,7 @@ def test_a_moving_background_by_every_way(tmp_path):
     assert main(["predict", *files, "--speed", "fast", "--background", "moving", "-o", str(tmp_path / "out")]) == 0
     flow = cv2.readOpticalFlow(str(tmp_path / "out" / "flow" / "1.flo"))
     assert np.array_equal(flow, DenseFlow("fast", background="moving").calc(*frames))
-    in_pytorch = Predictor(load("fastflownet", fine_iterations=0), speed="fast", background="moving")
+    in_pytorch = Predictor(load("fastflownet", "older", fine_iterations=0), speed="fast", background="moving")
     for found in (flow, in_pytorch(*frames)):
         assert np.median(found, axis=(0, 1)) == pytest.approx((5, 2), abs=1)
     with pytest.raises(InputError, match="choose from still, moving"):
@@ -244,7 +244,7 @@ def run(tmp_path):
         network.head2.weight.mul_(0.7)
     speed_file(tmp_path, "fast").parent.mkdir()
     save_network(speed_file(tmp_path, "fast"), network)
-    save_network(tmp_path / RESULT, load("fastflownet"))
+    save_network(tmp_path / RESULT, load("fastflownet", "older"))
     return tmp_path
 
 

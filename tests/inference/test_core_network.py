@@ -32,7 +32,7 @@ WITH_HEAD = 2e-3 if "-fsanitize" in os.environ.get("CXX", "") else 5e-4
 
 
 def result(**options):
-    return load("fastflownet", **{"shrink": 2, "fine_iterations": 0, "head": True} | options)
+    return load("fastflownet", "older", **{"shrink": 2, "fine_iterations": 0, "head": True} | options)
 
 
 def by_pytorch(network, pair):
@@ -111,9 +111,9 @@ def test_a_pan_by_200_pixels_is_found_at_1080p(options):
 def test_the_recorded_file_is_written_byte_for_byte():
     """The file stands for those that users have stored, so its bytes stay. core/tests/testing.h has its names."""
     networks = {
-        "half": load("fastflownet", shrink=2, fine_iterations=0, head=True),
-        "full": load("fastflownet", shrink=1, fine_iterations=0, head=True, border="replicate"),
-        "headless": load("fastflownet", shrink=2, fine_iterations=1, coarse_passes=1),
+        "half": load("fastflownet", "older", shrink=2, fine_iterations=0, head=True),
+        "full": load("fastflownet", "older", shrink=1, fine_iterations=0, head=True, border="replicate"),
+        "headless": load("fastflownet", "older", shrink=2, fine_iterations=1, coarse_passes=1),
     }
     for head in networks["half"].refinement, networks["full"].refinement:
         head.still_limits[:] = torch.tensor([(1.0, 3.0), (0.0, 0.25), (0.125, 0.375), (0.125, 0.375)])

@@ -42,7 +42,7 @@ def test_the_default_given_as_a_checkpoint_is_the_preset(speed):
 @speeds
 @pytest.mark.parametrize("options", [{"head": True, "shrink": 4, "fine_iterations": 0}, {}], ids=["head", "no head"])
 def test_any_preset_runs_and_exports_any_result_in_the_core(speed, options, tmp_path, monkeypatch):
-    save_network(file := tmp_path / "teacher.safetensors", load("fastflownet", **options))
+    save_network(file := tmp_path / "teacher.safetensors", load("fastflownet", "older", **options))
     monkeypatch.setattr("mdflow.inference.in_pytorch.NetworkPredictor.first_flow", None)
     flow, default = Predictor(speed=speed, checkpoint=file)(*PAIR), Predictor(speed=speed)(*PAIR)
     assert 0 < apart(flow, default) < 0.2 * apart(0, default)
@@ -59,7 +59,7 @@ def test_a_preset_follows_a_results_head():
 
 @speeds
 def test_a_frame_that_comes_again_changes_no_flow(speed):
-    for network in None, load("fastflownet"):  # the features of the second depend on both frames
+    for network in None, load("fastflownet", "older"):  # the features of the second depend on both frames
         predict, third = Predictor(network, speed=speed), np.roll(PAIR[1], 3, 1) // 2
         predict(*PAIR)
         assert np.array_equal(predict(PAIR[1], third), Predictor(network, speed=speed)(PAIR[1], third))

@@ -50,7 +50,7 @@ def calls(monkeypatch):
 KINDS = {
     "preset": lambda: Predictor(speed="fast"),
     "file": lambda: Predictor(checkpoint=RECORDED / "fastflownet.mdflow"),
-    "module in a preset": lambda: Predictor(load("fastflownet"), speed="fast"),
+    "module in a preset": lambda: Predictor(load("fastflownet", "older"), speed="fast"),
     "module": lambda: Predictor(load("dis"), refine=True),
 }
 

@@ -40,7 +40,7 @@ print(*sys.modules)
 
 def result(file, trained_for=None, half=False, **options):
     """A FastFlowNet in a file, each step of whose head differs from the shipped ones."""
-    network = load("fastflownet", **{"shrink": 2, "fine_iterations": 0, "head": True} | options)
+    network = load("fastflownet", "older", **{"shrink": 2, "fine_iterations": 0, "head": True} | options)
     for step in network.refinement.steps:
         step.last.weight *= 0.9
         step.beyond -= 0.2

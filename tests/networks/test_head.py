@@ -58,7 +58,7 @@ def assert_alike(found, expected):
 
 def with_own_head():
     """A network whose head differs from the shipped one, as a trained head does."""
-    network = load("fastflownet", **HALF, head=True)
+    network = load("fastflownet", "older", **HALF, head=True)
     for step in network.refinement.steps:
         step.last.bias += 0.3
     return network
@@ -67,7 +67,7 @@ def with_own_head():
 @pytest.mark.parametrize("shrink", [1, 2, 4])
 def test_the_head_finds_the_motion_better_than_the_network_alone(shrink):
     one, two, truth = scene(256, 320)
-    networks = (load("fastflownet", shrink=shrink, fine_iterations=0, head=head) for head in (False, True))
+    networks = (load("fastflownet", "older", shrink=shrink, fine_iterations=0, head=head) for head in (False, True))
     alone, refined = (np.linalg.norm(Predictor(network)(one, two) - truth, axis=2).mean() for network in networks)
     assert refined < 0.6 * alone
 
@@ -87,7 +87,7 @@ def test_the_evidence_in_tensors_is_the_kernels(cell):
 @needs_core
 @pytest.mark.parametrize("options", [HALF, {"shrink": 4}, {"fine_iterations": 0}, {"fine_iterations": 1}])
 def test_the_flow_in_tensors_is_the_kernels_and_a_batch_is_its_pairs(options):
-    network, images = load("fastflownet", **options, head=True), batch(scene(), scene(seed=1))
+    network, images = load("fastflownet", "older", **options, head=True), batch(scene(), scene(seed=1))
     with torch.no_grad():
         expected, second = network(*images)[-1], network(*(one[1:] for one in images))[-1]
         with without_kernels():
@@ -98,7 +98,7 @@ def test_the_flow_in_tensors_is_the_kernels_and_a_batch_is_its_pairs(options):
 
 @pytest.mark.parametrize("size", [(1, 1), (7, 45), (33, 31), (70, 129)])
 def test_it_takes_every_frame_size_and_blank_frames(size):
-    predictor, blank = Predictor(load("fastflownet", **HALF, head=True)), np.zeros((*size, 3), np.uint8)
+    predictor, blank = Predictor(load("fastflownet", "older", **HALF, head=True)), np.zeros((*size, 3), np.uint8)
     flow = predictor(blank, blank)
     with without_kernels():
         assert predictor(blank, blank) == pytest.approx(flow, abs=0.01)
@@ -106,7 +106,7 @@ def test_it_takes_every_frame_size_and_blank_frames(size):
 
 
 def test_both_directions_have_the_head():
-    network, (one, two) = load("fastflownet", **HALF, head=True), batch(scene())
+    network, (one, two) = load("fastflownet", "older", **HALF, head=True), batch(scene())
     with torch.no_grad():
         forth, back = network.both_directions(one, two)
         assert_alike(forth[-1], network(one, two)[-1])
@@ -114,7 +114,7 @@ def test_both_directions_have_the_head():
 
 
 def test_it_runs_on_a_gpu():
-    network, images = load("fastflownet", **HALF, head=True), batch(scene())
+    network, images = load("fastflownet", "older", **HALF, head=True), batch(scene())
     with torch.no_grad():
         expected = network(*images)[-1]
         with pretended_gpus():
@@ -137,7 +137,7 @@ def test_a_gpu_gets_few_operations():
 
 
 def test_training_goes_without_the_head_and_a_gradient_passes_it_in_evaluation():
-    plain, network = (load("fastflownet", **HALF, head=head) for head in (False, True))
+    plain, network = (load("fastflownet", "older", **HALF, head=head) for head in (False, True))
     images = batch(scene())
     assert torch.equal(network.train()(*images)[-1], plain.train()(*images)[-1])
     network.eval()(*images)[-1].sum().backward()
@@ -155,9 +155,9 @@ def test_the_option_draws_no_random_number():
 @needs_core
 def test_a_preset_runs_it_at_its_own_scale():
     (one, two, _), sizes = scene(), ({"shrink": 4, "fine_iterations": 1}, HALF)
-    flows = [Predictor(load("fastflownet", **size, head=True), speed="balanced")(one, two) for size in sizes]
+    flows = [Predictor(load("fastflownet", "older", **size, head=True), speed="balanced")(one, two) for size in sizes]
     assert np.array_equal(*flows)
-    assert not np.array_equal(flows[0], Predictor(load("fastflownet", **HALF), speed="balanced")(one, two))
+    assert not np.array_equal(flows[0], Predictor(load("fastflownet", "older", **HALF), speed="balanced")(one, two))
 
 
 def test_a_file_carries_the_head_and_has_the_tensors_of_a_plain_network(tmp_path):
@@ -168,9 +168,9 @@ def test_a_file_carries_the_head_and_has_the_tensors_of_a_plain_network(tmp_path
         assert json.loads(file.metadata()["options"])["head"] and file.metadata()["sha256"] == digest(load_file(path))
     expected = Predictor(network)(one, two)
     assert np.array_equal(Predictor(load_network(path))(one, two), expected)
-    assert not np.array_equal(Predictor(load("fastflownet", **HALF, head=True))(one, two), expected)
+    assert not np.array_equal(Predictor(load("fastflownet", "older", **HALF, head=True))(one, two), expected)
     without = Predictor(load("fastflownet", path, head=False))
-    assert np.array_equal(without(one, two), Predictor(load("fastflownet", **HALF))(one, two))
+    assert np.array_equal(without(one, two), Predictor(load("fastflownet", "older", **HALF))(one, two))
     save_network(path, network, half=True)
     assert np.abs(Predictor(load_network(path))(one, two) - expected).mean() < 0.01
 
@@ -222,7 +222,7 @@ def as_released(network):
 @pytest.mark.parametrize("shrink", [1, 2, 4])
 def test_blank_areas_stand_still_unless_the_texture_around_them_moves(shrink):
     predictor, rng = (
-        Predictor(load("fastflownet", shrink=shrink, fine_iterations=0, head=True)),
+        Predictor(load("fastflownet", "older", shrink=shrink, fine_iterations=0, head=True)),
         np.random.default_rng(0),
     )
     one, two, _ = scene(192, 256)
@@ -235,7 +235,7 @@ def test_blank_areas_stand_still_unless_the_texture_around_them_moves(shrink):
 
 
 def test_at_full_scale_a_new_head_replaces_the_finest_decoder_and_a_stored_one_follows_it(tmp_path):
-    new, images, runs = load("fastflownet", fine_iterations=0, head=True), batch(scene()), []
+    new, images, runs = load("fastflownet", "older", fine_iterations=0, head=True), batch(scene()), []
     save_network(path := tmp_path / "old.safetensors", as_released(copy.deepcopy(new)))
     old = load_network(path).eval()
     for network in (new, old):
@@ -258,4 +258,6 @@ def test_slow_or_dim_motion_is_not_taken_for_a_still_scene(light, step):
     one, rng = light * cv2.GaussianBlur(scene()[0].astype("f4"), (0, 0), 2), np.random.default_rng(0)
     two = cv2.warpAffine(one, np.float32([[1, 0, step], [0, 1, 0]]), (192, 128), borderMode=cv2.BORDER_REPLICATE)
     pair = [(8 + frame + rng.normal(0, 1, one.shape)).round().astype("u1") for frame in (one, two)]
-    assert Predictor(load("fastflownet", **HALF, head=True))(*pair)[..., 0].mean() == pytest.approx(step, rel=0.25)
+    assert Predictor(load("fastflownet", "older", **HALF, head=True))(*pair)[..., 0].mean() == pytest.approx(
+        step, rel=0.25
+    )

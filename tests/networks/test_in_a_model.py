@@ -45,7 +45,7 @@ def test_a_frozen_network_compiles_to_one_graph_with_the_same_flow(pan):
 
 
 def test_a_result_that_learns_says_what_training_mode_leaves_out_unless_mdflow_trains_it(pan):
-    start_training(network := load("fastflownet", **RESULT))
+    start_training(network := load("fastflownet", "older", **RESULT))
     with warnings.catch_warnings(action="error"):
         with evaluating(network):
             network(*pan)
@@ -88,7 +88,7 @@ def test_a_gpu_waits_for_the_range_only_until_a_pair_has_passed(pan):
 
 @pytest.mark.parametrize("kind", [torch.float16, torch.bfloat16, torch.float64])
 def test_a_result_that_was_cast_finds_the_motion_and_passes_gradients(kind, pan):
-    network, images = load("fastflownet", **RESULT).to(kind), [one.to(kind).requires_grad_() for one in pan]
+    network, images = load("fastflownet", "older", **RESULT).to(kind), [one.to(kind).requires_grad_() for one in pan]
     flow = network(*images)[-1]
     assert flow.dtype == kind and (flow[:, 0] - 3).abs().mean() < 0.2
     flow.mean().backward()
@@ -104,7 +104,7 @@ def test_other_networks_that_were_cast_give_the_flow_of_their_rounded_weights(na
 
 
 def test_copied_tensors_keep_the_trained_head(tmp_path, caplog, pan):
-    network = load("fastflownet", **RESULT)
+    network = load("fastflownet", "older", **RESULT)
     network.refinement.steps[3].last.bias += 0.3
     torch.save({"model": dict(network.state_dict())}, path := tmp_path / "last.pth")
     assert digest(load("fastflownet", path).state_dict()) == digest(network.state_dict())
@@ -128,14 +128,14 @@ def test_update_bn_measures_the_statistics_of_a_frozen_network(pan):
 
 
 def test_a_head_without_limits_is_averaged_into_a_later_one_with_its_flow(pan):
-    stored = load("fastflownet", fine_iterations=0, head=True)
+    stored = load("fastflownet", "older", fine_iterations=0, head=True)
     stored.load_state_dict({key: one for key, one in stored.state_dict().items() if "still_limits" not in key})
     (mean := AveragedModel(create("fastflownet", **stored.options)).eval()).update_parameters(stored)
     assert torch.equal(mean(*pan)[-1], stored(*pan)[-1])
 
 
 def test_the_decoder_that_the_head_replaces_gets_a_gradient_of_zero(pan):
-    (network := load("fastflownet", fine_iterations=0, head=True))(*pan)[-1].mean().backward()
+    (network := load("fastflownet", "older", fine_iterations=0, head=True))(*pan)[-1].mean().backward()
     assert all(one.grad is not None for one in network.parameters() if one.requires_grad)
     assert network.decoder3.conv7.weight.grad.any() and not network.decoder2.conv7.weight.grad.any()
 

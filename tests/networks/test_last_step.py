@@ -61,7 +61,7 @@ def test_both_forms_give_a_standing_road_the_networks_flow(given, takes_camera):
 
 
 def test_a_stored_head_without_the_step_keeps_its_flow_and_one_with_it_keeps_the_step(pair, tmp_path):
-    new, old = (load("fastflownet", head=True, **SIZE) for _ in range(2))
+    new, old = (load("fastflownet", "older", head=True, **SIZE) for _ in range(2))
     delattr(old.refinement, LAST)
     flows = []
     for network in new, old:
@@ -74,7 +74,7 @@ def test_a_stored_head_without_the_step_keeps_its_flow_and_one_with_it_keeps_the
 
 
 def test_the_step_stays_frozen_while_the_head_learns():
-    network = load("fastflownet", head=True, **SIZE)
+    network = load("fastflownet", "older", head=True, **SIZE)
     with learning_head(network):
         learning = {name.split(".")[0] for name, one in network.refinement.named_parameters() if one.requires_grad}
     assert learning == {"steps"}

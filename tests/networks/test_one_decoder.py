@@ -30,8 +30,8 @@ def test_its_state_is_an_ordinary_fastflownet_with_the_same_flow():
 
 
 def test_five_trained_decoders_stay_five():
-    with one_decoder(network := load("fastflownet")):
-        torch.testing.assert_close(network.state_dict(), load("fastflownet").state_dict())
+    with one_decoder(network := load("fastflownet", "older")):
+        torch.testing.assert_close(network.state_dict(), load("fastflownet", "older").state_dict())
 
 
 def error_on_a_pan(folder, seed, is_one):

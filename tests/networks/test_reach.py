@@ -25,5 +25,5 @@ def test_large_frames_are_looked_at_from_farther_away(size, passes):
 
 
 def test_shipped_weights_follow_and_an_option_stops_them():
-    assert load("fastflownet").passes_for(1088, 1920) == 1
-    assert load("fastflownet", coarse_passes=0).passes_for(1088, 1920) == 0
+    assert load("fastflownet", "older").passes_for(1088, 1920) == 1
+    assert load("fastflownet", "older", coarse_passes=0).passes_for(1088, 1920) == 0

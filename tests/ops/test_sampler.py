@@ -37,7 +37,7 @@ def test_values_and_gradients_are_the_plain_ones(sampler, displacements, dtype, 
 
 @torch.no_grad()
 def test_fastflownet_gives_the_same_flow(sampler):
-    network, image = load("fastflownet", fine_iterations=0), torch.rand(1, 3, 64, 128)
+    network, image = load("fastflownet", "older", fine_iterations=0), torch.rand(1, 3, 64, 128)
     with backend("sampler"):
         flow = network(image, image.roll(2, 3))[-1]
     assert sampler.call_count == 5

@@ -46,11 +46,11 @@ def make(monkeypatch):
     return call
 
 
-@pytest.mark.parametrize("name", ["fastflownet", "ladderflow", "raft_small"])
+@pytest.mark.parametrize("name", ["fastflownet_older", "ladderflow", "raft_small"])
 def test_a_shipped_recipe_is_valid_and_ends_with_its_network(name, make, capsys):
     assert make(ROOT / "configs" / "shipped" / f"{name}.yaml", "--dry-run", "--out", "OUT") == 0
     commands = capsys.readouterr().out.splitlines()
-    assert f"--set network.name={name}" in commands[1]
+    assert f"--set network.name={name.removesuffix('_older')}" in commands[1]
     assert "OUT/stage1/network.safetensors" in commands[2]
     assert commands[-1].endswith(f"-o OUT/{name}.safetensors")
 
@@ -100,5 +100,5 @@ def test_a_stage_can_borrow_the_encoder_of_fastflownet(tmp_path, monkeypatch):
     save_network(tmp_path / "before.safetensors", create("ladderflow"))
     borrow_encoder.main([str(tmp_path / "before.safetensors"), "-o", str(tmp_path / "after.safetensors")])
     before, after = (load_network(tmp_path / f"{name}.safetensors") for name in ("before", "after"))
-    torch.testing.assert_close(after.context[0].weight, load("fastflownet").rconv3[0].weight)
+    torch.testing.assert_close(after.context[0].weight, load("fastflownet", "older").rconv3[0].weight)
     torch.testing.assert_close(after.motion1[0].weight, before.motion1[0].weight)

@@ -63,9 +63,9 @@ def test_the_whole_raft_learns_from_video_and_keeps_its_statistics(make):
 
 @pytest.mark.slow
 def test_the_heads_recipe_starts_from_steps_that_already_refine(make):
-    network = load("fastflownet", shrink=2, fine_iterations=0, head=True)
+    network = load("fastflownet", "older", shrink=2, fine_iterations=0, head=True)
     network.refinement.load_state_dict(make("head", "pairs=4", "batch_size=1"))
-    assert error_of(network) < 0.7 * error_of(load("fastflownet", shrink=2, fine_iterations=0))
+    assert error_of(network) < 0.7 * error_of(load("fastflownet", "older", shrink=2, fine_iterations=0))
 
 
 @pytest.mark.slow

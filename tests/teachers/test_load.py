@@ -5,6 +5,7 @@ import torch
 from safetensors.torch import save_file
 
 import teachers
+from mdflow import Predictor
 from mdflow.errors import InputError
 from mdflow.networks import NETWORKS, create
 from mdflow.networks.checkpoint import save_network
@@ -225,3 +226,9 @@ def test_newly_shipped_weights_do_not_change_the_options_of_stored_tensors(tmp_p
     torch.save(dict(network.state_dict()), tmp_path / "mine.pth")
     save_network(tmp_path / "pwcnet.safetensors", create("pwcnet", align_corners=False))
     assert load("pwcnet", tmp_path / "mine.pth").options == network.options
+
+
+def test_fastflownet_is_the_network_of_the_default():
+    default = Predictor().network
+    assert all(same_weights(default, load("fastflownet", word)) for word in (None, "shipped", "default"))
+    assert not torch.equal(default.decoder3.conv7.weight, load("fastflownet", "older").decoder3.conv7.weight)

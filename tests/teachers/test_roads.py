@@ -37,7 +37,7 @@ def test_they_see_the_road_at_any_frame_size(name, times, pair):
 
 def test_the_default_preset_does_too_and_the_usual_weights_do_not(pair):
     assert share_missed(mdflow.Predictor(), pair, 1) < 0.4
-    assert share_missed(mdflow.Predictor(load("fastflownet")), pair, 1) > 0.5
+    assert share_missed(mdflow.Predictor(load("fastflownet", "older")), pair, 1) > 0.5
 
 
 def test_a_car_that_stands_has_no_flow(pair):
@@ -60,7 +60,7 @@ def test_one_exported_file_gives_pytorchs_flow_at_every_size(size, pair, exporte
     assert length(context.compute(images, False)[0] - wanted).mean() < 0.01
 
 
-@pytest.fixture(scope="module", params=[("roads", {}), ("shipped", {"seen_side": 384, "fine_iterations": 0})], ids=str)
+@pytest.fixture(scope="module", params=[("roads", {}), ("older", {"seen_side": 384, "fine_iterations": 0})], ids=str)
 def exported(request, tmp_path_factory):
     """A network and its file in the core. Stored results of drives have a `seen_side`, which no shipped one has."""
     from mdflow.kernels.core_library import open_context
@@ -76,9 +76,13 @@ def test_another_network_has_none_and_a_file_of_that_name_goes_first(tmp_path, m
     with pytest.raises(InputError, match="choose the network fastflownet or raft"):
         load("pwcnet", "roads")
     monkeypatch.chdir(tmp_path)
-    torch.save(load("fastflownet").state_dict(), "roads")
+    torch.save(load("fastflownet", "older").state_dict(), "roads")
     assert load("fastflownet", "roads").seen_side == 0
-    assert load("fastflownet", "roads").options == load("fastflownet").options != load("fastflownet", "default").options
+    assert (
+        load("fastflownet", "roads").options
+        == load("fastflownet", "older").options
+        != load("fastflownet", "default").options
+    )
 
 
 def test_they_add_at_most_14_megabytes():

@@ -25,7 +25,7 @@ from teachers import load
 
 @pytest.fixture
 def network():
-    return load("fastflownet", shrink=2, fine_iterations=0, head=True)
+    return load("fastflownet", "older", shrink=2, fine_iterations=0, head=True)
 
 
 def pan(step, size=(250, 330), told=None):

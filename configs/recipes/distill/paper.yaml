@@ -9,4 +9,6 @@ turns:  # as in offline.yaml
     teacher: {new: {photometric: true}, trained: {photometric: true}}
   networks:
     fastflownet:
-      trained: {cpu: {rate_share: 0.1}}  # on a CPU's small batches, the whole rate raises its error
+      trained:
+        options: {shrink: 1, fine_iterations: 1, head: false}  # this recipe trains no head
+        cpu: {rate_share: 0.1}  # on a CPU's small batches, the whole rate raises its error

@@ -19,6 +19,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
+from mdflow.config import OLDER
 from mdflow.data.large_frames import WHOLE
 from mdflow.data.sample import Sample
 from mdflow.distillation.validation import reference
@@ -108,7 +109,7 @@ class ByReference:
 
     def voters(self, own: Sequence[np.ndarray], labels: Sequence[np.ndarray] | None) -> list[Sequence[np.ndarray]]:
         """Three estimates of all pairs' flows: that of `fast`, the estimator's `own`, and pseudo-labels."""
-        labels = labels or self.flows(RefinedFlow(load("fastflownet"), refiner=True))
+        labels = labels or self.flows(RefinedFlow(load("fastflownet", OLDER), refiner=True))
         return [self.flows(behind_ladderflow("fast")), own, labels]
 
     def vote(

@@ -109,7 +109,7 @@ def as_sample(pair: tuple[np.ndarray, ...]) -> Sample:
 def examples(stage: Stage) -> Iterator[Example]:
     """Pairs with the shipped FastFlowNet's flow, without end."""
     sources = Sources(stage)
-    networks = {shrink: load("fastflownet", shrink=shrink, fine_iterations=0, head=True) for shrink in SHRINKS}
+    networks = {shrink: load("fastflownet", "older", shrink=shrink, fine_iterations=0, head=True) for shrink in SHRINKS}
     while True:
         shrink = int(sources.rng.choice(list(SHRINKS), p=list(SHRINKS.values())))
         yield example_of(networks[shrink], *sources.weighted())

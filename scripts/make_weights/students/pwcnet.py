@@ -31,7 +31,7 @@ SHARES = {6: 1, 5: 1, 4: 0.4, 3: 0.15, 2: 0.05}  # of the pairs, for the fit of 
 
 def teacher() -> Any:
     """The shipped FastFlowNet, without fine iterations."""
-    return load("fastflownet", fine_iterations=0).requires_grad_(False)
+    return load("fastflownet", "older", fine_iterations=0).requires_grad_(False)
 
 
 def pass_on(layer: Any, channels: int, weight: float = 1, bias: float = 0) -> None:

@@ -135,7 +135,7 @@ def test_a_binned_network_takes_the_finer_cells_in_the_core_in_pytorch_and_in_a_
     picture, stripes = texture(), np.s_[96:192, 160:540]
     picture[64:224, 200:700] = 128 + 12 * np.sin(np.arange(500) * np.pi / 11)
     pair = frames_of(picture, 20)
-    network = load("fastflownet", shrink=2, fine_iterations=0, head=True, binning=2)
+    network = load("fastflownet", "older", shrink=2, fine_iterations=0, head=True, binning=2)
 
     def by_pytorch(images):
         return Predictor(network)(*map(image_tensor, images))[0].permute(1, 2, 0).numpy()
@@ -276,7 +276,7 @@ def test_no_preset_has_a_hole_in_a_compressed_sky(speed, compressed):
 
 @needs_core
 def test_a_new_head_has_no_hole_and_a_stored_one_keeps_its_flow(compressed, tmp_path):
-    new, stored = (load("fastflownet", shrink=2, fine_iterations=0, head=True) for _ in range(2))
+    new, stored = (load("fastflownet", "older", shrink=2, fine_iterations=0, head=True) for _ in range(2))
     stored.load_state_dict(stored.state_dict() | {"refinement.still_limits": torch.tensor(LIMITS_OF_RELEASE)})
     del stored.refinement.last_step
     errors = []
@@ -297,7 +297,9 @@ def test_a_new_head_has_no_hole_and_a_stored_one_keeps_its_flow(compressed, tmp_
 def test_the_switch_leaves_the_hole_in_python_in_the_commands_and_in_the_library(
     has_head, compressed, tmp_path, monkeypatch
 ):
-    save_network(own := tmp_path / "own.safetensors", load("fastflownet", shrink=2, fine_iterations=0, head=True))
+    save_network(
+        own := tmp_path / "own.safetensors", load("fastflownet", "older", shrink=2, fine_iterations=0, head=True)
+    )
     which, flags = (
         ({"checkpoint": own}, ["--network", f"fastflownet={own}"])
         if has_head

@@ -91,14 +91,17 @@ def test_a_sketch_lands_where_the_fit_took_it_from(fit, coarser):
 
 @pytest.mark.parametrize("passes", [0, 1])
 def test_fastflownets_sketch_is_its_flow_at_an_eighth(passes):
-    network, images = load("fastflownet", fine_iterations=0, coarse_passes=passes), [*map(image_tensor, crossing(6))]
+    network, images = (
+        load("fastflownet", "older", fine_iterations=0, coarse_passes=passes),
+        [*map(image_tensor, crossing(6))],
+    )
     assert torch.equal(network.sketch(*images), network(*images)[-3])
 
 
 def test_what_is_given_wins_over_the_speed():
     assert Predictor(speed="fast").review == "fast"
     assert Predictor(speed="fast", refine=False).review is Predictor(speed="fast", refine=2).review is None
-    assert Predictor(load("dis"), speed="fast").review is Predictor(load("fastflownet")).review is None
+    assert Predictor(load("dis"), speed="fast").review is Predictor(load("fastflownet", "older")).review is None
     assert Predictor(load("dis"), review=True).review == "best"
 
 

@@ -72,7 +72,7 @@ def test_a_fast_thing_is_found_in_frames_of_odd_sides(speed):
 
 
 def test_another_network_keeps_its_scale(monkeypatch):
-    (pair, _), network, seen = flight(1080, 1920, 120, (9, 2)), load("fastflownet", fine_iterations=0), []
+    (pair, _), network, seen = flight(1080, 1920, 120, (9, 2)), load("fastflownet", "older", fine_iterations=0), []
     predict = Predictor(network, fit="eighth", review=True)
     first_flow = predict._engine.first_flow
     monkeypatch.setattr(predict._engine, "first_flow", lambda *two: seen.append(two[0].shape) or first_flow(*two))
