@@ -6,7 +6,6 @@ Commands may import every other part of the package, and none of those imports t
 import argparse
 import atexit
 import importlib
-import io
 import os
 import signal
 import sys
@@ -18,11 +17,13 @@ from typing import Any, NoReturn
 from mdflow.errors import InputError, hint
 from mdflow.system.memory import keep_objects, keep_pages
 from mdflow.system.paths import text_at_home
-from mdflow.system.stopping import STATUS, Stopped, Terminated, terminate_as_interrupt
+from mdflow.system.printing import guard_outputs
+from mdflow.system.stopping import STATUS, Stopped, Terminated, raise_quiet_interrupt, terminate_as_interrupt
 from mdflow.system.threads import wait_asleep
 from mdflow.system.values import integer, named
 
 INTERRUPTED = 130  # 128 + SIGINT, as shells count
+LOST = "what the command printed is incomplete, so send it to another place"
 NO_MEMORY = (
     "DefaultCPUAllocator",
     "bad_alloc",
@@ -102,10 +103,24 @@ def parser_of(verb: str, module: ModuleType) -> Parser:
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run one verb; the exit status: 0, 2 for input that cannot be used, 143 or 130 if stopped (SIGTERM, Ctrl+C)."""
+    """Run one verb; the exit status: 0 if all was done, 2 for input that cannot be used, 143 after SIGTERM.
+
+    Raises KeyboardInterrupt after Ctrl+C. Python then ends by that signal, without which a shell's loop goes on.
+    """
     arguments = [text_at_home(text) for text in (sys.argv[1:] if arguments is None else arguments)]
-    _print_anything()
-    verb = choose_verb(arguments)
+    with guard_outputs() as output:
+        verb = choose_verb(arguments)
+        status = _run(verb, arguments[1:])
+        if error := output.find_loss():
+            print(f"mdflow {verb}: Cannot write to standard output: {error.strerror}; {LOST}.", file=sys.stderr)
+            status = status or 2
+    if status == INTERRUPTED:
+        raise_quiet_interrupt()
+    return status
+
+
+def _run(verb: str, flags: Sequence[str]) -> int:
+    """Run a verb with its flags, and say in a sentence why it ended early; the status as a shell shows it."""
     wait_asleep()
     seldom_bars()
     parsed: Any = None
@@ -113,24 +128,18 @@ def main(arguments: Sequence[str] | None = None) -> int:
         with terminate_as_interrupt():
             # A verb's module is imported only when it is used: `mdflow --help` answers without loading torch.
             module = importlib.import_module(f"mdflow.commands.{verb}")
-            parsed = parser_of(verb, module).parse_args(arguments[1:])
+            parsed = parser_of(verb, module).parse_args(flags)
             keep_pages()
             keep_objects()
             module.run(parsed)
-    except BrokenPipeError:
-        # Whoever read our output has seen enough (`| head`); what is left in the buffer must not fail once more.
-        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
     except InputError as error:
         if parsed.debug:
             raise
         print(f"mdflow {verb}: {error}", file=sys.stderr)
         return 2
     except Stopped as stop:
-        print(
-            f"mdflow {verb}: {stop} To continue, repeat the command with --resume.",
-            file=sys.stderr,
-        )
-        return STATUS
+        print(f"mdflow {verb}: {stop} To continue, repeat the command with --resume.", file=sys.stderr)
+        return INTERRUPTED if stop.by_ctrl_c else STATUS
     except Exception as error:
         if not (full := _out_of_memory(error)) or parsed is None or parsed.debug:
             raise
@@ -159,12 +168,6 @@ def _to_save_memory(error: Exception, parsed: argparse.Namespace) -> str:
     ways = ["Close other programs that use it", *(f"give {flag}" for name, flag in flags.items() if name in parsed)]
     advice = ", or ".join(ways) + "." + " With --resume the run goes on where it stopped." * ("resume" in parsed)
     return str(getattr(error, "__notes__", [advice])[0])
-
-
-def _print_anything() -> None:
-    """Escape what the output cannot encode: a file's name that is not UTF-8, or most letters in a pipe on Windows."""
-    if isinstance(sys.stdout, io.TextIOWrapper):
-        sys.stdout.reconfigure(errors="backslashreplace")
 
 
 def seldom_bars() -> None:

@@ -46,7 +46,7 @@ Resuming:
 When training goes wrong:
     A step whose loss or gradient is not finite is skipped, and its batch is kept in bad_batches/. After 20 in a row the
     run stops, with the last good weights in checkpoints/. A run also stops if more than 1 % of the pairs are
-    unreadable. On SIGTERM or Ctrl+C it saves, and exits with 143.
+    unreadable. On SIGTERM or Ctrl+C it saves, and ends with status 143 or 130.
 """
 
 import argparse

@@ -12,9 +12,12 @@ import traceback
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from types import FrameType
+from typing import NoReturn
+
+from mdflow.system.printing import send_to_null
 
 STATUS = 128 + signal.SIGTERM
-"""The exit status of a run that was asked to stop and saved itself: 143, as shells say it."""
+"""The exit status of a command that SIGTERM has stopped: 143, as shells say it."""
 
 _HANG_UP = (signal.SIGHUP,) if hasattr(signal, "SIGHUP") else ()
 SIGNALS = (signal.SIGTERM, signal.SIGINT, *_HANG_UP)
@@ -24,6 +27,8 @@ LONGEST_IMPORT = 10  # seconds for which an interrupt waits for a library to loa
 
 class Stopped(Exception):
     """A run was asked to stop and has saved what it needs to go on; the message says where it stands."""
+
+    by_ctrl_c = False
 
 
 class Terminated(KeyboardInterrupt):
@@ -57,6 +62,9 @@ def stop_signal() -> Iterator[Callable[[], bool]]:
     try:
         with _handled(SIGNALS, note):
             yield has_come
+    except Stopped as stop:
+        stop.by_ctrl_c = signal.SIGINT in came
+        raise
     finally:
         if came and not is_heeded:
             signal.raise_signal(came[0])
@@ -91,7 +99,7 @@ class _Interrupter:
             raise self.kind
 
     def _repeat(self) -> None:
-        while time.sleep(REPEAT) or not self.has_ended:
+        while _can_handle(signal.SIGTERM) and (time.sleep(REPEAT) or not self.has_ended):
             if sys.platform == "win32":
                 _thread.interrupt_main(signal.SIGTERM)
             else:  # which also ends a wait for a pipe
@@ -121,11 +129,26 @@ def terminate_as_interrupt() -> Iterator[None]:
         raise interrupter.kind
 
 
+def raise_quiet_interrupt() -> NoReturn:
+    """Raise a KeyboardInterrupt that has no traceback printed if it ends the program.
+
+    Python cleans up and then ends by SIGINT. Only that ends a shell's loop or script; the exit status 130 does not.
+    """
+    interrupt, report = KeyboardInterrupt(), sys.excepthook
+    sys.excepthook = lambda kind, error, trace: None if error is interrupt else report(kind, error, trace)
+    raise interrupt
+
+
+def _can_handle(number: int) -> bool:
+    """Whether a signal is neither ignored nor handled by a C program that embeds Python, which none could restore."""
+    return signal.getsignal(number) not in (signal.SIG_IGN, None)
+
+
 @contextmanager
 def _handled(numbers: Iterable[int], handler: Callable[[int, FrameType | None], None]) -> Iterator[None]:
-    """Within, the handler gets those of the signals that are not ignored."""
+    """Within, the handler gets those of the signals that `_can_handle` allows."""
     is_main = threading.current_thread() is threading.main_thread()  # Python delivers signals to no other thread
-    heeded = [number for number in numbers if is_main and signal.getsignal(number) is not signal.SIG_IGN]
+    heeded = [number for number in numbers if is_main and _can_handle(number)]
     before = {number: signal.getsignal(number) for number in heeded}
     try:
         for number in heeded:
@@ -139,11 +162,9 @@ def _handled(numbers: Iterable[int], handler: Callable[[int, FrameType | None], 
 def _leave_terminal() -> None:
     """Print to nowhere unless to a file: a closed terminal, or a pipe that ended with it, fails before the save."""
     with suppress(OSError):
-        nowhere = os.open(os.devnull, os.O_WRONLY)
         for output in (1, 2):
             if not stat.S_ISREG(os.fstat(output).st_mode):
-                os.dup2(nowhere, output)
-        os.close(nowhere)
+                send_to_null(output)
 
 
 def ignore_stop_signal() -> None:

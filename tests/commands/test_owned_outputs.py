@@ -201,7 +201,7 @@ def test_packs_readers_end_with_it_and_say_nothing(number):
     finally:
         with suppress(ProcessLookupError):
             os.killpg(child.pid, signal.SIGKILL)
-    assert child.returncode == (130 if number == signal.SIGINT else -number) and b"Traceback" not in said
+    assert child.returncode == -number and b"Traceback" not in said
 
 
 @pytest.mark.parametrize("line", INTO_FOLDERS[:4])

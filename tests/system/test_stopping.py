@@ -117,3 +117,11 @@ def test_a_run_saves_after_the_step_at_hand_and_goes_on_to_the_same_weights(tmp_
     assert seen == list(range(stop + 1))
     again = train(tmp_path, "parts", Translation(9, 9), steps=8, checkpoint_every=100, resume=True)
     assert torch.equal(again.motion, expected.motion)
+
+
+def test_the_handlers_of_a_program_that_embeds_python_stay(monkeypatch):
+    before, get_handler = signal.getsignal(signal.SIGTERM), signal.getsignal
+    monkeypatch.setattr(signal, "getsignal", lambda number: None if number == signal.SIGTERM else get_handler(number))
+    with terminate_as_interrupt(), stop_signal():
+        assert get_handler(signal.SIGTERM) is before
+    assert get_handler(signal.SIGTERM) is before
