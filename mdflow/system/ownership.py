@@ -6,6 +6,7 @@ before it gets its name, and {"job": ...} at the start and the end of a command.
 user's. Each kind of output has a record of its own, so that the results of `predict` and a run may share a folder.
 """
 
+import errno
 import json
 import os
 import shutil
@@ -69,7 +70,8 @@ class OutputFolder:
         self.trusts = False  # whether files are replaced without proof, as those of a job that goes on
         self.earlier: list[Path] = []  # results that are hidden as soon as a new file is whole
         self.spare = 0  # their bytes
-        self.hiding_place, self.hidden, self.old_record = Path(f"{self.record}.earlier"), list[Path](), b""
+        self.hiding_place, self.old_record = Path(f"{self.record}.earlier"), b""
+        self.hidden: dict[Path, Path] = {}  # where each earlier result lies now
         _require_name(path)
         with writing(path):
             if path.is_file():
@@ -117,7 +119,7 @@ class OutputFolder:
     def size(self) -> int:
         """The bytes that were written since the folder was opened, with the files that are not whole yet."""
         files = [*filter(self.owns, (self.path / name for name in self.new)), *self._partial_files()]
-        return sum(file.stat().st_size for file in files)
+        return sum(file.stat().st_size for file in {*files} - {*self.hidden.values()})
 
     def require_free(self, paths: Iterable[Path]) -> None:
         """Raise Taken if something that is not mdflow's stands at one of these paths."""
@@ -175,47 +177,78 @@ class OutputFolder:
         self.earlier, self.spare = earlier, sum(file.stat().st_size for file in own if file.exists())
 
     def hide_earlier(self) -> None:
-        """Move the earlier results out of the way, and out of the record."""
-        files, self.earlier = list(self._with_inner(self.earlier)), []
-        if not files:
+        """Move the earlier results out of the way, and out of the record. InputError leaves all of them in place."""
+        if not (files := list(self._with_inner(self.earlier))):
+            self.earlier = []
             return
         with writing(self.path):
             self.old_record = self.record.read_bytes()
-            self.hiding_place.mkdir(exist_ok=True)
-            for file in files:
-                self.hidden.append(file)
-                try:
-                    file.replace(self.hiding_place / str(len(self.hidden)))
-                except OSError:  # a link has led to another disk
-                    file.unlink(missing_ok=True)
+        try:
+            for file in filter(os.path.lexists, files):
+                with writing(file):
+                    self._hide(file)
+            self._write_record_anew()
+        except BaseException:
+            self._restore_hidden()
+            raise
+        self.earlier = []
+        self._remove_empty_folders(files)
+
+    def _hide(self, file: Path) -> None:
+        self.hiding_place.mkdir(exist_ok=True)
+        self.hidden[file] = self.hiding_place / str(len(self.hidden))
+        try:
+            file.replace(self.hidden[file])
+        except OSError as error:
+            if error.errno != errno.EXDEV:
+                raise
+            # A link leads to another disk. With the name of a partial file, `_read` finds it there after a kill.
+            self.hidden[file] = file.with_name(f".{tag(file.name)}.earlier.partial")
+            file.replace(self.hidden[file])
+
+    def _write_record_anew(self) -> None:
+        """Record the files that are left, and the bare names of the new ones and of those hidden on another disk."""
+        with writing(self.path):
             kept = {self._name(file): {self._stamp(self._name(file), file)} for file in self.files()}
-            self.stamps = {name: set() for name in self.new} | kept
             lines: list[object] = [[name, *stamp] for name in kept for stamp in kept[name]]
+            lines += [[self._name(file)] for file in self._hidden_elsewhere()]
             lines += [{"job": self.job or ""}, *([name, self._place(name)] for name in self.new)]
             append_json_lines(record := self.hiding_place / "record", *lines)
             record.replace(self.record)
-        self._remove_empty_folders(files)
+        self.stamps = {name: set() for name in self.new} | kept
+
+    def _hidden_elsewhere(self) -> list[Path]:
+        return [file for file, hidden in self.hidden.items() if hidden.parent != self.hiding_place]
 
     def delete_earlier(self) -> None:
         """Give up the earlier results for good."""
         self.hide_earlier()
-        hidden, self.hidden, self.spare = self.hidden, [], 0
-        if hidden:
+        for file in (elsewhere := self._hidden_elsewhere()):
+            with suppress(OSError):
+                self.hidden[file].unlink()
+        self._remove_empty_folders(elsewhere)
+        if self.hidden:
             shutil.rmtree(self.hiding_place, ignore_errors=True)
+        self.hidden, self.spare = {}, 0
 
     def _take_back(self) -> None:
         """Put hidden results back, in place of what was written since."""
         if not self.hidden:
             return
         self.remove([self.path / name for name in self.new])
+        self._restore_hidden()
         with writing(self.path):
-            for number, file in enumerate(self.hidden, 1):
-                if (hidden := self.hiding_place / str(number)).exists() and not os.path.lexists(file):
-                    make_folder(file.parent)
-                    hidden.replace(file)
-            self.hidden = []
             self.record.write_bytes(self.old_record)
             self._read()
+
+    def _restore_hidden(self) -> None:
+        with writing(self.path):
+            for file, hidden in self.hidden.items():
+                if os.path.lexists(hidden) and not os.path.lexists(file):
+                    make_folder(file.parent)
+                    shutil.move(hidden, file)  # which copies if the rename fails
+        self.hidden = {}
+        shutil.rmtree(self.hiding_place, ignore_errors=True)
 
     def _read(self) -> None:
         """Read the record, and remove the hidden files that a killed command has left."""

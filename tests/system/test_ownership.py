@@ -221,3 +221,46 @@ def test_a_cell_is_no_formula():
         "-12",
         "tail",
     ]
+
+
+def fail_renames(monkeypatch, number, fails):
+    replace = Path.replace
+
+    def failing(source, target):
+        if fails(source, target):
+            raise OSError(number, os.strerror(number))
+        return replace(source, target)
+
+    monkeypatch.setattr(Path, "replace", failing)
+
+
+@pytest.mark.parametrize("fate", ["refused", "finished", "killed"])
+def test_earlier_results_on_another_disk_are_kept_until_the_end(fate, monkeypatch):
+    make_folder(Path("out")), make_folder(Path("disk"))
+    Path("out/flow").symlink_to("../disk")
+    command("flow/0", "flow/1", job="old")
+    fail_renames(monkeypatch, errno.EXDEV, lambda source, target: ("flow" in source.parts) != ("flow" in target.parts))
+    if fate == "refused":
+        with pytest.raises(InputError, match="no room"):
+            command("flow/0", overwrite=True, stop=InputError("no room"))
+        assert {one.name: one.read_text() for one in Path("disk").iterdir()} == {"0": "old", "1": "old"}
+    if fate == "killed":
+        folder = OutputFolder(Path("out"), LAYOUT)
+        folder.replace(folder.files(), [])
+        write_whole(Path("out/flow/0"), b"new")
+        assert folder.size() == len(b"new")
+        folder.close()
+    command("flow/2", overwrite=True)
+    assert [one.name for one in Path("disk").iterdir()] == ["2"]
+
+
+@pytest.mark.parametrize("written", [(), ("0",)])
+@pytest.mark.parametrize("stuck", ["1", "record"])
+def test_a_failed_rename_deletes_nothing(stuck, written, monkeypatch):
+    command("0", "1", "2", job="old")
+    with monkeypatch.context() as patch, pytest.raises(InputError, match="Cannot write"):
+        fail_renames(patch, errno.EIO, lambda source, _: source.name == stuck)
+        command(*written, overwrite=True)
+    assert files() == dict.fromkeys("012", "old")
+    command("3", overwrite=True)  # they are still in the record
+    assert files().keys() == {"3"}
