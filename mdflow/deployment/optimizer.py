@@ -21,6 +21,9 @@ TRANSLATIONS = {torch.ops.aten.lerp.Tensor: lerp}
 
 def optimize(model: ir.Model, folded: int) -> None:
     """Simplify the model in place, with constants of up to `folded` values."""
+    for node in list(model.graph):
+        if node.op_type == "Sigmoid":
+            fold_sigmoid(node)
     # Without iterations, optimize_ir only inlines functions and removes constant, equal and unused nodes.
     fold_constants(model, onnx_shape_inference=True, output_size_limit=folded)
     optimize_ir(model, num_iterations=0)
@@ -39,6 +42,16 @@ def optimize(model: ir.Model, folded: int) -> None:
             node.attributes["value"] = ir.AttrTensor("value", ir.tensor(np.zeros(1, np.float32)))
         if node.op_type in KEPT_IN_FLOAT32:
             unshare_inputs(node)
+
+
+def fold_sigmoid(node: ir.Node) -> None:
+    """Compute a Sigmoid of weights in float64. In float32, as the optimiser would, the processor sets its last bit."""
+    weights = ir.convenience.get_const_tensor(node.inputs[0]) if node.inputs[0] else None
+    if weights is not None:
+        values = weights.numpy()
+        result = np.asarray(np.exp(-np.logaddexp(0, -values.astype(np.float64))), values.dtype)
+        constant = put_before(node, 0, "Constant", [], ir.AttrTensor("value", ir.tensor(result)))
+        ir.convenience.replace_all_uses_with(node.outputs[0], constant, replace_graph_outputs=True)
 
 
 def merge_slices(node: ir.Node) -> None:

@@ -1,5 +1,7 @@
 """The optimiser removes copies, and keeps what a graph computes."""
 
+from decimal import Decimal
+
 import numpy as np
 import pytest
 
@@ -30,3 +32,14 @@ def test_a_copy_goes_only_where_the_result_stays(runtimes, body, kind, left):
     optimize(model, 256)
     assert [node.op_type for node in model.graph].count(kind) == left
     assert np.array_equal(runtimes.by_onnx_runtime(ir.to_proto(model))(inputs), expected)
+
+
+def test_a_sigmoid_of_weights_does_not_depend_on_the_processor():
+    from mdflow.deployment.optimizer import optimize
+
+    weights = np.linspace(-3, 3, 64, dtype=np.float32).tolist()
+    text = f"""<ir_version: 10, opset_import: ["": 18]> g (float[64] x) => (float[64] y)
+    <float[64] w = {{{", ".join(map(str, weights))}}}> {{ s = Sigmoid (w) y = Mul (x, s) }}"""
+    optimize(model := ir.from_proto(onnx.parser.parse_model(text)), 256)
+    folded = ir.convenience.get_const_tensor(model.graph[-1].inputs[1]).numpy()
+    assert np.array_equal(folded, np.float32([1 / (1 + Decimal(-one).exp()) for one in weights]))
