@@ -5,6 +5,7 @@ Pillow reads the headers, but not those of PNG files, since it refuses a picture
 """
 
 import io
+import re
 import struct
 import warnings
 import zlib
@@ -13,7 +14,7 @@ from contextlib import contextmanager, suppress
 from importlib import import_module
 from mmap import mmap
 from pathlib import Path
-from typing import IO, Any
+from typing import IO, Any, NamedTuple
 
 from mdflow.data.decoding.damage import DEFLATE_RATIO, Damage, check_claim, name_of
 from mdflow.data.decoding.tiff import MAGICS, check_tiff
@@ -27,10 +28,11 @@ JPEG_PIXELS_PER_BYTE = 512
 def check_image_bytes(data: bytes | mmap) -> Size:
     """The size of an image; Damage unless it is whole, of a kind that is read and of a size that it can hold."""
     head = data[:1000]
-    for magic, check in CHECKS.items():
-        if head.startswith(magic) and (magic != b"RIFF" or head[8:12] == b"WEBP"):
-            return check(data)
-    raise name_of(head) or Damage("it is not a PNG, JPEG, TIFF, BMP, WebP, GIF, PPM or PGM", "save it as one of these")
+    for form in IMAGE_FORMATS.values():
+        if re.match(form.beginning, head, re.DOTALL):
+            return form.check(data)
+    *names, last = IMAGE_FORMATS
+    raise name_of(head) or Damage(f"it is not a {', '.join(names)} or {last}", "save it as one of these")
 
 
 @contextmanager
@@ -114,12 +116,23 @@ def is_still(path: Path) -> bool:
     return False
 
 
-CHECKS: dict[bytes, Callable[[Any], Size]] = {
-    b"\x89PNG\r\n\x1a\n": check_png,
-    b"\xff\xd8\xff": check_jpeg,
-    b"RIFF": check_by("WebP"),
-    b"BM": check_bmp,
-    b"GIF8": check_by("Gif"),
-    **{b"P%d" % kind: check_netpbm for kind in range(1, 7)},
-    **dict.fromkeys(MAGICS, check_tiff),
+class ImageFormat(NamedTuple):
+    """A format that is read: a pattern of its first bytes, their check, and the endings by which folders are listed."""
+
+    beginning: bytes
+    check: Callable[[Any], Size]
+    endings: tuple[str, ...]
+
+
+IMAGE_FORMATS = {
+    "PNG": ImageFormat(rb"\x89PNG\r\n\x1a\n", check_png, (".png",)),
+    "JPEG": ImageFormat(rb"\xff\xd8\xff", check_jpeg, (".jpg", ".jpeg", ".jpe", ".jfif")),
+    "TIFF": ImageFormat(b"|".join(map(re.escape, MAGICS)), check_tiff, (".tif", ".tiff")),
+    "BMP": ImageFormat(rb"BM", check_bmp, (".bmp", ".dib")),
+    "WebP": ImageFormat(rb"RIFF....WEBP", check_by("WebP"), (".webp",)),
+    "GIF": ImageFormat(rb"GIF8", check_by("Gif"), ()),  # may be a video, so `is_still` decides
+    "PPM": ImageFormat(rb"P[36]", check_netpbm, (".ppm", ".pnm")),
+    "PGM": ImageFormat(rb"P[25]", check_netpbm, (".pgm",)),
+    "PBM": ImageFormat(rb"P[14]", check_netpbm, (".pbm",)),
 }
+"""All but OpenEXR, which mdflow.data.decoding.exr checks and decodes."""

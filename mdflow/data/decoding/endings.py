@@ -1,9 +1,8 @@
 """The endings of the files that can be read, for all who look through a folder."""
 
-IMAGE_SUFFIXES = (
-    *(".png", ".jpg", ".jpeg", ".ppm", ".pgm", ".webp"),
-    *(".jpe", ".jfif", ".tif", ".tiff", ".bmp", ".dib", ".pnm", ".exr"),
-)
+from mdflow.data.decoding.containers import IMAGE_FORMATS
+
+IMAGE_SUFFIXES = (*(ending for form in IMAGE_FORMATS.values() for ending in form.endings), ".exr")
 """Of the images that mdflow.data.decoding.pixels decodes."""
 
 VIDEO_ENDINGS = {

@@ -20,7 +20,7 @@ from mdflow.errors import InputError
 from mdflow.system.storage import write_whole
 
 AS_SHOWN = cv2.IMREAD_COLOR | cv2.IMREAD_ANYDEPTH
-WRITTEN = tuple(ending for ending in IMAGE_SUFFIXES if ending != ".exr")
+WRITTEN = tuple(ending for ending in IMAGE_SUFFIXES if ending not in (".exr", ".pbm"))  # a PBM has no gray
 ENCODED_AS = {".jfif": ".jpg", ".ppm": ".pnm", ".pgm": ".pnm"}
 """Endings that OpenCV does not write, or for colour or gray alone."""
 

@@ -1,6 +1,8 @@
 import numpy as np
 import pytest
+from PIL import Image
 
+from mdflow.data.decoding.endings import IMAGE_SUFFIXES
 from mdflow.data.io import write_image
 from mdflow.data.reading.footage import open_footage
 from mdflow.errors import InputError
@@ -131,3 +133,11 @@ def test_images_of_a_folder_each_are_taken_as_given(tmp_path):
         paths.append(tmp_path / folder / f"frame{number}.png")
         write_image(paths[-1], np.full((8, 8, 3), number, np.uint8))
     assert [names for names, *_ in open_footage(paths).pairs()] == ["frame0", "frame1"]
+
+
+@pytest.mark.parametrize("ending", sorted({*IMAGE_SUFFIXES, ".pbm", ".gif"} - {".exr"}))
+def test_a_folder_of_any_format_that_is_read_has_frames(tmp_path, ending):
+    for number in range(3):
+        image = Image.new("1" if ending == ".pbm" else "L", (8, 6), "white" if number else "black")
+        image.save(tmp_path / f"{number}{ending}", "BMP" if ending == ".dib" else None)
+    assert brightness_of(open_footage([tmp_path])) == [("0", 0, 255), ("1", 255, 255)]
