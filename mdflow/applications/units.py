@@ -1,6 +1,5 @@
 """Positions that were measured on a calibrated image, such as in micrometres, as pixels."""
 
-import math
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -19,8 +18,10 @@ def as_pixels(positions: np.ndarray, scale: Calibration) -> np.ndarray:
 
 def chosen_scale(stored: Calibration | None, typed: Calibration) -> Calibration:
     """The scale that the user typed; if that is the file's, with the file's other digits, height and origin."""
-    is_stored = stored and stored.unit == typed.unit and math.isclose(stored.size[0], typed.size[0], rel_tol=1e-3)
-    return stored if stored and is_stored else typed
+    if stored is None or stored.unit != typed.unit:
+        return typed
+    sides = 1 if typed.size[0] == typed.size[1] else 2  # a single size is the width
+    return stored if np.allclose(stored.size[:sides], typed.size[:sides], rtol=1e-3, atol=0) else typed
 
 
 def scale_in(unit: str, scale: Calibration | None, table: Path) -> Calibration:

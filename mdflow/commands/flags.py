@@ -1,10 +1,11 @@
 """Flags that several commands have, and how their values are read."""
 
 import argparse
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from mdflow.inference.outputs.measurements import Quantity, read_quantity
+from mdflow.inference.outputs.measurements import Quantity, read_pixel_size, read_quantity
 from mdflow.inference.presets import PRESETS
 from mdflow.system.paths import named_paths
 from mdflow.system.values import several
@@ -40,9 +41,14 @@ def parse_size(text: str) -> list[int]:
     return size
 
 
-def parse_quantity(text: str) -> Quantity:
-    """The value of a flag such as --unit 0.32um."""
+def parse_quantity(text: str, read: Callable[[str], Quantity] = read_quantity) -> Quantity:
+    """The value of a flag such as --interval 0.5s."""
     try:
-        return read_quantity(text)
+        return read(text)
     except ValueError as error:
         raise argparse.ArgumentTypeError(str(error)) from error
+
+
+def parse_pixel_size(text: str) -> Quantity:
+    """The value of --unit: 0.32um, or a pixel's width and height as 0.32x0.48um."""
+    return parse_quantity(text, read_pixel_size)

@@ -41,7 +41,7 @@ from functools import partial
 from pathlib import Path
 
 from mdflow.commands.binned import announce
-from mdflow.commands.flags import add_speed_argument, parse_quantity
+from mdflow.commands.flags import add_speed_argument, parse_pixel_size, parse_quantity
 from mdflow.commands.predictor import (
     STAGES,
     add_predictor_arguments,
@@ -137,7 +137,7 @@ def _add_output_arguments(parser: argparse.ArgumentParser) -> None:
         "--grid", type=int, metavar="N", help="also write a table of mean vectors in cells of NxN pixels"
     )
     parser.add_argument(
-        "--unit", type=parse_quantity, metavar="SIZE", help="pixel size such as 0.32um, for tif and --grid"
+        "--unit", type=parse_pixel_size, metavar="SIZE", help="pixel size, 0.32um or 0.32x0.48um, for tif and --grid"
     )
     parser.add_argument(
         "--interval", type=parse_quantity, metavar="TIME", help="time between frames such as 0.5s, for tif and --grid"

@@ -33,14 +33,15 @@ from mdflow.applications.points import Given, read_points
 from mdflow.applications.queries import checked_queries, grid_points
 from mdflow.applications.track import SPEED, Numbered, both_ways
 from mdflow.applications.trails import write_names, write_tracks
+from mdflow.applications.units import chosen_scale
 from mdflow.commands.applications import add_common_arguments, predictor_of
-from mdflow.commands.flags import parse_quantity
-from mdflow.data.decoding.calibration import Calibration, calibration_of, unit_named
+from mdflow.commands.flags import parse_pixel_size
+from mdflow.data.decoding.calibration import Calibration, unit_named
 from mdflow.data.limits import check_points
 from mdflow.data.reading.footage import Footage, open_footage
-from mdflow.data.sequences.stills import ImageFiles
 from mdflow.errors import InputError
 from mdflow.inference.outputs.disk import input_files
+from mdflow.inference.outputs.measurements import get_sides, require_sides
 from mdflow.inference.outputs.results import FRAMES_PER_SECOND
 from mdflow.system.ownership import Layout, own_folder
 from mdflow.system.storage import require_room
@@ -63,7 +64,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         help="follow these: columns x, y and optionally frame; or a table of ImageJ, napari or DeepLabCut",
     )
     parser.add_argument(
-        "--unit", type=parse_quantity, metavar="SIZE", help="pixel size in the unit of --points, such as 0.32um or 1px"
+        "--unit", type=parse_pixel_size, metavar="SIZE", help="pixel size for --points: 0.32um, 0.32x0.48um or 1px"
     )
     add_common_arguments(parser, SPEED)
 
@@ -110,9 +111,10 @@ def _points_of(arguments: argparse.Namespace, footage: Footage, first: np.ndarra
         spacing = arguments.grid or 32
         check_points((len(first) // spacing) * (first.shape[1] // spacing), f"--grid {spacing}")
         return Given(checked_queries(grid_points(first, spacing)), [], [])
-    frames, unit = footage.frames, arguments.unit
-    stored = calibration_of(frames.paths[0] if isinstance(frames, ImageFiles) else frames.path)
-    typed = unit and Calibration(unit_named(unit.unit), (unit.value, unit.value))
+    stored, unit = footage.read_calibration(), arguments.unit
+    typed = unit and Calibration(unit_named(unit.unit), get_sides(unit))
+    if typed and chosen_scale(stored, typed) is typed:
+        require_sides(unit, footage.read_pixel_aspect())
     return read_points(arguments.points, footage.names, first.shape[:2], footage.numbers, stored, typed)
 
 

@@ -1,83 +1,133 @@
-"""Whether a video file is shorter than its container says. FFmpeg reads such a file up to its end without a word."""
+"""Whether a video ends before its container says. FFmpeg reads such a file or pipe up to its end without a word."""
 
-import re
-import struct
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
+from math import inf
 from pathlib import Path
-from typing import BinaryIO
+from typing import Any
 
-HEAD = 4096  # bytes in which a header states the file's size
-MOST_PARTS = 10_000  # boxes or chunks that are walked through
-MATROSKA, SEGMENT = b"\x1a\x45\xdf\xa3", b"\x18\x53\x80\x67"
-ASF_PROPERTIES = bytes.fromhex("a1dcab8c47a9cf118ee400c00c205365")
-ZEROS = 1024  # so many at the end of a Matroska file are room that a download has reserved and not filled
+import av
+
+from mdflow.data.decoding.stated_size import end_of_element, lacks_bytes
+from mdflow.data.decoding.streams import PROBING, film, open_video
+
+# FFmpeg's names of the containers that state a duration: of the video track, or of the longest track.
+OF_VIDEO, OF_LONGEST = ("mov", "mxf", "avi", "ivf"), ("matroska", "flv", "asf")
+UNKNOWN_COUNT = 2**30  # frames, from which on an AVI or IVF header says that its writer could not go back to it
+TOLERANCE = 1.5  # times the duration of the longest frame, or of the gap before the last one
+CLUSTER, CLUSTER_HEADER = b"\x1f\x43\xb6\x75", 12  # the ID of a Matroska cluster; the most bytes of its ID and size
+FRAMING = (
+    44  # the most bytes of an FLV or Matroska stream, from the place of its last packet on, beside that packet's data
+)
+
+
+class Pipe:
+    """A source of bytes for FFmpeg that cannot seek. It counts them, and notes where the last Matroska cluster ends."""
+
+    def __init__(self, read: Callable[[int], bytes]) -> None:
+        self._read, self._tail, self.size, self.end_of_cluster = read, b"", 0, 0
+
+    def read(self, count: int) -> bytes:
+        """Up to so many bytes."""
+        data = self._read(count)
+        window, self.size = self._tail + data, self.size + len(data)
+        if end := end_of_element(window, window.rfind(CLUSTER)):
+            self.end_of_cluster = self.size - len(window) + end
+        self._tail = window[-CLUSTER_HEADER:]
+        return data
 
 
 def is_cut_off(path: Path) -> bool:
-    """Whether a Matroska, WebM, AVI, MP4, MOV, ASF or FLV file lacks its end.
+    """Whether a video file lacks bytes or frames that its container states.
 
-    A recording that was never closed states no size, and so does not count.
+    A recording that was never closed may state neither, and then does not count.
     """
-    with suppress(OSError, struct.error, IndexError), path.open("rb") as file:
-        head, size = file.read(HEAD), file.seek(0, 2)
-        if head.startswith(MATROSKA):
-            file.seek(max(size - ZEROS, 0))
-            stated = _end_of_segment(head)
-            return stated > size or (stated == size and not any(file.read()))
-        if head.startswith(b"RIFF"):
-            return _end_of_chunks(file, size) > size
-        if head.startswith(b"FLV") and (found := re.search(rb"\0\x08filesize\0(.{8})", head, re.DOTALL)):
-            return bool(struct.unpack(">d", found[1])[0] > size)
-        if (place := head.find(ASF_PROPERTIES)) >= 0:
-            stated, flags = struct.unpack_from("<Q40xI", head, place + 40)
-            return bool(stated > size and not flags & 1)  # the size of a broadcast means nothing
-        ends = dict(_boxes(file, size))
-        return b"moov" in ends and b"moof" not in ends and ends.get(b"mdat", 0) > size
+    if (lacks := lacks_bytes(path)) is not None:
+        return lacks
+    with open_video(path) as container:
+        if (kind := _get_kind(container)) not in OF_LONGEST:
+            return kind in OF_VIDEO and _ends_early(container)
+    # Read as a pipe, or FFmpeg would guess a missing duration from the file's size.
+    with suppress(OSError, av.error.FFmpegError), path.open("rb") as file:
+        pipe: Any = Pipe(file.read)
+        with av.open(pipe, "r", format=kind, options=PROBING) as container:
+            return bool(container.streams.video) and _ends_early(container, pipe)
     return False
 
 
-def lacks_index(path: Path) -> bool:
-    """Whether a file is an MP4 or MOV without its `moov` box, which a camera writes when a recording ends."""
-    with suppress(OSError), path.open("rb") as file:
-        ends = dict(_boxes(file, file.seek(0, 2)))
-        return b"mdat" in ends and b"moov" not in ends
-    return False
+def _ends_early(container: av.container.InputContainer, pipe: Pipe | None = None) -> bool:
+    ending = Ending(container, pipe)
+    for _ in ending.read_packets():
+        pass
+    return ending.is_early()
 
 
-def _end_of_segment(head: bytes) -> int:
-    """Where a Matroska file says that it ends; 0 if it does not say (RFC 8794, sections 4 and 6.2)."""
-    if (place := head.find(SEGMENT) + len(SEGMENT)) < len(SEGMENT):
-        return 0
-    length = 9 - head[place].bit_length()
-    unknown = 2 ** (7 * length) - 1
-    size = int.from_bytes(head[place : place + length]) & unknown
-    return 0 if size == unknown else place + length + size
+def _get_kind(container: av.container.InputContainer) -> str:
+    return container.format.name.split(",")[0]
 
 
-def _end_of_chunks(file: BinaryIO, size: int) -> int:
-    """Where the RIFF chunks of an AVI say that they end; beyond a gigabyte it has several."""
-    place = file.seek(0)
-    for _ in range(MOST_PARTS):
-        if place + 8 > size:
-            break
-        kind, length = struct.unpack("<4sI", file.read(8))
-        if kind != b"RIFF" or length in (0, 2**32 - 1):
-            break
-        place = file.seek(place + 8 + length)
-    return place
+class Ending:
+    """Reads the packets of a container, and then tells whether they have ended before its stated duration."""
 
+    def __init__(self, container: av.container.InputContainer, pipe: Pipe | None) -> None:
+        self.pipe = pipe
+        self.container, self.video, self.kind = container, film(container), _get_kind(container)
+        self.first, self.end, self.end_of_all = inf, -inf, -inf  # seconds: of the video, and of all tracks
+        self.longest_frame, self.count = 1 / float(self.video.guessed_rate or 25), 0
+        self.latest_starts = [-inf, -inf]  # of the video's last two frames, whose packets may state no duration
+        self.last_byte, self.is_torn, self.is_blank = 0, False, False
 
-def _boxes(file: BinaryIO, size: int) -> Iterator[tuple[bytes, int]]:
-    """The kind and the stated end of each outermost box of an MP4 or MOV."""
-    place = file.seek(0)
-    for _ in range(MOST_PARTS):
-        if place + 8 > size:
-            break
-        length, kind = struct.unpack(">I4s", file.read(8))
-        if length == 1:  # a box beyond 4 GB has its length behind its name
-            (length,) = struct.unpack(">Q", file.read(8).ljust(8, b"\0"))
-        yield kind, place + length
-        if length < 8 or place + length > size:  # the first goes up to the end of the file
-            break
-        place = file.seek(place + length)
+    def read_packets(self) -> Iterator[av.Packet]:
+        """The video's packets up to where the container breaks off, the flushing one included."""
+        with suppress(av.error.FFmpegError):
+            for packet in self.container.demux():
+                if packet.size:
+                    self._note(packet)
+                if packet.stream is self.video:
+                    yield packet
+
+    def _note(self, packet: av.Packet) -> None:
+        self.last_byte = max(self.last_byte, (packet.pos or 0) + packet.size)
+        self.is_torn = packet.is_corrupt
+        if (time := packet.dts if packet.pts is None else packet.pts) is None:
+            return
+        start, duration = float(time * packet.time_base), float((packet.duration or 0) * packet.time_base)
+        if packet.stream is self.video:
+            self.count, self.longest_frame = self.count + 1, max(self.longest_frame, duration)
+            self.first, self.end = min(self.first, start), max(self.end, start + duration)
+            self.latest_starts = sorted([*self.latest_starts, start])[1:]
+            self.is_blank = self.video.cctx.name != "rawvideo" and not any(memoryview(packet))
+        self.end_of_all = max(self.end_of_all, start + duration)
+
+    def is_early(self) -> bool:
+        """Whether frames are missing, after all packets were read."""
+        if not (stated := self._get_stated_seconds()):
+            return False
+        if self.is_torn or self.is_blank:
+            return True
+        last_gap = self.latest_starts[1] - self.latest_starts[0] if self.count > 1 else 0
+        tolerance = TOLERANCE * max(self.longest_frame, last_gap)
+        if self.kind in OF_LONGEST:
+            return stated - self.end_of_all > tolerance and not self._is_closed()
+        missing = stated - (self.end - (0 if self.kind == "avi" else self.first))
+        if self.kind == "ivf":  # some writers state a number of frames, and others one of ticks
+            return self.count < self.video.frames and abs(missing) > tolerance
+        return missing > tolerance
+
+    def _is_closed(self) -> bool:
+        """Whether a Matroska stream ends with a whole cluster, or an FLV with a whole packet; a broken copy does not.
+
+        Into a pipe FFmpeg writes these with the duration of its input or of `-t`, even if it writes fewer frames.
+        """
+        if self.pipe is None or self.pipe.size - self.last_byte > FRAMING:
+            return False
+        return self.kind == "flv" or self.pipe.size == self.pipe.end_of_cluster
+
+    def _get_stated_seconds(self) -> float:
+        """The duration that the container states; 0 for none."""
+        tick = float(self.video.time_base or 0)
+        if self.kind in ("avi", "ivf"):
+            return self.video.frames * tick if self.video.frames < UNKNOWN_COUNT else 0
+        if self.kind in ("matroska", "flv"):
+            return (self.container.duration or 0) / av.time_base
+        return (self.video.duration or 0) * tick if self.kind in OF_VIDEO + OF_LONGEST else 0

@@ -7,8 +7,9 @@ from pathlib import Path
 import av
 from av.stream import Disposition
 
-from mdflow.data.decoding.cut_off import lacks_index
 from mdflow.data.decoding.endings import VIDEO_ENDINGS
+from mdflow.data.decoding.stated_size import lacks_index
+from mdflow.data.decoding.upright import is_sideways
 from mdflow.data.limits import MOST_PIXELS, SHRINK, TOO_MANY_PIXELS, check_pixels
 from mdflow.errors import InputError
 
@@ -78,6 +79,12 @@ def is_still(stream: av.VideoStream, streams: list[av.VideoStream]) -> bool:
     if stream.frames:
         return stream.frames == 1 and any(other.frames != 1 for other in others)
     return stream.cctx.name in STILLS and any(other.cctx.name not in STILLS for other in others)
+
+
+def read_pixel_aspect(stream: av.VideoStream, frame: av.VideoFrame | None) -> float:
+    """How many times as wide as high a stream's pixels are, once its frame is turned upright."""
+    aspect = float(stream.sample_aspect_ratio or 1)
+    return 1 / aspect if frame is not None and is_sideways(frame) else aspect
 
 
 def duration(path: Path) -> float | None:

@@ -11,7 +11,7 @@ import numpy as np
 
 from mdflow.data.decoding.levels import Levels, levels_of_sequence
 from mdflow.data.decoding.listing import UNKNOWN, list_frames, numbered
-from mdflow.data.decoding.streams import decode, film, frames_of, open_video, packets
+from mdflow.data.decoding.streams import decode, film, frames_of, open_video, packets, read_pixel_aspect
 from mdflow.data.decoding.upright import deep_gray, is_deep_gray, turned, upright
 from mdflow.data.limits import check_memory, check_pixels
 from mdflow.errors import InputError
@@ -69,6 +69,11 @@ class Video:
     def seconds(self) -> np.ndarray:
         """The time of each frame."""
         return self.listing.seconds
+
+    def read_pixel_aspect(self) -> float:
+        """How many times as wide as high the pixels of its frames are."""
+        with open_video(self.path) as container:
+            return read_pixel_aspect(film(container), next(decode(container), None))
 
     def notes(self) -> list[str]:
         """What a person should know about the clip: where its frames are not simply what the file holds."""

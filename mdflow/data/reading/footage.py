@@ -20,6 +20,7 @@ from mdflow.data.datasets.folders import entries, is_image, list_folders, natura
 from mdflow.data.datasets.frames import films_in, frames_below, refuse_paired
 from mdflow.data.datasets.left_out import say_left_out
 from mdflow.data.datasets.videos import videos_below
+from mdflow.data.decoding.calibration import Calibration, calibration_of
 from mdflow.data.decoding.cut_off import is_cut_off
 from mdflow.data.decoding.damage import refuse_stranger
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES
@@ -81,6 +82,17 @@ class Footage:
     def frames_before(self, moment: int | float, at_it_too: bool = False) -> int:
         """How many frames come before a frame's number or a time in seconds, or before and at it."""
         return frames_before(moment, self.names, getattr(self.frames, "seconds", None), self.source, at_it_too)
+
+    def read_calibration(self) -> Calibration | None:
+        """The size of a pixel, if the frames are TIFF files that state it."""
+        return calibration_of(self.frames.paths[0] if isinstance(self.frames, ImageFiles) else self.frames.path)
+
+    def read_pixel_aspect(self) -> float:
+        """How many times as wide as high the file says that its pixels are."""
+        if isinstance(self.frames, Video):
+            return self.frames.read_pixel_aspect()
+        stored = self.read_calibration()
+        return stored.size[0] / stored.size[1] if stored else 1.0
 
     def _gaps(self) -> np.ndarray:
         """The seconds from each frame to the next by the file's clock; none of images."""

@@ -9,8 +9,9 @@ from math import ceil
 import av
 import numpy as np
 
+from mdflow.data.decoding.cut_off import Ending, Pipe
 from mdflow.data.decoding.levels import choose_levels
-from mdflow.data.decoding.streams import CONTAINERS, PROBING, film, frames_or_gaps, packets, refuse_unopened
+from mdflow.data.decoding.streams import CONTAINERS, PROBING, film, frames_or_gaps, read_pixel_aspect, refuse_unopened
 from mdflow.data.decoding.upright import deep_gray, is_deep_gray, upright
 from mdflow.data.limits import TOO_MANY_PIXELS, check_memory, check_pixels
 from mdflow.data.reading.footage import Footage, Timing
@@ -26,7 +27,7 @@ class PipedFootage(Footage):
     """Frames from standard input; no more of them are kept than lie between the two of a pair.
 
     What FFmpeg can write into a pipe is read: uncompressed frames, films, pictures one after another. Raises InputError
-    when nothing comes, or fewer than two frames.
+    when nothing comes, or fewer than two frames, and at the end of a video that is shorter than it says.
     """
 
     def __init__(self) -> None:
@@ -50,15 +51,25 @@ class PipedFootage(Footage):
         self._first_gap = _between(first[0].time, first[1].time) / (len(head) - 1)
         self.levels = choose_levels([deep_gray(first[0])]) if is_deep_gray(first[0].format.name) else None
         self.notes += [self.levels.sentence(SOURCE)] if self.levels else []
-        self.coming = chain(head, frames)
+        self.coming, self._aspect = chain(head, frames), read_pixel_aspect(stream, first[0])
+
+    def read_pixel_aspect(self) -> float:
+        """How many times as wide as high the stream says that its pixels are."""
+        return self._aspect
 
     def decoded(self) -> Iterator[av.VideoFrame | None]:
         """The frames as they come, None for a damaged one, until the pipe ends or its user ends it."""
-        for frame in frames_or_gaps(packets(self.container)):
+        ending = Ending(self.container, self.input)
+        for frame in frames_or_gaps(ending.read_packets()):
             if frame:
                 check_pixels(frame.width, frame.height, SOURCE)
             yield frame
         self.input.pass_on()
+        if ending.is_early():
+            raise InputError(
+                f"{SOURCE} is cut off after {ending.count} frames: it is shorter than its header says. Send the whole "
+                f"video, or only the frames that it has, as in: {HOW}"
+            )
 
     @property
     def pair_count(self) -> None:
@@ -122,13 +133,14 @@ def _between(time1: float | None, time2: float | None) -> float:
     return 0.0 if time1 is None or time2 is None else max(time2 - time1, 0.0)
 
 
-class StandardInput:
+class StandardInput(Pipe):
     """Bytes as they come: Python's own reader waits for whole blocks, and FFmpeg's does not hear Ctrl+C."""
 
     def __init__(self) -> None:
+        super().__init__(self._read_some)
         self.interrupted = False
 
-    def read(self, count: int) -> bytes:
+    def _read_some(self, count: int) -> bytes:
         """Up to so many bytes, at least one unless the pipe has ended."""
         try:
             return os.read(sys.stdin.fileno(), count)

@@ -13,7 +13,7 @@ from mdflow.data.decoding.times import SECONDS_IN, gap_meant, rounding, unevenne
 from mdflow.data.reading.footage import Footage
 from mdflow.errors import InputError
 from mdflow.inference.outputs.gray_flow import BOUND, GrayFlow
-from mdflow.inference.outputs.measurements import FlowStack, Quantity, Scale, VectorTable
+from mdflow.inference.outputs.measurements import FlowStack, Quantity, Scale, VectorTable, require_sides
 from mdflow.inference.outputs.motion_files import MotionFiles, write_stmap
 from mdflow.inference.outputs.results import FRAMES_PER_SECOND, Results
 
@@ -77,6 +77,8 @@ def open_results(footage: Footage, folder: Path, outputs: Outputs) -> AbstractCo
 
 
 def _measurements(footage: Footage, folder: Path, outputs: Outputs) -> list[FlowStack | VectorTable]:
+    if outputs.unit:
+        require_sides(outputs.unit, footage.read_pixel_aspect())
     scale = Scale(outputs.unit, _between(outputs.interval, footage.choice.step))
     measured: list[FlowStack | VectorTable] = []
     # A pipe's later frame times are not known.

@@ -10,10 +10,12 @@ from typing import Any
 
 import numpy as np
 
+from mdflow.data.decoding.calibration import unit_named
 from mdflow.errors import InputError, missing
 from mdflow.system.storage import whole_file, writing
 
 LARGEST_PLAIN_TIFF = 2**32 - 2**25  # bytes of pixels, with room for what describes them
+SQUARE = 0.002  # by which a square pixel's aspect may differ from 1, as it does where 853.3 pixels became 854
 
 
 @dataclass(frozen=True)
@@ -33,6 +35,37 @@ def read_quantity(text: str) -> Quantity:
 
 
 @dataclass(frozen=True)
+class PixelSize(Quantity):
+    """A pixel's width as the `value`, and its `height`, such as 0.32x0.48 um."""
+
+    height: float
+
+
+def read_pixel_size(text: str) -> Quantity:
+    """ "0.32um" as a quantity, and "0.32x0.48um" as a PixelSize; ValueError for what is neither."""
+    if not (found := re.fullmatch(r"\s*([\d.eE+-]+)\s*[xX×]\s*([\d.].*)", text)):
+        return read_quantity(text)
+    height = read_quantity(found[2])
+    return PixelSize(read_quantity(found[1] + height.unit).value, height.unit, height.value)
+
+
+def get_sides(pixel: Quantity) -> tuple[float, float]:
+    """A pixel's width and height."""
+    return pixel.value, pixel.height if isinstance(pixel, PixelSize) else pixel.value
+
+
+def require_sides(pixel: Quantity | None, aspect: float) -> None:
+    """Raise InputError if one size is given for pixels that are `aspect` times as wide as high."""
+    if pixel and not isinstance(pixel, PixelSize) and unit_named(pixel.unit) != "px" and abs(aspect - 1) > SQUARE:
+        value, unit = pixel.value, pixel.unit
+        raise InputError(
+            f"--unit {value:g}{unit} is for square pixels, but these are {aspect:.4g} times as wide as high. Give "
+            f"width and height: --unit {value:g}x{value / aspect:g}{unit} if {value:g} {unit} is the width, or "
+            f"--unit {value * aspect:g}x{value:g}{unit} if it is the height."
+        )
+
+
+@dataclass(frozen=True)
 class Scale:
     """How large a pixel is, and how long it takes from one frame to the next; None where that is not known."""
 
@@ -41,14 +74,19 @@ class Scale:
 
     @property
     def length(self) -> Quantity:
-        """The side of a pixel."""
+        """The width of a pixel."""
         return self.pixel or Quantity(1, "px")
 
     @property
     def speed(self) -> Quantity:
-        """What a pixel a frame is."""
+        """What a pixel's width a frame is."""
         time = self.interval or Quantity(1, "frame")
         return Quantity(self.length.value / time.value, f"{self.length.unit}/{time.unit}")
+
+    def to_speeds(self, flow12: np.ndarray) -> np.ndarray:
+        """A flow (...,2) in the unit of `speed`."""
+        width, height = get_sides(self.length)
+        return flow12 * np.array([self.speed.value, self.speed.value * (height / width)], flow12.dtype)
 
 
 def tifffile() -> ModuleType:
@@ -93,11 +131,11 @@ class FlowStack:
                 raise InputError(
                     f"'{name}' has another size than the frames before, and a stack has one; give each video alone."
                 )
-            density = 1 / self.scale.length.value
+            width, height = get_sides(self.scale.length)
             self.file.write(
-                np.ascontiguousarray(np.moveaxis(self.scale.speed.value * flow12, -1, 0), np.float32),
+                np.ascontiguousarray(np.moveaxis(self.scale.to_speeds(flow12), -1, 0), np.float32),
                 photometric="minisblack",
-                resolution=(density, density),
+                resolution=(1 / width, 1 / height),
                 resolutionunit="NONE",
                 contiguous=True,  # ImageJ reads the first directory alone, and the pictures in a row
                 truncate=self.expected * (8 * flow12[..., 0].size + 512) > LARGEST_PLAIN_TIFF,
@@ -151,9 +189,9 @@ class VectorTable:
                 f"A grid of {self.cell} pixels has no cell in frames of {flow12.shape[1]}x{flow12.shape[0]}."
             )
         cells = flow12[: height * self.cell, : width * self.cell].reshape(height, self.cell, width, self.cell, 2)
-        flow = self.scale.speed.value * cells.mean(axis=(1, 3), dtype=np.float64)
-        rows, columns = (np.indices((height, width)) + 0.5) * self.cell * self.scale.length.value
-        table = np.stack([columns, rows, flow[..., 0], flow[..., 1]], axis=-1).reshape(-1, 4)
+        flow = self.scale.to_speeds(cells.mean(axis=(1, 3), dtype=np.float64))
+        centres = (np.dstack(np.meshgrid(range(width), range(height))) + 0.5) * self.cell * get_sides(self.scale.length)
+        table = np.dstack([centres, flow]).reshape(-1, 4)
         with writing(self.path):
             if self.rows is None:
                 self._begin()

@@ -1,8 +1,10 @@
 """Flow for laboratories, read back by ImageJ, by tifffile and by the csv module."""
 
 import csv
+from fractions import Fraction
 from pathlib import Path
 
+import av
 import numpy as np
 import pytest
 from films import encode
@@ -12,7 +14,14 @@ from mdflow.commands import main, predict
 from mdflow.data.io import write_image
 from mdflow.errors import InputError
 from mdflow.inference.outputs import measurements
-from mdflow.inference.outputs.measurements import FlowStack, Quantity, Scale, VectorTable, read_quantity
+from mdflow.inference.outputs.measurements import (
+    FlowStack,
+    Quantity,
+    Scale,
+    VectorTable,
+    read_pixel_size,
+    read_quantity,
+)
 
 tifffile = pytest.importorskip("tifffile")
 FLOW = np.random.default_rng(0).normal(0, 5, (40, 50, 2)).astype(np.float32)
@@ -146,3 +155,36 @@ def test_predict_writes_a_stack_and_a_table(tmp_path, capsys):
     assert "finterval=2\n" in tifffile.tiffcomment(tmp_path / "out" / "flow.tif")
     assert main([*words, "--overwrite", "--unit", "0.32um"]) == 2
     assert "--unit and --interval are for --format tif and --grid" in capsys.readouterr().err
+
+
+def test_each_axis_has_its_own_pixel_size(tmp_path):
+    scale, flow = Scale(read_pixel_size("0.5x2µm"), Quantity(0.25, "s")), np.ones((8, 8, 2), np.float32)
+    written(VectorTable(tmp_path / "a.csv", 8, scale), flow)
+    assert (tmp_path / "a.csv").read_text().split()[-1] == "0,2,8,2,8"
+    written(FlowStack(tmp_path / "a.tif", 1, scale), flow)
+    with tifffile.TiffFile(tmp_path / "a.tif") as file:
+        assert file.asarray()[:, 0, 0].tolist() == [2, 8] and file.pages[0].resolution == (2, 0.5)
+
+
+@pytest.mark.parametrize(("name", "sides"), [("a.tif", "1x0.5"), ("a.mp4", "1x0.5"), ("turned.mp4", "1x2")])
+@pytest.mark.parametrize("verb", ["predict --grid 32", "track --points points.csv"])
+def test_one_size_is_refused_for_pixels_that_are_not_square(tmp_path, monkeypatch, capsys, verb, name, sides):
+    monkeypatch.chdir(tmp_path)
+    frames = np.zeros((2, 64, 96), np.uint8)
+    if name == "a.tif":
+        tifffile.imwrite(name, frames, imagej=True, resolution=(2, 4), metadata={"unit": "um", "axes": "TYX"})
+    else:
+        with av.open(name, "w") as container:
+            stream = container.add_stream("mpeg4", 25, width=96, height=64)
+            stream.cctx.sample_aspect_ratio = Fraction(2)
+            stream.set_display_rotation(90 * (name == "turned.mp4"))
+            for frame in (*(av.VideoFrame.from_ndarray(one, "gray") for one in frames), None):
+                container.mux(stream.encode(frame))
+    Path("points.csv").write_text("x [um],y [um]\n10,10\n")
+    words = [*verb.split(), name, "-o", "out", "--speed", "fastest", "--unit"]
+    assert main([*words, "1um"]) == 2 and f"--unit {sides}um if 1 um is the width" in capsys.readouterr().err
+    assert main([*words, "1x0.5um"]) == 0
+    if verb.startswith("track"):
+        assert np.loadtxt("out/tracks.csv", delimiter=",", skiprows=1)[0, 2:4].tolist() == [10, 20]
+    else:
+        assert Path("out/vectors.csv").read_text().splitlines()[1].startswith("0,16,8,")
