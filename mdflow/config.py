@@ -227,7 +227,7 @@ class RunConfig(Settings):
     score_pairs: Count = 8
     """Number of held-out pairs; unless you set it, a short `pretrain` or `distill` on a CPU takes fewer."""
     judge: list[str] = Field(default_factory=list)
-    """Labelled data sets whose EPE is logged at every validation. Nothing learns from them or is decided by them."""
+    """Labelled data sets whose EPE is reported. Their frames are left out of the data, and decide nothing."""
     data: DataConfig = DataConfig()
     augment: AugmentConfig = AugmentConfig()
     optimiser: OptimiserConfig = OptimiserConfig()

@@ -1,7 +1,7 @@
 # MDFlow on Sintel, stage 1, for `mdflow pretrain` (Kong & Yang, TCSVT 2022). docs/networks.md has the commands.
 # The authors report: clean pass, EPE 2.53 on the training split and 4.73 on the test split.
 # Values marked `release` are from https://github.com/ltkong218/MDFlow; all others are this project's choice.
-# To follow the true error, which decides nothing, add: --judge 'sintel=Sintel?render=final'
+# It trains on the frames of Sintel's labelled pairs, as the paper does, so measure it by evaluate and not by --judge.
 recipe: paper
 out: runs/sintel_stage1
 steps: 200000

@@ -1,7 +1,7 @@
 # MDFlow on Sintel, stages 2 and 3, for `mdflow distill` (Kong & Yang, TCSVT 2022), after sintel_stage1.yaml.
 # The authors report: clean pass, EPE 2.53 on the training split and 4.73 on the test split.
 # Values marked `release` are from https://github.com/ltkong218/MDFlow; all others are this project's choice.
-# To follow the true error, which decides nothing, add: --judge 'sintel=Sintel?render=final'
+# It trains on the frames of Sintel's labelled pairs, as the paper does, so measure it by evaluate and not by --judge.
 out: runs/sintel_stages2_3
 recipe: paper  # its losses and masks follow the release's figure
 steps: 100000

@@ -24,6 +24,14 @@ Validation:
     `validation` leaves out the reference's unreliable pixels, and cannot be compared between runs. --set
     never_worse=false keeps every turn.
 
+The true error:
+    The sets of --judge are a column of the report, and a curve in it, in TensorBoard and in metrics.jsonl. A resumed or
+    repeated run keeps them. They are checked before the first step, as evaluate checks its sets; a later fault gives a
+    warning. A pair of --data is left out if it has a judged file, a copy of one, or a frame with the same pixels. A
+    frame that was scaled or compressed anew is not recognised. A run by minutes measures a million pixels for each
+    minute, or four million on a GPU, and a quarter of them for the curve. Its last table ends after a tenth of the
+    minutes, and says if it has measured only a part. A run by steps measures every pair.
+
 Settings:
     optimiser.learning_rate is scaled down for trained weights, unless it has the prefix student_turn. or teacher_turn.
     A value that has no effect gives a warning. The head is trained only behind a FastFlowNet that has been trained

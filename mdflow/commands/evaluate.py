@@ -21,6 +21,11 @@ Published figures:
     learned these benchmarks, unless --checkpoint names others. On Spring the error is the distance to the nearest of a
     pixel's four true vectors, of which a packed copy keeps only one.
 
+Ground truth:
+    All of it is read before the first flow. It is refused if a file is damaged, or if it has the opposite direction,
+    other axes or other units than the motion of its frames. A folder that --data finds in KITTI's layout is called
+    kitti_layout, unless it has all the pairs of a benchmark.
+
 Without labels:
     `score` is the mean census distance between frame 1 and the warped frame 2, where a pixel that fails the
     forward-backward check counts as 28. Lower is better, but it ranks only checkpoints of one network on the same
@@ -48,10 +53,13 @@ from mdflow.commands.predictor import STAGES, add_predictor_arguments, open_setu
 from mdflow.commands.rows import chosen_rows, data_name, renamed
 from mdflow.data import DATASETS, for_source, open_dataset, split_options
 from mdflow.data.datasets.files import FileDataset
+from mdflow.data.datasets.kitti import Kitti2015
 from mdflow.data.datasets.known import found_with, place_of, was_read_as_frames
+from mdflow.data.ground_truth import read_truth
 from mdflow.data.io import write_image
 from mdflow.data.packing.packed import Packed
 from mdflow.data.sample import Dataset
+from mdflow.data.split import has_synthetic_scenes
 from mdflow.errors import InputError
 from mdflow.evaluation.error_maps import Method, error_maps, stacked
 from mdflow.evaluation.evaluate import AnyPredictor, evaluate_pairs, figures_of
@@ -66,7 +74,8 @@ from mdflow.system.storage import write_whole
 from mdflow.training.held_out import HELD_OUT_SEED
 
 ROOTS = ("sintel", "kitti2015", "kitti2012", "chairs", "middlebury", "hd1k", "spring")
-FITS_OF_SETS = {"kitti2015": "pad-bottom", "kitti2012": "pad-bottom"}
+KITTI_LAYOUT = "kitti_layout"  # the name of other pairs in the folders of KITTI's benchmarks
+FITS_OF_SETS = {"kitti2015": "pad-bottom", "kitti2012": "pad-bottom", KITTI_LAYOUT: "pad-bottom"}
 SYNTHETIC_PAIRS = 50
 
 
@@ -153,6 +162,9 @@ def _evaluate(arguments: argparse.Namespace, picture: Path | None) -> None:
     if replaced := list(named_paths([arguments.json, picture])):
         pairs = (pair for *_, dataset in sets if isinstance(dataset, FileDataset) for pair in dataset.pairs)
         require_apart(replaced, (file for pair in pairs for file in vars(pair).values() if isinstance(file, Path)))
+    for _, source, dataset in sets:
+        if not has_synthetic_scenes(dataset):
+            read_truth(dataset, source)
     panels: list[np.ndarray] = []
     measured = list(measure(arguments, sets, panels if picture else None))
     is_brief = arguments.brief is not None and not arguments.per_pair
@@ -183,7 +195,9 @@ def chosen_sets(arguments: argparse.Namespace) -> Iterator[tuple[str, str, Datas
             continue
         name, _, root = source.partition("=")  # the = may also be part of a path, or of an option behind it
         named = bool(root) and name in DATASETS and not os.path.lexists(source)
-        yield from sets_at(name, root) if named else sets_at(recognise_source(source), source)
+        for found, place, dataset in sets_at(name, root) if named else sets_at(recognise_source(source), source):
+            is_other = not named and isinstance(dataset, Kitti2015) and not dataset.is_benchmark()
+            yield KITTI_LAYOUT if is_other else found, place, dataset
 
 
 def recognise_source(source: str) -> str:

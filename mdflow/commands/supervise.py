@@ -7,7 +7,7 @@ Published recipes:
     normalises over the batch.
 
 Your own ground truth:
-    It is compared with the frames first, and refused if it has the opposite direction, other axes or another scale.
+    It is compared with the frames first, and refused if it has the opposite direction, other axes or other units.
 """
 
 import argparse
@@ -23,6 +23,7 @@ from mdflow.system import ranks
 from mdflow.training import supervise
 from mdflow.training.dry_run import say_run
 from mdflow.training.held_out import open_held_out
+from mdflow.training.judging import open_judges
 from mdflow.training.messages import announce, list_left_out, say_data, write_result
 from mdflow.training.request import Request, only_network
 from mdflow.training.runs.folder import open_run
@@ -48,8 +49,9 @@ def run(arguments: argparse.Namespace) -> None:
         say_run(config, request)
         return
     network = only_network(config, request)
-    dataset, held_out = open_training_data(config), open_held_out(config, validated_size(config, network))
-    with open_run(config, arguments.resume, arguments.overwrite, arguments.config) as folder:
+    judges = open_judges(config)
+    dataset, held_out = open_training_data(config, judges), open_held_out(config, validated_size(config, network))
+    with open_run(config, arguments.resume, arguments.overwrite, arguments.config, judges) as folder:
         announce(folder, config, [(config.network, config.steps)])
         say_data(dataset)
         (network,) = folder.keep_start(network=network)

@@ -4,7 +4,6 @@ import logging
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
 from pathlib import Path
@@ -13,10 +12,10 @@ import numpy as np
 
 from mdflow.data.batches import covering, nearest, reverse
 from mdflow.data.decoding.formats import READERS
-from mdflow.data.flow_fit import CHECKED, CHECKED_SIZE, UNEXPLAINED, contradicted, error_ratio, fault_of, refuse_faults
+from mdflow.data.flow_fit import CHECKED, CHECKED_SIZE, contradicted, error_ratio, fault_of, refuse_faults
 from mdflow.data.io import read_flow
 from mdflow.data.limits import files_below
-from mdflow.data.sample import Dataset, Sample, evenly, spread_order
+from mdflow.data.sample import Dataset, Sample, spread_order
 from mdflow.errors import InputError
 from mdflow.system import ranks
 
@@ -160,18 +159,6 @@ class FlowFiles:
                 f"of its own, such as '{self.folder / name}{path.suffix}'."
             )
         return path
-
-
-def check_convention(dataset: Dataset, places: Sequence[int], source: str) -> None:
-    """Raise InputError if the ground truth of the pairs at these places is reversed, or has other axes or scale.
-
-    Ground truth that is merely unlike what DIS finds is taken, since it may be of motion that DIS cannot follow.
-    """
-    faults = []
-    for at in evenly(len(places), CHECKED):
-        with suppress(InputError):  # training skips and names such a pair
-            faults.append(fault_of(covering(dataset[places[at]], CHECKED_SIZE)))
-    refuse_faults([None if fault == UNEXPLAINED else fault for fault in faults], f"The flow files in '{source}'")
 
 
 def words_in(text: str) -> list[str]:

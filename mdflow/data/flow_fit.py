@@ -13,6 +13,7 @@ WINDOW = 7  # pixels over which an error is averaged
 LARGEST = 30  # gray levels: an occlusion counts no more
 SMALLEST = 32  # side of a frame that DIS is asked about
 MOVING = 0.005  # the share of a frame that has to move visibly for it to tell anything
+VISIBLE = 0.3  # pixels of motion that DIS can tell from none
 MOSTLY = 4  # pixels against a flow for each in its favour: fog and shadows speak against the true flow too
 ASIDE = ((4, 0), (-4, 0), (0, 4), (0, -4))  # pixels by which a flow is displaced, to see whether it then fits worse
 CLEARLY = 0.8  # of the displaced flow's error
@@ -61,7 +62,7 @@ def contradicted(pair: Sample) -> np.ndarray | None:
     found = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_MEDIUM).calc(one, two, np.zeros_like(pair.flow12))
     given = np.where(pair.known1[..., None], pair.flow12, found)
     least, own, still = (cv2.blur(photometric_error(pair, flow), (WINDOW,) * 2) for flow in (found, given, 0 * found))
-    apart = np.linalg.norm(given - found, axis=2) > np.maximum(0.2 * np.linalg.norm(found, axis=2), 0.3)
+    apart = np.linalg.norm(given - found, axis=2) > np.maximum(0.2 * np.linalg.norm(found, axis=2), VISIBLE)
     wrong = apart & (own > 1.5 * least + 0.5)
     right = pair.known1 & ~apart & (still > 1.5 * least + 0.5)
     return np.stack([given[wrong], found[wrong]]) if wrong.mean() > max(MOSTLY * right.mean(), MOVING) else None
@@ -75,6 +76,18 @@ def detail_error(pair: Sample, flow: np.ndarray) -> float:
     return float(np.abs(one - warped)[pair.known1].mean())
 
 
+def scaled_axes(given: np.ndarray, found: np.ndarray) -> dict[str, np.ndarray]:
+    """What brings vectors (N,2) to the `found` ones by a factor for each axis, by its description.
+
+    Flow in shares of the frame's sides needs that. There is nothing unless both axes move.
+    """
+    moves = np.abs(found) > VISIBLE
+    if moves.mean(0).min() < 0.25:
+        return {}
+    x, y = (float(np.median(given[moves[:, axis], axis] / found[moves[:, axis], axis])) for axis in (0, 1))
+    return {f"its x is {x:.2g} times the motion, and its y {y:.2g} times": np.diag([1 / x, 1 / y])} if x and y else {}
+
+
 def fault_of(pair: Sample) -> str | None:
     """Why a pair's flow cannot be that of its frames, in words; None if it can.
 
@@ -86,7 +99,8 @@ def fault_of(pair: Sample) -> str | None:
     given, found = vectors
     length, own = np.linalg.norm(found, axis=1) + 1e-6, detail_error(pair, pair.flow12)
     scale = max(float(np.median(np.linalg.norm(given, axis=1) / length)), 1e-9)
-    for cause, axes in {**OTHER_AXES, f"it is {scale:.2g} times as long as the motion": np.eye(2) / scale}.items():
+    scaled = {f"it is {scale:.2g} times as long as the motion": np.eye(2) / scale} | scaled_axes(given, found)
+    for cause, axes in (OTHER_AXES | scaled).items():
         is_as_dis = np.median(np.linalg.norm(given @ np.array(axes) - found, axis=1) / length) < 0.2
         if is_as_dis and detail_error(pair, pair.flow12 @ np.array(axes)) < own:
             return cause
@@ -94,12 +108,19 @@ def fault_of(pair: Sample) -> str | None:
     return None if own < CLEARLY * displaced else UNEXPLAINED
 
 
+def are_many(faults: Sequence[str | None]) -> bool:
+    """Whether a third of the checked pairs have a fault."""
+    return any(faults) and 3 * sum(map(bool, faults)) >= len(faults)
+
+
 def refuse_faults(faults: Sequence[str | None], files: str, backward: bool = False, otherwise: str = "") -> None:
-    """Raise InputError if a third of the checked pairs have a fault; `files` and `otherwise` begin and end its text."""
-    found = list(filter(None, faults))
-    if found and 3 * len(found) >= len(faults):
+    """Raise InputError if the checked pairs' faults `are_many`; `files` and `otherwise` begin and end its text."""
+    if are_many(faults):
+        found = list(filter(None, faults))
+        # Some cause fits a single pair by chance, so one is named only if half of them share it.
+        cause = mode(found) if 2 * found.count(mode(found)) >= len(found) else UNEXPLAINED
         raise InputError(
-            f"{files} do not fit their frames in {len(found)} of {len(faults)} checked pairs: {mode(found)}. "
+            f"{files} do not fit their frames in {len(found)} of {len(faults)} checked pairs: {cause}. "
             "Write the flow as (x to the right, y down) in its own pixels, from a pair's "
             f"{'second' if backward else 'first'} frame to its other.{otherwise}"
         )

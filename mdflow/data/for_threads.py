@@ -10,6 +10,7 @@ from mdflow.data.datasets.videos import Videos
 from mdflow.data.mixture import Mixture
 from mdflow.data.sample import Dataset, Sample, inner_datasets
 from mdflow.data.tolerant import Tolerant
+from mdflow.data.unjudged import Unjudged
 
 
 def for_thread(dataset: Dataset, lock: AbstractContextManager[object]) -> Dataset:
@@ -19,7 +20,7 @@ def for_thread(dataset: Dataset, lock: AbstractContextManager[object]) -> Datase
     """
     if isinstance(dataset, FileDataset):
         return dataset
-    if not isinstance(dataset, Videos | Mixture | Tolerant | Cached | Covering):
+    if not isinstance(dataset, Videos | Mixture | Tolerant | Unjudged | Cached | Covering):
         return Locked(dataset, lock)
     own = copy(dataset)
     if isinstance(own, Videos):

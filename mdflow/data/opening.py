@@ -1,6 +1,6 @@
 """Datasets: one file each, found by name or by looking."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from mdflow.data.datasets.files import FileDataset
@@ -52,19 +52,28 @@ def built_at(path: Path, name: str, options: dict[str, object]) -> Dataset:
     return dataset
 
 
-def open_datasets(sources: Sequence[str], labelled: bool = False, **synthetic) -> Dataset:
+def open_datasets(
+    sources: Sequence[str], labelled: bool = False, _trim: Callable[[Dataset, str], Dataset] | None = None, **synthetic
+) -> Dataset:
     """The mixture of several sources, each with an optional weight after a colon, "clips:0.3"; one as it is.
 
     labelled: without the pairs that have no flow. The options go to the synthetic set, where it is among
     them, but for those that its source names itself ("synthetic?hard=1"). Raises
-    InputError as open_dataset does, and if a source has no labelled pair.
+    InputError as open_dataset does, and if a source has no labelled pair or its flow does not fit its frames.
+    `_trim` may take pairs out of each source's dataset before they are mixed.
     """
     if not sources:
         raise InputError("No data was given; expected at least one path, or synthetic.")
     parts = [split_weight(source) for source in sources]
     datasets = [open_dataset(source, **for_source(source, synthetic)) for source, _ in parts]
-    if labelled:
-        datasets = [labelled_only(dataset, source) for dataset, (source, _) in zip(datasets, parts, strict=True)]
+    for place, (source, _) in enumerate(parts):
+        if _trim:
+            datasets[place] = _trim(datasets[place], source)
+        if labelled:
+            from mdflow.data.ground_truth import read_truth  # here, since it imports PyTorch
+
+            datasets[place] = labelled_only(datasets[place], source)
+            read_truth(datasets[place], source, most_pixels=0, skips_damage=True)
     weights = [weight for _, weight in parts]
     if len(datasets) == 1:
         return datasets[0]

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from mdflow.config import UNTRAINED, DistillConfig
 from mdflow.data.io import write_image
+from mdflow.data.unjudged import AllJudged
 from mdflow.distillation import method, session
 from mdflow.distillation.asked import read_request, require_data
 from mdflow.distillation.binning import binning_of_turns, binning_role
@@ -33,7 +34,7 @@ from mdflow.system import local_ranks, ranks
 from mdflow.training.devices import advice_on_memory, training_modes
 from mdflow.training.messages import announce, list_left_out, say, say_data, say_time, warn, write_results
 from mdflow.training.request import Request, described
-from mdflow.training.runs.folder import Onlooker, RunFolder, check_run, open_run
+from mdflow.training.runs.folder import Onlooker, RunFolder, check_run, open_run, require_place
 from mdflow.training.start import origin_of
 
 PASSES = {True: 1.3, False: 3.0}  # offline: samples and labels; online: both directions, and the other network
@@ -56,6 +57,7 @@ def run_distillation(request: Request) -> session.Trained:
         require_data(asked.request)
     began, plan = session.get_ready(asked.config, request), make_plan(asked)
     warn_of_new_student(plan.starts)
+    _ = plan.judges  # read here, once for all processes
     return local_ranks.run_on(session.processes_of(plan.config, request, plan.turns), partial(train, plan, began))
 
 
@@ -64,16 +66,20 @@ def dry_run(request: Request) -> None:
     """Do what a run does before its first step, and print its plan. Nothing is written or downloaded."""
     ranks.join()
     asked = read_request(request)
+    require_place(asked.config.out)
     if asked.resumed is not None:
         check_run(asked.config, resume=True)
     elif not request.file:  # the plan of a config file is worth seeing without a video too
         require_data(asked.request)
     session.get_ready(asked.config, request, download=False)
     plan = make_plan(asked, download=False)
+    _ = plan.judges  # a fault in them is refused, even without a video
     try:
         if asked.resumed is None:
             require_data(asked.request)
         has_video = bool(len(plan.dataset))
+    except AllJudged:
+        raise
     except InputError as error:
         has_video = False
         warn(f"{str(error).rstrip('.')}. The plan below has not seen the video, and may change once it does.")
@@ -98,19 +104,19 @@ def train(plan: Plan, began: float) -> session.Trained:
     """What each rank does."""
     config, request, video = plan.starts, plan.request, look_at_video(plan)
     steps = {role: sum(turn.steps or 0 for turn in plan.turns if turn.role == role) for role in plan.networks}
-    with open_run(plan.config, request.resume, request.overwrite, request.file) as folder, advice_on_memory(config):
-        folder.judges = request.judges or folder.judges
+    folder = open_run(plan.config, request.resume, request.overwrite, request.file, plan.judges)
+    with folder, advice_on_memory(config):
         lead = announce(folder, config, [(getattr(config, role), steps[role]) for role in steps])
         work = {turn.role: (plan.networks[turn.role], turn.config(config), steps[turn.role]) for turn in plan.turns}
         say_time(folder, [] if config.minutes else list(work.values()), PASSES[config.offline])
         with begin_run(plan, video, folder) as (run, turns, learned):
-            run.clock = session.clock_of(config, folder, began, run.validation, learned)
+            run.clock = session.clock_of(config, folder, began, run.validation, learned, plan.judges)
             try:
                 method.follow(run, turns)
             finally:
                 list_left_out(folder, plan.dataset)
             write_results(folder, run.networks, request)
-            report(run, learned, lead, request)
+            report(run, learned, lead)
     return session.Trained(config.out, list(run.networks.values())[-1], run.remarks, run.networks.get("student"))
 
 
@@ -165,7 +171,7 @@ def say_plan(plan: Plan, turns: Sequence[Turn], processes: int = 1) -> None:
     say(plan_lines(turns, config))
 
 
-def report(run: Run, learned: dict[str, Learned], lead: str, request: Request) -> None:
+def report(run: Run, learned: dict[str, Learned], lead: str) -> None:
     """Print the closing table and remarks, and write the report with its pictures."""
     folder, validation, division = run.folder, run.validation, run.material.division
     run.remarks += [line for role in learned for line in lost_head(role, learned[role], validation)]
@@ -176,7 +182,7 @@ def report(run: Run, learned: dict[str, Learned], lead: str, request: Request) -
     elif folder.writes and not is_completed:  # an overwritten run's
         (folder.path / "completed.png").unlink(missing_ok=True)
     remarks, held_out, examples = [*run.lines, *run.remarks], validation or division.pairs, list(run.examples.items())
-    session.conclude(folder, run.config, lead, remarks, learned, held_out, request.judges, examples, division.binning)
+    session.conclude(folder, run.config, lead, remarks, learned, held_out, examples, division.binning)
 
 
 def warn_of_new_student(config: DistillConfig) -> None:

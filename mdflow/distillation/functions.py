@@ -13,7 +13,7 @@ from mdflow.distillation.distill import run_distillation
 from mdflow.distillation.session import Trained
 from mdflow.errors import InputError
 from mdflow.networks.own import as_flow_network
-from mdflow.training.arguments import AnyPath, as_overrides, as_sources, require_ground_truth
+from mdflow.training.arguments import AnyPath, as_overrides, as_sources
 from mdflow.training.request import Request
 from mdflow.training.start import GIVEN
 
@@ -94,7 +94,6 @@ def distill(
 
 def completed(request: Request, judges: Mapping[str, Dataset], **roles: tuple[AnyNetwork, AnyPath | None]) -> Request:
     """The request with its sets to measure on, and for each role a network and its initial weights."""
-    require_ground_truth(judges)
     flags, modules = dict(request.flags), {}
     for role, (network, init) in roles.items():
         if network is not None and not isinstance(network, str):

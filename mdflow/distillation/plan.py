@@ -21,6 +21,7 @@ from mdflow.distillation.stored_plan import edited_settings, lowered, resumed_tu
 from mdflow.distillation.turn import PER_TURN, RATE, SCHEDULE, Turn
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.settings import build, flat, nested, overlay
+from mdflow.training.judging import Judges, open_judges
 from mdflow.training.messages import warn
 from mdflow.training.request import Request, for_device
 from mdflow.training.start import open_training_data, start_of
@@ -42,9 +43,14 @@ class Plan:
         return networks_of(self.starts, self.request, self.download)
 
     @cached_property
+    def judges(self) -> Judges:
+        """The sets with ground truth that measure the run, read and checked."""
+        return open_judges(self.config, self.request.judges)
+
+    @cached_property
     def dataset(self) -> Dataset:
         """All pairs of the video, which each further process opens for itself too."""
-        dataset = open_training_data(self.config)
+        dataset = open_training_data(self.config, self.judges)
         if self.config.offline:  # which reads single pairs from all over the video
             keep_one_file_open(dataset)
         return dataset

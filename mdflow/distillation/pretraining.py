@@ -27,6 +27,7 @@ from mdflow.system.settings import overlay
 from mdflow.training import pretrain
 from mdflow.training.devices import advice_on_memory, training_modes
 from mdflow.training.dry_run import say_run
+from mdflow.training.judging import Judges, open_judges
 from mdflow.training.messages import announce, list_left_out, say, say_data, say_time, warn, write_results
 from mdflow.training.request import Request, described, for_device, network_of, only_network
 from mdflow.training.runs.folder import open_run
@@ -44,7 +45,8 @@ def run(request: Request) -> session.Trained:
     """Train, then write network.safetensors and report.html into the run folder."""
     ranks.join()
     recipe, config = config_of(request)
-    work = partial(train, recipe, config, request, session.get_ready(config, request))
+    began = session.get_ready(config, request)
+    work = partial(train, recipe, config, request, began, open_judges(config, request.judges))
     return local_ranks.run_on(session.processes_of(config, request), work)
 
 
@@ -72,7 +74,7 @@ def config_of(request: Request) -> tuple[str, PretrainConfig]:
     return recipe, request.config(PretrainConfig, overlay(base, derived))
 
 
-def train(recipe: str, config: PretrainConfig, request: Request, began: float) -> session.Trained:
+def train(recipe: str, config: PretrainConfig, request: Request, began: float, judges: Judges) -> session.Trained:
     """What each rank does."""
     network = only_network(config, request)
     if config.one_decoder and start_of(config.network) == UNTRAINED:
@@ -82,16 +84,15 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
     if config.one_decoder and has_one_decoder(network) and not request.goes_on(config):
         for sentence in long_with_one_decoder("one_decoder", config.steps, config.minutes):
             warn(sentence)
-    dataset = open_training_data(config)
+    dataset = open_training_data(config, judges)
     binning = binning_for(config, "network", network, has_open_size(network, config))
     material = session.material_of(config, dataset, request, binning)
     binning = material.division.binning
     with (
-        open_run(config, request.resume, request.overwrite, request.file) as folder,
+        open_run(config, request.resume, request.overwrite, request.file, judges) as folder,
         advice_on_memory(config),
         ExitStack() as stack,
     ):
-        folder.judges = request.judges or folder.judges
         lead = announce(folder, config, [(config.network, config.steps)])
         say(described(recipe, request, config))
         (network,) = folder.keep_start(network=network)
@@ -109,7 +110,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         if loses_head(network, config):
             set_size(network, {"head": False})
             say("The result will not have the refinement head; --set network.options.head=true keeps it.")
-        clock = session.clock_of(config, folder, began, validation, {"network": learned})
+        clock = session.clock_of(config, folder, began, validation, {"network": learned}, judges)
         video = dataset if dataset.name == "synthetic" else material.video
         try:
             pretrain.run(config, network, video, material.division.pairs, folder, clock)
@@ -122,7 +123,7 @@ def train(recipe: str, config: PretrainConfig, request: Request, began: float) -
         if validation and not validation.ratio(network, learned.resized) < 1:
             remarks.append(f"{NO_GAIN} {advice_for(validation.references)}")
         held_out = validation or material.division.pairs
-        session.conclude(folder, config, lead, remarks, {"network": learned}, held_out, request.judges, (), binning)
+        session.conclude(folder, config, lead, remarks, {"network": learned}, held_out, (), binning)
     return session.Trained(config.out, network, remarks)
 
 

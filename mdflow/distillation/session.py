@@ -18,19 +18,27 @@ from mdflow.distillation.training_data import Material, affordable, set_up
 from mdflow.distillation.turn import Turn
 from mdflow.distillation.validation.by_reference import ByReference
 from mdflow.distillation.validation.classical import ByClassicalReference
-from mdflow.distillation.validation.figures import figures_of, seconds_to_conclude
+from mdflow.distillation.validation.figures import (
+    figures_of,
+    label_free_rows,
+    rows_of,
+    seconds_to_conclude,
+    with_true_errors,
+)
 from mdflow.evaluation.validation import examiner_of, is_well_trained
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.scale import LARGE
 from mdflow.reports.gains import Supervision
-from mdflow.reports.last_table import Learned, legend_of, outcome_of, table_of
+from mdflow.reports.last_table import Learned, legend_of, table_of
+from mdflow.reports.private import private_names
 from mdflow.reports.sections import SHOWN_PAIRS
-from mdflow.reports.training import label_free_figures, write_report
+from mdflow.reports.training import Report
 from mdflow.system import local_ranks
 from mdflow.system.spawning import is_portable
 from mdflow.training.clock import Clock, compile_kernels
 from mdflow.training.devices import pick_device
 from mdflow.training.held_out import whole_held_out
+from mdflow.training.judging import Judges
 from mdflow.training.messages import say
 from mdflow.training.request import Request
 from mdflow.training.runs.folder import RunFolder
@@ -45,6 +53,7 @@ NO_MOTION = (
     "Pretrain for longer, on video with some slow motion."
 )
 GPU_TIMES = "The networks' times are this GPU's. The size was chosen as for a CPU, so another may be faster here."
+BINNED = "Figures and pictures are of frames that are binned by {}{}."
 TRUE_ERRORS = ", but the table's true errors are in pixels of the whole frames"
 UNTIMED = 6  # seconds for Python's start and end, and for writing the results
 
@@ -132,12 +141,13 @@ def clock_of(
     began: float,
     validation: ByReference | None,
     networks: Mapping[str, Learned],
+    judges: Judges,
 ) -> Clock | None:
     """The clock of a run by minutes; it leaves time to `conclude`."""
     if not config.minutes:
         return None
     reserve = UNTIMED + (seconds_to_conclude(networks, validation) if validation else 0)
-    return Clock(config.minutes, folder, began, reserve)
+    return Clock(config.minutes, folder, began, reserve, judges.reserve)
 
 
 def supervision_of(config: RunConfig, networks: Mapping[str, Learned]) -> Supervision:
@@ -154,7 +164,6 @@ def conclude(
     remarks: Sequence[str],
     networks: Mapping[str, Learned],
     validation: ByReference | Sequence[Sample],
-    judges: Mapping[str, Dataset],
     examples: Sequence[tuple[str, Sample]] = (),
     binning: int = 1,
 ) -> None:
@@ -162,25 +171,26 @@ def conclude(
 
     `validation` is just the held-out pairs in a run without a reference flow.
     """
-    figures = figures_of(networks, validation, judges, binning) if isinstance(validation, ByReference) else {}
-    if isinstance(validation, ByClassicalReference) and not validation.finds_motion(list(networks.values())[-1].result):
+    judges, by = folder.judges, validation if isinstance(validation, ByReference) else None
+    rows = rows_of(networks, by) if by else label_free_rows(networks)
+    figures = figures_of(rows, networks, by) if by else {}
+    if isinstance(by, ByClassicalReference) and not by.finds_motion(list(networks.values())[-1].result):
         remarks = [*remarks, NO_MOTION]
+    if not folder.writes:
+        return
     if binning > 1:
-        remarks = [
-            f"Figures and pictures are of frames that are binned by {binning}{TRUE_ERRORS * bool(judges)}.",
-            *remarks,
-        ]
-    if folder.writes:
-        pairs = PairList(validation.pairs if isinstance(validation, ByReference) else validation)
-        examiner = examiner_of(pairs, config)
-        figures = figures or label_free_figures(networks, examiner, judges, binning)
-        video = PairList(validation.by_motion()[:SHOWN_PAIRS]) if isinstance(validation, ByReference) else pairs
-        shown: dict[str, Dataset] = {"your video": video}
-        shown |= {name: Binned(one, binning) for name, one in judges.items()}
-        supervision = supervision_of(config, networks)
-        verdict = write_report(folder.path, lead, remarks, networks, figures, examiner, shown, examples, supervision)
-        print("", table_of(figures), "", *legend_of(figures), "", sep="\n")
-        if isinstance(validation, ByReference) and pick_device(config.device).type != "cpu":
-            print(GPU_TIMES)
-        outcome = outcome_of(figures, folder.path / f"{list(networks)[-1]}.safetensors")
-        print(*remarks, outcome, verdict, f"Wrote {folder.path / 'report.html'}.", sep="\n")
+        remarks = [BINNED.format(binning, TRUE_ERRORS * bool(judges.sets)), *remarks]
+    pairs = PairList(validation.pairs if isinstance(validation, ByReference) else validation)
+    examiner = examiner_of(pairs, config)
+    figures = figures or {name: {"score": examiner(network).score} for name, (network, _) in rows.items()}
+    figures, notes = with_true_errors(figures, rows, judges, binning)
+    video = PairList(by.by_motion()[:SHOWN_PAIRS]) if by else pairs
+    judged = {name: Binned(few, binning) for name in judges.sets if (few := judges.few(name))}
+    supervision, names = supervision_of(config, networks), private_names(config, judges.sets)
+    verdict = Report(
+        folder.path, lead, remarks, networks, figures, examiner, video, supervision, examples, judged, notes, names
+    ).write()
+    print("", table_of(figures), "", *legend_of(figures), *notes, "", sep="\n")
+    if by and pick_device(config.device).type != "cpu":
+        print(GPU_TIMES)
+    print(*remarks, verdict, f"Wrote {folder.path / 'report.html'}.", sep="\n")

@@ -11,6 +11,7 @@ import torch.nn.functional as F
 from torch import Tensor
 from tqdm import tqdm
 
+from mdflow.data.ground_truth import require_same_size
 from mdflow.data.sample import Dataset, Sample
 from mdflow.errors import InputError
 from mdflow.evaluation.metrics import Tallies, summarise, tally
@@ -89,11 +90,7 @@ def figures_of(results: Iterable[PairResult]) -> dict[str, float]:
 
 def _evaluate_pair(predictor: AnyPredictor, sample: Sample, label_free: bool) -> PairResult:
     labelled = sample.flow12 is not None
-    if labelled and sample.flow12.shape[:2] != sample.image1.shape[:2]:
-        raise InputError(
-            f"The ground truth of {sample.name} is {_size(sample.flow12)} and its image {_size(sample.image1)}; "
-            "they must have the same size."
-        )
+    require_same_size(sample)
     if labelled and not label_free:
         flow, seconds = _timed_flow(predictor, sample)
         return PairResult(sample.name, tally(flow, sample), None, seconds)
@@ -122,7 +119,3 @@ def _flows_of_middle(predictor: AnyPredictor, image1: Tensor, image2: Tensor) ->
     top, left = ((whole - part) // 2 for whole, part in zip(image1.shape[2:], cut[0].shape[2:], strict=True))
     both = predictor.both(*(F.pad(one, (left, left, top, top), mode="replicate") for one in cut))
     return BothDirections(*(middle(torch.as_tensor(one)) for one in both))
-
-
-def _size(array: np.ndarray) -> str:
-    return f"{array.shape[0]}x{array.shape[1]}"

@@ -1,16 +1,20 @@
 """The sentence that opens a run's report: whether training gained, and what to use."""
 
 from collections.abc import Mapping
+from pathlib import Path
+from statistics import fmean
 from typing import NamedTuple
 
-from mdflow.evaluation.ratios import GAIN, LOSS, ratio_of
+from mdflow.evaluation.ratios import GAIN, LOSS, REFERENCE, ratio_of
 from mdflow.evaluation.validation import Figures
 from mdflow.inference.presets import DEFAULT
-from mdflow.reports.last_table import DECIDING, DIS, SPEED, TO_PRESET, has_presets
+from mdflow.reports.last_table import DECIDING, DIGITS, DIS, SPEED, TO_PRESET, has_presets
+from mdflow.system.text import quoted
+from mdflow.training.runs.history import TRUE_ERROR
 
-TRUE_ERROR = "EPE, "  # how the column of a set with ground truth begins
 LITTLE = 0.05  # pixels: a smaller gain is called little, however large a share it is
 ROAD_MISSED = "The road was not learned"  # how the remark on that begins
+PREDICT = "mdflow predict VIDEO {}-o flow"
 
 
 class Ending(NamedTuple):
@@ -29,6 +33,18 @@ class Ending(NamedTuple):
     """The preset with which it is compared."""
     from_default: bool = False
     """It has started from that preset's weights."""
+    code: str = ""
+    """The name of the user's own network, which a command has to give beside the file."""
+
+    def command(self, file: Path | str | None = None) -> str:
+        """The command that runs a file of this network, by default the result."""
+        network = f"--network {quoted(self.code)} " if self.code else ""
+        return PREDICT.format(f"{network}--checkpoint {quoted(file or self.file)} ")
+
+    @property
+    def preset_command(self) -> str:
+        """The command that runs the untrained preset."""
+        return PREDICT.format("" if self.speed == DEFAULT else f"{SPEED}{self.speed} ")
 
     @property
     def preset(self) -> str:
@@ -51,61 +67,110 @@ def start_and_result(figures: Mapping[str, Figures]) -> tuple[str, str]:
 
 
 def conclusion(figures: Mapping[str, Figures], ending: Ending) -> str:
-    """One sentence. It goes by the true error where the run was given ground truth, and otherwise by validation."""
+    """One sentence with the command to use, and a second one if that does not run the result."""
+    sentence, command = first_sentence(figures, ending), ending.command()
+    return sentence if command in sentence else f"{sentence} The result is {ending.file} ({command})."
+
+
+def first_sentence(figures: Mapping[str, Figures], ending: Ending) -> str:
+    """It goes by the true error where the run was given ground truth, and otherwise by validation."""
+    preset = f"use {ending.preset} ({ending.preset_command})"
     if ending.finds_no_motion:
-        remedy = f"use {ending.preset}" if has_presets(figures) else "train for longer"
+        remedy = preset if has_presets(figures) else "train for longer"
         return f"Training gained nothing of use: the result is not clearly better than zero flow; {remedy}."
     if ending.misses_road:
         return (
-            f"{ROAD_MISSED}, so do not trust {ending.file} on the ground: look at the completed pseudo-labels "
-            "below, and if they are right, train for longer."
+            f"{ROAD_MISSED}, so do not trust {ending.file} on the ground ({ending.command()}): look at the completed "
+            "pseudo-labels below, and if they are right, train for longer."
         )
     start, result = (figures[name] for name in start_and_result(figures))
-    sets = [key.removeprefix(TRUE_ERROR) for key in result if key.startswith(TRUE_ERROR)]
-    if ending.is_unchanged and ending.from_default:
-        return f"Training brought no clear gain, so this video needs no training; use {ending.preset}."
     if ending.is_unchanged:
-        what = "Training was taken back, since validation found no gain" if ending.was_refused else "Nothing was gained"
-        return f"{what}: the network has the weights that it started with{advice(figures, ending, 1)}."
-    if sets:
-        before, after, unit = true_error(start), true_error(result), " px"
-        figure = f"the true error on {sets[0]}" if len(sets) == 1 else f"the mean true error on {len(sets)} sets"
-    elif DECIDING in result:
-        before, after, unit = start[DECIDING], result[DECIDING], ""
-        by = "which is not the true error" + ("" if has_presets(figures) else " and rests on DIS's flow")
-        figure = f"the validation score, {by},"
-    else:
-        return (
-            "This run had no validation, so it is not known whether training gained; look at the flow before you use "
-            f"{ending.file}."
-        )
-    if (ratio := ratio_of(after, before)) < (GAIN if sets else ending.gain):
-        what = "Training gained" if before - after >= LITTLE else "Training gained little"
-    elif ratio < LOSS:
-        what = "Training brought no clear gain"
-    else:
-        what = "Training did harm" if sets else "Training seems to have done harm"
-    return f"{what}: {figure} went from {before:.2f} to {after:.2f}{unit}{advice(figures, ending, ratio)}."
+        what = "Training was taken back, since validation found no clear gain in this run"
+        what = what if ending.was_refused else "Nothing was gained in this run"
+        use = preset if ending.from_default and not true_errors(result) else advice(figures, ending, 1)
+        return f"{what}: the network has the weights that it started with; {use}."
+    if true_errors(result):
+        ratio = ratio_of(true_error(result), true_error(start))
+        return f"{by_ground_truth(start, result, ending)}; {advice(figures, ending, ratio)}."
+    if DECIDING in result:
+        ratio = ratio_of(result[DECIDING], start[DECIDING])
+        return f"{by_validation(start, result, ending, has_presets(figures))}; {advice(figures, ending, ratio)}."
+    return (
+        "This run had no validation, so it is not known whether training gained; look at the flow of "
+        f"{ending.file} before you use it ({ending.command()})."
+    )
+
+
+def by_ground_truth(start: Figures, result: Figures, ending: Ending) -> str:
+    """What training did to the true error, and whether validation says otherwise."""
+    before, after = true_error(start), true_error(result)
+    changes = [f"on {key.removeprefix(TRUE_ERROR)} {change(start, result, key)} px" for key in true_errors(result)]
+    text = f"{verdict(before, after, GAIN, 'did harm')}: the true error {' and '.join(changes)}"
+    if DECIDING not in result:
+        return text
+    seen, score = ratio_of(result[DECIDING], start[DECIDING]), f"its score {change(start, result, DECIDING)}"
+    if seen < ending.gain and not ratio_of(after, before) < GAIN:
+        return f"{text}, but validation disagrees and saw a gain ({score}), and {ending.file} has the changed weights"
+    if not seen < LOSS and ratio_of(after, before) < GAIN:
+        return f"{text}, but validation disagrees and saw a loss ({score})"
+    return text
+
+
+def by_validation(start: Figures, result: Figures, ending: Ending, has_shipped: bool) -> str:
+    """What training did to the validation score, and whether the EPE to reference says otherwise."""
+    before, after = start[DECIDING], result[DECIDING]
+    what = verdict(before, after, ending.gain, "seems to have done harm")
+    by = "which is not the true error" + ("" if has_shipped else " and rests on DIS's flow")
+    text = f"{what}: the validation score, {by}, {change(start, result, DECIDING)}"
+    if (after - before) * (result[REFERENCE] - start[REFERENCE]) < 0:
+        return f"{text}, although the EPE to reference {change(start, result, REFERENCE)} px"
+    return text
+
+
+def verdict(before: float, after: float, gain: float, harm: str) -> str:
+    """What the change of an error says of a training, which has gained below the share `gain` of the first error."""
+    if (ratio := ratio_of(after, before)) < gain:
+        return "Training gained" if before - after >= LITTLE else "Training gained little"
+    return "Training brought no clear gain" if ratio < LOSS else f"Training {harm}"
+
+
+def change(start: Figures, result: Figures, key: str) -> str:
+    """How a figure has changed, with the digits of the tables."""
+    return f"went from {start[key]:{DIGITS}} to {result[key]:{DIGITS}}"
+
+
+def true_errors(row: Figures) -> dict[str, float]:
+    """A row's EPE on each set with ground truth, by the heading of its column."""
+    return {key: value for key, value in row.items() if key.startswith(TRUE_ERROR)}
 
 
 def true_error(row: Figures) -> float:
-    """A row's mean EPE over the sets with ground truth."""
-    errors = [value for key, value in row.items() if key.startswith(TRUE_ERROR)]
-    return sum(errors) / len(errors)
+    """A row's mean EPE over those sets."""
+    return fmean(true_errors(row).values())
 
 
 def advice(figures: Mapping[str, Figures], ending: Ending, ratio: float) -> str:
-    """The end of the sentence, which names one thing to use. `ratio` is the result's figure as a share of the start's.
+    """The one thing to use, with its command. `ratio` is the result's figure as a share of the start's.
 
     The result has to be clearly ahead of the untrained preset, which has seen more kinds of video.
     """
-    result, preset = figures[start_and_result(figures)[1]], figures.get(SPEED + ending.speed)
-    if any(key.startswith(TRUE_ERROR) for key in result):
-        rivals = {ending.preset: true_error(preset)} if preset else {}
-        rivals |= {DIS: true_error(figures[DIS])} if DIS in figures else {}
+    result, file = figures[start_and_result(figures)[1]], Path(ending.file)
+    if sets := true_errors(result).keys():
+        ways = {
+            SPEED + ending.speed: (ending.preset, ending.preset_command),
+            DIS: (DIS, PREDICT.format("--network dis ")),
+        }
+        rivals = {row: true_error(figures[row]) for row in ways if true_errors(figures.get(row, {})).keys() == sets}
         best = min(rivals, key=rivals.__getitem__, default=None)
         if best and not ratio_of(true_error(result), rivals[best]) < GAIN:
-            return f"; use {best}, whose true error is {rivals[best]:.2f} px"
+            errors = " and ".join(format(error, DIGITS) for error in true_errors(figures[best]).values())
+            return f"use {ways[best][0]}, whose true error is {errors} px ({ways[best][1]})"
     elif TO_PRESET in result and not result[TO_PRESET] < ending.gain:
-        return f"; use {ending.preset}, since the result is not clearly better than it"
-    return f"; use {ending.file}" if ratio < LOSS else "; use the weights that it started from"
+        return f"use {ending.preset}, since the result is not clearly better than it ({ending.preset_command})"
+    if ratio < LOSS:
+        return f"use {ending.file} ({ending.command()})"
+    if ending.from_default:
+        return f"use {ending.preset} ({ending.preset_command})"
+    return (
+        f"use the weights that it started from ({ending.command(file.parent / 'checkpoints' / f'start_{file.name}')})"
+    )

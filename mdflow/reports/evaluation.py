@@ -73,7 +73,7 @@ def protocol(measured: list[Measured], labelled: bool, label_free: bool) -> str:
             "Only pixels with ground truth count. A number in brackets is the number of pairs behind a figure.",
         ]
     if labelled and any(one.set_name.startswith("kitti") for one in measured):
-        lines.append("KITTI: EPE and Fl-all are over flow_occ, matched/noc over flow_noc.")
+        lines.append("KITTI's layout: EPE and Fl-all are over flow_occ, matched/noc over flow_noc.")
     if label_free:
         lines.append(
             "Without ground truth: score and census are census distances, consistency is |forward + backward flow|; "

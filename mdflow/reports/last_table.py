@@ -1,26 +1,23 @@
 """The table that ends a training without labels. It keeps apart what the size, the head and the training gave."""
 
 from collections.abc import Mapping
-from pathlib import Path
 from typing import NamedTuple
 
-from mdflow.data.sample import Dataset
-from mdflow.evaluation.evaluate import evaluate
 from mdflow.evaluation.ratios import REFERENCE
 from mdflow.evaluation.validation import Figures
-from mdflow.inference.predictor import Predictor
-from mdflow.inference.presets import SHRINK
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import at_size, in_preset, size_of
 from mdflow.reports import tables
 from mdflow.reports.tables import Column
 from mdflow.stored.trained_for import TrainedFor
+from mdflow.training.runs.history import TRUE_ERROR
 
 DECIDING, TO_PRESET, TIME, MILLISECONDS, DIS = "deciding", "to preset", "time", "ms", "OpenCV's DIS"
 SPEED = "--speed "  # how the row of an untrained preset begins
+DIGITS = ".3f"  # of every error, in the tables and in the sentences that quote them
 COLUMNS = (
-    Column(DECIDING, "validation", ".3f"),
-    Column(REFERENCE, "EPE to reference", ".3f"),
+    Column(DECIDING, "validation", DIGITS),
+    Column(REFERENCE, "EPE to reference", DIGITS),
     Column(TIME, "time, DIS = 1", ".1f"),
     Column("score", "label-free score", ".3f"),
 )
@@ -65,20 +62,10 @@ def has_presets(figures: Mapping[str, Figures]) -> bool:
     return any(name.startswith(SPEED) for name in figures)
 
 
-def true_errors(
-    judges: Mapping[str, Dataset], network: FlowNetwork, fit: str = "pad", binning: int = 1
-) -> dict[str, float]:
-    """The EPE on each set, by the heading of its column. `binning`: of the video that the network has learned from."""
-    if binning > 1 and fit == "pad" and size_of(network):
-        network = at_size(network, {"binning": binning})
-    elif binning > 1:
-        fit = {by: name for name, by in SHRINK.items()}.get(binning * SHRINK.get(fit, 1), "eighth")
-    return {f"EPE, {root}": evaluate(Predictor(network, fit), one)["epe"] for root, one in judges.items()}
-
-
 def columns_of(figures: Mapping[str, Figures]) -> list[Column]:
     """The table's columns, with one for each set of --judge."""
-    return [*COLUMNS, *(Column(key, key, ".2f") for key in next(iter(figures.values())) if key.startswith("EPE, "))]
+    judged = dict.fromkeys(key for row in figures.values() for key in row if key.startswith(TRUE_ERROR))
+    return [*COLUMNS, *(Column(key, key, DIGITS) for key in judged)]
 
 
 def table_of(figures: Mapping[str, Figures]) -> str:
@@ -93,10 +80,3 @@ def legend_of(figures: Mapping[str, Figures]) -> list[str]:
     meanings = MEANINGS if has_presets(figures) else MEANINGS | {REFERENCE: (MEANINGS[REFERENCE][0], CLASSICAL)}
     rows = [PRESET_ROWS] * has_presets(figures) + [OTHER_SIZES] * has_sizes
     return ["Lower is better.", *(line for key in shown for line in meanings[key]), *rows]
-
-
-def outcome_of(figures: Mapping[str, Figures], file: Path) -> str:
-    """The result's file, and how training changed its validation score. That network's scores are the table's last."""
-    scores = [row[DECIDING] for row in figures.values() if DECIDING in row][-2:]
-    change = f" In training, its validation score went from {scores[0]:.3f} to {scores[1]:.3f}." if scores else ""
-    return f"The result is {file}.{change}"

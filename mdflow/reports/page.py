@@ -1,6 +1,6 @@
-"""One self-contained HTML page: text, tables, charts and pictures, nothing loaded from elsewhere."""
+"""One HTML page with text, tables and charts. It loads nothing but its pictures, which lie beside it."""
 
-import base64
+import re
 from collections.abc import Sequence
 from html import escape
 from pathlib import Path
@@ -8,7 +8,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from mdflow.system.storage import write_whole
+from mdflow.system.storage import make_folder, write_whole
 
 QUALITY = 85
 STYLE = """
@@ -22,8 +22,7 @@ h1 { font-size: 30px; line-height: 1.2; margin: 0 0 8px; }
 h2 { font-size: 20px; margin: 44px 0 10px; }
 .lead { font-size: 18px; overflow-wrap: anywhere; margin: 0 0 20px; }
 .note { color: var(--pale); font-size: 14px; }
-pre { background: var(--shade); border: 1px solid var(--rule); border-radius: 8px; padding: 12px 16px;
-  overflow-x: auto; font-size: 14px; }
+code { background: var(--shade); border-radius: 4px; padding: 1px 4px; font-size: 15px; user-select: all; }
 table { border-collapse: collapse; width: 100%; font-size: 15px; font-variant-numeric: tabular-nums; }
 th, td { padding: 7px 10px; border-bottom: 1px solid var(--rule); text-align: right; }
 th { color: var(--pale); font-weight: 600; font-size: 13px; }
@@ -39,18 +38,22 @@ details { border-top: 1px solid var(--rule); padding: 10px 0; overflow-x: auto; 
 details:first-of-type { margin-top: 36px; }
 summary { cursor: pointer; font-weight: 600; }
 figure { margin: 18px 0; }
-figure img { width: 100%; height: auto; border-radius: 6px; display: block; background: #fff; }
+figure img { width: 100%; height: auto; border-radius: 6px; display: block; color: var(--pale); font-size: 14px; }
 figcaption { font-size: 14px; color: var(--pale); margin-top: 6px; }
 """
 
 
 def write_page(path: Path, title: str, lead: str, body: Sequence[str]) -> None:
-    """Write the whole document; `body` is HTML already, title and lead are plain text. InputError when that fails."""
+    """Write the whole document; `body` is HTML already, title and lead are plain text. InputError when that fails.
+
+    A command in brackets in the lead is shown as code.
+    """
+    lead = re.sub(r"(?<=\()mdflow [^()]*(?=\))", r"<code>\g<0></code>", escape(lead))
     text = (
         '<!doctype html>\n<html lang="en"><head><meta charset="utf-8">'
         '<meta name="viewport" content="width=device-width, initial-scale=1">'
         f"<title>{escape(title)}</title><style>{STYLE}</style></head><body>"
-        f'<h1>{escape(title)}</h1><p class="lead">{escape(lead)}</p>' + "\n".join(body) + "</body></html>\n"
+        f'<h1>{escape(title)}</h1><p class="lead">{lead}</p>' + "\n".join(body) + "</body></html>\n"
     )
     write_whole(path, text.encode(errors="backslashreplace"))  # a file's name need not be UTF-8
 
@@ -80,11 +83,20 @@ def table(heading: Sequence[str], lines: Sequence[Sequence[str]], marked: int | 
     return f"<table><thead><tr>{head}</tr></thead><tbody>{rows}</tbody></table>"
 
 
-def picture(image: np.ndarray, caption: str) -> str:
-    """An (H,W,3) uint8 RGB picture inside the page, as JPEG."""
-    _, content = cv2.imencode(".jpg", np.ascontiguousarray(image[..., ::-1]), [cv2.IMWRITE_JPEG_QUALITY, QUALITY])
-    data = base64.b64encode(content.tobytes()).decode()
-    return (
-        f'<figure><img src="data:image/jpeg;base64,{data}" alt="{escape(caption)}">'
-        f"<figcaption>{escape(caption)}</figcaption></figure>"
-    )
+class Pictures:
+    """Writes a page's pictures into a folder beside it, so that the page alone shows nothing of the video."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder, self.count = folder, 0
+
+    def add(self, image: np.ndarray, caption: str) -> str:
+        """Write an (H,W,3) uint8 RGB picture as JPEG; the HTML that shows it."""
+        self.count += 1
+        _, content = cv2.imencode(".jpg", np.ascontiguousarray(image[..., ::-1]), [cv2.IMWRITE_JPEG_QUALITY, QUALITY])
+        make_folder(self.folder)
+        write_whole(file := self.folder / f"{self.count:02d}.jpg", content.tobytes())
+        link = escape(f"{self.folder.name}/{file.name}")
+        return (
+            f'<figure><img src="{link}" alt="This picture is not a part of the page. It is the file {link}.">'
+            f"<figcaption>{escape(caption)}</figcaption></figure>"
+        )

@@ -16,6 +16,7 @@ from mdflow.networks.network import FlowNetwork
 from mdflow.ops.arrays import sampled, stays_inside
 from mdflow.reports import page
 from mdflow.reports.chart import Line, line_chart
+from mdflow.reports.private import pair_name, short_name
 from mdflow.reports.tables import Column
 from mdflow.training.runs.history import TRUE_ERROR, Curve, loss_in
 
@@ -70,7 +71,10 @@ def true_error_charts(validations: Mapping[str, Curve], begins: Mapping[str, int
         own = {turn: {step: row for step, row in curve.items() if name in row} for turn, curve in validations.items()}
         lines = [line_of(turn, curve, begins[turn], itemgetter(name)) for turn, curve in own.items()]
         if lines := [line for line in lines if len(line.points) > 1]:
-            body += [page.note(f"True error on {name.removeprefix(TRUE_ERROR)}:"), line_chart(lines, "step", "EPE")]
+            body += [
+                page.note(f"True error on {short_name(name.removeprefix(TRUE_ERROR))}, of the weights in training:"),
+                line_chart(lines, "step", "EPE"),
+            ]
     return body
 
 
@@ -80,12 +84,14 @@ def line_of(turn: str, curve: Curve, begin: int, figure: Callable[[dict[str, flo
     return Line(learner, [(begin + step, figure(row)) for step, row in curve.items()], int(learner == "student"))
 
 
-def pictures(dataset: Dataset, before: FlowNetwork, after: FlowNetwork, estimated: bool = False) -> list[str]:
-    """Figures of a few pairs spread over the dataset; `estimated`: their flow is a reference flow, and no truth."""
+def comparisons(
+    dataset: Dataset, before: FlowNetwork, after: FlowNetwork, estimated: bool = False
+) -> list[tuple[np.ndarray, str]]:
+    """The `comparison` of a few pairs spread over the dataset; `estimated`: their flow is a reference flow."""
     places = np.linspace(0, len(dataset) - 1, min(SHOWN_PAIRS + 2, len(dataset))).astype(int)
     inner = places[1:-1] if len(places) > SHOWN_PAIRS else places
     pairs = (dataset[int(place)] for place in inner)
-    return [page.picture(*comparison(pair, flows_of(pair, before, after), estimated)) for pair in pairs]
+    return [comparison(pair, flows_of(pair, before, after), estimated) for pair in pairs]
 
 
 def flows_of(sample: Sample, before: FlowNetwork, after: FlowNetwork, fit: str = "pad") -> list[np.ndarray]:
@@ -115,7 +121,7 @@ def comparison(sample: Sample, flows: Sequence[np.ndarray], estimated: bool = Fa
         labels = [known_as, f"{apart}, before: {means[0]}", f"{apart}, after: {means[1]}"]
         meaning = f"Distance from the {known_as}: black is 0, white is {LARGEST_ERROR:g} px or more."
     rows = [[shrunk(sample.image1), *colours], below]
-    caption = f"{sample.name}; full colour is {scale:.1f} px per frame. {meaning}"
+    caption = f"{pair_name(sample.name)}; full colour is {scale:.1f} px per frame. {meaning}"
     return panel(rows, [["frame 1", "flow, before", "flow, after"], labels]), caption
 
 

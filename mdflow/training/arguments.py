@@ -5,9 +5,6 @@ import os
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from mdflow.data.datasets.labelled import labelled_places
-from mdflow.data.sample import Dataset
-from mdflow.errors import InputError
 from mdflow.system.settings import flat
 
 AnyPath = str | os.PathLike[str]
@@ -23,10 +20,3 @@ def as_overrides(settings: Mapping[str, Any] | Sequence[str]) -> list[str]:
     if isinstance(settings, Mapping):
         return [f"{key}={json.dumps(value, default=str)}" for key, value in flat(dict(settings)).items()]
     return [settings] if isinstance(settings, str) else list(settings)
-
-
-def require_ground_truth(judges: Mapping[str, Dataset]) -> None:
-    """InputError for a set to measure on that has none."""
-    for name, dataset in judges.items():
-        if not labelled_places(dataset):
-            raise InputError(f"'{name}' has no ground truth to evaluate against; give a labelled dataset.")

@@ -24,11 +24,14 @@ ASSURED = 0.5  # the share of its planned time that a stage gets, however late t
 class Clock:
     """The time that a run has left. It is saved with each checkpoint, so only minutes whose steps were kept count.
 
-    `began`: by time.monotonic(), if what came before is to count. `reserve`: seconds to leave after the last stage.
+    `began`: by time.monotonic(), if what came before is to count. `reserve`: seconds to leave after the last stage,
+    and `judging` further ones for the true errors.
     Compiling does not count, nor does what a resumed run repeats before it trains again.
     """
 
-    def __init__(self, minutes: float, folder: RunFolder, began: float | None = None, reserve: float = 0) -> None:
+    def __init__(
+        self, minutes: float, folder: RunFolder, began: float | None = None, reserve: float = 0, judging: float = 0
+    ) -> None:
         spent = 0 if began is None else min(time.monotonic() - began, OVERHEAD * 60 * minutes)
         compile_kernels()
         self.path = folder.path / CLOCK
@@ -39,7 +42,7 @@ class Clock:
         self.added: float = kept.get("added", 0.0)  # seconds, by --resume with more minutes
         self.stopped_at: float | None = kept.get("seconds")
         self.zero = time.monotonic() - kept.get("seconds", spent)
-        self.seconds = 60 * minutes - min(reserve, OVERHEAD * 60 * minutes)
+        self.seconds = 60 * minutes - min(reserve, OVERHEAD * 60 * minutes) - judging
         folder._after_save = self._note
 
     def now(self) -> float:

@@ -1,10 +1,10 @@
 """The data that a training is validated and measured on."""
 
 from mdflow.config import RunConfig
-from mdflow.data import open_dataset, split_options, split_weight
+from mdflow.data import split_options, split_weight
 from mdflow.data.batches import Cached, Covering
-from mdflow.data.datasets.labelled import labelled_places
-from mdflow.data.sample import Dataset
+from mdflow.data.sample import Dataset, spread
+from mdflow.data.tolerant import Tolerant
 from mdflow.errors import InputError
 from mdflow.evaluation.validation import validated_size
 from mdflow.training.start import open_sources
@@ -13,8 +13,13 @@ HELD_OUT_SEED = 1_000_000  # added to the synthetic seed: scenes that no trainin
 
 
 def open_held_out(config: RunConfig, size: tuple[int, int] | None = None) -> Dataset:
-    """The pairs of `whole_held_out`, shrunk to cover a size, by default that of the run's curves and panels."""
-    return Cached(Covering(whole_held_out(config), size or validated_size(config)))
+    """The pairs of `whole_held_out`, shrunk to cover a size, by default that of the run's curves and panels.
+
+    Those that validate are read now, so that no damaged file is met after the first steps.
+    """
+    readable = Tolerant(whole_held_out(config), config.data.unreadable)
+    spread(dataset := Cached(Covering(readable, size or validated_size(config))), config.score_pairs)
+    return dataset
 
 
 def whole_held_out(config: RunConfig) -> Dataset:
@@ -25,7 +30,7 @@ def whole_held_out(config: RunConfig) -> Dataset:
     unseen = {"length": config.score_pairs, "seed": config.data.synthetic.seed + HELD_OUT_SEED}
     sources = config.data.held_out or [without_seed(source) for source in config.data.sources]
     try:
-        return open_sources(config, sources, **unseen)
+        return open_sources(config, sources, None, **unseen)
     except InputError as error:
         if not config.data.held_out:
             raise
@@ -43,11 +48,3 @@ def without_seed(source: str) -> str:
         return source
     kept = "&".join(part for part in plain.partition("?")[2].split("&") if not part.startswith(("seed=", "length=")))
     return name + (f"?{kept}" if kept else "") + (f":{weight:g}" if weight is not None else "")
-
-
-def open_labelled(root: str) -> Dataset:
-    """A dataset to measure on; InputError if it has no labels."""
-    dataset = open_dataset(root)
-    if not labelled_places(dataset):
-        raise InputError(f"'{root}' has no ground truth to evaluate against; give a labelled dataset.")
-    return dataset

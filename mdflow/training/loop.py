@@ -24,7 +24,6 @@ from mdflow.system.stopping import Stopped, stop_signal
 from mdflow.training.bar import progress_bar
 from mdflow.training.clock import UNKNOWN, Pace
 from mdflow.training.devices import advice_on_memory, pick_device, precision, same_bits, to_device, training_modes
-from mdflow.training.judging import judged
 from mdflow.training.optimiser import (
     make_optimiser,
     put_back,
@@ -251,7 +250,7 @@ class Progress:
         """Examine the averaged network, and keep it if it is the best so far; its figures."""
         with torch.no_grad():
             result = examine(self.average.network)
-            errors = judged(self.average.network, self.folder.judges)
+            errors = self.folder.judges.measure_curves(self.average.network)
         self.folder.log(f"{self.stage}/held-out", step, result.figures | errors)
         if picture:
             self.folder.picture(self.stage, step, result.panel)

@@ -22,6 +22,7 @@ from mdflow.data.batches import Cached
 from mdflow.data.sample import Dataset
 from mdflow.data.tolerant import Tolerant
 from mdflow.data.training_sets import without_labels
+from mdflow.data.unjudged import JudgedFiles, Unjudged
 from mdflow.errors import InputError
 from mdflow.evaluation.validation import is_well_trained
 from mdflow.networks.network import FlowNetwork
@@ -29,6 +30,7 @@ from mdflow.networks.own import is_code
 from mdflow.networks.sizes import keep_size
 from mdflow.system import ranks
 from mdflow.training.devices import pick_device
+from mdflow.training.judging import Judges
 from teachers import FURTHER_WEIGHTS, has_own_file, has_publisher, is_near_shipped, load, untrained
 
 GIVEN = "the given module"  # as `init`
@@ -85,15 +87,21 @@ def origin_of(config: NetworkConfig) -> str:
     return f"from {words.get(start, start)}"
 
 
-def open_training_data(config: RunConfig) -> Dataset:
-    """The dataset to train on, in memory if config.data.cache."""
-    dataset = Tolerant(open_sources(config, config.data.sources), config.data.unreadable)
+def open_training_data(config: RunConfig, judges: Judges | None = None) -> Dataset:
+    """The dataset to train on, without the frames of the `judges`; in memory if config.data.cache."""
+    files = JudgedFiles(one.dataset for one in (judges or Judges()).sets.values())
+    dataset: Dataset = Tolerant(open_sources(config, config.data.sources, files), config.data.unreadable)
+    if judges and judges.sets:
+        dataset = Unjudged(dataset, judges.frames, ", ".join(config.data.sources))
     return Cached(dataset) if config.data.cache else dataset
 
 
-def open_sources(config: RunConfig, sources: Sequence[str], **synthetic: object) -> Dataset:
+def open_sources(
+    config: RunConfig, sources: Sequence[str], without: JudgedFiles | None = None, **synthetic: object
+) -> Dataset:
     """The sources, of which a supervised run takes the labelled pairs; `synthetic` replaces settings of that set."""
     settings = config.data.synthetic.model_dump() | synthetic
     if not isinstance(config, SuperviseConfig) and sources is not config.data.held_out:
         sources = [without_labels(one) for one in sources]
-    return open_datasets(sources, labelled=isinstance(config, SuperviseConfig), **settings)
+    trim = without.remove_from if without else None
+    return open_datasets(sources, isinstance(config, SuperviseConfig), trim, **settings)

@@ -94,7 +94,7 @@ def test_from_nothing_by_the_clock_with_a_table_and_a_report(call, tmp_path, cap
     assert (teacher.coarse_steps, teacher.finest_steps, student.coarse_steps, student.finest_steps) == (2, 1, 3, 2)
     assert not same(teacher.state_dict(), load_file(first))
     page = (run / "report.html").read_text(encoding="utf-8")
-    assert "data:image/jpeg" in page and "teacher at the start" in page
+    assert "report_pictures/01.jpg" in page and "teacher at the start" in page
     assert "the validation score" in page.partition("<img")[0]
     assert all(line.partition('points="')[2].partition('"')[0].count(",") > 2 for line in page.split("<polyline")[1:])
     monkeypatch.setattr("mdflow.labels.sources.with_flow", None)  # finished turns need no labels

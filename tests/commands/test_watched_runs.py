@@ -79,3 +79,10 @@ def test_a_dry_run_prints_the_settings_and_writes_nothing(verb, capsys):
     warned = capsys.readouterr().err
     assert "downloads no weights" in warned and "The run would stop here" in warned
     assert main([verb, "--dry-run", "--data", JUDGE, "--init", "missing.safetensors"]) == 2
+
+
+@pytest.mark.parametrize("verb", ["pretrain", "supervise", "distill"])
+@pytest.mark.parametrize("out", ["frames/0.png", "frames/0.png/run"])
+def test_a_dry_run_refuses_a_file_as_its_folder(verb, out, capsys):
+    assert main(f"{verb} --dry-run --data {JUDGE} -o {out}".split()) == 2
+    assert "0.png' is a file; give a folder" in capsys.readouterr().err

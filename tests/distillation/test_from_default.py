@@ -52,8 +52,9 @@ def test_a_training_that_does_harm_gives_the_default_back_and_says_so(speed, mon
     result, untrained = distilled(speed=speed), Predictor(speed=speed)(*FRAMES[:2])
     for predict in Predictor(checkpoint="run/teacher.safetensors"), Predictor(result.network):
         assert np.array_equal(predict(*FRAMES[:2]), untrained)
-    assert "this video needs no training" in report() and "use teacher" not in report()
-    assert all(f"{one}, {state}" in report() for one in ("fastest", "best") for state in ("untrained", "trained"))
+    assert "Training was taken back" in report() and "use teacher" not in report()
+    assert all(f"{one}, untrained" in report() for one in ("fastest", "best"))
+    assert not any(words in report() for words in (", trained", "What each turn changed", "Before and after"))
 
 
 @pytest.mark.parametrize(("without_fusion", "keeps_it"), [(0.5, False), (0.59, True)])
@@ -67,7 +68,8 @@ def test_validation_decides_whether_a_result_that_gained_keeps_the_fusion(withou
     monkeypatch.setattr(ByReference, "compared", lambda _, one, other, *__: (figure(one), figure(other)))
     distilled(speed="fast")
     assert load("fastflownet", "run/teacher.safetensors")._trained_for == TrainedFor("fast", keeps_it)
-    assert re.search(r"Training gained: [^;]*; use teacher.safetensors\.", report())
+    assert re.search(r"Training gained: [^;]*; use teacher.safetensors \(", report())
+    assert all(f"{one}, {state}" in report() for one in ("fastest", "best") for state in ("untrained", "trained"))
 
 
 @pytest.mark.parametrize(("without_fusion", "keeps_it"), [(0.7, True), (0.4, False)])

@@ -74,7 +74,7 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
     figures = metrics["round1_teacher/held-out"][4]
     needed = min(figures["reference_before"] * 0.95, figures["reference_before"] - 0.05)
     assert (figures["reference"] >= needed) == ("refused_round1_teacher" in told)
-    assert page.count("the mask keeps") == 4 and "The student, before and after" in page
+    assert page.count("the mask keeps") == 2 and "The student, before and after" in page
     assert all(row in told for row in ("student at the start", "teacher, --option fine_iterations=0", "time, DIS = 1"))
     times = {row.split("  ")[0]: row.split()[-1] for row in told.splitlines() if row.startswith(("student", "teacher"))}
     assert times["teacher"] == times["teacher at the start"] != times["student"] == times["student at the start"]

@@ -23,19 +23,22 @@ def with_truth(table, before, after, preset=9.0, dis=9.0, name="test"):
     return {row: found | {f"EPE, {name}": errors.get(row, 0.01)} for row, found in table.items()}
 
 
-BEHIND = "use the default preset, since the result is not clearly better than it."
+RESULT = "run/teacher.safetensors (mdflow predict VIDEO --checkpoint run/teacher.safetensors -o flow)."
+DEFAULT = f"(mdflow predict VIDEO -o flow). The result is {RESULT}"
+BEHIND = f"use the default preset, since the result is not clearly better than it {DEFAULT}"
+EARLIER = "started from (mdflow predict VIDEO --checkpoint run/checkpoints/start_teacher.safetensors -o flow)."
 
 
 @pytest.mark.parametrize(
     ("table", "opening", "end"),
     [
-        (figures(4, 2), "Training gained: ", "from 4.00 to 2.00; use run/teacher.safetensors."),
+        (figures(4, 2), "Training gained: ", f"from 4.000 to 2.000; use {RESULT}"),
         (figures(4, 2, to_preset=2), "Training gained: ", BEHIND),
         (figures(4, 2, to_preset=0.98), "Training gained: ", BEHIND),
-        (figures(0.3, 0.27), "Training gained little: ", "use run/teacher.safetensors."),
-        (figures(4, 3.9), "Training brought no clear gain: ", "use run/teacher.safetensors."),
+        (figures(0.3, 0.27), "Training gained little: ", f"use {RESULT}"),
+        (figures(4, 3.9), "Training brought no clear gain: ", f"use {RESULT}"),
         (figures(0, 0, to_preset=1), "Training brought no clear gain: ", BEHIND),
-        (figures(4, 5), "Training seems to have done harm: ", "use the weights that it started from."),
+        (figures(4, 5), "Training seems to have done harm: ", f"{EARLIER} The result is {RESULT}"),
         (figures(4, float("nan"), float("nan")), "Training seems to have done harm: ", BEHIND),
     ],
 )
@@ -45,37 +48,59 @@ def test_without_ground_truth_it_goes_by_validation_and_says_so(table, opening, 
     assert sentence.endswith(end) and sentence.count("true error") == sentence.count("use ") == 1
 
 
-def test_a_run_from_the_default_that_gained_nothing_says_that_the_video_needs_no_training():
+def test_a_run_from_the_default_that_gained_nothing_speaks_only_of_this_run():
     ending = FILE._replace(is_unchanged=True, was_refused=True, from_default=True)
-    assert conclusion(figures(4, 4), ending).endswith("this video needs no training; use the default preset.")
-    assert conclusion(figures(4, 4), ending._replace(speed="fast")).endswith("use the untrained preset fast.")
+    assert conclusion(figures(4, 4), ending) == (
+        "Training was taken back, since validation found no clear gain in this run: the network has the weights that "
+        f"it started with; use the default preset {DEFAULT}"
+    )
+    fast = conclusion(figures(4, 4), ending._replace(speed="fast"))
+    assert "use the untrained preset fast (mdflow predict VIDEO --speed fast -o flow)." in fast
 
 
 def test_a_mean_that_a_preset_has_kept_counts_as_a_gain_however_little_of_it_validation_sees():
     table, kept = figures(4, 3.9, to_preset=0.975), FILE._replace(was_refused=True, from_default=True)
-    assert conclusion(table, kept).startswith("Training gained") and conclusion(table, kept).endswith(f"{FILE.file}.")
+    assert conclusion(table, kept).startswith("Training gained") and conclusion(table, kept).endswith(f"use {RESULT}")
     assert conclusion(table, kept._replace(was_refused=False)).endswith(BEHIND)
 
 
 def test_ground_truth_overrules_validation():
     harmed, gained = with_truth(figures(4, 2), 1, 2), with_truth(figures(2, 4), 2, 1)
-    assert conclusion(harmed, FILE).startswith("Training did harm: the true error on test went from 1.00 to 2.00 px")
-    assert conclusion(gained, FILE).endswith("from 2.00 to 1.00 px; use run/teacher.safetensors.")
-    assert "mean true error on 2 sets went from 3.00 to 2.00" in conclusion(with_truth(gained, 4, 3, name="b"), FILE)
+    assert conclusion(harmed, FILE).startswith("Training did harm: the true error on test went from 1.000 to 2.000 px")
+    assert "from 2.000 to 1.000 px" in conclusion(gained, FILE) and conclusion(gained, FILE).endswith(f"use {RESULT}")
+    assert "1.000 px and on b went from 4.000 to 3.000 px" in conclusion(with_truth(gained, 4, 3, name="b"), FILE)
+
+
+@pytest.mark.parametrize("after", [1, 1.01, 2])
+def test_it_says_where_validation_saw_a_gain_that_ground_truth_does_not_show(after):
+    sentence = conclusion(with_truth(figures(4, 3), 1, after, preset=1), FILE)
+    assert "validation disagrees and saw a gain (its score went from 4.000 to 3.000)" in sentence
+    assert "run/teacher.safetensors has the changed weights; use the default preset" in sentence
+
+
+def test_it_says_where_other_figures_disagree_and_only_there():
+    assert "disagrees and saw a loss" in conclusion(with_truth(figures(2, 4), 2, 1), FILE)
+    assert "disagrees" not in conclusion(with_truth(figures(4, 2), 2, 1), FILE)
+    (table := figures(4, 2))["teacher"]["reference"] = 5
+    assert "although the EPE to reference went from 4.000 to 5.000 px" in conclusion(table, FILE)
+
+
+def test_the_command_names_the_users_own_network():
+    assert "VIDEO --network net.py:Net --checkpoint" in conclusion(figures(4, 2), FILE._replace(code="net.py:Net"))
 
 
 def test_a_method_with_less_true_error_is_the_one_to_use():
     def said(*errors, **rivals):
         return conclusion(with_truth(figures(4, 2), *errors, **rivals), FILE)
 
-    assert said(2, 1, preset=0.5, dis=0.7).endswith("use the default preset, whose true error is 0.50 px.")
+    assert said(2, 1, preset=0.5, dis=0.7).endswith(f"use the default preset, whose true error is 0.500 px {DEFAULT}")
     assert "use OpenCV's DIS" in said(2, 1, dis=0.7)
     assert "use the weights that it started from" in said(1, 3, preset=4)
 
 
 def test_unchanged_weights_are_taken_back_only_if_trained_ones_were_refused():
     left_out = FILE._replace(is_unchanged=True)
-    assert conclusion(figures(4, 4), left_out).startswith("Nothing was gained: the network has the weights that it")
+    assert conclusion(figures(4, 4), left_out).startswith("Nothing was gained in this run: the network has the")
     assert conclusion(figures(4, 4), left_out._replace(was_refused=True)).startswith("Training was taken back")
     assert "taken back" not in conclusion(figures(4, 3.9), FILE._replace(was_refused=True))
 

@@ -1,4 +1,3 @@
-import base64
 import re
 
 import cv2
@@ -16,11 +15,11 @@ def test_texts_are_escaped(tmp_path):
     assert "a &amp; b" in made and "&lt;n&gt;" in made
 
 
-def test_a_picture_travels_inside_the_page():
+def test_a_picture_lies_beside_the_page(tmp_path):
     image = np.zeros((40, 60, 3), np.uint8)
     image[:, :30, 0] = 255
-    content = re.search(r"base64,([^\"]+)", page.picture(image, "half red")).group(1)
-    shown = cv2.imdecode(np.frombuffer(base64.b64decode(content), np.uint8), cv2.IMREAD_COLOR)[..., ::-1]
+    link = re.search(r'src="([^"]+)', page.Pictures(tmp_path / "pictures").add(image, "half red")).group(1)
+    shown = cv2.imread(str(tmp_path / link))[..., ::-1]
     assert np.abs(shown.astype(int) - image)[:, [5, 50]].max() < 12
 
 

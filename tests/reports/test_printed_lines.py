@@ -1,9 +1,7 @@
 """The sentences that explain a run's size and its last table."""
 
-from pathlib import Path
-
 from mdflow.distillation.plan_text import size_line
-from mdflow.reports.last_table import legend_of, outcome_of
+from mdflow.reports.last_table import legend_of
 
 
 def test_the_legend_explains_only_what_the_table_shows():
@@ -11,13 +9,6 @@ def test_the_legend_explains_only_what_the_table_shows():
     assert "census" in label_free and "reference" not in label_free and "--option" not in label_free
     usual = " ".join(legend_of({"teacher": {"reference": 1.0, "deciding": 1.0}, "teacher, --option shrink=2": {}}))
     assert all(words in usual for words in ("not a true error", "validation", "--option")) and "census" not in usual
-
-
-def test_the_outcome_is_the_teachers_and_not_the_students():
-    scores = {"student at the start": 0.9, "student": 0.8, "teacher at the start": 0.4, "teacher": 0.3}
-    figures = {name: {"deciding": score} for name, score in scores.items()} | {"teacher, --option shrink=2": {}}
-    assert outcome_of(figures, Path("teacher.safetensors")).endswith("from 0.400 to 0.300.")
-    assert outcome_of({"teacher": {"score": 9.0}}, Path("file")) == "The result is file."
 
 
 def test_a_size_is_told_in_words_as_far_as_the_plan_sets_it():

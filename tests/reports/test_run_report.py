@@ -10,9 +10,11 @@ import pytest
 from mdflow.data.io import write_image
 from mdflow.data.sample import PairList, Sample
 from mdflow.distillation.session import NO_MOTION
+from mdflow.inference.presets import PRESETS
 from mdflow.networks import create
 from mdflow.reports import sections, training
-from mdflow.reports.gains import Supervision, gain_rows
+from mdflow.reports.conclusion import Ending, conclusion
+from mdflow.reports.gains import Supervision, gain_rows, preset_table
 from mdflow.reports.last_table import DIS, Learned
 
 SHIPPED = Supervision({"teacher": True})
@@ -35,10 +37,10 @@ def start():
 def report(tmp_path, start):
     def written(remarks=(), trained=True):
         frame = np.random.default_rng(0).integers(0, 256, (64, 64, 3), np.uint8)
-        result, video = copy.deepcopy(start), {"your video": PairList([Sample("<pair>", frame, frame)])}
+        result, video = copy.deepcopy(start), PairList([Sample("<pair>", frame, frame)])
         next(result.parameters()).data += 0.01 * trained
         networks, examiner = {"teacher": Learned(start, result)}, lambda _: SimpleNamespace(score=9)
-        training.write_report(tmp_path, "Training <it>.", remarks, networks, FIGURES, examiner, video, (), SHIPPED)
+        training.Report(tmp_path, "Training <it>.", remarks, networks, FIGURES, examiner, video, SHIPPED).write()
         return (tmp_path / "report.html").read_text(encoding="utf-8").partition("<body>")[2]
 
     return written
@@ -103,6 +105,27 @@ def test_the_sentence_knows_how_the_run_has_ended(report, tmp_path):
     (tmp_path / "checkpoints/refused_round1_teacher.safetensors").touch()
     assert "Training was taken back" in report(trained=False)
     assert "Training gained nothing of use" in report([NO_MOTION])
+
+
+def test_a_network_that_has_its_starting_weights_is_not_shown_as_trained(report):
+    page = report(trained=False)
+    assert "the result, with the starting weights" in page and "Before and after" not in page
+    assert "Before and after" in report()
+
+
+@pytest.mark.parametrize("start", [0.095, 0.2])
+@pytest.mark.parametrize("truth", [False, True])
+def test_the_sentence_has_only_figures_of_the_presets_table(start, truth):
+    def row(error, **more):
+        return {"reference": error, **more} | ({"EPE, test": 3 * error} if truth else {})
+
+    figures = {f"--speed {one}": row(0.095) for one in PRESETS}
+    figures |= {"teacher at the start": row(start, deciding=0.16), "teacher": row(0.092, deciding=0.14)}
+    figures |= {f"teacher, --speed {one}": row(0.5) for one in PRESETS if one != "balanced"}
+    quoted = re.findall(r"\d\.\d+", conclusion(figures, Ending("teacher.safetensors")))
+    table = preset_table(figures, "balanced")[0]
+    assert len(quoted) >= 2 and all(f"<td>{figure}</td>" in table for figure in quoted)
+    assert ("with the starting weights" in table) == (start != 0.095)
 
 
 def test_completed_labels_stand_unfolded_below_the_rows(report, tmp_path):

@@ -22,6 +22,8 @@ SPLITS = ("training", "testing")
 LABELLED_FRAMES = range(9, 13)
 """Frames of a multi-view scene around its labelled pair (10, 11): unsupervised training leaves them out."""
 RIGHT = ("image_3", "colored_1", "image_1")  # the cameras that the ground truth is not of
+SPLIT_PAIRS = {"kitti2015": (200,), "kitti2012": (194, 195)}
+ROWS = range(370, 377)  # of the benchmarks' frames
 ANY_FRAME = "000*_[0-2][0-9].*"
 
 
@@ -60,6 +62,10 @@ class Kitti2015(KittiScenes):
         folder = self.folder_of(at_home(root), split, camera, self.images)
         pairs = [kitti_pair(image1) for image1 in list_images(folder) if image1.stem.endswith("_10")]
         super().__init__(at_home(root), pairs)
+
+    def is_benchmark(self) -> bool:
+        """Whether it has as many pairs as a split of the benchmark, and frames of its cameras' size."""
+        return len(self) in SPLIT_PAIRS[self.name] and self[0].image1.shape[0] in ROWS
 
 
 class Kitti2012(Kitti2015):

@@ -4,7 +4,6 @@ from collections.abc import Sequence
 from copy import copy
 
 from mdflow.data.datasets.files import FileDataset
-from mdflow.data.datasets.own_pairs import OwnPairs
 from mdflow.data.datasets.videos import Videos
 from mdflow.data.packing.packed import Packed
 from mdflow.data.packing.shards import Shards
@@ -20,10 +19,6 @@ def labelled_only(dataset: Dataset, source: str) -> Dataset:
             f"None of the {len(dataset)} pairs of '{source}' has a flow to learn from; "
             "use mdflow pretrain for unlabelled frames."
         )
-    if isinstance(dataset, OwnPairs):
-        from mdflow.data.flow_files import check_convention  # here, since it imports PyTorch
-
-        check_convention(dataset, places, source)
     if len(places) == len(dataset):
         return dataset
     print(f"'{source}': {len(dataset) - len(places)} of {len(dataset)} pairs have no flow and are left out.")

@@ -28,10 +28,14 @@ FULL, FULL_IN_VIDEO, FULL_SHARE = 255, 224, 0.98  # a picture of flow has a chan
 
 
 def is_written_folder(folder: Path) -> bool:
-    """Whether a folder has a run's panels, curated pairs, or results of `predict` or `track` and nothing else."""
+    """Whether a folder has a run's pictures, curated pairs, or results of `predict` or `track` and nothing else."""
     if folder.name == "panels" and exists(folder.with_name("checkpoints")):
         is_run = exists(folder.with_name("metrics.jsonl")) or any(folder.parent.glob("events.out.tfevents.*"))
         return is_run and all(re.fullmatch(r".+_\d{7,}", stem) for stem in stems_in(folder))
+    if folder.name == "report_pictures" and any(
+        exists(folder.with_name(one)) for one in ("report.html", "checkpoints")
+    ):
+        return all(stem.isdecimal() for stem in stems_in(folder))
     if is_curated(folder):
         return True
     if exists(folder / "flow_x_00001.jpg"):

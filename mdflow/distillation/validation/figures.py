@@ -4,20 +4,19 @@ import math
 from collections.abc import Mapping
 from itertools import pairwise
 
-from mdflow.data.sample import Dataset
 from mdflow.distillation.validation.by_reference import THINNED, ByReference
 from mdflow.distillation.validation.classical import ByClassicalReference
 from mdflow.evaluation.ratios import REFERENCE
 from mdflow.evaluation.validation import Figures
 from mdflow.inference.at_speed import AtSpeed
-from mdflow.inference.presets import DEFAULT, PRESETS
+from mdflow.inference.presets import DEFAULT, PRESETS, SHRINK
 from mdflow.labels.labels import Origin
 from mdflow.networks import create
 from mdflow.networks.dis import SMALLEST
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.sizes import Size, as_flags, at_size, in_preset, size_of, work_at
 from mdflow.ops.arrays import length
-from mdflow.reports.conclusion import ROAD_MISSED
+from mdflow.reports.conclusion import ROAD_MISSED, start_and_result
 from mdflow.reports.last_table import (
     DECIDING,
     DIS,
@@ -27,11 +26,11 @@ from mdflow.reports.last_table import (
     TIME,
     TO_PRESET,
     Learned,
-    true_errors,
 )
 from mdflow.reports.sections import SHOWN_PAIRS
 from mdflow.stored.trained_for import TrainedFor
 from mdflow.system import ranks
+from mdflow.training.judging import ALWAYS, Judges, Rows
 from mdflow.training.new_head import has_new_head
 
 ALL_PRESETS = 9  # times the default preset's time that all presets take, trained and untrained
@@ -71,16 +70,21 @@ def rows_of(networks: Mapping[str, Learned], validation: ByReference) -> dict[st
     return rows
 
 
+def label_free_rows(networks: Mapping[str, Learned]) -> Rows:
+    """The rows of a run without a reference flow: each network before and after."""
+    rows = dict[str, tuple[FlowNetwork, str]]()
+    for role, one in networks.items():
+        rows |= {f"{role} at the start": (one.start, "pad"), role: (one.result, "pad")}
+    return rows
+
+
 def alone(network: FlowNetwork, size: Size) -> FlowNetwork:
     """The network at a size, without the stages of a preset."""
     return at_size(in_preset(network, None), size)
 
 
-def figures_of(
-    networks: Mapping[str, Learned], validation: ByReference, judges: Mapping[str, Dataset], binning: int = 1
-) -> dict[str, Figures]:
-    """The figures of each row of the table; all ranks measure together."""
-    rows = rows_of(networks, validation)
+def figures_of(rows: Rows, networks: Mapping[str, Learned], validation: ByReference) -> dict[str, Figures]:
+    """The figures of each row of `rows_of`; all ranks measure together."""
     # Those with the head are quick, so they are timed again, by turns with DIS.
     whole = [network for network, fit in rows.values() if fit == "pad"]
     validation.measure([one for one in whole if size_of(one).get("head") or not validation.knows(one)])
@@ -97,9 +101,30 @@ def figures_of(
         figures[name][MILLISECONDS] = 1000 * validation.seconds(*row)
         if DIS in rows:
             figures[name][TIME] = validation.seconds(*row) / validation.seconds(*rows[DIS])
-    for name, row in rows.items() if ranks.number() == 0 else ():
-        figures[name] |= true_errors(judges, *row, 1 if name == DIS or name.startswith(SPEED) else binning)
     return dict(figures)
+
+
+def with_true_errors(
+    figures: Mapping[str, Figures], rows: Rows, judges: Judges, binning: int = 1
+) -> tuple[dict[str, Figures], list[str]]:
+    """The figures with each row's EPE on the judged sets, and sentences on what was left unmeasured.
+
+    `binning` is that of the video which the networks have learned from.
+    """
+    students = [name for name in rows if name.startswith("student")]
+    ranked = dict.fromkeys([*start_and_result(figures), *(name for name in rows if name not in students), *students])
+    whole = {name: on_whole_frames(*rows[name], 1 if name.startswith((DIS, SPEED)) else binning) for name in ranked}
+    errors, notes = judges.measure_rows(whole, slow=[name for name in list(ranked)[ALWAYS:] if name in students])
+    return {name: {**figures[name], **errors[name]} for name in figures}, notes
+
+
+def on_whole_frames(network: FlowNetwork, fit: str, binning: int) -> tuple[FlowNetwork, str]:
+    """The network and the fit that see whole frames as these have seen binned ones."""
+    if binning == 1:
+        return network, fit
+    if fit == "pad" and size_of(network):
+        return at_size(network, {"binning": binning}), fit
+    return network, {by: name for name, by in SHRINK.items()}.get(binning * SHRINK.get(fit, 1), "eighth")
 
 
 def seconds_to_conclude(networks: Mapping[str, Learned], validation: ByReference) -> float:

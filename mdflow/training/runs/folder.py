@@ -4,7 +4,7 @@ import hashlib
 import io
 import json
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from contextlib import ExitStack
 from functools import cache, partial
 from pathlib import Path
@@ -17,7 +17,6 @@ from torch.utils.tensorboard import SummaryWriter
 from mdflow import __version__
 from mdflow.config import NetworkConfig, RunConfig
 from mdflow.data.io import write_image
-from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
 from mdflow.migrations.configs import RECIPES
 from mdflow.migrations.runs import read_config
@@ -32,7 +31,7 @@ from mdflow.system.paths import named_paths, require_apart, utf8_name
 from mdflow.system.pickled import read_pickled
 from mdflow.system.settings import as_yaml, build, flat, typed_settings
 from mdflow.system.storage import write_whole, writing
-from mdflow.training.held_out import open_labelled
+from mdflow.training.judging import Judges, open_judges
 from mdflow.training.runs.events import forget_events
 from mdflow.training.runs.layout import (
     DIGEST,
@@ -44,6 +43,7 @@ from mdflow.training.runs.layout import (
     RUN,
     STATE,
     files_named,
+    is_overwriting,
     is_whole,
     take_over,
 )
@@ -63,11 +63,11 @@ class RunFolder:
 
     writes = True
     output: OutputFolder | None = None
-    judges: Mapping[str, Dataset] = {}  # whose true error is logged at every validation
     _after_save: Callable[[], None] | None = None  # the run's clock notes the time of each checkpoint
 
     def __init__(self, path: Path, keep: int = 2) -> None:
         self.path, self.keep = path, keep
+        self.judges = Judges()  # whose true error is logged at every validation
         (path / "panels").mkdir(parents=True, exist_ok=True)
         (path / "checkpoints").mkdir(exist_ok=True)
         self.open, self.role_and_offset = ExitStack(), cache(partial(role_and_offset, path))
@@ -215,7 +215,7 @@ class Onlooker(RunFolder):
     writes = False
 
     def __init__(self, path: Path) -> None:
-        self.path = path
+        self.path, self.judges = path, Judges()
 
     def log(self, stage: str, step: int, figures: dict[str, float]) -> None:
         """Nothing."""
@@ -288,8 +288,16 @@ def run_config[Run: RunConfig](
     return config
 
 
-def open_run(config: RunConfig, resume: bool = False, overwrite: bool = False, file: Path | None = None) -> RunFolder:
+def open_run(
+    config: RunConfig,
+    resume: bool = False,
+    overwrite: bool = False,
+    file: Path | None = None,
+    judges: Judges | None = None,
+) -> RunFolder:
     """The run folder config.out, with the resolved config in it. `file` is the config file that was given.
+
+    `judges` are by default the sets that the config names.
 
     Raises InputError if another process writes to it, if a run would replace its own input or files that are not
     mdflow's, or if it holds a run already, unless that is to be resumed (with the same config) or overwritten. What
@@ -298,7 +306,7 @@ def open_run(config: RunConfig, resume: bool = False, overwrite: bool = False, f
     if ranks.number() > 0:
         return Onlooker(config.out)
     resume, path = resume or ranks.restarted(), config.out
-    judges = {root: open_labelled(root) for root in config.judge}
+    judges = judges or open_judges(config)
     with ExitStack() as stack:
         # After a restart, a rank of the group before may linger.
         output = stack.enter_context(OutputFolder(path, RUN, exclusive=not ranks.restarted()))
@@ -327,7 +335,7 @@ def _require_no_run(output: OutputFolder, resume: bool) -> None:
     """Raise InputError if the folder has results or steps that would be lost, however much of the run was removed."""
     path = output.path
     has_results = any(output.owns(path / name) for name in RESULTS)
-    if has_results and not any(path.glob("checkpoints/last*")):
+    if has_results and not any(path.glob("checkpoints/last*")) and not (resume and is_overwriting(output)):
         raise InputError(
             f"'{path}' already contains a run's results, but no checkpoint to resume from; use --overwrite to replace "
             "them, or another -o."
@@ -377,6 +385,17 @@ def check_run(config: RunConfig, resume: bool = False, overwrite: bool = False) 
             f"'{path}' was started with other settings: {changed}; leave these out to resume, or start another -o "
             "from its weights with --init."
         )
+
+
+def require_place(path: Path) -> None:
+    """Raise InputError where a run could not make its folder, without making it."""
+    there = next(one for one in (path, *path.absolute().parents) if os.path.lexists(one))
+    if path == Path("-"):
+        raise InputError("Results cannot be written to a pipe; give a name in place of '-'.")
+    if not there.is_dir():
+        raise InputError(f"'{there}' is a file; give a folder for the results.")
+    if not os.access(there, os.W_OK | os.X_OK):
+        raise InputError(f"Cannot write to '{there}'; give another -o.")
 
 
 def begun(path: Path) -> bool:

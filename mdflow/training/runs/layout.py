@@ -5,12 +5,14 @@ import re
 from pathlib import Path
 
 from mdflow.system.ownership import Layout, OutputFolder
+from mdflow.training.runs.resuming import FINGERPRINTS
 
 DIGEST = 32  # bytes of the SHA-256 that a checkpoint begins with
 EVENTS_SUFFIX = ".mdflow"  # tells a run's TensorBoard files from those of other programs
 REPORT = ("report.html", "before_after.png", "completed.png")
+REPORT_PICTURES = "report_pictures"  # the folder of those that report.html shows
 RESULTS = ("network.safetensors", "teacher.safetensors", "student.safetensors", *REPORT)
-LOGS = ("config.yaml", "plan.yaml", "metrics.jsonl", "left_out.txt", ".fingerprints.json")
+LOGS = ("config.yaml", "plan.yaml", "metrics.jsonl", "left_out.txt", FINGERPRINTS)
 RUN = Layout("run", taken=("checkpoints/*",))
 
 _STAGE = r"(pretrain|supervise|qat|round\d+_(teacher|student))"
@@ -19,18 +21,26 @@ STATE = (
     rf"{_LAST}|checkpoints/(best|good|kept|refused)_{_STAGE}\.safetensors"
     r"|checkpoints/(start_(network|teacher|student)\.safetensors|start_held_out\.npz|start_plan\.yaml|clock\.json)"
 )
-PICTURES = rf"panels/{_STAGE}_\d{{7,}}\.png|bad_batches/{_STAGE}_\d{{7,}}_0\.safetensors"
+PICTURES = rf"panels/{_STAGE}_\d{{7,}}\.png|bad_batches/{_STAGE}_\d{{7,}}_0\.safetensors|{REPORT_PICTURES}/\d+\.jpg"
 
 
 def files_named(run: Path, names: str) -> list[Path]:
-    """The files in a run's checkpoints/, panels/ and bad_batches/ whose paths there match a regular expression."""
-    found = (file for folder in ("checkpoints", "panels", "bad_batches") for file in run.glob(f"{folder}/*"))
+    """The files in a run's folders of checkpoints, pictures and batches whose paths match a regular expression."""
+    folders = "checkpoints", "panels", "bad_batches", REPORT_PICTURES
+    found = (file for folder in folders for file in run.glob(f"{folder}/*"))
     return sorted(file for file in found if re.fullmatch(names, file.relative_to(run).as_posix()))
 
 
 def is_whole(checkpoint: bytes) -> bool:
     """Whether the content of a checkpoint fits its checksum."""
     return hashlib.sha256(checkpoint[DIGEST:]).digest() == checkpoint[:DIGEST]
+
+
+def is_overwriting(output: OutputFolder) -> bool:
+    """Whether the folder's results are all older than its run, which has begun by --overwrite and will replace them."""
+    start = output.path / FINGERPRINTS  # a run writes it once, before all else
+    results = [file for name in RESULTS if (file := output.path / name).exists()]
+    return output.owns(start) and all(file.stat().st_mtime_ns < start.stat().st_mtime_ns for file in results)
 
 
 def take_over(output: OutputFolder) -> None:
@@ -43,7 +53,9 @@ def take_over(output: OutputFolder) -> None:
     checkpoints = files_named(run, _LAST)
     is_proven = any(map(output.owns, checkpoints)) or output.owns(run / "metrics.jsonl")
     if not checkpoints:
-        is_young = output.owns(run / "config.yaml") and not any((run / name).exists() for name in RESULTS)
+        is_young = output.owns(run / "config.yaml") and (
+            is_overwriting(output) or not any((run / name).exists() for name in RESULTS)
+        )
         if is_young and (metrics := run / "metrics.jsonl") in output.listed() and metrics.is_file():
             output.enter(metrics)  # a kill may have come between a line of it and its entry
         return

@@ -158,6 +158,8 @@ def test_evaluate_measures_the_folder(unpack, name, folder, rows):
     for flag in (name, "data"):
         assert main(f"evaluate --network zero --{flag} set/{folder} --per-pair --json {flag}.json".split()) == 0
         results = json.loads(Path(f"{flag}.json").read_bytes())["results"]
+        if (flag, name) == ("data", "kitti2015"):  # one small pair is not the benchmark
+            rows = [("kitti_layout", *row[1:]) for row in rows]
         assert [(one["set"], len(one["pairs"]), "epe" in one["figures"]) for one in results] == rows
 
 

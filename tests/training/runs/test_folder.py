@@ -4,6 +4,7 @@ import io
 import json
 import os
 import shutil
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import numpy as np
@@ -232,6 +233,23 @@ def test_a_run_goes_on_that_was_killed_in_a_line_of_its_log_before_any_checkpoin
     with open_run(config(tmp_path), resume=True) as folder:
         folder.forget("pretrain", 0)
     assert not (folder.path / "metrics.jsonl").read_text()
+
+
+@pytest.mark.parametrize("has_logged", [False, True])
+def test_an_overwriting_run_that_was_killed_before_its_first_checkpoint_is_resumed(tmp_path, has_logged):
+    run = trained(tmp_path)
+    time.sleep(0.02)  # a file's time is coarse
+    with open_run(config(tmp_path), overwrite=True) as folder:
+        if has_logged:
+            folder.log("pretrain", 0, {"loss": 1.0})
+    if has_logged:
+        with (run / "metrics.jsonl").open("a") as log:
+            log.write('{"stage": "pre')
+    with pytest.raises(InputError, match="already contains a run"):
+        open_run(config(tmp_path))
+    for _ in range(2):
+        with open_run(config(tmp_path), resume=True) as folder:
+            assert folder.restore("last_pretrain") is None and (run / "network.safetensors").read_bytes() == b"trained"
 
 
 def test_names_alone_do_not_make_a_run_to_resume(tmp_path):
