@@ -27,6 +27,7 @@ CPU_PIXELS, GPU_PIXELS = 1_000_000, 4_000_000  # of all judged pairs, for each m
 CURVE_SHARE = 0.25  # of those pixels, which each validation measures
 LEAST_PIXELS = 500_000  # that a validation may measure: one pair of Sintel or KITTI
 CURVE_TIME, TABLE_TIME = 0.05, 0.1  # the largest shares of the minutes for all validations, and for the last table
+LEAST_SECONDS = 4  # that the last table may take; opening its networks alone takes one or two
 ALWAYS = 2  # the first rows of the last table, which are measured however late it is
 
 type Rows = Mapping[str, tuple[FlowNetwork, str]]  # each network with its fit, by name
@@ -106,7 +107,7 @@ class Judges:
         for number, (name, pairs) in enumerate(self.sets.items(), 1):
             affordable = {row: rows[row] for row in rows if row not in slow or self.few(name)}
             results = measure_until(
-                began + TABLE_TIME * self.seconds * number / len(self.sets), affordable, name, pairs
+                began + max(TABLE_TIME * self.seconds, LEAST_SECONDS) * number / len(self.sets), affordable, name, pairs
             )
             if list(rows)[:ALWAYS] != list(results[0])[:ALWAYS]:
                 notes.append(f"The true error on {name} could not be measured.")

@@ -30,7 +30,7 @@ from mdflow.networks.own import is_code
 from mdflow.networks.sizes import keep_size
 from mdflow.system import ranks
 from mdflow.training.devices import pick_device
-from mdflow.training.judging import Judges
+from mdflow.training.judging import Judges, open_judges
 from teachers import FURTHER_WEIGHTS, has_own_file, has_publisher, is_near_shipped, load, untrained
 
 GIVEN = "the given module"  # as `init`
@@ -88,10 +88,11 @@ def origin_of(config: NetworkConfig) -> str:
 
 
 def open_training_data(config: RunConfig, judges: Judges | None = None) -> Dataset:
-    """The dataset to train on, without the frames of the `judges`; in memory if config.data.cache."""
-    files = JudgedFiles(one.dataset for one in (judges or Judges()).sets.values())
+    """The dataset to train on, in memory if config.data.cache. It has no frame of the `judges`, or of the config's."""
+    judges = judges or open_judges(config)
+    files = JudgedFiles(one.dataset for one in judges.sets.values())
     dataset: Dataset = Tolerant(open_sources(config, config.data.sources, files), config.data.unreadable)
-    if judges and judges.sets:
+    if judges.sets:
         dataset = Unjudged(dataset, judges.frames, ", ".join(config.data.sources))
     return Cached(dataset) if config.data.cache else dataset
 

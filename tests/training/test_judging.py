@@ -38,8 +38,7 @@ def write(folder, frames, labelled=False):
 
 
 def training_data(source, judge):
-    config = PretrainConfig(data={"sources": [source]}, judge=[judge])
-    return open_training_data(config, open_judges(config))
+    return open_training_data(PretrainConfig(data={"sources": [source]}, judge=[judge]))
 
 
 def numbers_in(dataset):
