@@ -31,8 +31,7 @@ class WithKernels(build_py):
             return super().run()
         shutil.rmtree(self.build_lib, ignore_errors=True)  # or files that are gone would come back from there
         super().run()
-        modules = (building.CORE / name for name in (building.BINDING, building.STREAM))
-        for file in (*building.core_files(), *modules, building.PRESETS):
+        for file in (*building.core_files(), *building.MODULES, building.PRESETS):
             copy = Path(self.build_lib, "mdflow", "kernels", "core", file.relative_to(building.CORE))
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(file, copy)

@@ -50,7 +50,7 @@ QUICK = {  # what `make test` runs: in each folder these files test_NAME.py, exc
     "applications": "interpolate interpolated_video points warp",
     "benchmarks": "result_tables shipped_errors",
     "commands": "command_line predict_command",
-    "data": "division flow_files held_out io mixture parts previous sample sample_camera sample_drive",
+    "data": "cuts division flow_files held_out io mixture parts previous sample sample_camera sample_drive",
     "data/augment": "*",
     "data/curation": "small_things",
     "data/datasets": "*",

@@ -4,6 +4,7 @@ from fractions import Fraction
 from pathlib import Path
 
 import av
+import cv2
 import numpy as np
 
 from mdflow.data.io import write_image
@@ -58,3 +59,13 @@ def encode(path: Path, frames, times=None, codec="libx264", rate=25, flag=None, 
             container.mux(stream.encode(frame))
         container.mux(stream.encode())
     return path
+
+
+def particles(seed: int, shift: int, size: tuple[int, int] = (128, 160), glare: float = 0) -> np.ndarray:
+    """An exposure of tracers, `shift` pixels to the right of their places, above a laser's glare on the floor."""
+    rng, (height, width) = np.random.default_rng(seed), size
+    tracers = (rng.random((height, width + 32)) < 0.03) * rng.uniform(300, 700, (height, width + 32))
+    floor = glare * np.exp(-(((np.arange(height)[:, None] / height - 0.95) * 40) ** 2))
+    noise = np.random.default_rng([seed, shift]).normal(8, 2, size)
+    image = cv2.GaussianBlur(tracers, (0, 0), 1)[:, 32 - shift :][:, :width] + floor + noise
+    return image.clip(0, 255).astype(np.uint8)

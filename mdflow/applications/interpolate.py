@@ -9,13 +9,14 @@ from collections.abc import Callable, Sequence
 from functools import cached_property
 from numbers import Real
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import cv2
 import numpy as np
 
 from mdflow.applications.inputs import Predict, checked_frame, open_predictor
 from mdflow.applications.warp import sample, targets
+from mdflow.data.cuts import compare_frames
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.errors import InputError
 from mdflow.inference.stream import stream_of
@@ -40,7 +41,7 @@ def interpolate(
     checkpoint: Path | str | None = None,
     camera_step: bool = True,
 ) -> np.ndarray:
-    """The frame at time `t` between image 1 (t = 0) and image 2 (t = 1); a blend where no flow fits.
+    """The frame at time `t` between image 1 (t = 0) and image 2 (t = 1); a blend at a cut and where no flow fits.
 
     The images are RGB or gray arrays, whose type and shape the result has. `speed`, `checkpoint` and `camera_step` are
     those of `Predictor`; without the first two the preset is "balanced". Raises InputError for another `t`, for NaN,
@@ -62,30 +63,25 @@ class Side(NamedTuple):
 
 
 class Interpolator:
-    """The flows of two frames, computed once for any number of frames between them.
+    """The flows of two frames, computed once for any number of frames between them, and only if one is asked for."""
 
-    `stream`: in a video, the predictor's stream that the pair before went through.
-    """
+    def __init__(self, image1: np.ndarray, image2: np.ndarray, predict: Predict, to_rgb: ToRGB = rgb_arrays) -> None:
+        self.images, self.rgb, self.predict = (image1, image2), to_rgb(image1, image2), predict
 
-    def __init__(
-        self, image1: np.ndarray, image2: np.ndarray, predict: Predict, to_rgb: ToRGB = rgb_arrays, stream: Any = None
-    ) -> None:
-        self.images, self.rgb = (image1, image2), to_rgb(image1, image2)
-        self.pair = (stream or stream_of(predict))(*self.rgb, "backward_flow")
-        self.flows = self.pair.flow, self.pair.output("backward_flow")
-
-    @property
+    @cached_property
     def is_cut(self) -> bool:
         """Whether the frames are of different shots."""
-        return bool(self.pair.is_cut)
+        return bool(compare_frames(*self.rgb).is_cut)
 
     @cached_property
     def sides(self) -> tuple[Side, Side]:
         """What each of the two frames knows of the motion."""
+        pair = stream_of(self.predict)(*self.rgb, "backward_flow")
+        flows = pair.flow, pair.output("backward_flow")
         small1, small2 = (_shrink(rgb, CELL) for rgb in self.rgb)
         size, cell = small1.shape[1::-1], _cell(self.rgb[0], small1)
         # A mean of a thing's vectors and its background's would belong to neither.
-        flow12, flow21 = (cv2.resize(flow, size, interpolation=cv2.INTER_NEAREST_EXACT) / cell for flow in self.flows)
+        flow12, flow21 = (cv2.resize(flow, size, interpolation=cv2.INTER_NEAREST_EXACT) / cell for flow in flows)
         side1, side2 = _side(small1, small2, flow12, flow21), _side(small2, small1, flow21, flow12)
         return side1, side2._replace(flow=-side2.flow)
 
@@ -95,12 +91,14 @@ class Interpolator:
             return self.images[int(t)].copy()
         kind, shape = self.images[0].dtype, self.images[0].shape
         image1, image2 = (image if kind == np.uint8 else image.astype(np.float32) for image in self.images)
-        side1, side2 = self.sides
-        flow = _splat([(side1, t), (side2, t - 1)])
-        seen1, seen2 = (1 - t) * _seen(side1, flow, -t), t * _seen(side2, flow, 1 - t)
-        moved = _mix(_fetch(image1, -t * flow), _fetch(image2, (1 - t) * flow), seen1 / (seen1 + seen2))
-        trust = _around(np.maximum(side1.trust, side2.trust), REGION)
-        frame = _mix(moved, cv2.addWeighted(image1, 1 - t, image2, t, 0), trust**2 / (trust**2 + DOUBTFUL**2))
+        frame = cv2.addWeighted(image1, 1 - t, image2, t, 0)
+        if not self.is_cut:
+            side1, side2 = self.sides
+            flow = _splat([(side1, t), (side2, t - 1)])
+            seen1, seen2 = (1 - t) * _seen(side1, flow, -t), t * _seen(side2, flow, 1 - t)
+            moved = _mix(_fetch(image1, -t * flow), _fetch(image2, (1 - t) * flow), seen1 / (seen1 + seen2))
+            trust = _around(np.maximum(side1.trust, side2.trust), REGION)
+            frame = _mix(moved, frame, trust**2 / (trust**2 + DOUBTFUL**2))
         return (frame if frame.dtype.kind == kind.kind else np.rint(frame)).astype(kind, copy=False).reshape(shape)
 
 

@@ -48,8 +48,8 @@ class Tracker:
     """Follows each point from the frame in which it was last given, through the frames that it is called with."""
 
     def __init__(self, queries: Queries, predict: Predict) -> None:
-        self.queries, self.predict, self.count = queries, predict, queries.track_count
-        self.stream = stream_of(predict)  # of the links between consecutive frames
+        self.queries, self.count = queries, queries.track_count
+        self.stream = stream_of(predict)
         self.recent: deque[Tracked] = deque(maxlen=max(GAPS))
         self.query_frames: list[Tracked] = []
         self.grids: dict[int, np.ndarray] = {}  # where the support was when points were given
@@ -106,8 +106,7 @@ class Tracker:
         levels = Levels(min(source.levels.black, now.levels.black), max(source.levels.white, now.levels.white))
         image1, image2 = (in_colour(to_8_bits(each.pixels, levels)) for each in (source, now))
         positions, cost = source.positions.copy(), np.full_like(source.cost, np.inf)
-        stream = self.stream if source is self.recent[-1] else stream_of(self.predict)
-        positions[points], cost[points] = _link(stream(image1, image2, "backward_flow"), positions[points])
+        positions[points], cost[points] = _link(self.stream(image1, image2, "backward_flow"), positions[points])
         return positions, source.visible & (cost < OCCLUDED) & inside(positions, image2, 0.5), source.cost + cost
 
     def _move_hidden(self, now: Tracked, by_flow: np.ndarray) -> None:

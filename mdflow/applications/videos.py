@@ -11,7 +11,6 @@ from mdflow.applications.inputs import Predict
 from mdflow.applications.interpolate import Interpolator, ToRGB
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.data.decoding.times import differ, usual_gap
-from mdflow.inference.stream import stream_of
 
 Timed = tuple[float, np.ndarray]  # seconds, and a frame
 Say = Callable[[str], object]
@@ -79,12 +78,12 @@ def at_rate(
     frames: Iterable[Timed], rate: Fraction, predict: Predict, length: float, to_rgb: ToRGB = rgb_arrays
 ) -> Iterator[np.ndarray]:
     """Evenly spaced frames for `length` seconds, from two or more; that before a cut is held, and so is the last."""
-    count, rounding, stream = 0, min(ROUNDING, 0.25 / rate), stream_of(predict)
+    count, rounding = 0, min(ROUNDING, 0.25 / rate)
     for (start, image1), (end, image2) in pairwise(frames):
         between, moves = None, not np.array_equal(image1, image2)
         while (time := count / rate) < end - rounding:
             if moves and time > start + rounding:
-                between = between or Interpolator(image1, image2, predict, to_rgb, stream)
+                between = between or Interpolator(image1, image2, predict, to_rgb)
             yield image1 if between is None or between.is_cut else between((time - start) / (end - start))
             count += 1
     yield from repeat(image2, max(round(length * rate), 1) - count)

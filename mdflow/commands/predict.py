@@ -24,6 +24,10 @@ Skipped frames:
     out its pair, flow.tif has planes of NaN, --format jpg repeats the next pair's flow, and colour.mp4 holds the
     picture before. More than a thousand missing numbers count as the start of another video.
 
+Cuts:
+    A pair whose frames have nothing to do with each other gets a warning and the file cuts/NAME.txt. Its flow is
+    written too, and means nothing.
+
 Velocities:
     Where frame times are uneven, give the usual --interval. Each pair's velocity is then computed from its own
     duration, and vectors.csv gets a last column t with the pair's time, as it does from a pipe.

@@ -77,7 +77,7 @@ class FrameSizes:
         places = [place for clip in self.clips if self.is_usual(clip.shape) for place in clip.places]
         for place in map(places.__getitem__, spread_order(len(places), TRIES)):
             pair = self.video[place]
-            if self.is_usual(pair.image1.shape) and has_flow(pair, self.video, place, moving=True):
+            if self.is_usual(pair.image1.shape) and has_flow(pair, moving=True):
                 yield pair
 
 

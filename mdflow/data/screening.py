@@ -4,13 +4,12 @@ import cv2
 import numpy as np
 
 from mdflow.data.curation.curate import Rules
-from mdflow.data.curation.matching import match
 from mdflow.data.curation.small_things import contrast_of
 from mdflow.data.curation.survey import largest_change, shrink
-from mdflow.data.sample import Dataset, Sample
+from mdflow.data.cuts import compare_frames
+from mdflow.data.sample import Sample
 
 RULES = Rules()
-AROUND = -2, -1, 1, 2  # the pairs that say what is usual at a place: noise and water leave much unexplained too
 
 
 def small_grays(pair: Sample) -> list[np.ndarray]:
@@ -18,14 +17,10 @@ def small_grays(pair: Sample) -> list[np.ndarray]:
     return [shrink(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY)) for image in (pair.image1, pair.image2)]
 
 
-def has_flow(pair: Sample, video: Dataset, place: int, moving: bool = False) -> bool:
-    """Whether the pair at a place of a video has no blank frame and no cut; `moving`: nor one frame twice."""
+def has_flow(pair: Sample, moving: bool = False) -> bool:
+    """Whether a pair has no blank frame and no cut; `moving`: nor one frame twice."""
     grays = small_grays(pair)
     contrast = min(contrast_of(cv2.blur(gray, (3, 3))) for gray in grays)  # blurred, or a covered lens's noise counts
     if contrast < RULES.blank or (moving and largest_change(*grays) < RULES.same):
         return False
-    if (own := match(*grays).residual) <= RULES.cut:
-        return True
-    others = (video[place + away] for away in AROUND if 0 <= place + away < len(video))
-    around = [match(*small_grays(other)).residual for other in others]
-    return not around or bool(own <= RULES.cut_ratio * np.median(around))
+    return not compare_frames(pair.image1, pair.image2).is_cut

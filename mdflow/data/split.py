@@ -110,7 +110,7 @@ def divide(
 
     def with_motion() -> Iterator[tuple[int, Sample]]:
         for index in dict.fromkeys([*wanted, *spread_order(len(places), TRIES)]):
-            if has_flow(pair := read.pop(index, None) or source[places[index]], source, places[index], moving=True):
+            if has_flow(pair := read.pop(index, None) or source[places[index]], moving=True):
                 frames.update(() if other is None else checksums(pair))
                 yield index, WithPrevious(source)[places[index]] if previous else pair
 
@@ -174,10 +174,10 @@ def split_sources(video: Dataset, by_shots: bool = False) -> tuple[list[int], li
     for source, places in longest:
 
         def is_fit(own: int, first: int = places.start) -> bool:
-            return has_flow(video[first + own], video, first + own, moving=True)
+            return has_flow(video[first + own], moving=True)
 
         most = LONGEST // len(longest)
-        shots = shots_of(source, is_fit) if by_shots and not has_synthetic_scenes(source) else []
+        shots = shots_of(source) if by_shots and not has_synthetic_scenes(source) else []
         found = split_by_shots(source, shots, most) or split(source, is_fit, most)
         if len(found.held_out) < len(source):
             training[places] = np.isin(np.arange(len(places)) % len(source), found.training)
@@ -240,7 +240,7 @@ class ForTraining:
         pair = self.video[place]
         if place not in self.usable:
             is_apart = self.frames.isdisjoint(checksums(pair))
-            is_fit = is_apart and (not self.screened or has_flow(pair, self.video, place))
+            is_fit = is_apart and (not self.screened or has_flow(pair))
             if is_fit and is_repeat(pair, self.video, place, self.changes):
                 self.repeats.add(place)
                 if ranks.number() == 0 and not getattr(get_worker_info(), "id", 0):

@@ -8,10 +8,9 @@ import numpy as np
 
 from mdflow.data.decoding.arrays import pixels_of
 from mdflow.errors import InputError
-from mdflow.kernels.building import STREAM
 from mdflow.kernels.core_library import module_of_core
 
-Stream = module_of_core(STREAM).Stream
+Stream = module_of_core("stream").Stream
 
 
 class Streaming(ABC):
@@ -26,8 +25,8 @@ class Streaming(ABC):
 
         `frames` are RGB or gray arrays of one size, read once and in order, so a camera's generator will do. `flow` is
         (H,W,2) float32 in pixels, and `confidence` (H,W) the chance that it is right within a pixel. `is_cut` says that
-        the frames are of different shots. The last two are computed only if they are read. A preset keeps its work on
-        each frame. Raises InputError for a path, a single image, and other frames.
+        the frames look unrelated, as at a cut. The last two are computed only if they are read. A preset keeps its
+        work on each frame. Raises InputError for a path, a single image, and other frames.
         """
         try:
             pairs: Iterator[Any] = Stream(self._outputs).video(frames, _own_pixels)

@@ -25,7 +25,7 @@ OPTIONS = ["-O3", "-fno-trapping-math", "-std=c++17", "-fopenmp", "-shared", "-f
 VARIANTS = [*FLAGS.values(), FLAGS["AVX512"] + MATRIX_FLAGS]  # those that a wheel has
 # The core's sources: an installed package has a copy beside this file, a checkout has them at its top.
 CORE = SOURCES.with_name("core") if SOURCES.with_name("core").is_dir() else SOURCES.parents[2] / "core"
-BINDING, STREAM = "python/mdflow_core/binding.py", "python/mdflow_core/stream.py"
+MODULES = [CORE / "python" / "mdflow_core" / f"{name}.py" for name in ("binding", "cuts", "stream")]  # that mdflow uses
 PRESETS = CORE / "weights" / "presets.mdflow"  # scripts/make_weights/pack_presets.py writes it
 _STEPS = SOURCES.with_name("core_steps.cpp")
 _CORE_OPTIONS = "-O3 -fno-trapping-math -fno-math-errno -ffp-contract=fast -std=c++17 -pthread -shared -fPIC -Wno-psabi"

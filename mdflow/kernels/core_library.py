@@ -5,7 +5,7 @@ A .mdflow file runs without PyTorch, so this module does not import it.
 
 import ctypes
 import functools
-import importlib.util
+import importlib
 import os
 import subprocess
 import sys
@@ -23,16 +23,12 @@ if TYPE_CHECKING:
     from torch import Tensor
 
 
-def module_of_core(file: str) -> Any:
-    """One of mdflow_core's own files, so that neither package needs the other to be installed."""
-    spec = importlib.util.spec_from_file_location(f"{__name__}_{Path(file).stem}", building.CORE / file)
-    assert spec is not None and spec.loader is not None  # it is a .py file
-    module = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-    return module
+def module_of_core(name: str) -> Any:
+    """One of mdflow_core's own modules, under a name by which pickle finds it again."""
+    return importlib.import_module(f"mdflow.kernels.core_python.{name}")
 
 
-binding = module_of_core(building.BINDING)
+binding = module_of_core("binding")
 
 
 @functools.cache

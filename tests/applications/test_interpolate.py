@@ -86,6 +86,10 @@ def test_unusable_input_is_refused(image2, t, sentence):
         interpolate(seen(0), image2, t)
 
 
+def test_unrelated_images_are_blended_without_a_flow():
+    assert np.array_equal(interpolate(seen(0), seen(500), 0.25), cv2.addWeighted(seen(0), 0.75, seen(500), 0.25, 0))
+
+
 def test_uneven_times_are_followed_and_a_cut_is_held():
     frames = [(0, seen(0)), (0.2, seen(4)), (0.5, seen(10)), (0.7, seen(500))]
     made = list(at_rate(frames, Fraction(10), open_predictor("fastest", None), 0.9))

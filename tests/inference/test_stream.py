@@ -1,5 +1,7 @@
 """The flow of a video, pair by pair: from a Predictor of any kind, and from mdflow_core."""
 
+import pickle
+import subprocess
 import sys
 import weakref
 from itertools import count, islice
@@ -83,6 +85,37 @@ def test_only_what_is_read_is_computed_and_the_confidence_comes_with_the_flow(ca
     for number, pair in enumerate(Predictor(speed="fast").video(shot(ROOM, 6))):
         assert not pair.is_cut and (number not in (1, 2) or pair.confidence.any())
     assert calls == [["flow"], ["flow"], ["confidence"], ["flow", "confidence"], ["flow", "confidence"], ["flow"]]
+
+
+@pytest.mark.parametrize("package", ["mdflow", "mdflow_core"])
+def test_what_a_caller_edits_changes_nothing_else(package, core):
+    way = Predictor(speed="fast") if package == "mdflow" else core.DenseFlow("fast", building.PRESETS)
+    frames = shot(ROOM, 3) + shot(ROAD, 2)
+    expected = [(pair.flow, pair.confidence, pair.is_cut) for pair in way.video(frames)]
+    for pair, (flow, confidence, is_cut) in zip(way.video(frames), expected, strict=True):
+        assert np.array_equal(pair.flow, flow)
+        pair.flow[:] = 40
+        with pytest.raises(ValueError, match="read-only"):
+            pair.frames[1][:] = 0
+        assert np.array_equal(pair.confidence, confidence) and pair.is_cut is is_cut
+
+
+def test_a_pair_is_pickled_without_its_predictor_and_read_by_another_process(core):
+    frames = shot(ROOM, 1) + shot(ROAD, 1)
+    (in_core,), (pair,) = core.DenseFlow("fast", building.PRESETS).video(frames), Predictor(speed="fast").video(frames)
+    for one in in_core, pair:
+        copy = pickle.loads(content := pickle.dumps(one))
+        assert np.array_equal(copy.flow, one.flow) and np.array_equal(copy.confidence, one.confidence)
+        assert len(content) < 1.01 * sum(array.nbytes for array in (*frames, one.flow, one.confidence))
+    script = "import pickle, sys; print(pickle.load(sys.stdin.buffer).is_cut)"
+    assert subprocess.check_output([sys.executable, "-c", script], input=content).strip() == b"True"
+
+
+def test_a_gray_frame_may_come_before_one_in_colour(core):
+    frames = shot(ROOM, 2) + shot(ROAD, 1)
+    frames[0], frames[2] = frames[0][..., 1], frames[2][..., 1]
+    for way in Predictor(speed="fast"), core.DenseFlow("fast", building.PRESETS):
+        assert [pair.is_cut for pair in way.video(frames)] == [False, True]
 
 
 def test_a_stream_keeps_nothing_of_earlier_pairs():

@@ -1,4 +1,4 @@
-"""mdflow.h by ctypes. The full package loads this file too, with a library of its own; so it imports no sibling."""
+"""mdflow.h by ctypes. The full package loads this file too, with a library of its own."""
 
 import ctypes
 import os

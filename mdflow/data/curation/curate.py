@@ -1,14 +1,12 @@
 """Choose the pairs of a clip worth learning from: shots, without what is blank, still or repeated."""
 
 from collections import Counter
-from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field
 from itertools import pairwise
 from pathlib import Path
 
 import numpy as np
 
-from mdflow.data.curation.matching import EXPLAINED
 from mdflow.data.curation.survey import REACH, Survey, survey_clip
 from mdflow.data.datasets.frames import open_clip
 from mdflow.errors import InputError
@@ -20,7 +18,7 @@ FATES = {
     "duplicate": "repeat the one before",
     "static": "show no motion",
     "unrelated": "have nothing in common with the next",
-    "alone": "stand alone between cuts",
+    "alone": "stand alone",
 }
 """Why frames are left out, and what such frames do."""
 
@@ -32,11 +30,8 @@ class Rules:
     motion: the range in pixels in which a shot's median motion should lie, at the step between frames
     chosen for it; largest_step bounds the step. same: gray levels of change under which a frame repeats the
     last one. still: motion over REACH frames, as a share of the width, under which nothing moves. blank:
-    deviation of the gray levels under which there is nothing to see. cut, cut_ratio: how much of the frame's
-    contrast flow cannot explain, and how much that is above its neighbourhood, at a cut (between unrelated
-    clips 0.67 or more, within hand-held clips up to 0.3). unrelated: the same, in the median of a shot, where no frame
-    goes with the next. pause: times the usual time between frames that end
-    a shot. border: the gray level that the borders around a picture never exceed.
+    deviation of the gray levels under which there is nothing to see. pause: times the usual time between frames that
+    end a shot. border: the gray level that the borders around a picture never exceed.
     """
 
     motion: tuple[float, float] = (2.0, 24.0)
@@ -44,11 +39,8 @@ class Rules:
     same: float = 1.5
     still: float = 1 / 256
     blank: float = 2.0
-    cut: float = EXPLAINED
-    cut_ratio: float = 2.5
     pause: float = 4.0
     border: float = 24.0
-    unrelated: float = 0.8
 
 
 @dataclass(frozen=True)
@@ -132,9 +124,7 @@ def curate(source: Path, rules: Rules = Rules()) -> Curation:
     shots = []
     for numbers in split_shots(survey, frames.seconds, rules, left_out):
         if len(numbers) < 2:
-            left_out[numbers[0]] = "alone"
-        elif np.median(survey.residual[numbers[1:]]) > rules.unrelated:
-            left_out |= dict.fromkeys(numbers, "unrelated")
+            left_out[numbers[0]] = "unrelated" if survey.cut[numbers[0] : numbers[0] + 2].any() else "alone"
         else:
             shots.append(make_shot(numbers, survey, rules))
     size = (len(survey.brightest_row), len(survey.brightest_column))
@@ -181,20 +171,10 @@ def split_shots(survey: Survey, seconds: np.ndarray, rules: Rules, left_out: dic
     for before, number in pairwise(remaining):
         between = {left_out[n] for n in range(before + 1, number)}
         paused = seconds[number] - seconds[before] > rules.pause * usual
-        if between & {"blank", "static"} or paused or is_cut(survey, number, remaining, rules):
+        if between & {"blank", "static"} or paused or survey.cut[number]:
             shots.append([])
         shots[-1].append(number)
     return shots
-
-
-def is_cut(survey: Survey, number: int, remaining: Sequence[int], rules: Rules) -> bool:
-    """Whether flow explains this frame from the last one far worse than its neighbours from theirs."""
-    here = survey.residual[number]
-    if here <= rules.cut:
-        return False
-    place = int(np.searchsorted(remaining, number))
-    around = [n for n in remaining[max(place - REACH, 1) : place + REACH + 1] if n != number]
-    return not around or here > rules.cut_ratio * float(np.median(survey.residual[around]))
 
 
 def make_shot(numbers: list[int], survey: Survey, rules: Rules) -> Shot:

@@ -8,8 +8,8 @@ import cv2
 import numpy as np
 from tqdm import tqdm
 
-from mdflow.data.curation.matching import dis_flow, match
 from mdflow.data.curation.small_things import contrast_of, detailed, travel
+from mdflow.data.cuts import compare_frames
 from mdflow.errors import InputError
 
 SMALL_WIDTH = 320
@@ -27,15 +27,15 @@ class Survey:
     change: gray levels by which the most changed 5×5 part differs from the last distinct frame, at small
     size. motion: from the last distinct frame, the mean length of flow over the fastest tenth, in pixels of
     the frames. far_motion: the same from REACH distinct frames before, as a share of the width; NaN where
-    not measured. residual: mean gray levels that flow cannot explain, as a share of the lesser deviation of the
-    two frames. spread: deviation of the gray levels.
+    not measured. cut: whether the frame has nothing to do with the last distinct one.
+    spread: deviation of the gray levels.
     brightest_row, brightest_column: the brightest 99th percentile that each row and column ever had.
     """
 
     change: np.ndarray
     motion: np.ndarray
     far_motion: np.ndarray
-    residual: np.ndarray
+    cut: np.ndarray
     spread: np.ndarray
     unreadable: dict[int, str] = field(default_factory=dict)
     brightest_row: np.ndarray | None = None
@@ -49,10 +49,10 @@ def survey_clip(frames: Sequence[np.ndarray], same: float, blank: float) -> Surv
     another size than the first, or one that cannot be read, is unreadable.
     """
     count = len(frames)
-    survey = Survey(*(np.full(count, start) for start in (np.inf, 0.0, np.nan, 0.0, 0.0)))
+    survey = Survey(*(np.full(count, start) for start in (np.inf, 0.0, np.nan, False, 0.0)))
     distinct: deque[np.ndarray] = deque(maxlen=REACH)
     details: deque[np.ndarray] = deque(maxlen=REACH)  # of the same frames
-    seen, flow = 0, None
+    seen, last = 0, None
     for number, image in readable(frames, survey.unreadable):
         gray = cv2.cvtColor(image, cv2.COLOR_RGB2GRAY)
         if number % BORDER_EVERY == 0 or survey.brightest_row is None:
@@ -65,8 +65,9 @@ def survey_clip(frames: Sequence[np.ndarray], same: float, blank: float) -> Surv
             continue
         detail = detailed(gray)
         if distinct:
-            flow, survey.residual[number] = match(distinct[-1], small, by_preset=True, last=flow)
-            survey.motion[number] = _motion(flow, details[-1], detail, _CALM / REACH) * gray.shape[1]
+            survey.cut[number], fast = compare_frames(last, gray)
+            slow = _motion(dis_flow(distinct[-1], small), details[-1], detail, _CALM / REACH) * gray.shape[1]
+            survey.motion[number] = max(slow, fast)  # DIS loses fast motion
             survey.change[number] = largest_change(distinct[-1], small)
         if survey.change[number] >= same:
             if len(distinct) == REACH and seen % FAR_EVERY == 0:
@@ -75,7 +76,7 @@ def survey_clip(frames: Sequence[np.ndarray], same: float, blank: float) -> Surv
                 survey.far_motion[number] = far if far >= _CALM else max(far, REACH * travel(details[-1], detail))
             distinct.append(small)
             details.append(detail)
-            seen += 1
+            seen, last = seen + 1, gray
     return survey
 
 
@@ -107,6 +108,11 @@ def shrink(gray: np.ndarray) -> np.ndarray:
     scale = max(min(SMALL_WIDTH / width, 1), SMALLEST / min(height, width))
     size = (round(width * scale), round(height * scale))
     return cv2.resize(gray, size, interpolation=cv2.INTER_AREA)
+
+
+def dis_flow(before: np.ndarray, after: np.ndarray) -> np.ndarray:
+    """The flow of OpenCV's DIS at its preset fast."""
+    return cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_FAST).calc(before, after, None)
 
 
 def fastest(flow: np.ndarray) -> float:

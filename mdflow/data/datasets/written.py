@@ -20,7 +20,7 @@ from mdflow.errors import InputError
 
 PREDICTED = {
     *("flow", "flow_backward", "colour", "colour_backward", "confidence", "confidence_backward"),
-    *("occlusion1", "occlusion2", "figure", "stmap", "vectors"),
+    *("occlusion1", "occlusion2", "figure", "stmap", "vectors", "cuts"),
 }
 TRACKED, TRACKS_HEADER = {"tracks", "track_names"}, b"frame,point,x,y,visible"
 LOOKED_AT = 3  # pictures of a folder or video
@@ -39,7 +39,7 @@ def is_written_folder(folder: Path) -> bool:
     if is_curated(folder):
         return True
     if exists(folder / "flow_x_00001.jpg"):
-        return all(re.fullmatch(r"flow_[xy]_\d+", stem) for stem in stems_in(folder))
+        return all(re.fullmatch(r"flow_[xy]_\d+", stem) for stem in stems_in(folder) - {"cuts"})
     if beginning(folder / "tracks.csv").startswith(TRACKS_HEADER):
         return stems_in(folder) <= TRACKED and not (folder / "tracks").is_dir()
     return (exists(folder / ".mdflow-predict") or has_flow_pictures(folder)) and stems_in(folder) <= PREDICTED

@@ -6,15 +6,15 @@ Names cannot tell these from two clips or two cameras, so a few of the pictures 
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from itertools import pairwise
+from itertools import pairwise, zip_longest
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import cv2
 import numpy as np
 
-from mdflow.data.curation.matching import dis_flow, fast_match, warped
-from mdflow.data.curation.survey import SMALLEST, shrink
+from mdflow.data.curation.survey import SMALLEST, dis_flow, shrink
+from mdflow.data.cuts import compare_frames
 from mdflow.data.decoding.arrays import rgb_arrays
 from mdflow.data.io import read_picture
 from mdflow.data.sequences.films import Film, Films
@@ -23,22 +23,23 @@ from mdflow.errors import InputError
 
 Pair = tuple[Path, Path]
 
-UNRELATED = 0.7  # of `mismatch`: frames of video have up to 0.3, of particles 0.65, unrelated pictures about 0.9
-# Counterparts stay below so many times the mismatch of neighbours; the second where only names raise the suspicion.
+# Counterparts stay below so many times the motion of neighbours; the second where only names raise the suspicion.
 CLOSER, MUCH_CLOSER = 0.75, 0.5
 STILL = 0.05  # pixels of motion below which two sequences are versions of one video
-MOST_SIBLINGS, MOST_COMPARED = 8, 12  # sequences side by side, and comparisons of two, so that opening stays quick
+STREAM = 0.15  # the share of the picture that particles fill at least, beside a model or a wall that stands still
+MOST_COMPARED = 12  # comparisons of two sequences, and as many for names of a new kind, so that opening stays quick
 CAMERAS = {"left", "right", "l", "r", "cam", "camera", "view"}  # words that tell the videos of a rig apart
 
 
 class Likeness(NamedTuple):
-    """What flow leaves of the difference of two images, as a share of their contrast, and its mean length."""
+    """Whether two images are unrelated, or all that changes in them; and their mean flow in pixels at a small size."""
 
-    mismatch: float
+    is_cut: bool
+    is_partly_cut: bool
     motion: float
 
 
-UNKNOWN = Likeness(np.nan, np.nan)
+UNKNOWN = Likeness(False, False, np.nan)
 
 
 def as_pairs(found: Films) -> Films:
@@ -58,18 +59,35 @@ def as_pairs(found: Films) -> Films:
 
 
 def paired(films: Sequence[Film]) -> Iterator[tuple[Film, Film]]:
-    """The sequences of first frames among these, each with that of its second frames."""
-    verdicts: dict[tuple[str, str], bool] = {}  # what holds for train/img1 holds for test/img1
+    """The sequences of first frames among these, each with that of its second frames.
+
+    The pictures of the first sequences are compared. Later ones are pairs if all whose names differ alike were.
+    """
+    verdicts: dict[tuple[str, ...], list[bool]] = defaultdict(list)
+    compared: dict[tuple[str, str], bool] = {}  # what holds for train/img1 holds for test/img1
     for first, second in neighbours(films):
-        pairs = counterparts(first, second)
-        if not pairs:
+        of_kind = verdicts[kind_of(names_of(first.images[0], second.images[0]))]
+        is_asked = len(compared) < MOST_COMPARED or (not of_kind and len(compared) < 2 * MOST_COMPARED)
+        if not (is_asked or (of_kind and all(of_kind))) or not (pairs := counterparts(first, second)):
             continue
-        one, other = pairs[0]
-        names = (one.stem, other.stem) if one.parent == other.parent else (one.parent.name, other.parent.name)
-        if names not in verdicts and len(verdicts) < MOST_COMPARED:
-            verdicts[names] = are_pairs(names, first, pairs)
-        if verdicts.get(names):
+        if is_asked and (names := names_of(*pairs[0])) not in compared:
+            compared[names] = are_pairs(names, first, pairs)
+            of_kind.append(compared[names])
+        if not is_asked or compared[names]:
             yield first, second
+
+
+def names_of(one: Path, other: Path) -> tuple[str, str]:
+    """The names of two images of one folder, or else of their folders."""
+    return (one.stem, other.stem) if one.parent == other.parent else (one.parent.name, other.parent.name)
+
+
+def kind_of(names: tuple[str, str]) -> tuple[str, ...]:
+    """How two names differ, which is the same in each run: by their letters, or else by the places of their numbers."""
+    parts = zip_longest(*(re.split(r"(\d+)", name) for name in names), fillvalue="")
+    differing = {place: two for place, two in enumerate(parts) if two[0] != two[1]}
+    letters = tuple(text for place, two in differing.items() if place % 2 == 0 for text in two)
+    return letters or tuple(map(str, differing))
 
 
 def are_pairs(names: tuple[str, str], first: Film, pairs: Sequence[Pair]) -> bool:
@@ -82,16 +100,14 @@ def are_pairs(names: tuple[str, str], first: Film, pairs: Sequence[Pair]) -> boo
     if differing and differing <= CAMERAS:
         return False
     along = usual(list(pairwise(first.images)))
-    if are_exposures(*names):
-        # Particles can be too small or too fast for these comparisons, and then the names decide.
-        across = usual(pairs)
-        return along.mismatch > UNRELATED or (across.mismatch <= UNRELATED and across.motion < CLOSER * along.motion)
-    if along.mismatch > UNRELATED:
-        return usual(pairs).mismatch < CLOSER * along.mismatch
-    if not all(map(names_a_frame, names)):
+    if not (along.is_cut or are_exposures(*names) or all(map(names_a_frame, names))):
         return False
     across = usual(pairs)
-    return across.mismatch < MUCH_CLOSER * along.mismatch and across.motion > STILL
+    if are_exposures(*names):
+        # Particles can be too small or too fast for these comparisons, and then the names decide.
+        is_closer = across.motion < CLOSER * along.motion or along.is_partly_cut > across.is_partly_cut
+        return along.is_cut or (not across.is_cut and is_closer)
+    return not across.is_cut and (along.is_cut or STILL < across.motion < MUCH_CLOSER * along.motion)
 
 
 def are_exposures(name1: str, name2: str) -> bool:
@@ -106,16 +122,18 @@ def neighbours(films: Sequence[Film]) -> Iterator[tuple[Film, Film]]:
         inside[film.images[0].parent].append(film)
     beside: dict[Path, list[Film]] = defaultdict(list)
     for folder in sorted(inside, key=lambda folder: in_order(read_name(folder))):
-        own = sorted(inside[folder], key=lambda film: place_in_words(film.images[0].stem))
+        own = sorted(inside[folder], key=place_of)
         inside[folder] = own
         beside[folder.parent] += own if len(own) == 1 else []
     for group in (*inside.values(), *beside.values()):
-        yield from pairwise(group if len(group) <= MOST_SIBLINGS else [])
+        yield from pairwise(group)
 
 
-def place_in_words(name: str) -> int:
-    """0 for 1_before, 1 for 1_after; 0 without such a word."""
-    return max((IN_WORDS.get(word, 0) for word in re.findall(r"[a-z]+", name.lower())), default=0)
+def place_of(film: Film) -> tuple[Any, ...]:
+    """Sort key that puts run1_after right behind run1_before."""
+    words = re.split(r"([a-z]+)", film.images[0].stem.lower())
+    rest = "".join(word for word in words if word not in IN_WORDS)
+    return in_order(read_name(Path(f"{rest}.png")))[0], max(IN_WORDS.get(word, 0) for word in words)
 
 
 def names_a_frame(name: str) -> bool:
@@ -136,7 +154,7 @@ def counterparts(first: Film, second: Film) -> list[Pair]:
 
 def unrelated_among(pairs: Sequence[Pair]) -> Pair | None:
     """A pair of unrelated pictures, if half of those looked at are such."""
-    found = [pair for pair in some_of(pairs) if likeness(*pair).mismatch > UNRELATED]
+    found = [pair for pair in some_of(pairs) if likeness(*pair).is_cut]
     return found[0] if len(found) > 1 else None
 
 
@@ -147,13 +165,14 @@ def some_of(pairs: Sequence[Pair]) -> list[Pair]:
 
 
 def usual(pairs: Sequence[Pair]) -> Likeness:
-    """The medians over some of the pairs that can be judged; NaN if none can."""
-    found = [one for one in (likeness(*pair) for pair in some_of(pairs)) if not np.isnan(one.mismatch)]
-    return Likeness(*np.median(np.array(found or [UNKNOWN]), axis=0).tolist())
+    """The medians over some of the pairs that can be judged; UNKNOWN if none can."""
+    found = [one for one in (likeness(*pair) for pair in some_of(pairs)) if one is not UNKNOWN]
+    cuts, parts, motion = np.median(np.array(found or [UNKNOWN]), axis=0).tolist()
+    return Likeness(cuts > 0.5, parts > 0.5, motion)
 
 
 def likeness(file1: Path, file2: Path) -> Likeness:
-    """How two images go together; NaN if they cannot be judged."""
+    """How two images go together; UNKNOWN if they cannot be judged."""
     try:
         images = rgb_arrays(read_picture(file1), read_picture(file2))
     except InputError:  # said when its turn comes
@@ -161,10 +180,9 @@ def likeness(file1: Path, file2: Path) -> Likeness:
     if min(images[0].shape[:2]) < SMALLEST:
         return UNKNOWN
     if images[0].shape != images[1].shape:
-        return Likeness(1.0, np.nan)
+        return Likeness(True, True, np.nan)
+    is_partly_cut, fast = compare_frames(*images, STREAM)
+    is_cut = is_partly_cut and compare_frames(*images).is_cut
     one, other = (cv2.blur(shrink(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY)), (3, 3)) for image in images)
-    flow = dis_flow(one, other)
-    left = float(np.std(warped(other, flow).astype(np.float32) - one) / max(np.hypot(one.std(), other.std()), 4))
-    if left > UNRELATED and (fast := fast_match(one, other)):
-        flow, left = fast
-    return Likeness(left, float(np.linalg.norm(flow, axis=2).mean()))
+    motion = float(np.linalg.norm(dis_flow(one, other), axis=2).mean())
+    return Likeness(is_cut, is_partly_cut, max(motion, fast * len(one) / len(images[0])))  # DIS loses fast motion

@@ -11,6 +11,7 @@ from tqdm import tqdm
 from mdflow.data.datasets.folders import entries
 from mdflow.data.reading.footage import Footage
 from mdflow.errors import InputError
+from mdflow.inference.outputs.cut_marks import CUTS, CutMarks
 from mdflow.inference.outputs.disk import DiskUse, input_files, require_empty_folder
 from mdflow.inference.outputs.formats import GRAY, MOTION, STACK, Outputs, open_results
 from mdflow.inference.outputs.gray_flow import require_within_bound
@@ -22,7 +23,17 @@ from mdflow.system.storage import with_ending
 CLIPS = "clips.jsonl"  # among the results of many clips: the settings, and a line for each clip that is finished
 PREDICTIONS = Layout("predict", taken=("flow/[!.]*", "colour/[!.]*", "colour.mp4", CLIPS))
 BESIDE = Layout("predict")  # for results that join those in a folder
-RESULTS = {"flow", "colour", "occlusion1", "occlusion2", "confidence", "figure", "flow_backward", "colour_backward"}
+RESULTS = {
+    "flow",
+    "colour",
+    "occlusion1",
+    "occlusion2",
+    "confidence",
+    "figure",
+    "flow_backward",
+    "colour_backward",
+    CUTS,
+}
 
 
 def write_footage(
@@ -62,13 +73,15 @@ def write_pairs(
 def _predict(footage: Footage, predictor: Any, results: Any, disk: DiskUse, outputs: Outputs) -> int:
     both, confidence = outputs.both or outputs.format == MOTION, outputs.confidence
     ways, sure = BOTH_WAYS if both else BOTH_WAYS[:1], CONFIDENCES[: 1 + both] if confidence else []
-    count, start, stream = 0, 0.0, stream_of(predictor)
+    count, start, stream, cuts = 0, 0.0, stream_of(predictor), CutMarks(footage, disk.folder.path)
     for name, image1, image2 in tqdm(footage.pairs(), total=footage.pair_count, unit="pair", leave=False):
         pair = stream(image1, image2, *ways[1:], *sure)
         if outputs.format == GRAY and outputs.bound is None:
             require_within_bound(f"'{name}' of {footage.source}", pair.flow, has_begun=count > 0)
         if not count:
             disk.before_first_pair(image1[..., 0].size)
+        if pair.is_cut:  # before the flow, which a stop would otherwise leave without its mark
+            cuts.write(name)
         if both:
             found = JudgedDirections.of_core([*map(pair.output, ways)], image1, image2)
             results.write_both(name, image1, image2, found)
@@ -83,6 +96,7 @@ def _predict(footage: Footage, predictor: Any, results: Any, disk: DiskUse, outp
             start = time.perf_counter()
         elif count == 2 and footage.pair_count != 2:
             tqdm.write(how_long(time.perf_counter() - start, footage.pair_count) + disk.in_words())
+    cuts.sum_up(count)
     return count
 
 

@@ -11,9 +11,8 @@ from films import encode
 
 from mdflow.data import open_dataset
 from mdflow.data.curation.contact import COLOURS, KEPT, contact_sheet
-from mdflow.data.curation.curate import Rules, curate, is_cut, make_shot
+from mdflow.data.curation.curate import Rules, curate, make_shot
 from mdflow.data.curation.curated import clip_names, extract
-from mdflow.data.curation.matching import match
 from mdflow.data.curation.survey import shrink, survey_clip
 from mdflow.data.io import read_image, write_image
 from mdflow.errors import InputError
@@ -79,21 +78,11 @@ def test_a_fast_sweep_is_no_cut(clip, lower_half):
     assert stretches(curation) == [(0, 17), (18, 19)] and len(curation.pairs) == 18
 
 
-def test_a_pan_that_goes_on_is_found_where_the_brightest_thing_leaves_the_frame():
-    wall = (100 + scene(0, 1)[0][..., 0].repeat(4, 1) / 12).astype(np.uint8)
+def test_a_fast_pan_is_measured_where_the_brightest_thing_leaves_the_frame():
+    wall = (100 + np.hstack([scene(seed, 1)[0] for seed in range(4)]) / 6).astype(np.uint8)
     wall[:, :80] = 250
-    before, after = wall[:, :320].copy(), wall[:, 80:400].copy()
-    found = match(before, after, last=np.full((HEIGHT, 320, 2), (-78, 0), np.float32))
-    assert found.residual < 0.2 and np.median(found.flow[..., 0]) == pytest.approx(-80, abs=1)
-
-
-def test_a_cut_stands_out_among_its_neighbours():
-    """Where flow explains nothing anywhere, water or fire, there is no cut."""
-    residual = np.full(20, 0.5)
-    assert not is_cut(SimpleNamespace(residual=residual), 10, range(20), Rules())
-    residual = np.full(20, 0.2)
-    residual[10] = 0.6
-    assert is_cut(SimpleNamespace(residual=residual), 10, range(20), Rules())
+    survey = survey_clip([wall[:, :320].copy(), wall[:, 80:400].copy()], 1.5, 2)
+    assert not survey.cut.any() and survey.motion[1] == pytest.approx(80, abs=3)
 
 
 def test_repeated_frames_are_left_out_and_their_neighbours_paired(clip):

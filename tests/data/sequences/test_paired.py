@@ -3,6 +3,7 @@
 import cv2
 import numpy as np
 import pytest
+from films import particles
 
 from mdflow import InputError, open_dataset, read_flow
 from mdflow.commands import main
@@ -117,3 +118,24 @@ def test_fast_motion_is_not_called_unrelated(tmp_path, caplog):
         cv2.imwrite(str(tmp_path / f"{number}.png"), scene[:, 90 * number :][:, :320])
     open_dataset(tmp_path)
     assert not caplog.text
+
+
+@pytest.mark.parametrize("letters", [("a", "b"), ("before", "after")])
+def test_many_runs_of_double_frames_are_all_paired(tmp_path, letters):
+    names = "run{}_{}_{}"
+    for run, number, place in np.ndindex(15, 2, 2):
+        name = names.format(run, number, letters[place])
+        cv2.imwrite(f"{tmp_path / name}.png", particles(2 * run + number, 5 * place, (64, 64)))
+    firsts = [name for name, *_ in open_footage([tmp_path]).pairs()]
+    assert firsts == [names.format(run, number, letters[0]) for run, number in np.ndindex(15, 2)]
+
+
+@pytest.mark.parametrize("standing", ["glare", "a model", "a wall behind"])
+def test_what_stands_still_makes_no_video_of_double_frames(tmp_path, standing):
+    texture = cv2.resize(np.random.default_rng(9).integers(0, 120, (26, 32), np.uint8), (160, 128))
+    for number, place in np.ndindex(4, 2):
+        image = particles(number, 5 * place, glare=220 * (standing == "glare"))
+        if standing == "a model":
+            image[:, :96] = 2 * texture[:, :96]
+        cv2.imwrite(f"{tmp_path}/B{number}_{'AB'[place]}.png", cv2.add(image, texture * (standing == "a wall behind")))
+    assert [name for name, *_ in open_footage([tmp_path]).pairs()] == [f"B{number}_A" for number in range(4)]
