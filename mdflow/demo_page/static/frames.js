@@ -4,6 +4,7 @@ const LARGEST = 1280; // the longer side of what is shown and written: larger fr
 const LARGEST_BINNED = 4096; // the same on a page with a network that bins the frames itself
 const SHORTEST = 0.004, LONGEST = 2.1; // seconds that a frame of a film may last
 const NEAR = 0.0165; // seconds: in less than this no frame is expected behind a longer one
+const ANIMATED = 0.1; // seconds for which browsers show a frame of an animation that states no time
 const PATIENCE = 250; // milliseconds that a film's picture may lag behind its events
 
 // A canvas of the frame, shrunk by the scale if that is below 1; its `whole` is the size before, such as "1920×1080".
@@ -30,12 +31,16 @@ export const still = (pair, names) => ({ duration: 0, names, pair: async () => p
 export const isImage = (file) => file.type.startsWith("image/");
 
 // {pair(seconds) -> [canvas, canvas], duration, names of both frames}; two images last 0 seconds, and keep their order.
-// Null for a single image that can be read.
+// For a single image it is {single: canvas, name}.
 export async function open(files, bins = false) {
   const longest = bins ? LARGEST_BINNED : LARGEST;
   const other = files.find((file) => !/^(image\/|video\/|audio\/|$)/.test(file.type)); // a system may not know an ending
   if (other) throw new Error(`${other.name} is neither an image nor a video; drop two images or one video.`);
-  if (files.length === 1) return isImage(files[0]) ? image(files[0], longest).then(() => null) : film(files[0], longest);
+  if (files.length === 1) {
+    const [file] = files;
+    if (!isImage(file)) return film(file, longest);
+    return (await animation(file, longest)) ?? { single: await image(file, longest), name: file.name };
+  }
   if (files.length > 2 || files.some((file) => file.type.startsWith("video/"))) {
     throw new Error(`Expected two images or one video, got ${files.length} files.`);
   }
@@ -47,21 +52,63 @@ export async function open(files, bins = false) {
   return still(pair, files.map((file) => file.name));
 }
 
+// An animated GIF, PNG or WebP as a video; null for another image, and where the browser decodes only the first frame.
+async function animation(file, longest) {
+  if (!(await globalThis.ImageDecoder?.isTypeSupported(file.type))) return null;
+  const decoder = new ImageDecoder({ data: await file.arrayBuffer(), type: file.type });
+  const count = await Promise.all([decoder.tracks.ready, decoder.completed])
+    .then(() => decoder.tracks.selectedTrack.frameCount, () => 0);
+  if (count < 2) return null;
+  const at = async (frameIndex) => {
+    const { image: frame } = await decoder.decode({ frameIndex }).catch(() => {
+      throw new Error(`Frame ${frameIndex + 1} of ${file.name} is damaged or cut off; get the file again.`);
+    });
+    const { displayWidth: width, displayHeight: height, timestamp, duration } = frame;
+    const canvas = drawn(frame, width, height, longest / Math.max(width, height));
+    frame.close();
+    return { canvas, end: (timestamp + duration) / 1e6 };
+  };
+  const duration = (await at(count - 1)).end || count * ANIMATED;
+  const pair = async (seconds) => {
+    const first = Math.min(Math.floor((seconds / duration) * count), count - 2);
+    return [(await at(first)).canvas, (await at(first + 1)).canvas];
+  };
+  return { duration, names: [file.name, "its next frame"], pair };
+}
+
+// Whether an MP4 or MOV file ends within one of its boxes, each of which begins with its length.
+async function isCutOff(file) {
+  for (let place = 0, length; place + 16 <= file.size; place += length) {
+    const head = await file.slice(place, place + 16).arrayBuffer(), numbers = new DataView(head);
+    const kind = new TextDecoder().decode(head.slice(4, 8));
+    length = numbers.getUint32(0) === 1 ? Number(numbers.getBigUint64(8)) : numbers.getUint32(0);
+    if (length < 8 || (place === 0 && kind !== "ftyp")) return false;
+    if (place + length > file.size) return ["mdat", "moov", "moof"].includes(kind); // some phones add data of their own
+  }
+  return false;
+}
+
 async function film(file, longest) {
+  if (await isCutOff(file)) throw new Error(`${file.name} is cut off, as after a stopped download; get the whole file.`);
   const video = document.createElement("video");
   video.muted = true;
   video.preload = "auto"; // or "loadeddata" comes before any frame is decoded
   video.src = URL.createObjectURL(file);
   const noPicture = new Error(`${file.name} has no picture that this browser can decode, as happens with sound alone, `
     + "ProRes or an iPhone's HEVC; convert it to MP4 (H.264) or WebM.");
-  const ready = (event) => new Promise((resolve, reject) => {
+  const ready = (event, failure) => new Promise((resolve, reject) => {
     video.addEventListener(event, resolve, { once: true });
-    video.addEventListener("error", () => reject(noPicture), { once: true });
+    video.onerror = () => reject(failure);
   });
-  await ready("loadeddata");
+  await ready("loadeddata", noPicture);
   if (!video.videoWidth) throw noPicture; // the browser would play its sound alone
   const at = async (seconds) => {
-    const sought = ready("seeked");
+    if (video.error) { // after an error it answers nothing until it is loaded again
+      video.load();
+      await ready("loadeddata", noPicture);
+    }
+    const moment = Math.min(seconds, video.duration).toFixed(2);
+    const sought = ready("seeked", new Error(`${file.name} is damaged or cut off at ${moment} s; choose another moment.`));
     video.currentTime = Math.max(Math.min(seconds, video.duration), 0);
     await sought;
     for (let waited = 0; waited < PATIENCE && lags(video); waited += 5) await new Promise((go) => setTimeout(go, 5));

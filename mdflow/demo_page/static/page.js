@@ -13,8 +13,9 @@ const kindOf = (network) => (network.file ? "network" : "preset"); // by ONNX Ru
 const chosen = () => networks[find("network").selectedIndex];
 const HINT = find("vector").textContent, START = find("camera").textContent;
 const runners = {};
-let source = null, camera = null, shown = null, asked = 0;
-let waiting = null; // a single image, until the second one is dropped
+let source = null, camera = null, shown = null, shownSeconds = 0, asked = 0;
+let waiting = null; // a single image as `open` gave it, until the second one is dropped
+let reading = Promise.resolve(); // single images are opened in the order in which they came
 let drops = 0, taken = 0; // how many inputs were offered, and the number of the last one that was accepted
 let complained = -Infinity; // when the last error was shown
 
@@ -38,23 +39,29 @@ function complain(error) {
   say(error.message, true);
 }
 
-// New files replace the input, unless they are refused. Only a single image is joined by the next one, as frame 2.
+// New files replace the input, unless they are refused.
 async function take(dropped) {
   if (!dropped.length) return;
-  const isSingle = dropped.length === 1 && isImage(dropped[0]), before = waiting, number = ++drops;
-  const byName = [...dropped].sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
-  const files = isSingle && before ? [before, ...byName] : byName;
-  waiting = isSingle && !before ? files[0] : null; // at once, since the second may come while this one is read
+  const number = ++drops, files = [...dropped].sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
   say("Reading …");
-  const opened = await open(files, networks.some((network) => network.bins)).catch((error) => {
-    if (number === drops) waiting = before;
-    throw error;
-  });
+  const read = () => open(files, networks.some((network) => network.bins)).then(joinWaiting);
+  const opened = await (files.length === 1 && isImage(files[0]) ? (reading = reading.then(read, read)) : read());
   if (number < taken) return;
-  if (!opened) throw new Error("Expected two images or one video, got 1 file. If it is the first image, drop the second one.");
   taken = number;
   stopCamera();
   await show(opened, 0);
+}
+
+// A single image is frame 2 of the one that waits, if both have one size. Otherwise it waits itself.
+function joinWaiting(opened) {
+  const first = waiting;
+  waiting = null;
+  if (!opened.single) return opened;
+  if (first?.single.whole === opened.single.whole) return still([first.single, opened.single], [first.name, opened.name]);
+  waiting = opened;
+  if (!first) throw new Error("Expected two images or one video, got 1 file. If it is the first image, drop the second one.");
+  throw new Error(`${first.name} has ${first.single.whole}, and ${opened.name} has ${opened.single.whole}. Both images must `
+    + `have the same size, so ${opened.name} is frame 1 now; drop the second one.`);
 }
 
 // What is shown stays until the new flow is there, so an input that is refused leaves it as it is.
@@ -67,7 +74,7 @@ async function show(input, seconds) {
 }
 
 function showFrames(input, pair, seconds = 0) {
-  source = input;
+  [source, shownSeconds] = [input, seconds];
   pair.forEach((frame, index) => {
     paint(`frame${index + 1}`, frame.width, frame.height, (context) => context.drawImage(frame, 0, 0));
     find(`name${index + 1}`).textContent = input.names[index];
@@ -151,7 +158,13 @@ function download(name, content) {
   setTimeout(() => URL.revokeObjectURL(link.href), 1000);
 }
 
-const again = () => source && !camera && show(source, Number(find("time").value)).catch(complain);
+function again() {
+  if (!source || camera) return;
+  show(source, Number(find("time").value)).catch((error) => {
+    find("time").value = shownSeconds;
+    complain(error);
+  });
+}
 function takeChosen() {
   const files = [...find("files").files];
   find("files").value = ""; // or the same files could not be chosen again

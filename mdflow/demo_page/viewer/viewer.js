@@ -6,6 +6,7 @@ const FLO_HEADER = 12;
 const KEPT_FLOWS = 8;
 const MEGABYTE = 1e6;
 const BLINK_MILLISECONDS = 450;
+const COLUMNS = ["", "dx", "dy", "speed", "in frame 2", "confidence", "score", "mean score", "visible"];
 
 let view = null; // what is shown: the description of mdflow.demo_page.viewing
 let number = 0; // of the pair
@@ -16,6 +17,7 @@ let hovered = null; // the picture under the pointer
 let pinned = false;
 let playing = false;
 let blinking = null;
+let arriving = null; // of files that are on their way to the server
 const flows = new Map();
 const placeholder = element.querySelector(".nothing");
 
@@ -88,8 +90,7 @@ function build() {
   tiles = kindsOfTiles().map(makeTile);
   const grid = make("div", { className: "tiles" }, ...tiles.map((tile) => tile.figure));
   grid.style.setProperty("--columns", view.networks.length > 1 ? 3 : 2);
-  const names = ["", "dx", "dy", "speed", "in frame 2", "confidence", "score", "mean score", "visible"];
-  const head = make("tr", {}, ...names.map((name) => make("th", { textContent: name })));
+  const head = make("tr", {}, ...COLUMNS.map((name) => make("th", { textContent: name })));
   [6, 7].forEach((cell) => (head.cells[cell].title = "what the flow leaves unexplained, without labels; less is better"));
   const table = make("table", {}, make("thead", {}, head), page.table);
   element.querySelector(".stage").replaceChildren(page.notes, toolbar, page.lost, grid, table, page.hint);
@@ -203,7 +204,7 @@ function row(name, k, vector) {
     : Array(5).fill("–");
   const mean = view.pairs.reduce((sum, each) => sum + each.scores[k].score, 0) / view.pairs.length;
   const cells = [name, ...here, score.toFixed(1), mean.toFixed(1), `${visible.toFixed(0)} %`];
-  return make("tr", {}, ...cells.map((text) => make("td", { textContent: text })));
+  return make("tr", {}, ...cells.map((text, column) => make("td", { textContent: text, title: COLUMNS[column] })));
 }
 
 function drawMarks(tile, vectors) {
@@ -260,6 +261,7 @@ function render() {
   if (!value?.pairs?.length) { // a new input has no result yet
     clearInterval(blinking);
     playing = false;
+    repeatEarlyPress();
     return element.querySelector(".stage").replaceChildren(placeholder);
   }
   const anew = !view || view.files !== value.files;
@@ -291,7 +293,20 @@ function refuseLarge(event) {
   trigger("too_large", { name: large.name, megabytes: large.size / MEGABYTE });
 }
 
+// A press of "Show the flow" while new files are on their way is meant for them, so it is repeated once they are there.
+function noteEarlyPress({ type, target }) {
+  if (type !== "click" && target.closest?.("#files")) arriving = { pressed: false };
+  else if (target.closest?.("#sample, #swap")) arriving = null;
+  else if (arriving && target.closest?.("#start")) arriving.pressed = true;
+}
+
+function repeatEarlyPress() {
+  if (arriving?.pressed) setTimeout(() => document.getElementById("start").click());
+  arriving = null;
+}
+
 watch("value", render);
 render();
 // Before Gradio sees the file: it would send all of it, only to be refused without a word.
 ["change", "drop"].forEach((kind) => document.addEventListener(kind, refuseLarge, true));
+["change", "drop", "click"].forEach((kind) => document.addEventListener(kind, noteEarlyPress, true));
