@@ -19,7 +19,6 @@ from mdflow.data.limits import check_pixels
 from mdflow.deployment.runtime import OnnxPredictor
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.resolve import DEFAULT, speed_for
 
 FAR = 16  # pixels: motion that a network finds more surely if it is told of it
 
@@ -48,13 +47,15 @@ class DenseFlow:
             raise InputError(f"'{onnx}' is a network with its weights; leave out the checkpoint.")
         if onnx is not None and not camera_step:
             raise InputError(f"'{onnx}' runs as it was exported; export it with --no-camera-step instead.")
+        if onnx is not None and (speed or background != "still" or str(device) != "cpu"):
+            raise InputError(f"'{onnx}' runs as it was exported; leave out speed, device and background.")
         self._settings: dict[str, object] = {}
         self.predict: Callable[..., Any]
         if onnx is not None:
             self.predict = OnnxPredictor(onnx)
         else:
             self.predict = Predictor(
-                speed=speed_for(speed, checkpoint, DEFAULT),
+                speed=speed,
                 device=device,
                 checkpoint=checkpoint,
                 background=background,

@@ -13,7 +13,7 @@ from mdflow.data.decoding.arrays import CHANNELS, pixels_of
 from mdflow.data.reading.footage import Footage
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.resolve import DEFAULT, speed_for
+from mdflow.inference.presets import DEFAULT
 
 Predict = Callable[[np.ndarray, np.ndarray], np.ndarray]
 _shipped = cache(Predictor)  # loading takes as long as a flow; a checkpoint may change, so it is read each time
@@ -23,9 +23,8 @@ def open_predictor(
     speed: str | None, checkpoint: Path | str | None, camera_step: bool = True, usual: str = DEFAULT
 ) -> Predict:
     """The flow of two arrays. Without a `speed` a checkpoint runs as it was trained, else the `usual` preset."""
-    speed = speed_for(speed, checkpoint, usual)
     if checkpoint is None:
-        return cast(Predict, _shipped(speed=speed, camera_step=camera_step))
+        return cast(Predict, _shipped(speed=speed or usual, camera_step=camera_step))
     return cast(Predict, Predictor(speed=speed, checkpoint=checkpoint, camera_step=camera_step))
 
 

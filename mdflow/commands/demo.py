@@ -7,35 +7,35 @@ The served page:
     its files when it ends.
 
 The static page:
-    It shrinks frames above 1280 pixels, or above 4096 for a .mdflow file with a binning. A --network that is no .mdflow
-    file runs by ONNX Runtime, which adds 20 MB and needs the extra `export`.
+    It shrinks frames above 1280 pixels, or above 4096 for a .mdflow file with a binning. A --network that the C
+    library cannot compute runs by ONNX Runtime, which adds 20 MB and needs the extra `export`.
 """
 
 import argparse
 import os
 import tempfile
+from collections.abc import Sequence
 from pathlib import Path
-
-import torch
+from typing import NamedTuple
 
 from mdflow.commands.binned import BY_WEIGHTS, announce
 from mdflow.commands.flags import add_speed_argument, inputs_of, parse_size
-from mdflow.commands.predictor import STAGES, name_and_checkpoint, network_of_setup, open_network
+from mdflow.commands.predictor import STAGES, is_exported, name_and_checkpoint, network_of_setup, open_predictor
 from mdflow.demo_page.desk import Desk, Networks, numbered
 from mdflow.demo_page.upload import Limits
 from mdflow.errors import InputError, missing
-from mdflow.inference.core.choice import exported_plan, exported_preset
-from mdflow.inference.core.plan import Plan
+from mdflow.inference.core.choice import exported_preset
+from mdflow.inference.core.plan import Plan, packed
 from mdflow.inference.exported import ExportedNetwork
 from mdflow.inference.outputs.disk import require_empty_folder
 from mdflow.inference.predictor import Predictor
 from mdflow.inference.resolve import resolve
+from mdflow.inference.setup import Setup, is_core_file
 from mdflow.kernels.core_library import has_core, open_context
 from mdflow.migrations.adapted import is_run
 from mdflow.networks.network import FlowNetwork
 from mdflow.system.ownership import own_folder
 from mdflow.system.text import quoted
-from mdflow.training.loop import pick_device
 
 NETWORKS = ("dis",)
 SPEEDS = ("balanced", "fast", "fastest", "best")
@@ -45,6 +45,14 @@ HOST = "127.0.0.1"
 SIZE = (320, 448)  # on the page for any web server
 
 
+class Choice(NamedTuple):
+    """An entry of a page's list, as the flags of `mdflow predict`."""
+
+    speed: str | None
+    network: str | None
+    checkpoint: str | None
+
+
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """The flags of `mdflow demo`."""
     parser.add_argument(
@@ -52,7 +60,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         action="append",
         metavar="NAME[=FILE]",
         help="a network to choose from, with its checkpoint, a folder of stages that mdflow quantize wrote, an .onnx "
-        "file, with --static a .mdflow file, or 'untrained'; repeat it (default: dis, beside all presets)",
+        "or .mdflow file, or 'untrained'; repeat it (default: dis, beside all presets)",
     )
     parser.add_argument(
         "--static",
@@ -77,7 +85,9 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         "--overwrite", action="store_true", help="with --static: replace an earlier page; other files stay"
     )
     add_speed_argument(parser, "offer this preset; may be repeated", action="append", default=[])
-    parser.add_argument("--checkpoint", metavar="FILE", help="weights of the presets, as a .safetensors file")
+    parser.add_argument(
+        "--checkpoint", metavar="FILE", help="your .safetensors file, as predict runs it and in the presets"
+    )
     parser.add_argument("--host", default=HOST, help="address to listen on (default: this machine only)")
     parser.add_argument("--port", type=int, help="default: the first free port from 7860")
     parser.add_argument("--device", default="auto", help="cpu, cuda, or auto")
@@ -89,21 +99,21 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 def run(arguments: argparse.Namespace) -> None:
     """Serve until interrupted; what was uploaded and shown is removed at the end."""
     check_numbers(arguments)
-    if checkpoint := arguments.checkpoint:
+    if arguments.checkpoint:
         _check_checkpoint(arguments)
     if arguments.static:
         write_static(arguments)
         return
     limits = Limits(arguments.megabytes, arguments.seconds, arguments.frames)
-    device = pick_device(arguments.device)
-    chosen = arguments.network or arguments.speed
-    speeds, others = (arguments.speed, arguments.network or []) if chosen else (SPEEDS, NETWORKS)
-    presets = {speed: Predictor(speed=speed, device=device, checkpoint=checkpoint) for speed in speeds}
-    networks = presets | open_networks(others, device)
+    networks = open_choices(offered(arguments, SPEEDS, NETWORKS), arguments.device)
     for name, predictor in networks.items():
         announce(predictor, BY_WEIGHTS, name)
+
+    def open_upload(file: Path) -> Predictor | ExportedNetwork:
+        return open_predictor(None, None, str(file), arguments.device)
+
     with tempfile.TemporaryDirectory(prefix="mdflow-demo-") as folder:
-        serve(Desk(networks, Path(folder), limits, device), arguments.host, arguments.port)
+        serve(Desk(networks, Path(folder), limits, open_upload), arguments.host, arguments.port)
 
 
 def write_static(arguments: argparse.Namespace) -> None:
@@ -112,23 +122,22 @@ def write_static(arguments: argparse.Namespace) -> None:
 
     networks: dict[str, FlowNetwork] = {}
     exported: dict[str, bytes] = {}
-    for text in arguments.network or []:
-        name, file = name_and_checkpoint(text, None)
-        if (path := Path(file or name)).suffix == ".mdflow":
-            exported[numbered(path.name, exported)] = _read_exported(path)
-            continue
-        network = open_network(name, file, [])
-        if isinstance(network, ExportedNetwork):
-            raise InputError(f"'{text}' is an ONNX file; --static takes a network, which it exports itself.")
-        networks[numbered(name if file is None else f"{name}, {Path(file).stem}", networks)] = network
-    usual = _ADAPTED_SPEEDS if arguments.checkpoint else _STATIC_SPEEDS
-    speeds = arguments.speed or (() if networks or exported else usual)
-    presets = {speed: _recipe_at(speed, arguments.checkpoint) for speed in speeds}
+    presets: dict[str, Plan] = {}
+    choices = offered(arguments, _ADAPTED_SPEEDS if arguments.checkpoint else _STATIC_SPEEDS, ())
+    for name, (speed, network, file) in choices.items():
+        if is_core_file(file):
+            exported[name] = _read_exported(Path(str(file)))
+        elif is_exported(file):
+            raise InputError(f"'{file}' is an ONNX file; --static takes a network, which it exports itself.")
+        elif not isinstance(found := _open_for_browser(resolve(speed, network, file, for_core=True)), Plan):
+            networks[name] = found
+        elif speed:
+            presets[speed] = found
+        else:
+            exported[name] = packed({"own": found})
     with own_folder(arguments.static, PAGE, arguments.overwrite, vars(arguments), inputs_of(arguments, "static")):
         require_empty_folder(arguments.static, arguments.overwrite)
         write_page(arguments.static, networks, arguments.size, arguments.runtime, presets, exported)
-    if any(isinstance(exported_plan(network), Plan) for network in networks.values()):
-        print("A FastFlowNet is much faster on the page if you export it to a .mdflow file and give that as --network.")
     server = f"python -m http.server --bind {HOST} -d {quoted(arguments.static.absolute())}"
     print(f"Wrote the page to {arguments.static}. Try it: {server}")
 
@@ -143,17 +152,18 @@ def _read_exported(path: Path) -> bytes:
     return path.read_bytes()
 
 
-def _recipe_at(speed: str, checkpoint: str | None) -> Plan:
-    """A preset for the core, with the shipped weights or those of a checkpoint."""
-    setup = resolve(speed, None, checkpoint or None, for_core=True)
-    network = network_of_setup(setup)
+def _open_for_browser(setup: Setup) -> Plan | FlowNetwork:
+    """A setup's plan for the core, or else its network, for ONNX Runtime; InputError for a preset without a plan."""
+    network, speed = network_of_setup(setup), setup.preset.speed
     found = exported_preset(network, setup)
-    if isinstance(found, str):
+    if isinstance(found, Plan):
+        return found
+    if speed:
         raise InputError(
-            f"For the preset {speed}, '{checkpoint}' has a {network.name} that the C library cannot compute; choose "
-            f"another --speed, or give --network {network.name}=FILE."
+            f"For the preset {speed}, '{setup.weights.file}' has a {network.name} that the C library cannot compute; "
+            f"choose another --speed, or give --network {network.name}=FILE."
         )
-    return found
+    return network
 
 
 def _check_checkpoint(arguments: argparse.Namespace) -> None:
@@ -177,19 +187,32 @@ def check_numbers(arguments: argparse.Namespace) -> None:
             raise InputError(f"--{name} {getattr(arguments, name):g} is out of range; expected {least} or more.")
 
 
-def open_networks(texts: list[str], device: torch.device) -> Networks:
-    """The networks by the name that the page shows: with a checkpoint, NAME and the file's, numbered where alike.
+def offered(arguments: argparse.Namespace, speeds: Sequence[str], networks: Sequence[str]) -> dict[str, Choice]:
+    """What a page offers, by the names that it shows; without --speed and --network these presets and networks.
 
-    A folder that `mdflow quantize` wrote gives every stage that is in it.
+    A --checkpoint then comes first as `mdflow predict` runs it: in its own preset, or as a network alone.
     """
-    networks = {}
-    for text in texts:
+    checkpoint, choices = arguments.checkpoint or None, {}
+    if arguments.speed or arguments.network:
+        speeds, networks = arguments.speed, arguments.network or []
+    elif checkpoint and (own := resolve(checkpoint=checkpoint)).preset.speed:
+        speeds = [own.preset.speed, *speeds]
+    elif checkpoint:
+        choices[f"{own.weights.network}, {Path(checkpoint).stem}"] = Choice(None, None, checkpoint)
+    choices |= {speed: Choice(speed, None, checkpoint) for speed in speeds}
+    for text in networks:
         name, file = name_and_checkpoint(text, None)
-        for shown, checkpoint in checkpoints(name, file):
-            network = open_network(name, checkpoint, [])
-            ready = network if isinstance(network, ExportedNetwork) else Predictor(network, device=device)
-            networks[numbered(shown, networks)] = ready
-    return networks
+        if is_core_file(file or name):
+            choices[numbered(Path(file or name).name, choices)] = Choice(None, None, file or name)
+            continue
+        for shown, weights in checkpoints(name, file):
+            choices[numbered(shown, choices)] = Choice(None, name, weights)
+    return choices
+
+
+def open_choices(choices: dict[str, Choice], device: str) -> Networks:
+    """Each choice as `mdflow predict` runs it."""
+    return {name: open_predictor(*choice, device) for name, choice in choices.items()}
 
 
 def checkpoints(name: str, file: str | None) -> list[tuple[str, str | None]]:

@@ -1,9 +1,9 @@
 """Evaluate networks on labelled datasets by the benchmarks' own rules, or on any video by label-free scores.
 
 Rows:
-    Each --speed is a row, and each --network is a row without refinement. Beside a single --speed, a learned network
-    gets one more row, within that preset. --fit and --refine apply to all rows, and --option, --stage and --checkpoint
-    to the networks. In the file of --json, `name` is a row's name, `method` what ran, and `network` what you typed.
+    Each --speed is a row, and so is each --network, as predict runs it. Beside a single --speed, a learned network gets
+    one more row, within that preset. --fit and --refine apply to all rows, and --option, --stage and --checkpoint to
+    the networks. In the file of --json, `name` is a row's name, `method` what ran, and `network` what you typed.
 
 Times and ratios:
     `ms` is the median time for a pair's flow. `ratio` is the geometric mean over pairs of a row's EPE by the first
@@ -50,7 +50,7 @@ import numpy as np
 from mdflow.commands.binned import announce
 from mdflow.commands.flags import add_speed_argument, inputs_of
 from mdflow.commands.predictor import STAGES, add_predictor_arguments, open_setup, predictor_of
-from mdflow.commands.rows import chosen_rows, data_name, renamed
+from mdflow.commands.rows import chosen_rows, data_name, describe_presets, renamed
 from mdflow.data import DATASETS, for_source, open_dataset, split_options
 from mdflow.data.datasets.files import FileDataset
 from mdflow.data.datasets.kitti import Kitti2015
@@ -67,7 +67,7 @@ from mdflow.evaluation.submission import SUBMISSIONS, SUBMITTED, write_submissio
 from mdflow.inference.exported import ExportedNetwork
 from mdflow.inference.outputs.disk import require_empty_folder
 from mdflow.reports.comparison import Measured
-from mdflow.reports.evaluation import as_json, brief_report, report
+from mdflow.reports.evaluation import as_json, brief_name, brief_report, report
 from mdflow.system.ownership import own_file, own_folder
 from mdflow.system.paths import named_paths, require_apart
 from mdflow.system.storage import write_whole
@@ -169,6 +169,8 @@ def _evaluate(arguments: argparse.Namespace, picture: Path | None) -> None:
     measured = list(measure(arguments, sets, panels if picture else None))
     is_brief = arguments.brief is not None and not arguments.per_pair
     print(brief_report(measured) if is_brief else report(measured, arguments.per_pair))
+    if is_brief:
+        _say_presets(arguments, sets, measured)
     for source in dict.fromkeys(one.data_name for one in measured if is_brief and "epe" not in figures_of(one.results)):
         print(f"No ground truth was found in '{source}', so it has no EPE.", file=sys.stderr)
     if picture and not panels:
@@ -178,6 +180,16 @@ def _evaluate(arguments: argparse.Namespace, picture: Path | None) -> None:
     if picture:
         write_image(picture, stacked(panels))
         print(f"\nThe flows and their error maps are in {picture}.")
+
+
+def _say_presets(arguments: argparse.Namespace, sets: list[tuple[str, str, Dataset]], measured: list[Measured]) -> None:
+    """Say under the brief table which checkpoints run in a preset."""
+    datasets = {(name, source): dataset for name, source, dataset in sets}
+    labelled = {
+        brief_name(one): datasets[one.set_name, one.source] for one in measured if "epe" in figures_of(one.results)
+    }
+    for sentence in describe_presets(renamed(chosen_rows(arguments), arguments.brief), labelled):
+        print(sentence)
 
 
 def chosen_sets(arguments: argparse.Namespace) -> Iterator[tuple[str, str, Dataset]]:

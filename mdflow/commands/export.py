@@ -2,7 +2,7 @@
 
 For the C library:
     A .mdflow file takes a preset, or a FastFlowNet in float with at most 8 coarse_passes, 32 fine_iterations and no
-    finest_iterations. A FastFlowNet ignores the initial flow and the background. Its confidence comes from the
+    finest_iterations. A FastFlowNet alone holds a blank background still. Its confidence comes from the
     backward flow and is too cautious; with --speed it is the preset's.
 
 Any size:
@@ -20,6 +20,7 @@ Other runtimes:
 import argparse
 import sys
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 
 from mdflow.commands.binned import say_binning
@@ -30,13 +31,15 @@ from mdflow.commands.flags import (
     inputs_of,
     parse_size,
 )
-from mdflow.commands.predictor import name_and_checkpoint, network_of_setup, parse_option
+from mdflow.commands.forms import describe_distance, find_usual_form, is_same_form
+from mdflow.commands.predictor import name_and_checkpoint, network_of_setup, open_predictor, parse_option
 from mdflow.data import open_dataset
 from mdflow.data.sample import Sample, spread
 from mdflow.deployment.export import Difference, compare, difference_on, longest_side_of, to_onnx
 from mdflow.deployment.frame import WHITE
 from mdflow.deployment.integer import to_integer_onnx
 from mdflow.errors import InputError
+from mdflow.inference.binned import unwatched
 from mdflow.inference.core.choice import exported_plan, exported_preset
 from mdflow.inference.core.plan import packed
 from mdflow.inference.presets import DEFAULT, PRESETS, SHRINK
@@ -98,6 +101,19 @@ def run(arguments: argparse.Namespace) -> None:
         setup = _setup_of(arguments)
         is_preset = setup.preset.speed and arguments.out.suffix == ".mdflow"
         (_export_preset if is_preset else _export_network)(arguments, setup)
+        usual = find_usual_form(setup, bool(arguments.network))
+        if usual and has_core() and not (is_preset and is_same_form(setup, usual)):
+            _say_distance(arguments, usual)
+
+
+def _say_distance(arguments: argparse.Namespace, usual: Setup) -> None:
+    """Say how far the written file's flow is from that of the preset in which its weights usually run."""
+    any_size = arguments.dynamic or arguments.out.suffix == ".mdflow"
+    samples = images_of(arguments.data, tuple(arguments.size), any_size)[:PAIRS]
+    with unwatched():
+        exported = open_predictor(None, None, str(arguments.out), "cpu")
+        distance = describe_distance(exported, usual, ((one.image1, one.image2) for one in samples))
+    print(f"On {len(samples)} pairs of {arguments.data} the file's flow {distance}.")
 
 
 def _setup_of(arguments: argparse.Namespace) -> Setup:
@@ -105,7 +121,10 @@ def _setup_of(arguments: argparse.Namespace) -> Setup:
     if checkpoint and not name and not Path(checkpoint).exists():
         raise InputError(f"'{checkpoint}' does not exist; give a .safetensors file.")
     options = dict(map(parse_option, arguments.option))
-    return resolve(arguments.speed, name or None, checkpoint, options, camera_step=arguments.camera_step, for_core=True)
+    choose = partial(resolve, checkpoint=checkpoint, options=options, camera_step=arguments.camera_step, for_core=True)
+    setup = choose(arguments.speed, name or None)
+    has_refiner = setup.weights.refiners and setup.preset.speed and not arguments.speed
+    return choose(None, setup.weights.network) if has_refiner and arguments.out.suffix != ".mdflow" else setup
 
 
 def _export_network(arguments: argparse.Namespace, setup: Setup) -> None:
@@ -139,9 +158,9 @@ def _export_network(arguments: argparse.Namespace, setup: Setup) -> None:
         say_binning(binning_of(network), [size], "give --option binning=1, and otherwise your video's --size")
     print(f"Exporting {name}, which may take minutes.", flush=True)
     to_model = to_integer_onnx if arguments.int8 else to_onnx
-    with whole_file(arguments.out, ".onnx") as partial:
-        partial.write_bytes(to_model(network, size, arguments.dynamic, arguments.images).SerializeToString())
-        difference = compare(network, partial, samples)
+    with whole_file(arguments.out, ".onnx") as unfinished:
+        unfinished.write_bytes(to_model(network, size, arguments.dynamic, arguments.images).SerializeToString())
+        difference = compare(network, unfinished, samples)
         scale = max(difference.largest_flow, 1)
         in_floats = _HEAD_DIFFERENCES if size_of(network).get("head") else DIFFERENCES
         largest, mean = INTEGER_DIFFERENCES if arguments.int8 else in_floats
@@ -166,6 +185,10 @@ def _export_preset(arguments: argparse.Namespace, setup: Setup) -> None:
     _refuse_onnx_flags(arguments)
     speed, out = str(setup.preset.speed), arguments.out
     name, checkpoint = setup.weights.network, setup.weights.file
+    if setup.sets_passes:
+        raise InputError(
+            f"In a .mdflow file the preset {speed} chooses its coarse passes itself; leave out --option coarse_passes."
+        )
     found = exported_preset(network_of_setup(setup), setup)
     if isinstance(found, str):
         raise InputError(

@@ -6,8 +6,9 @@ Other weights:
     --review.
 
 Presets:
-    A preset runs in the C library, whatever --device and --precision say. With --option, --fit, --size or --compile its
-    network runs in PyTorch. So it does with --no-refine or --no-review, which leave out the refiner and the last step.
+    A preset runs in the C library. With --option, --fit, --size, --precision or --compile its network runs in PyTorch.
+    So it does with --no-refine, --no-review or a GPU, which leave out the search and the fusion. If flags change a
+    preset, predict says how far that moves the first pair's flow.
     The refiner sees frames in 8 bits and brightens dim ones, and it can make the flow of a much stronger network worse.
 
 Many clips:
@@ -46,6 +47,7 @@ from pathlib import Path
 
 from mdflow.commands.binned import announce
 from mdflow.commands.flags import add_speed_argument, parse_pixel_size, parse_quantity
+from mdflow.commands.forms import compare_at_first_pair
 from mdflow.commands.predictor import (
     STAGES,
     add_predictor_arguments,
@@ -213,10 +215,10 @@ def choose_predictor(arguments: argparse.Namespace) -> Predictor | ExportedNetwo
     if arguments.onnx:
         if arguments.network or arguments.checkpoint or arguments.stage:
             raise InputError("An ONNX file is a network with its weights; leave out --network, --checkpoint, --stage.")
-        refuse_flags_of_networks(arguments)
+        refuse_flags_of_networks(arguments, arguments.speed)
         announce(exported := OnnxPredictor(arguments.onnx, refine=bool(arguments.refine)))
         return exported
-    speed, name, checkpoint = speed_of(arguments), arguments.network or None, arguments.checkpoint
+    speed, name, checkpoint = arguments.speed, arguments.network or None, arguments.checkpoint
     if name:
         name, checkpoint = name_and_checkpoint(name, checkpoint)
         name = name if checkpoint else with_weights(name)
@@ -227,6 +229,8 @@ def choose_predictor(arguments: argparse.Namespace) -> Predictor | ExportedNetwo
         if is_run(arguments.checkpoint):
             print(f"Its weights are {setup.weights.file}.", flush=True)
     announce(predictor)
+    if isinstance(predictor, Predictor):
+        compare_at_first_pair(predictor, bool(name))
     return predictor
 
 
@@ -239,16 +243,6 @@ def with_weights(name: str) -> str:
         return name
     print(f"mdflow comes with weights for {small}, not for {name}; {small} is used.")
     return small
-
-
-def speed_of(arguments: argparse.Namespace) -> str | None:
-    """The preset that predict takes: where a network or its options are given, only one that is asked for.
-
-    The folder of an adaptation is no network: it has weights for the speeds.
-    """
-    file = arguments.checkpoint and not is_run(arguments.checkpoint)
-    chosen = arguments.network or file or arguments.stage or arguments.option
-    return arguments.speed or (None if chosen else presets.DEFAULT)
 
 
 def say_speed(speed: str, setup: Setup) -> str:

@@ -17,8 +17,8 @@ from mdflow.errors import InputError
 from mdflow.inference.core.file import in_core
 from mdflow.inference.exported import ExportedNetwork
 from mdflow.inference.predictor import Predictor
-from mdflow.inference.resolve import resolve
-from mdflow.inference.setup import Device, Setup, is_core_file
+from mdflow.inference.resolve import check_background, resolve
+from mdflow.inference.setup import MODEL, Device, Setup, Weights, is_core_file
 
 if TYPE_CHECKING:
     from mdflow.networks.network import FlowNetwork
@@ -111,6 +111,13 @@ def setup_of(
 
 def is_exported(checkpoint: str | None) -> bool:
     return Path(checkpoint or "").suffix == ".onnx" or is_core_file(checkpoint)
+
+
+def open_predictor(
+    speed: str | None, network: str | None, checkpoint: str | None, device: str
+) -> Predictor | ExportedNetwork:
+    """What `mdflow predict` runs for these flags."""
+    return predictor_of(resolve(speed, network, checkpoint, device=Device(device)), None)
 
 
 def open_network(name: str, checkpoint: str | None, options: list[str]) -> FlowNetwork | ExportedNetwork:
@@ -213,12 +220,14 @@ def refuse_flags_of_networks(arguments: argparse.Namespace, speed: str | None = 
     _refuse_flags("An ONNX file", arguments, speed)
     if not arguments.camera_step:
         raise InputError("An ONNX file runs as it was exported; give --no-camera-step to `mdflow export` instead.")
+    check_background(arguments.background, Weights(MODEL), None)
 
 
 def _refuse_flags(file: str, arguments: argparse.Namespace, speed: str | None = None) -> None:
     given = {
         "--speed": speed,
         "--review": arguments.review,
+        "--no-review": arguments.review is False,
         "--option": arguments.option,
         "--fit": arguments.fit not in (None, "pad"),
         "--size": arguments.size,

@@ -18,6 +18,7 @@ import numpy as np
 
 from mdflow.commands.binned import say_binning, warn
 from mdflow.commands.flags import add_option_argument, inputs_of, parse_size
+from mdflow.commands.forms import describe_distance, find_usual_form
 from mdflow.commands.predictor import STAGES, name_and_checkpoint, open_weights, stage_file
 from mdflow.commands.training import add_learning_arguments, build_config, flags_of
 from mdflow.config import QuantizeConfig
@@ -30,6 +31,8 @@ from mdflow.distillation.asked import require_data
 from mdflow.errors import InputError
 from mdflow.inference.binned import unwatched
 from mdflow.inference.predictor import Predictor
+from mdflow.inference.resolve import resolve
+from mdflow.kernels.core_library import has_core
 from mdflow.networks.checkpoint import save_network
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.quantized import convolutions, fold_normalization, quantize
@@ -146,6 +149,9 @@ def run_calibration(arguments: argparse.Namespace) -> None:
         f"changes the flow by {100 * distance(quantized, samples, flows):.2f} % of 1 px + its length."
     )
     print(f"The other convolutions, {in_floats}, warping and upsampling are kept in float.")
+    if has_core() and (usual := find_usual_form(resolve(None, name, checkpoint), is_named=True)):
+        apart = describe_distance(Predictor(quantized), usual, ((one.image1, one.image2) for one in samples[:COMPARED]))
+        print(f"The stages have the network and the head, without the search and the fusion. Their flow {apart}.")
 
 
 def listing(moved: dict[str, float], shares: dict[str, float], floats: list[str]) -> str:

@@ -1,13 +1,17 @@
 """The rows of `mdflow evaluate`: what each runs, and names that tell them apart."""
 
 import argparse
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from mdflow.commands.predictor import is_exported, name_and_checkpoint, parse_option, setup_of, stage_file
+from mdflow.commands.predictor import is_exported, name_and_checkpoint, parse_option, predictor_of, setup_of, stage_file
+from mdflow.data.sample import Dataset
 from mdflow.errors import InputError
+from mdflow.evaluation.evaluate import evaluate_pairs, figures_of
+from mdflow.inference.binned import unwatched
+from mdflow.inference.resolve import PRESET_OPTIONS, resolve
 from mdflow.inference.setup import Setup
 from mdflow.migrations.adapted import is_run
 from teachers import option_names
@@ -33,6 +37,8 @@ def chosen_rows(arguments: argparse.Namespace, compare: bool = True) -> list[Row
     if not networks and not speeds:
         if is_exported(checkpoint):
             return list(stage_rows(arguments, "exported", None, None, checkpoint))
+        if checkpoint:
+            return list(stage_rows(arguments, checkpoint, None, None, checkpoint))
         raise InputError("No network was given; use --network NAME, or --speed.")
     if not networks:
         return preset_rows(arguments)
@@ -51,9 +57,9 @@ def chosen_rows(arguments: argparse.Namespace, compare: bool = True) -> list[Row
             and row.setup.weights.network.lower() not in BASELINES
             and not is_exported(row.setup.weights.file)
         ):
-            options = (
-                {} if row.setup.weights.trained_for else dict(row.setup.weights.options)
-            )  # not those of its own preset
+            options = dict(row.setup.weights.options)
+            if row.setup.weights.trained_for:  # without those that its own preset has added
+                options = {key: options[key] for key in options.keys() & PRESET_OPTIONS}
             within = setup_of(of_networks, speeds[0], row.setup.weights.network, row.setup.weights.file, options)
             rows.append(Row(row.label, f"{row.name} --speed {speeds[0]}", within))
             if within != row.setup:  # a result that was trained for this preset runs in it anyway
@@ -71,6 +77,19 @@ def renamed(rows: list[Row], names: list[str] | None) -> list[Row]:
             f"--brief has {len(names)} names; give none, or one for each of {', '.join(row.name for row in rows)}."
         )
     return [row._replace(name=name) for row, name in zip(rows, names, strict=True)] if names else rows
+
+
+def describe_presets(rows: list[Row], sets: Mapping[str, Dataset]) -> Iterator[str]:
+    """A sentence for each row in which a checkpoint runs in a preset, with its network's own error on labelled sets."""
+    for row in (row for row in rows if row.setup.preset.speed and row.setup.preset.refiner and row.setup.weights.file):
+        weights = row.setup.weights
+        bare = resolve(None, weights.network, weights.file, {"head": False} if row.setup.stages else {})
+        predictor = predictor_of(replace(bare, device=row.setup.device, warnings=()), None)
+        with unwatched():
+            errors = {name: figures_of(list(evaluate_pairs(predictor, one)))["epe"] for name, one in sets.items()}
+        found = " and ".join(f"{error:.2f} px on {name}" for name, error in errors.items())
+        own = f" Without them{' and the head' * row.setup.stages}, its network has an EPE of {found}." * bool(found)
+        yield f"{row.name} runs in the preset {row.setup.preset.speed}, whose stages learned from ground truth.{own}"
 
 
 def network_rows(arguments: argparse.Namespace, speed: str | None) -> Iterator[Row]:

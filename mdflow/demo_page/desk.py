@@ -2,23 +2,23 @@
 
 import secrets
 import shutil
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from itertools import chain, count, pairwise
 from pathlib import Path
+from typing import Any
 
-import torch
-
+from mdflow.data.datasets.folders import natural
 from mdflow.data.datasets.synthetic import Synthetic
-from mdflow.data.io import read_picture, write_image
+from mdflow.data.io import write_image
 from mdflow.data.reading.footage import Footage
 from mdflow.demo_page.upload import (
     Limits,
-    after_drop,
     check_file,
     excerpt,
     frame_size,
+    image_size,
     is_single_frame,
     open_upload,
     without_folders,
@@ -27,7 +27,6 @@ from mdflow.demo_page.viewing import Viewing, estimate
 from mdflow.errors import InputError
 from mdflow.inference.exported import ExportedNetwork
 from mdflow.inference.predictor import Predictor
-from mdflow.networks.checkpoint import load_network
 from mdflow.system.storage import new_file
 
 Networks = dict[str, Predictor | ExportedNetwork]
@@ -60,24 +59,40 @@ class Dropped:
 class Desk:
     """Serves wishes. `networks` are those offered to everyone; results go to folders below `folder`.
 
-    `device` is that of networks that somebody brings.
+    `open_weights` opens a file that somebody brings.
     """
 
-    def __init__(self, networks: Networks, folder: Path, limits: Limits, device: torch.device | None = None) -> None:
+    def __init__(
+        self,
+        networks: Networks,
+        folder: Path,
+        limits: Limits,
+        open_weights: Callable[[Path], Any] = lambda file: Predictor(checkpoint=file),
+    ) -> None:
         self.networks = networks
         self.folder = folder
         self.limits = limits
-        self.device = device
+        self.open_weights = open_weights
 
     def drop(self, dropped: Dropped, files: Sequence[Path]) -> str:
-        """`take` of newly dropped files. A single image is refused as an input, but waits for the next one."""
-        paths = after_drop(dropped.waiting, files)
-        if len(paths) == 1 and is_single_frame(paths[0]):
-            with files_named(paths):
-                check_file(paths[0], self.limits)
-                read_picture(paths[0])
-            dropped.waiting = paths
-        return self.take(dropped, paths)
+        """`take` of newly dropped files. A single image is refused as an input, but waits for the next one.
+
+        If the next one has another size, it waits in place of the first.
+        """
+        if len(files) != 1 or not is_single_frame(file := files[0]):
+            return self.take(dropped, sorted(files, key=natural))
+        with files_named(files):
+            check_file(file, self.limits)
+            size = image_size(file)
+        first = [path for path in dropped.waiting if path.exists()]  # the server deletes old uploads
+        if first and (other := image_size(first[0])) != size:
+            dropped.waiting = [file]
+            raise InputError(
+                f"The images differ in size ({other} and {size}), so {file.name} is frame 1 in place of "
+                f"{first[0].name}; drop a second image of its size."
+            )
+        dropped.waiting = first or [file]
+        return self.take(dropped, [*first, file])
 
     def take(self, dropped: Dropped, paths: list[Path]) -> str:
         """Make these files the input, and describe them; after an InputError the input is as it was."""
@@ -156,9 +171,9 @@ class Desk:
                 f"for a published one start it with `mdflow demo --network NAME={path.name}`."
             )
         with files_named([path]):
-            network = load_network(path)
-        name = numbered(f"{network.name}, {path.stem}", {**self.networks, **(own or {})})
-        return name, Predictor(network, device=self.device)
+            predictor = self.open_weights(path)
+        name = numbered(f"{predictor._setup.weights.network}, {path.stem}", {**self.networks, **(own or {})})
+        return name, predictor
 
     def forget(self, view: Viewing | None) -> None:
         """Remove the files of a view."""

@@ -2,6 +2,7 @@
 
 import time
 from collections.abc import Callable, Iterator
+from functools import partial
 from html import escape
 from pathlib import Path
 from typing import Any
@@ -24,6 +25,8 @@ KEEP_SECONDS = 3600
 GREETING = "# mdflow\nOptical flow of your own video: drop a video or images and choose a network."
 STYLE = """
 .gradio-container { max-width: 1500px !important; }
+#message { flex-grow: 0 !important; gap: 4px; }
+#message > :not(:has(p)) { display: none; }
 #message p, #names p { margin: 0 2px; overflow-wrap: anywhere; }
 #message .wrong { padding: 10px 14px; border-radius: 8px; border-left: 4px solid #dc2626; background: #dc262614; }
 footer { display: none !important; }
@@ -44,7 +47,9 @@ class Page:
                 with gradio.Column(scale=1, min_width=290):
                     self.make_controls(list(desk.networks), desk.limits.frames)
                 with gradio.Column(scale=4, min_width=480):
-                    self.message = gradio.HTML("", elem_id="message")
+                    # Two lines, so that the progress of a run does not replace the refusal of another file.
+                    with gradio.Column(elem_id="message"):
+                        self.refusal, self.message = gradio.HTML("", padding=False), gradio.HTML("", padding=False)
                     self.viewer = make_viewer(desk.limits.megabytes)
             self.wire()
 
@@ -76,16 +81,18 @@ class Page:
         quiet: dict[str, Any] = {"api_visibility": "private", "show_progress": "hidden"}
         # A box that holds a file takes no drop, so each is emptied as soon as its files have arrived.
         held = [dropped, shown]
-        taken = [self.files, self.message, *held, self.names, self.swap, self.viewer, self.first]
+        taken = [self.files, self.refusal, self.message, *held, self.names, self.swap, self.viewer, self.first]
         self.files.upload(self.take_files, [*held, self.files], taken, **quiet)
         made_up = self.sample.click(self.take_scene, held, taken, **quiet)
         swapped = self.swap.click(self.take_swapped, held, taken, **quiet)
         wish = [dropped, self.network, self.other, self.first, self.count, self.longest, brought, shown]
-        starts = self.start.click, made_up.then, swapped.then
-        running = [start(self.show_flow, wish, [self.viewer, self.message, shown], **quiet) for start in starts]
+        # By default Gradio drops a press while the run before it ends its last pair.
+        starts = partial(self.start.click, trigger_mode="multiple"), made_up.then, swapped.then
+        result = [self.viewer, self.refusal, self.message, shown]
+        running = [start(self.show_flow, wish, result, **quiet) for start in starts]
         self.stop.click(lambda: say("Stopped. Finished pairs are kept."), None, self.message, cancels=running, **quiet)
-        self.viewer.too_large(self.refuse_large, None, self.message, **quiet)
-        changed = [self.weights, self.network, self.other, brought, self.message]
+        self.viewer.too_large(self.refuse_large, None, self.refusal, **quiet)
+        changed = [self.weights, self.network, self.other, brought, self.refusal, self.message]
         self.weights.upload(self.bring_weights, [self.weights, brought], changed, **quiet)
 
     def take_files(self, dropped: Dropped, shown: Viewing | None, files: list[str] | None) -> tuple:
@@ -103,23 +110,25 @@ class Page:
     def take(
         self, way: Callable[[Dropped, list[Path]], str], dropped: Dropped, shown: Viewing | None, files: list[Path]
     ) -> tuple:
-        """The emptied box, the message, the input, the view, the names, the button that swaps, the viewer, First frame.
+        """The emptied box, both lines, the input, the view, the names, the button that swaps, the viewer, First frame.
 
-        A new input clears the result and the first frame of the one before. After a refusal only the message is new.
+        A new input clears the result and the first frame of the one before. A refusal changes only its own line.
         """
         first = 0 if dropped.paths else gradio.skip()
         try:
             message = say(way(dropped, files))
         except InputError as error:
-            return None, say_error(error), dropped, *[gradio.skip()] * 5
+            return None, say_error(error), gradio.skip(), dropped, *[gradio.skip()] * 5
         self.desk.forget(shown)
         paths = dropped.paths
         labels = {1: ["Input"], 2: ["Frame 1", "Frame 2"]}.get(len(paths), ["First", "Last"])
         names = [f"{label}: {path.name}" for label, path in zip(labels, paths[:1] + paths[-1:], strict=False)]
-        return None, message, dropped, None, "".join(map(say, names)), gradio.update(visible=len(paths) == 2), {}, first
+        swap = gradio.update(visible=len(paths) == 2)
+        empty = {"input": time.monotonic()}  # a new value each time, by which the viewer learns of a new input
+        return None, "", message, dropped, None, "".join(map(say, names)), swap, empty, first
 
     def refuse_large(self, event: gradio.EventData) -> str:
-        """The message line when the browser held a file back."""
+        """The refusal when the browser held a file back."""
         try:
             check_size(event.name, event.megabytes, self.desk.limits)
         except InputError as error:
@@ -127,15 +136,16 @@ class Page:
         return say("")
 
     def bring_weights(self, path: str, brought: Networks) -> tuple:
-        """The emptied box, both lists of networks, all that the person brought, and the message line."""
+        """The emptied box, both lists of networks, all that the person brought, and both lines."""
         try:
             name, network = self.desk.bring(Path(path), brought)
         except InputError as error:
-            return None, gradio.skip(), gradio.skip(), gradio.skip(), say_error(error)
+            return None, *[gradio.skip()] * 3, say_error(error), gradio.skip()
         brought = {**brought, name: network}
         names = [*self.desk.networks, *brought]
         lists = gradio.update(choices=names, value=name), gradio.update(choices=[NOTHING, *names])
-        return None, *lists, brought, say(f"{name}: chosen as the network.")
+        form = f"in its preset {speed}" if (speed := network._setup.preset.speed) else "without a preset"
+        return None, *lists, brought, "", say(f"{name}: chosen as the network. It runs {form}.")
 
     def show_flow(
         self,
@@ -148,27 +158,27 @@ class Page:
         brought: Networks,
         shown: Viewing | None,
     ) -> Iterator[tuple]:
-        """The viewer's value, the message line and the view, again and again while pairs are added.
+        """The viewer's value, both lines and the view, again and again while pairs are added.
 
         What is `shown` stays until the first new pair replaces it, so a refused run leaves it as it is.
         A new input ends the run.
         """
         networks = [network] if other in (NOTHING, network) else [network, other]
         wish = Wish(dropped.paths, networks, int(first or 0), int(count), int(longest))
-        yield gradio.skip(), say("Reading the frames ..."), shown
+        yield gradio.skip(), "", say("Reading the frames ..."), shown
         view, started, told = None, time.monotonic(), -SECONDS_BETWEEN_VIEWS
         try:
             for view in self.desk.look(wish, brought):
                 if dropped.paths is not wish.paths:
-                    yield gradio.skip(), gradio.skip(), view  # whose files go with the next result
+                    yield *[gradio.skip()] * 3, view  # whose files go with the next result
                     return
                 seconds = time.monotonic() - started
                 if view.finished or seconds - told >= SECONDS_BETWEEN_VIEWS:
                     told = seconds
-                    yield address(view), say(progress(view, seconds)), view
+                    yield address(view), gradio.skip(), say(progress(view, seconds)), view
                     self.desk.forget(shown)
         except InputError as error:
-            yield address(view) if view else gradio.skip(), say_error(error), view or shown
+            yield address(view) if view else gradio.skip(), say_error(error), "", view or shown
 
 
 def make_viewer(megabytes: int) -> gradio.HTML:
@@ -191,7 +201,7 @@ def say(text: str) -> str:
 
 
 def say_error(error: InputError) -> str:
-    """The message line with the sentence of an error."""
+    """The line with the sentence of an error."""
     return f'<div class="wrong">{say(str(error))}</div>'
 
 

@@ -7,10 +7,11 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from mdflow.data.datasets.folders import is_film, is_image, natural
+from mdflow.data.datasets.folders import is_film, is_image
 from mdflow.data.decoding.endings import IMAGE_SUFFIXES, VIDEO_SUFFIXES
 from mdflow.data.decoding.stacks import is_stack
 from mdflow.data.decoding.streams import duration
+from mdflow.data.io import read_picture
 from mdflow.data.reading.footage import Footage, ImageFiles, Video, open_footage
 from mdflow.errors import InputError
 
@@ -53,12 +54,10 @@ def is_single_frame(path: Path) -> bool:
     return is_image(path) and not is_stack(path)
 
 
-def after_drop(before: Sequence[Path], dropped: Sequence[Path]) -> list[Path]:
-    """The input after a drop: the dropped files by name, or a single image behind the one that waits for it."""
-    both = [*before, *dropped]
-    if len(before) == len(dropped) == 1 and all(map(is_single_frame, both)):
-        return both
-    return sorted(dropped, key=natural)
+def image_size(path: Path) -> str:
+    """Such as "640×480"; InputError for an image that cannot be read."""
+    height, width = read_picture(path).shape[:2]
+    return f"{width}×{height}"
 
 
 def open_upload(paths: Sequence[Path], limits: Limits) -> Footage:

@@ -5,6 +5,7 @@ from pathlib import Path
 from typing import Self
 
 import numpy as np
+import torch
 
 from mdflow.data.io import write_flow, write_image
 from mdflow.evaluation.quality import label_free_scores
@@ -31,15 +32,10 @@ class Estimate:
 
 def estimate(predictor: Predictor | ExportedNetwork, image1: np.ndarray, image2: np.ndarray) -> Estimate:
     """What the network says of two frames (H,W,3) uint8; one that never saw the truth is scored without it."""
-    tensor1, tensor2 = image_tensor(image1), image_tensor(image2)
-    both = predictor.both(tensor1, tensor2)
-    flow12, flow21 = both.flow12.cpu(), both.flow21.cpu()
-    return Estimate(
-        flow12[0].permute(1, 2, 0).contiguous().numpy(),
-        both.visible1[0, 0].cpu().numpy() > 0.5,
-        both.confidence1[0, 0].cpu().numpy(),
-        label_free_scores(tensor1, tensor2, flow12, flow21)["score"],
-    )
+    both = predictor.both(image1, image2)  # of arrays, as in `mdflow predict`
+    flows = (torch.from_numpy(flow).permute(2, 0, 1)[None] for flow in (both.flow12, both.flow21))
+    score = label_free_scores(image_tensor(image1), image_tensor(image2), *flows)["score"]
+    return Estimate(both.flow12, both.visible1, both.confidence1, score)
 
 
 @dataclass

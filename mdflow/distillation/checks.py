@@ -13,6 +13,7 @@ from torch.nn.modules.batchnorm import _BatchNorm
 from mdflow.config import UNTRAINED, DistillConfig, only_in
 from mdflow.data.previous import require_previous
 from mdflow.data.sample import Dataset
+from mdflow.distillation.decide import why_without_preset
 from mdflow.distillation.paper import unread_by, without_effect
 from mdflow.distillation.recipe import LONG_MINUTES, LONG_STEPS
 from mdflow.distillation.turn import FIXED, PER_TURN, RESETS, SCHEDULE, Turn
@@ -41,6 +42,16 @@ def check_settings(config: DistillConfig, insisted: Collection[str]) -> None:
         raise InputError("The recipe paper labels each batch itself; leave out --labels, or give --recipe offline.")
     if config.multi_frame and not config.offline and pick_device(config.device).type == "mps":
         raise InputError("multi_frame needs float64, which Apple's GPUs lack; leave it out, or give --device cpu.")
+
+
+def require_preset(flags: Mapping[str, Any], run: DistillConfig) -> None:
+    """InputError if a flag names a preset that the teacher cannot be trained for."""
+    has_presets = run.offline and run.teacher.name == "fastflownet"  # else `check_turn` warns
+    if has_presets and (reason := why_without_preset("teacher", run)) and (speed := flags.get("teacher_turn.speed")):
+        raise InputError(
+            f"With {reason} the teacher cannot be trained for the preset {speed}; leave out --speed, and the result "
+            "runs as a network alone."
+        )
 
 
 def require_inputs(turns: Sequence[Turn], networks: Mapping[str, FlowNetwork], video: Dataset) -> None:

@@ -4,7 +4,7 @@ import math
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from mdflow.config import DEFAULT_MODEL, SHIPPED
+from mdflow.config import CLASSICAL, DEFAULT_MODEL, SHIPPED, DistillConfig
 from mdflow.distillation.facts import Facts
 from mdflow.distillation.recipe import shared_out
 from mdflow.distillation.turn import CROP, Size, Turn
@@ -53,14 +53,28 @@ def with_size(turn: Turn, facts: Facts, own: Mapping[str, int], typed: Mapping[s
     shrink = max(min(input_scale(turn.speed or DEFAULT, facts.frame) // facts.binning, 2), 1)
     usual = {"shrink": shrink, "fine_iterations": 0, "head": True}
     if turn.size == "auto":
-        has_head = own and typed.get("head", own["head"] or may_add_head)
+        is_default = own and turn.start in (DEFAULT_MODEL, SHIPPED)  # whose head counts as an added one
+        has_head = own and typed.get("head", may_add_head or (own["head"] and not is_default))
         # The default's weights leave the detail to their head, so a fine iteration takes its place.
-        headless = dict(own) | ({"fine_iterations": 1} if own and turn.start in (DEFAULT_MODEL, SHIPPED) else {})
+        headless = dict(own) | ({"fine_iterations": 1, "head": False} if is_default else {})
         size = (usual if has_head else headless) | {name: own[name] for name in own if name in typed}
         size |= {"binning": facts.binning} if own and facts.binning > 1 else {}
         turn = turn.model_copy(update={"size": Size.model_validate(size)})
     is_usual = own and dict(own) | turn.options() == usual and not typed.keys() & OWN_SCALE
     return turn if is_usual else turn.model_copy(update={"speed": None})
+
+
+def why_without_preset(role: str, config: DistillConfig) -> str:
+    """The settings that leave a role's FastFlowNet no preset in the recipe offline, in words; empty if none do."""
+    options = getattr(config, role).options
+    reasons = {
+        "refiner=false": not config.refiner,
+        "reference_flow=classical": config.reference_flow == CLASSICAL,
+        f"{role}.options.head=false": not options.get("head", True),
+    }
+    reasons |= {f"{role}.options.{key}={one}": True for key, one in options.items() if key in OWN_SCALE}
+    reasons |= {f"{role}.options.fine_iterations": options.get("fine_iterations")}
+    return " and ".join(reason for reason, holds in reasons.items() if holds)
 
 
 def further_binning(turn: Turn, facts: Facts) -> int:

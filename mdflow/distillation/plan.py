@@ -12,7 +12,14 @@ from mdflow.config import AUTO, SHIPPED, UNTRAINED, DistillConfig, only_in
 from mdflow.data.for_threads import keep_one_file_open
 from mdflow.data.sample import Dataset
 from mdflow.distillation.asked import Asked
-from mdflow.distillation.checks import check_turns, reset_factors, runnable, unread, with_fitting_weights
+from mdflow.distillation.checks import (
+    check_turns,
+    require_preset,
+    reset_factors,
+    runnable,
+    unread,
+    with_fitting_weights,
+)
 from mdflow.distillation.paper import without_effect
 from mdflow.distillation.recipe import OTHER, in_rounds, recipe_turn, row_of, steps_of
 from mdflow.distillation.session import starts_trained
@@ -132,6 +139,7 @@ def warnings_of(
 ) -> Iterator[str]:
     """Check each turn against its network, and name what has no effect, except for the keys that were `told`."""
     flags, goes_on = asked.request.typed_flags(), asked.resumed is not None
+    require_preset({} if goes_on else flags, plan.starts)
     # A config file may list settings that nobody chose, and a plan lists those of the other recipe too.
     edits = {key: one for key, one in asked.typed.items() if asked.stored and key not in only_in("offline")}
     yield from unread({key: one for key, one in (edits | flags).items() if key not in told}, plan.turns, plan.starts)

@@ -14,7 +14,7 @@ from mdflow.config import CLASSICAL, FROM_TEACHER, DistillConfig
 from mdflow.data.batches import Batch
 from mdflow.data.large_frames import binned
 from mdflow.data.sample import Sample
-from mdflow.distillation.decide import decide, further_binning, with_size
+from mdflow.distillation.decide import decide, further_binning, why_without_preset, with_size
 from mdflow.distillation.facts import Facts, measure
 from mdflow.distillation.recipe import OTHER
 from mdflow.distillation.renewal import Window
@@ -38,9 +38,10 @@ from mdflow.labels.stages import stages_of
 from mdflow.networks.modes import frozen_update
 from mdflow.networks.network import FlowNetwork
 from mdflow.networks.one_decoder import one_decoder
-from mdflow.networks.sizes import in_preset, size_of
+from mdflow.networks.sizes import as_flags, in_preset, size_of
 from mdflow.system import ranks
 from mdflow.system.ownership import OutputFolder
+from mdflow.system.settings import warn_once
 from mdflow.training.clock import Clock
 from mdflow.training.devices import pick_device
 from mdflow.training.head import camera_example, learning_head
@@ -87,9 +88,14 @@ class Run:
         assert self.facts is not None
         config, network = self.config, self.networks[turn.role]
         has_preset = config.offline and config.refiner and not self.is_classical
-        turn = turn if has_preset else turn.model_copy(update={"speed": None, "rendered": 0})
+        sized = turn if has_preset else turn.model_copy(update={"speed": None, "rendered": 0})
         may_add_head = config.offline and config._may_add_head
-        return with_size(turn, self.facts, size_of(network), getattr(config, turn.role).options, may_add_head)
+        sized = with_size(sized, self.facts, size_of(network), getattr(config, turn.role).options, may_add_head)
+        is_asked = config.offline and size_of(network) and "speed" in getattr(config, f"{turn.role}_turn")
+        if is_asked and turn.speed and not sized.speed:
+            reason = why_without_preset(turn.role, config) or f"the size {as_flags(sized.options())}"
+            warn_once(f"With {reason} the {turn.role} is not trained for the preset {turn.speed}, and runs alone.")
+        return sized
 
     def further_binning(self, turn: Turn) -> int:
         """By how much the turn's preset shrinks the run's frames before its network does."""

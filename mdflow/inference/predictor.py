@@ -5,7 +5,7 @@ from __future__ import annotations  # so that `inspect.signature` needs no PyTor
 import sys
 import tempfile
 import warnings
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import nullcontext
 from importlib import import_module
 from pathlib import Path
@@ -50,11 +50,12 @@ class Predictor(Streaming):
         device: where the network is moved to; by default it stays. On a GPU a preset is FastFlowNet and its head alone.
         precision: "float32", or "bfloat16" for the convolutions, which pays only on a GPU or with AMX.
         speed: the preset, "fastest", "fast", "balanced" or "best". It settles what the other arguments leave open.
-            Without a network or a checkpoint it is "balanced". A result of `distill` has its own.
+            Without a network or a checkpoint it is "balanced". A result of `distill` has its own, which only a
+            module leaves for a `fit`.
         refine: add a plain variational refinement; 2 does more. In a preset, False or a number replaces the refiner.
         review: add the refiner, or leave it out. A preset has it behind LadderFlow, and behind FastFlowNet its stages.
-        checkpoint: a file of weights, such as a result of `distill`; with a preset also a folder of `mdflow adapt`. A
-            .mdflow file takes arrays, and runs as it was exported.
+        checkpoint: a file of weights, such as a result of `distill`, which runs as in `mdflow predict`. A .mdflow
+            file takes arrays, and runs as it was exported.
         background: whether the refiner holds a blank background "still", or leaves it "moving" with the things on it.
         camera_step: False leaves out the camera step of presets and heads (docs/predict.md); so does `self.network`.
 
@@ -65,8 +66,11 @@ class Predictor(Streaming):
     without importing PyTorch.
 
     Raises InputError for an unknown `speed`, `fit`, `precision` or `background`, for bfloat16 where the device has
-    none, a `size` with another fit than "resize", or a `checkpoint` beside a network.
+    none, a `size` with another fit than "resize", a `checkpoint` beside a network, or a moving `background` for a
+    FastFlowNet without a preset's stages.
     """
+
+    _at_first_pair: Callable[..., object] | None = None  # is called once, with both images
 
     def __init__(
         self,
@@ -164,6 +168,9 @@ class Predictor(Streaming):
 
     def _engine_for(self, *given: object) -> Any:
         """The core alone, until it is switched off or meets what it does not take."""
+        if given and (hook := self._at_first_pair):
+            self._at_first_pair = None
+            hook(*given)
         if not isinstance(self._engine, CoreFile) or self._setup.is_core_file:
             return self._engine
         return self._engine if has_core() and not any(map(_needs_pytorch, given)) else self._in_pytorch()

@@ -20,6 +20,7 @@ from mdflow.system.values import named
 if TYPE_CHECKING:
     from torch.nn import Module
 
+PRESET_OPTIONS = {"coarse_passes"}  # of FastFlowNet: those with which it can run at a preset's scale
 LIGHT_NETWORKS = (MODEL, "ladderflow")  # those behind which the refiner was trained
 
 
@@ -42,18 +43,18 @@ def resolve(
 
     `network` is a module, or a name with the `options` of its constructor. On a GPU a preset's FastFlowNet runs with
     its head alone. `for_core`: the result is exported to a core elsewhere, so this machine needs none. Raises
-    InputError for an unknown preset, and for a refiner without the core.
+    InputError for an unknown preset, a refiner without the core, and a `background` that would be ignored.
     """
     if is_core_file(checkpoint):
-        if fit not in (None, "pad") or size or review or device.is_gpu or device != Device(device.name):
+        if fit not in (None, "pad") or size or review is not None or device.is_gpu or device != Device(device.name):
             raise InputError(
                 f"'{checkpoint}' runs as it was exported, on the processor; leave out fit, size, compile, review, "
                 "precision and device."
             )
         preset = PresetOptions(speed, refine=int(refine or 0), background=background, camera_step=camera_step)
         return Setup(Weights("exported", str(checkpoint)), preset, device)
-    is_unfitted = fit in (None, "pad") and not (size or options)
-    speed, weights = choose_weights(speed, network, checkpoint, options or {}, is_unfitted)
+    is_fitted, options = fit not in (None, "pad") or bool(size), options or {}
+    speed, weights = choose_weights(speed, network, checkpoint, options, is_fitted)
     row, stages = PRESETS[speed] if speed else Preset("pad"), bool(speed and weights.network == MODEL)
     adds_step = bool(speed) and refine is True  # which keeps the preset's own steps; False and numbers replace them
     refine = None if adds_step else refine
@@ -62,10 +63,11 @@ def resolve(
     if review and not has_core():
         raise InputError("The refiner needs mdflow's kernels (a wheel, or g++ or Clang); leave it out here.")
     refiner = (speed or "best") if review or (wants_refiner and (for_core or has_core())) else None
+    check_background(background, weights, refiner)
     if refine is None:
         has_learned_steps = stages and (refiner or weights.is_default or device.is_gpu)
         refine = 0 if has_learned_steps and not adds_step else row.refine
-    if sets_scale := stages and is_unfitted:
+    if sets_scale := stages and not is_fitted and options.keys() <= PRESET_OPTIONS:
         fit = row.fit
     elif speed and not fit:
         fit = "resize" if size else row.fit if weights.is_default or weights.network == "ladderflow" else row.other_fit
@@ -81,26 +83,49 @@ def choose_weights(
     network: str | Module | None,
     checkpoint: Path | str | None,
     options: Mapping[str, object],
-    is_unfitted: bool,
+    is_fitted: bool,
 ) -> tuple[str | None, Weights]:
-    """The preset and the weights. A result of `distill` brings its preset, unless a fit, size or option is given."""
+    """The preset and the weights.
+
+    The default and a result of `distill` bring their preset, unless options make another network of them. A module
+    leaves it also if it `is_fitted` to the frames in another way, as training does with those that label.
+    """
     if checkpoint is not None and not Path(checkpoint).exists():
         from mdflow.config import SHIPPED  # here, since the settings' models take long to import
 
         checkpoint = None if str(checkpoint) == SHIPPED else checkpoint
-    is_model = network is None or (speed and isinstance(network, str) and name_of(network) == MODEL)
-    if is_model and checkpoint is None and (speed or not options):
-        return known_preset(speed or DEFAULT), Weights(MODEL, options=tuple(options.items()), is_default=True)
-    file = file_at(Path(checkpoint), known_preset(speed)) if checkpoint and speed and network is None else checkpoint
-    metadata, refiners = read_header(file)
     is_module = not (network is None or isinstance(network, str))
+    keeps_preset = options.keys() <= PRESET_OPTIONS and not (is_module and is_fitted)
+    is_model = network is None or (speed and isinstance(network, str) and name_of(network) == MODEL)
+    if is_model and checkpoint is None and (speed or keeps_preset):
+        return known_preset(speed or DEFAULT), Weights(MODEL, options=tuple(options.items()), is_default=True)
+    file = checkpoint
+    if checkpoint and network is None and is_run(checkpoint):
+        file = file_at(Path(checkpoint), speed := known_preset(speed or DEFAULT))
+    metadata, refiners = read_header(file)
     trained_for = getattr(network, "_trained_for", None) if is_module else TrainedFor.of(metadata)
-    speed = speed or (trained_for.speed if trained_for and is_unfitted else None)
+    own_speed = trained_for.speed if trained_for else adapted_speed(refiners) if network is None else None
+    speed = speed or (own_speed if keeps_preset else None)
     name = name_of(network) if network is not None else MODEL if metadata.get("network") == MODEL else network_in(file)
     usual = PRESETS[known_preset(speed)].options.get(name, {}) if speed else {}
     merged = tuple(options_of(name if network is None else network, usual, options).items())
     trained_for = trained_for if trained_for and trained_for.speed == speed else None
-    return speed, Weights(name, None if file is None else str(file), merged, False, trained_for, refiners)
+    file = None if file is None else str(file)
+    return speed, Weights(name, file, merged, trained_for=trained_for, refiners=refiners, own_speed=own_speed)
+
+
+def adapted_speed(refiners: tuple[str, ...]) -> str | None:
+    """The preset in which a file runs that has the weights of these presets' refiners."""
+    return DEFAULT if DEFAULT in refiners else next(iter(refiners), None)
+
+
+def check_background(background: str, weights: Weights, refiner: str | None) -> None:
+    """InputError for a moving background where FastFlowNet would hold it still all the same."""
+    if background == "moving" and weights.network == MODEL and not refiner:
+        raise InputError(
+            "A moving background needs the stages of a preset, which do not run in ONNX, on a GPU, without the refiner "
+            "or behind a network alone; choose a preset (speed) on the CPU, or leave out the background."
+        )
 
 
 def known_preset(speed: str) -> str:
@@ -108,11 +133,6 @@ def known_preset(speed: str) -> str:
     if speed not in PRESETS:
         raise InputError(f"Unknown preset '{speed}'; choose from {', '.join(PRESETS)}.")
     return speed
-
-
-def speed_for(speed: str | None, checkpoint: Path | str | None, usual: str) -> str | None:
-    """The preset that was asked for, else the `usual` one; but a network's own weights run as they were trained."""
-    return speed or (usual if checkpoint is None or is_run(checkpoint) or read_header(checkpoint)[1] else None)
 
 
 def name_of(network: str | Module) -> str:

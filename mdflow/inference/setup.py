@@ -29,6 +29,7 @@ class Weights:
     is_default: bool = False
     trained_for: TrainedFor | None = None  # only if that is the preset which runs
     refiners: tuple[str, ...] = ()  # the presets for whose refiner the file has weights
+    own_speed: str | None = None  # the preset that the file brings, whether or not that runs
     binning: int = 1  # known once the weights are open
 
 
@@ -81,8 +82,14 @@ class Setup:
 
     @property
     def is_unchanged(self) -> bool:
-        """Whether no plain variational step, compilation or lower precision was asked for."""
-        return not (self.preset.refine or self.device.compile) and self.device.precision == "float32"
+        """Whether no plain variational step, coarse passes, compilation or lower precision was asked for."""
+        is_plain = not (self.preset.refine or self.device.compile or self.sets_passes)
+        return is_plain and self.device.precision == "float32"
+
+    @property
+    def sets_passes(self) -> bool:
+        """Whether a preset's FastFlowNet was given its coarse passes, which the core would choose by itself."""
+        return self.stages and "coarse_passes" in dict(self.weights.options)
 
     @property
     def built_in(self) -> bool:
@@ -112,6 +119,7 @@ class Setup:
         network = f"{weights.network}={weights.file}" if weights.file else weights.network
         options = " and ".join(f"{name}={value}" for name, value in weights.options)
         parts = [f"{network} with {options}" if options else network]
+        parts += [f"without its preset {weights.own_speed}"] if weights.own_speed and not preset.speed else []
         if self.unused_binning():
             parts.append(f"without its binning of {weights.binning}")
         elif weights.binning > 1 and not preset.sets_scale and "binning" not in dict(weights.options):

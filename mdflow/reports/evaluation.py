@@ -41,13 +41,14 @@ def report(measured: list[Measured], per_pair: bool) -> str:
 
 
 def brief_report(measured: list[Measured]) -> str:
-    """The main figures. Data is called as the user calls it, not by its layout; Sintel's passes are told apart."""
-    rows = [
-        ((" ".join([first.data_name, *first.set_name.split()[1:]]), first.name), shown(one))
-        for one in pooled(measured)
-        for first in one.seeds[:1]
-    ]
+    """The main figures."""
+    rows = [((brief_name(one.seeds[0]), one.seeds[0].name), shown(one)) for one in pooled(measured)]
     return narrow_tables(("data", "network"), rows, [ERRORS[0], SEEDS, *ERRORS[1:4], LABEL_FREE[1], TIME, RATIO])
+
+
+def brief_name(row: Measured) -> str:
+    """A row's data as the user calls it, not by its layout; Sintel's passes are told apart."""
+    return " ".join([row.data_name, *row.set_name.split()[1:]])
 
 
 def shown(row: Pooled) -> dict[str, Any]:

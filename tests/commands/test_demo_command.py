@@ -1,14 +1,17 @@
 import sys
+from argparse import Namespace
 
 import pytest
-import torch
 
 from mdflow.commands import demo, main
 from mdflow.errors import InputError
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
 
-CPU = torch.device("cpu")
+
+def open_networks(texts):
+    flags = Namespace(checkpoint=None, speed=[], network=texts)
+    return demo.open_choices(demo.offered(flags, (), ()), "cpu")
 
 
 def test_a_missing_gradio_is_named(monkeypatch, capsys):
@@ -23,17 +26,17 @@ def test_networks_are_shown_by_name_and_file(tmp_path):
         (tmp_path / folder).mkdir()
         save_network(tmp_path / folder / "best.safetensors", create("fastflownet"))
     given = ["dis", f"fastflownet={tmp_path}/a/best.safetensors", f"fastflownet={tmp_path}/b/best.safetensors"]
-    assert list(demo.open_networks(given, CPU)) == ["dis", "fastflownet, best", "fastflownet, best 2"]
+    assert list(open_networks(given)) == ["dis", "fastflownet, best", "fastflownet, best 2"]
 
 
 def test_a_folder_of_stages_offers_each(tmp_path):
     folder = tmp_path / "small"
     folder.mkdir()
     with pytest.raises(InputError, match="holds no stage of a network"):
-        demo.open_networks([f"fastflownet={folder}"], CPU)
+        open_networks([f"fastflownet={folder}"])
     for stage in ("calibration", "float"):
         save_network(folder / f"{stage}.safetensors", create("fastflownet"))
-    found = demo.open_networks([f"fastflownet={folder}"], CPU)
+    found = open_networks([f"fastflownet={folder}"])
     assert list(found) == ["fastflownet, small float", "fastflownet, small calibration"]
 
 
@@ -42,7 +45,7 @@ def test_networks_of_one_name_are_all_offered(tmp_path):
         (tmp_path / folder / "small").mkdir(parents=True)
         for stage in ("calibration", "float"):
             save_network(tmp_path / folder / "small" / f"{stage}.safetensors", create("fastflownet"))
-    found = demo.open_networks(["zero", "zero", *(f"fastflownet={tmp_path}/{name}/small" for name in "ab")], CPU)
+    found = open_networks(["zero", "zero", *(f"fastflownet={tmp_path}/{name}/small" for name in "ab")])
     shown = [f"fastflownet, small {stage}" for stage in ("float", "calibration")]
     assert list(found) == ["zero", "zero 2", *shown, *(f"{name} 2" for name in shown)]
 

@@ -33,6 +33,5 @@ def test_an_unknown_network_is_answered_with_the_known_ones(capsys):
 
 def test_what_shipped_weights_do_beside_what_is_counted_is_said(capsys):
     assert main(["networks", "fastflownet", "--size", "64x64"]) == 0
-    assert (
-        "Weights that come with mdflow: fastflownet (fine_iterations=1: not counted above)." in capsys.readouterr().out
-    )
+    options = "preprocessing=each, shrink=2, border=replicate, head=True"
+    assert f"Weights that come with mdflow: fastflownet ({options}: not counted above)." in capsys.readouterr().out

@@ -99,7 +99,7 @@ def test_fine_iterations_can_be_left_out(tmp_path):
     sample = Synthetic(length=1, size=(128, 192), motion=(1.0, 4.0), seed=11, texture_count=8)[0]
     for name, image in (("a", sample.image1), ("b", sample.image2)):
         write_image(tmp_path / f"{name}.png", image)
-    command = ["predict", "--network", "fastflownet", str(tmp_path / "a.png"), str(tmp_path / "b.png"), "-o"]
+    command = ["predict", "--network", "fastflownet=older", str(tmp_path / "a.png"), str(tmp_path / "b.png"), "-o"]
     assert main([*command, str(tmp_path / "fine")]) == 0
     assert main([*command, str(tmp_path / "plain"), "--option", "fine_iterations=0"]) == 0
     flows = [read_flow(tmp_path / folder / "flow" / "a.flo")[0] for folder in ("plain", "fine")]

@@ -14,10 +14,14 @@ import pytest
 from films import counted, encode
 from pages import MARKUP, drag, moved_by, write_before_and_after, write_with_sound
 
+from mdflow.commands import main
 from mdflow.data.decoding.video import Video
 from mdflow.data.io import read_flow, write_image
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
+from mdflow.networks.sizes import in_preset
+from mdflow.stored.trained_for import TrainedFor
+from teachers import load
 from tests.pictures import shifted_pair
 
 BROWSER = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))), None)
@@ -244,6 +248,72 @@ def test_a_new_input_ends_the_run_of_the_one_before(page, images, tmp_path):
     page.wait_for_selector("#names :text('frame1.png')")
     page.wait_for_timeout(3000)
     assert page.locator("#viewer .picture").count() == 0 and "2 frames of" in page.inner_text("#message")
+
+
+def start_long_run(page, folder: Path) -> None:
+    choose(page, "network", "fastflownet")
+    drop(page, str(encode(folder / "clip.mp4", [counted(number, 256, 512) for number in range(60)])))
+    wait_for_message(page, "60 frames of")
+    page.click("#start")
+    page.wait_for_selector("#viewer .picture")
+
+
+def test_a_refusal_stays_while_a_run_goes_on(page, tmp_path):
+    start_long_run(page, tmp_path)
+    (tmp_path / "notes.txt").write_text("some notes")
+    drop(page, str(tmp_path / "notes.txt"))
+    then = wait_for_message(page, "is neither a video")
+    page.wait_for_function("then => document.querySelector('#message').innerText !== then", arg=then)
+    assert page.inner_text("#message").startswith("notes.txt is neither")
+    page.click("#stop")
+
+
+@pytest.mark.parametrize("is_early", [False, True], ids=["once they are there", "while they are sent"])
+def test_a_press_just_after_new_files_shows_their_flow(page, images, tmp_path, is_early):
+    start_long_run(page, tmp_path)
+    held = []
+    if is_early:
+        page.route("**/gradio_api/upload?*", lambda route: held.append(route))
+    drop(page, images[:2])
+    if not is_early:
+        page.wait_for_selector("#names :text('frame1.png')")
+    page.click("#start")
+    while is_early and not held:
+        page.wait_for_timeout(50)
+    for route in held:
+        route.continue_()
+    wait_for_message(page, "1 pair(s) in")
+    assert saved_motion(page, tmp_path) == pytest.approx(SHIFT, abs=0.3)
+
+
+def test_an_image_of_another_size_becomes_frame_1(page, images, tmp_path):
+    write_image(tmp_path / "odd.png", np.zeros((20, 30, 3), np.uint8))
+    steps = (tmp_path / "odd.png", "single frame"), (images[0], "frame0.png is frame 1"), (images[1], "2 frames of")
+    for file, words in steps:
+        drop(page, str(file))
+        wait_for_message(page, words)
+    assert page.locator("#names p").all_inner_texts() == ["Frame 1: frame0.png", "Frame 2: frame1.png"]
+
+
+def test_a_phone_shows_every_figure_of_the_table(page, images):
+    page.set_viewport_size({"width": 390, "height": 750})
+    choose(page, "other", "fastflownet")
+    show_flow(page, images[:2])
+    page.locator("#viewer .picture").first.click()
+    page.wait_for_selector("#viewer .label")
+    boxes = [cell.bounding_box() for cell in page.locator("#viewer tbody td").all()]
+    assert len(boxes) == 18 and all(0 <= box["x"] < box["x"] + box["width"] <= 390 for box in boxes)
+
+
+def test_a_brought_result_gives_the_flow_of_its_preset(page, images, tmp_path):
+    save_network(file := tmp_path / "mine.safetensors", in_preset(load("fastflownet", "older"), TrainedFor("fast")))
+    page.click("text=Your own weights")
+    drop(page, str(file), "weights")
+    wait_for_message(page, "It runs in its preset fast")
+    show_flow(page, images[:2])
+    assert main(["predict", *images[:2], "--checkpoint", str(file), "-o", str(tmp_path / "out")]) == 0
+    expected = read_flow(next(tmp_path.glob("out/flow/*.flo")))[0]
+    np.testing.assert_allclose(read_flow(save(page, "Flow (.flo)", tmp_path))[0], expected, atol=1e-4)
 
 
 def test_a_result_that_is_gone_is_not_saved_as_an_error_text(page, images):

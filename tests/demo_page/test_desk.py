@@ -75,13 +75,30 @@ def test_a_damaged_first_image_is_said_without_naming_folders(desk, tmp_path):
 
 
 def test_only_a_sound_image_waits_and_a_refused_one_does_not_take_its_place(desk, tmp_path):
-    first, wider, second, torn = write_images(tmp_path, sizes=(24, 25, 24, 24))
+    first, second, torn = write_images(tmp_path, 3)
     torn.write_bytes(torn.read_bytes()[:60])
     dropped = desk_module.Dropped()
-    for file, sentence in ((torn, "cannot be read"), (first, "single frame"), (torn, "be read"), (wider, "in size")):
+    for file, sentence in ((torn, "cannot be read"), (first, "single frame"), (torn, "be read")):
         with pytest.raises(InputError, match=sentence):
             desk.drop(dropped, [file])
     assert desk.drop(dropped, [second]).startswith("2 frames") and dropped == desk_module.Dropped([first, second])
+
+
+def test_an_image_of_another_size_waits_in_place_of_the_first(desk, tmp_path):
+    first, wide, also_wide, gone = write_images(tmp_path, sizes=(24, 25, 25, 25))
+    dropped = desk_module.Dropped()
+    for file, sentence in ((gone, "single frame"), (first, "single frame"), (wide, r"so 1\.png is frame 1")):
+        with pytest.raises(InputError, match=sentence):
+            desk.drop(dropped, [file])
+        gone.unlink(missing_ok=True)  # as the server does after an hour
+    assert desk.drop(dropped, [also_wide]).startswith("2 frames") and dropped.paths == [wide, also_wide]
+
+
+def test_several_files_replace_a_waiting_image_in_the_order_of_their_names(desk, tmp_path):
+    paths = write_images(tmp_path, 12)
+    dropped = desk_module.Dropped(waiting=paths[:1])
+    desk.drop(dropped, paths[:0:-1])
+    assert dropped == desk_module.Dropped(paths[1:])
 
 
 def test_one_damaged_image_among_many_is_named_at_the_drop(desk, tmp_path):

@@ -5,12 +5,14 @@ import json
 import re
 from pathlib import Path
 
+import av
 import cv2
 import numpy as np
 import pytest
 import torch
 from films import encode
 from pages import MARKUP, drag, moved_by, write_before_and_after, write_with_sound
+from PIL import Image
 from test_static_page import BROWSER, MISSING, by_python
 
 from mdflow.commands import main
@@ -25,7 +27,9 @@ from mdflow.inference.presets import PRESETS
 from mdflow.migrations.adapted import RESULT, speed_file
 from mdflow.networks import create
 from mdflow.networks.checkpoint import save_network
+from mdflow.networks.sizes import in_preset
 from mdflow.stored.shipped import PRESET_NETWORK
+from mdflow.stored.trained_for import TrainedFor
 from teachers import load
 
 RECORDED = Path(__file__).parents[2] / "core" / "tests" / "recorded"  # frames on which roundings decide little
@@ -132,7 +136,7 @@ def test_every_speed_gives_the_native_flow(page, tmp_path):
 
 def test_adapted_weights_give_their_own_flow(page, tmp_path, run):
     speeds = written(tmp_path / "page", "--checkpoint", run)
-    assert speeds == ["fast", "balanced"]
+    assert speeds == ["balanced", "fast"]
     for speed, flow in flows(page, tmp_path, speeds):
         own, shipped = (Predictor(speed=speed, checkpoint=one)(*PAIR) for one in (run, None))
         assert distance(flow, own) < distance(flow, shipped) / 3
@@ -247,6 +251,75 @@ def test_a_refused_file_is_named_and_leaves_the_result_and_a_waiting_image(opene
     assert moved_by(downloaded(opened, tmp_path)) == pytest.approx((-4, 3), abs=0.2)
     opened.set_input_files("#files", after)
     opened.wait_for_selector("#name1:text('before.png')")
+
+
+def test_an_image_of_another_size_becomes_frame_1(opened, tmp_path):
+    write_image(odd := tmp_path / "odd.png", np.zeros((20, 30, 3), np.uint8))
+    before, after = write_before_and_after(tmp_path, (4, -3))
+    for file, words in (odd, "drop the second one"), (before, "before.png is frame 1"), (after, "for this pair"):
+        opened.set_input_files("#files", file)
+        opened.wait_for_selector(f"#status:has-text('{words}')")
+    assert moved_by(downloaded(opened, tmp_path)) == pytest.approx((4, -3), abs=0.2)
+
+
+def slide_to(page, seconds):
+    """The status line once the slider's new moment is shown or refused."""
+    page.evaluate("document.getElementById('status').textContent = ''")
+    page.locator("#time").fill(str(seconds))
+    return page.inner_text("#status:text-matches('for this pair|another moment')")
+
+
+@pytest.mark.parametrize("ending", ["gif", "png", "webp"])
+def test_an_animated_image_is_a_video(opened, tmp_path, ending):
+    first, *rest = (Image.fromarray(np.roll(PAIR[0], shift, axis=1)) for shift in (0, 2, 7))
+    first.save(file := tmp_path / f"clip.{ending}", save_all=True, append_images=rest, duration=500, lossless=True)
+    opened.set_input_files("#files", file)
+    opened.wait_for_selector("#name2:text('its next frame')")
+    assert moved_by(downloaded(opened, tmp_path)) == pytest.approx((2, 0), abs=0.3)
+    slide_to(opened, 1.2)
+    assert moved_by(downloaded(opened, tmp_path)) == pytest.approx((5, 0), abs=0.3)
+
+
+def write_pan(file, **of_container):
+    """Four seconds that move by 2 px a frame, with many key frames."""
+    with av.open(str(file), "w", options=of_container) as container:
+        stream = container.add_stream("libx264", 25, {"g": "5"}, width=WIDTH, height=HEIGHT)
+        for number in range(100):
+            image = np.roll(cv2.resize(PAIR[0], (WIDTH, HEIGHT)), 2 * number, axis=1)
+            container.mux(stream.encode(av.VideoFrame.from_ndarray(image, format="rgb24")))
+        container.mux(stream.encode())
+    return file.read_bytes()
+
+
+def test_a_cut_off_mp4_is_called_so(opened, tmp_path):
+    for layout in ("faststart", "-faststart", "frag_keyframe+empty_moov"):
+        whole = write_pan(file := tmp_path / f"{layout}.mp4", movflags=layout)
+        file.write_bytes(whole[: len(whole) // 2])
+        opened.set_input_files("#files", file)
+        assert "is cut off" in opened.inner_text(f"#status.wrong:has-text('{file.name}')")
+
+
+def test_the_slider_goes_on_after_a_moment_that_cannot_be_decoded(opened, tmp_path):
+    whole = write_pan(file := tmp_path / "zeros.mp4", movflags="faststart")
+    file.write_bytes(whole[: len(whole) // 2].ljust(len(whole), b"\0"))  # as a stopped download may leave it
+    opened.set_input_files("#files", file)
+    opened.wait_for_selector("#name1:text('zeros.mp4')")
+    assert "zeros.mp4 is damaged or cut off at 3.50 s" in slide_to(opened, 3.5)
+    assert opened.input_value("#time") == "0"
+    assert "for this pair" in slide_to(opened, 0.5)
+    assert opened.inner_text("#seconds") == "0.50 s"
+    assert moved_by(downloaded(opened, tmp_path)) == pytest.approx((2, 0), abs=0.3)
+
+
+@pytest.mark.parametrize("flag", ["--checkpoint", "--network"])
+@pytest.mark.parametrize("preset", [TrainedFor("balanced", fusion=False), None], ids=["result", "network"])
+def test_a_page_begins_with_a_checkpoint_as_predict_runs_it(page, tmp_path, flag, preset):
+    network = load("fastflownet", "older", shrink=2, fine_iterations=0, head=True)
+    save_network(file := tmp_path / "mine.safetensors", in_preset(network, preset))
+    given = f"fastflownet={file}" if flag == "--network" else str(file)
+    assert main(["demo", "--static", str(tmp_path / "page"), flag, given]) == 0
+    first = json.loads((tmp_path / "page" / "networks.json").read_text())[0]["name"]
+    assert distance(dict(flows(page, tmp_path, [first]))[first], Predictor(checkpoint=file)(*PAIR)) < 0.01
 
 
 def test_a_video_of_equal_frames_stands_still(opened, tmp_path):

@@ -4,7 +4,7 @@ import numpy as np
 import pytest
 
 from mdflow.data.io import write_image
-from mdflow.demo_page.upload import Limits, after_drop, check_size, excerpt, open_upload, without_folders
+from mdflow.demo_page.upload import Limits, check_size, excerpt, open_upload, without_folders
 from mdflow.errors import InputError
 from mdflow.inference.outputs.results import VideoFile
 
@@ -27,17 +27,9 @@ def write_video(path: Path, frames: int, rate: float) -> Path:
 
 
 def test_images_are_taken_in_the_order_of_their_names(tmp_path):
-    footage = open_upload(after_drop([], write_images(tmp_path, 11)[::-1]), LIMITS)
+    footage = open_upload(write_images(tmp_path, 11), LIMITS)
     assert footage.names == [str(number) for number in range(11)]
     assert [int(footage.frames[number].max()) for number in range(11)] == list(range(11))
-
-
-def test_a_drop_replaces_the_input_unless_it_brings_the_second_image(tmp_path):
-    first, second, third = write_images(tmp_path, 3)
-    video = write_video(tmp_path / "clip.mp4", 2, 10)
-    assert after_drop([second], [first]) == [second, first]
-    assert after_drop([first, second], [third]) == after_drop([video], [third]) == [third]
-    assert after_drop([first], [video]) == [video]
 
 
 def test_a_video_is_taken_with_its_rate(tmp_path):

@@ -81,7 +81,7 @@ def test_one_setting_turns_it_off(setting):
 
 
 def test_a_plan_from_before_the_head_repeats_without_it():
-    distilled("run", "teacher.options.head=false", steps=1)
+    distilled("run", "teacher.options.head=false", steps=1, init="older")
     plan = yaml.safe_load(Path("run/plan.yaml").read_text())
     del plan["turns"][0]["head_rate"], plan["turns"][0]["size"]["head"], plan["settings"]["teacher"]["options"]["head"]
     Path("older.yaml").write_text(yaml.safe_dump(plan))

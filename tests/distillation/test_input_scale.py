@@ -62,6 +62,6 @@ def test_a_short_pretraining_validates_on_a_part_of_large_frames_and_stores_the_
     seen = []
     monkeypatch.setattr(session, "conclude", lambda *given: seen.extend(given[5].pairs))
     written(Path("clip"), panning(2, size=(720, 1280)))
-    mdflow.pretrain("clip", "run", steps=1, init="shipped", settings=[one for one in SMALL if "frame" not in one])
+    mdflow.pretrain("clip", "run", steps=1, init="older", settings=[one for one in SMALL if "frame" not in one])
     assert 0.9 * FEWEST_PIXELS < sum(math.prod(pair.image1.shape[:2]) for pair in seen) <= FEWEST_PIXELS
     assert np.load("run/checkpoints/start_held_out.npz")["0_image1"].shape == (720, 1280, 3)

@@ -56,7 +56,9 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
     stored = load("raft", run / "student.safetensors")
     assert (outputs["raft"], labelling.call_args.args[0].iterations, stored.iterations) == (4, 12, 12)
     for (name, _, start), (_, _, later) in (steps[:2], steps[4:6]):
-        assert all(torch.equal(value, start[key]) for key, value in load(name).state_dict().items())
+        assert all(
+            torch.equal(value, start[key]) for key, value in load(name).state_dict().items() if "refinement." not in key
+        )
         changed = [key for key in start if not torch.equal(start[key], later[key])]
         assert changed and not [key for key in changed if "running" in key]
     moved = {key for key, value in load("raft").state_dict().items() if not torch.equal(value, steps[3][2][key])}

@@ -86,10 +86,9 @@ def test_the_papers_recipe_is_asked_for_by_name():
 )
 def test_a_published_training_builds_on_the_plain_defaults(file):
     if file.stem.startswith("mdflow"):
-        assert config_of(Request({}, file=file)) == (
-            "paper",
-            build(DistillConfig, file, never_worse=True),
-        )
+        without_head = {"shrink": 1, "fine_iterations": 1, "head": False}
+        plain = build(DistillConfig, file, never_worse=True, teacher__options=without_head)
+        assert config_of(Request({}, file=file)) == ("paper", plain)
     else:
         assert pretraining.config_of(Request({}, file=file)) == ("paper", build(PretrainConfig, file))
 

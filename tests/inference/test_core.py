@@ -102,7 +102,7 @@ def test_the_core_alone_computes_the_refiner_behind_ladderflow(speed, size, monk
 @pytest.mark.parametrize(("name", "fit"), [("raft_small", "half"), ("fastflownet", "pad"), ("dis", "quarter")])
 def test_the_core_refines_the_flow_of_any_network_as_the_reference_does(name, fit):
     one, two = PAIR[0], PAIR[1] // 2  # the network must see the frames after their light was evened
-    predict = by_matching(load(name), fit, "fast")
+    predict = by_matching(load(name, "older" if name == "fastflownet" else None), fit, "fast")
     both = predict.both(one, two)
     assert is_recorded(both.flow12, f"{name} forward") and is_recorded(both.flow21, f"{name} backward")
     assert is_recorded(predict(one, two), f"{name} forward")

@@ -42,7 +42,7 @@ def test_they_make_the_shipped_networks_more_exact(name):
     scenes = Synthetic(length=2, size=(128, 192), motion=(1.0, 4.0), seed=11, texture_count=8)
     errors = []
     for fine in (0, 1):
-        predict = Predictor(load(name, fine_iterations=fine))
+        predict = Predictor(load(name, "older" if name == "fastflownet" else None, fine_iterations=fine))
         flows = [predict(scene.image1, scene.image2) - scene.flow12 for scene in (scenes[0], scenes[1])]
         errors.append(np.linalg.norm(flows, axis=-1).mean())
     assert errors[1] < 0.95 * errors[0]

@@ -57,7 +57,7 @@ def exported_preset(network: Any, setup: Setup) -> Plan | str:
     speed = setup.preset.refiner or setup.preset.speed
     if not (speed and setup.stages and type(network) is ScaledFastFlowNet):
         return exported_plan(network, speed, setup.preset.fit, setup.preset.camera_step)
-    if not setup.preset.sets_scale:
+    if not setup.preset.sets_scale or setup.sets_passes:
         return "a preset with a fit, a size or options of its own"
     if part := changed_part(network):
         return f"{part}, which is quantised or otherwise changed"

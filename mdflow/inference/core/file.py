@@ -12,8 +12,8 @@ from mdflow.inference.core.plan import binning_in
 from mdflow.inference.core.pool import Pool
 from mdflow.inference.core.result import packed_result
 from mdflow.inference.exported import ExportedNetwork
-from mdflow.inference.resolve import is_safetensors
-from mdflow.inference.setup import MODEL, Setup
+from mdflow.inference.resolve import check_background, is_safetensors
+from mdflow.inference.setup import MODEL, Setup, Weights
 from mdflow.kernels import core_library
 from mdflow.kernels.building import PRESETS
 
@@ -28,6 +28,8 @@ class CoreFile(ExportedNetwork):
         self.pool = Pool(weights, setup.preset.background, preset, setup.preset.camera_step)
         with self.pool.context() as context:
             self.preset: str = context.preset
+        if setup.is_core_file and self.preset == MODEL:
+            check_background(setup.preset.background, Weights(MODEL), None)
         if setup.is_core_file:  # which may be replaced while it is in use
             self.pool.weights = content = Path(str(setup.weights.file)).read_bytes()
             setup = setup.with_binning(binning_in(content))
