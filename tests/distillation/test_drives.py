@@ -51,7 +51,7 @@ def test_training_mends_the_road_also_in_the_c_library(tmp_path, capsys, monkeyp
 
 @pytest.mark.slow
 def test_the_report_tells_of_a_hole_and_one_setting_turns_it_off_and_no_earlier_picture_stays(tmp_path, capsys):
-    distill(run := tmp_path / "run", 1, "augment.crop=64x64", "teacher.init=shipped")
+    distill(run := tmp_path / "run", 1, "augment.crop=64x64", "teacher.init=older")
     assert (run / "completed.png").exists()
     assert "The road was not learned, so do not trust teacher.safetensors" in (run / "report.html").read_text()
     capsys.readouterr()
