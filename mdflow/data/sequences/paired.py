@@ -20,26 +20,32 @@ from mdflow.data.io import read_picture
 from mdflow.data.sequences.films import Film, Films
 from mdflow.data.sequences.names import COUNTERS, IN_WORDS, in_order, read_name
 from mdflow.errors import InputError
+from mdflow.ops.arrays import pixel_grid
 
 Pair = tuple[Path, Path]
 
 # Counterparts stay below so many times the motion of neighbours; the second where only names raise the suspicion.
-CLOSER, MUCH_CLOSER = 0.75, 0.5
-STILL = 0.05  # pixels of motion below which two sequences are versions of one video
+CLOSER, MUCH_CLOSER = 0.75, 0.6
+STILL = 0.9  # the share of their difference that flow leaves of two versions of one frame, as a noisy and a clean one
 STREAM = 0.15  # the share of the picture that particles fill at least, beside a model or a wall that stands still
 MOST_COMPARED = 12  # comparisons of two sequences, and as many for names of a new kind, so that opening stays quick
 CAMERAS = {"left", "right", "l", "r", "cam", "camera", "view"}  # words that tell the videos of a rig apart
 
 
 class Likeness(NamedTuple):
-    """Whether two images are unrelated, or all that changes in them; and their mean flow in pixels at a small size."""
+    """How two images go together.
+
+    is_partly_cut: whether all that changes is unrelated, be it a small part. moves: whether they differ by motion.
+    motion: the mean length of the flow in pixels, at a small size.
+    """
 
     is_cut: bool
     is_partly_cut: bool
+    moves: bool
     motion: float
 
 
-UNKNOWN = Likeness(False, False, np.nan)
+UNKNOWN = Likeness(False, False, False, np.nan)
 
 
 def as_pairs(found: Films) -> Films:
@@ -107,7 +113,7 @@ def are_pairs(names: tuple[str, str], first: Film, pairs: Sequence[Pair]) -> boo
         # Particles can be too small or too fast for these comparisons, and then the names decide.
         is_closer = across.motion < CLOSER * along.motion or along.is_partly_cut > across.is_partly_cut
         return along.is_cut or (not across.is_cut and is_closer)
-    return not across.is_cut and (along.is_cut or STILL < across.motion < MUCH_CLOSER * along.motion)
+    return not across.is_cut and (along.is_cut or (across.moves and across.motion < MUCH_CLOSER * along.motion))
 
 
 def are_exposures(name1: str, name2: str) -> bool:
@@ -167,8 +173,8 @@ def some_of(pairs: Sequence[Pair]) -> list[Pair]:
 def usual(pairs: Sequence[Pair]) -> Likeness:
     """The medians over some of the pairs that can be judged; UNKNOWN if none can."""
     found = [one for one in (likeness(*pair) for pair in some_of(pairs)) if one is not UNKNOWN]
-    cuts, parts, motion = np.median(np.array(found or [UNKNOWN]), axis=0).tolist()
-    return Likeness(cuts > 0.5, parts > 0.5, motion)
+    cuts, parts, moves, motion = np.median(np.array(found or [UNKNOWN]), axis=0).tolist()
+    return Likeness(cuts > 0.5, parts > 0.5, moves > 0.5, motion)
 
 
 def likeness(file1: Path, file2: Path) -> Likeness:
@@ -180,9 +186,13 @@ def likeness(file1: Path, file2: Path) -> Likeness:
     if min(images[0].shape[:2]) < SMALLEST:
         return UNKNOWN
     if images[0].shape != images[1].shape:
-        return Likeness(True, True, np.nan)
-    is_partly_cut, fast = compare_frames(*images, STREAM)
-    is_cut = is_partly_cut and compare_frames(*images).is_cut
+        return Likeness(True, True, False, np.nan)
+    is_cut, fast = compare_frames(*images)
+    is_partly_cut = is_cut or (not fast and compare_frames(*images, STREAM).is_cut)
     one, other = (cv2.blur(shrink(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY)), (3, 3)) for image in images)
-    motion = float(np.linalg.norm(dis_flow(one, other), axis=2).mean())
-    return Likeness(is_cut, is_partly_cut, max(motion, fast * len(one) / len(images[0])))  # DIS loses fast motion
+    flow = dis_flow(one, other)
+    x, y = cv2.split(pixel_grid(one.shape) + flow)
+    warped = cv2.remap(other, x, y, cv2.INTER_LINEAR, borderMode=cv2.BORDER_REPLICATE)
+    left, change = (np.std(image.astype(np.float32) - one) for image in (warped, other))
+    motion = max(float(np.linalg.norm(flow, axis=2).mean()), fast * len(one) / len(images[0]))  # DIS loses fast motion
+    return Likeness(is_cut, is_partly_cut, bool(fast or left < STILL * change), motion)

@@ -139,3 +139,13 @@ def test_what_stands_still_makes_no_video_of_double_frames(tmp_path, standing):
             image[:, :96] = 2 * texture[:, :96]
         cv2.imwrite(f"{tmp_path}/B{number}_{'AB'[place]}.png", cv2.add(image, texture * (standing == "a wall behind")))
     assert [name for name, *_ in open_footage([tmp_path]).pairs()] == [f"B{number}_A" for number in range(4)]
+
+
+@pytest.mark.parametrize(("shift", "noise", "pairs"), [(2, 0, 4), (0, 12, 0)], ids=["pairs", "a noisy version"])
+def test_second_frames_of_one_scene_are_told_from_another_version_of_it(tmp_path, shift, noise, pairs):
+    for number in range(4):
+        write(tmp_path / "img1" / str(number), 0, 8 * number)
+        write(tmp_path / "img2" / str(number), 0, 8 * number + shift)
+        image = cv2.imread(file := str(tmp_path / "img2" / f"{number}.png"), cv2.IMREAD_GRAYSCALE)
+        cv2.imwrite(file, np.random.default_rng(number).normal(image, noise).clip(0, 255).astype(np.uint8))
+    assert sum(one[:4] != other[:4] for one, other in pairs_in(tmp_path)) == pairs
