@@ -174,7 +174,7 @@ def usual(pairs: Sequence[Pair]) -> Likeness:
     """The medians over some of the pairs that can be judged; UNKNOWN if none can."""
     found = [one for one in (likeness(*pair) for pair in some_of(pairs)) if one is not UNKNOWN]
     cuts, parts, moves, motion = np.median(np.array(found or [UNKNOWN]), axis=0).tolist()
-    return Likeness(cuts > 0.5, parts > 0.5, moves > 0.5, motion)
+    return Likeness(cuts > 0.5, parts > 0.5, moves >= 0.5, motion)
 
 
 def likeness(file1: Path, file2: Path) -> Likeness:
