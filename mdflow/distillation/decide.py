@@ -48,7 +48,7 @@ def with_size(turn: Turn, facts: Facts, own: Mapping[str, int], typed: Mapping[s
     """The turn with a size in place of `auto`: its preset's input scale and a head, but for options that were `typed`.
 
     `own` is the network's size, and empty unless it is a FastFlowNet. At another size than the preset's the turn has
-    no preset, and without a head its network keeps its input scale.
+    no preset, and without a head other weights than the default's keep their size.
     """
     shrink = max(min(input_scale(turn.speed or DEFAULT, facts.frame) // facts.binning, 2), 1)
     usual = {"shrink": shrink, "fine_iterations": 0, "head": True}
@@ -56,7 +56,7 @@ def with_size(turn: Turn, facts: Facts, own: Mapping[str, int], typed: Mapping[s
         is_default = own and turn.start in (DEFAULT_MODEL, SHIPPED)  # whose head counts as an added one
         has_head = own and typed.get("head", may_add_head or (own["head"] and not is_default))
         # The default's weights leave the detail to their head, so a fine iteration takes its place.
-        headless = dict(own) | ({"fine_iterations": 1, "head": False} if is_default else {})
+        headless = usual | {"fine_iterations": 1, "head": False} if is_default else dict(own)
         size = (usual if has_head else headless) | {name: own[name] for name in own if name in typed}
         size |= {"binning": facts.binning} if own and facts.binning > 1 else {}
         turn = turn.model_copy(update={"size": Size.model_validate(size)})

@@ -39,7 +39,7 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
     monkeypatch.setattr(stages, "masked", mask)
     monkeypatch.setattr(method, "label_terms", step)
     compose = colour.albumentations.Compose
-    flags = "--size 64x64 --set teacher.options.head=false --set score_pairs=1 --steps 4"
+    flags = "--init older --size 64x64 --set teacher.options.head=false --set score_pairs=1 --steps 4"
     with (
         patch.object(method, "RefinedFlow", wraps=method.RefinedFlow) as labelling,
         patch.object(affine, "get_affine_matrix2d", wraps=affine.get_affine_matrix2d) as kornia,
@@ -56,9 +56,8 @@ def test_both_learn_from_each_other_with_mask_augmentation_and_all_losses(tmp_pa
     stored = load("raft", run / "student.safetensors")
     assert (outputs["raft"], labelling.call_args.args[0].iterations, stored.iterations) == (4, 12, 12)
     for (name, _, start), (_, _, later) in (steps[:2], steps[4:6]):
-        assert all(
-            torch.equal(value, start[key]) for key, value in load(name).state_dict().items() if "refinement." not in key
-        )
+        shipped = load(name, "older" if name == "fastflownet" else None)
+        assert all(torch.equal(value, start[key]) for key, value in shipped.state_dict().items())
         changed = [key for key in start if not torch.equal(start[key], later[key])]
         assert changed and not [key for key in changed if "running" in key]
     moved = {key for key, value in load("raft").state_dict().items() if not torch.equal(value, steps[3][2][key])}
