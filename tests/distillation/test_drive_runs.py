@@ -18,7 +18,7 @@ from mdflow.distillation.run import Run
 from mdflow.labels import stages
 from mdflow.labels.labels import FORWARD, Origin
 from mdflow.labels.sources import RefinedFlow
-from teachers import load
+from teachers import FURTHER_WEIGHTS, load
 
 DRIVE = Path(__file__).parents[2] / "data" / "drive.mp4"
 LANE = np.s_[250:310, 240:400, 1]  # its downward motion
@@ -217,7 +217,7 @@ def test_a_config_of_an_earlier_release_has_the_default_for_the_weights_for_road
 def test_a_run_without_shipped_weights_opens_none_on_a_drive_and_says_why_it_labels_no_ground(monkeypatch, capsys):
     clip(count=5)
     monkeypatch.setattr(method, "take", lambda *_: False)
-    monkeypatch.setattr("teachers._further_weights", lambda *_: pytest.fail("the weights for roads were opened"))
+    monkeypatch.setitem(FURTHER_WEIGHTS, "roads", {})  # so that opening them fails
     plan = run("--steps 1 --set reference_flow=classical --set refiner=false --set teacher_turn.camera=travels")
     assert "travel" not in plan["facts"] and "this run opens none" in capsys.readouterr().err
 
