@@ -203,7 +203,7 @@ def test_what_stands_in_the_way_of_an_export_is_named():
 def test_the_command_exports_checks_and_says_what_the_file_takes(tmp_path, capsys, monkeypatch, exported):
     _, model, _ = exported
     monkeypatch.setattr("mdflow.commands.export.to_onnx", lambda *_: model)
-    command = ["export", "--network", "fastflownet", "-o", str(tmp_path / "m.onnx"), "--size", "60x70"]
+    command = ["export", "--network", "fastflownet=older", "-o", str(tmp_path / "m.onnx"), "--size", "60x70"]
     assert main(command) == 0
     assert "60x70 in, (1,2,H,W) float32 flow in pixels out" in capsys.readouterr().out.replace("\n", " ")
     other = copy.deepcopy(model)
