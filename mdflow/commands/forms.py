@@ -5,6 +5,7 @@ from contextlib import suppress
 from typing import Any
 
 import numpy as np
+from tqdm import tqdm
 
 from mdflow.errors import InputError
 from mdflow.inference.predictor import Predictor
@@ -38,7 +39,7 @@ def describe_distance(predict: Predict, usual: Setup, pairs: Iterable[Sequence[n
     apart = np.mean([np.linalg.norm(own - its, axis=-1).mean() for own, its in flows])
     length = np.mean([np.linalg.norm(its, axis=-1).mean() for _, its in flows])
     whose = "the checkpoint's preset" if usual.weights.file else "the preset"
-    return f"is {apart:.2f} px on average from that of {whose} {usual.preset.speed}, which is {length:.1f} px long"
+    return f"is {apart:.2f} px on average from that of {whose} {usual.preset.speed} (mean length {length:.1f} px)"
 
 
 def compare_at_first_pair(predictor: Predictor, is_named: bool) -> None:
@@ -51,6 +52,6 @@ def compare_at_first_pair(predictor: Predictor, is_named: bool) -> None:
         with suppress(InputError):  # frames that are too large for a preset
             distance = describe_distance(predictor, usual, [pair])
             alone = "" if setup.preset.speed else ": the network runs alone"
-            print(f"The flags change what runs{alone}. On the first pair the flow {distance}.", flush=True)
+            tqdm.write(f"The flags change what runs{alone}. On the first pair the flow {distance}.")
 
     predictor._at_first_pair = say
