@@ -90,7 +90,7 @@ def copy_blocks(first: Tensor, second: Tensor, sources: Tensor) -> None:
     """Give some second frames (B,H,W,3) the first one's blocks where they differ little, as a codec does."""
     chance, amount = torch.rand(2, len(sources), device=DEVICE)
     odds = 0.25 * (sources == Source.DRIVES) + 0.1 * (sources >= Source.PLANES)
-    limits = ((chance < odds) * 0.7 / 255 * 6**amount).view(-1, 1, 1, 1, 1, 1)
+    limits = ((chance < odds) * 0.7 / 255 * (1.8 * amount).exp()).view(-1, 1, 1, 1, 1, 1)
     for one, two, limit, side in zip(first.chunk(2), second.chunk(2), limits.chunk(2), (4, 8), strict=False):
         one, two = (frame.unflatten(2, (-1, side)).unflatten(1, (-1, side)) for frame in (one, two))
         two.copy_(torch.where((one - two).square_().mean((2, 4, 5), keepdim=True) < limit.square(), one, two))
