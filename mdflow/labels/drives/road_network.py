@@ -7,14 +7,17 @@ import cv2
 import numpy as np
 import torch
 from safetensors.torch import load_file
+from torch import Tensor
 
 from mdflow.config import ROADS
 from mdflow.inference.predictor import image_tensor
+from mdflow.networks.network import Features
 from mdflow.networks.parts import PartsHead
 from mdflow.networks.raft import FACTOR, RAFT
 from teachers import WEIGHTS, load
 
 PIXELS = 320 * 180  # of the frames that the network sees; it has learned from sizes around this one
+ITERATIONS = 6
 
 
 class View(NamedTuple):
@@ -46,6 +49,18 @@ def gray_cells(image: np.ndarray) -> np.ndarray:
     return on_cells(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY).astype(np.float32))
 
 
+def input_size(image: np.ndarray) -> list[int]:
+    """The width and height at which RAFT sees a frame: about those of its cells, and multiples of RAFT's stride."""
+    return [FACTOR * max(round(side / FACTOR), FACTOR) for side in on_cells(image).shape[1::-1]]
+
+
+def run_raft(raft: RAFT, features1: Features, features2: Features) -> tuple[Tensor, Tensor, Tensor]:
+    """RAFT's last flow and hidden state, and its context, all at 1/8 of the frames that it has encoded."""
+    encoded = raft.context(features1[-1])
+    *_, (flow, hidden) = raft._refine_with(encoded, None, features1, features2, ITERATIONS)
+    return flow, hidden, encoded[:, raft.hidden :]
+
+
 class RoadNetwork:
     """RAFT with its weights for roads, and the output that tells the parts of a drive apart."""
 
@@ -67,13 +82,12 @@ class RoadNetwork:
         """The view of the first frame (H,W,3), and with `backward` that of the second one too."""
         (raft, parts), grays = self.modules, [gray_cells(image) for image in (image1, image2)]
         cells = np.array(grays[0].shape[::-1])
-        size = FACTOR * np.maximum(np.rint(cells / FACTOR), FACTOR).astype(int)
-        shrunk = (cv2.resize(image, size.tolist(), interpolation=cv2.INTER_AREA) for image in (image1, image2))
+        size = input_size(image1)
+        shrunk = (cv2.resize(image, size, interpolation=cv2.INTER_AREA) for image in (image1, image2))
         features, views = raft.encode_pair(*(image_tensor(image).to(self.device) for image in shrunk)), []
         for gray, (one, two) in zip(grays, [features, features[::-1]][: 1 + backward], strict=False):
-            context = raft.context(one[-1])
-            *_, (flow, hidden) = raft._refine_with(context, None, one, two, raft.iterations)
-            maps = raft.upsampling(flow, hidden), parts(hidden, context[:, raft.hidden :]).softmax(1)
+            flow, hidden, context = run_raft(raft, one, two)
+            maps = raft.upsampling(flow, hidden), parts(hidden, context).softmax(1)
             own, shares = (cv2.resize(found[0].permute(1, 2, 0).cpu().numpy(), cells.tolist()) for found in maps)
             views.append(View(gray, own * (cells / size).astype(np.float32), shares))
         return views

@@ -9,29 +9,35 @@
 #define DEVICE __device__
 constexpr int BLOCK = 128;
 
-template <class Body> __global__ void run_body(long count, Body body) {
-  long index = long{blockIdx.x} * BLOCK + threadIdx.x;
-  if (index < count) body(index);
+template <class Body> __global__ void run_body(long count, Body body)
+{
+    long index = long{blockIdx.x} * BLOCK + threadIdx.x;
+    if (index < count) body(index);
 }
-template <class Body> void for_each(long count, void* stream, Body body) {
-  run_body<<<(count + BLOCK - 1) / BLOCK, BLOCK, 0, static_cast<cudaStream_t>(stream)>>>(count, body);
+template <class Body> void for_each(long count, void *stream, Body body)
+{
+    run_body<<<(count + BLOCK - 1) / BLOCK, BLOCK, 0, static_cast<cudaStream_t>(stream)>>>(count, body);
 }
-DEVICE inline void accumulate(float* sum, float value) { atomicAdd(sum, value); }
+DEVICE inline void accumulate(float *sum, float value) { atomicAdd(sum, value); }
 DEVICE inline float from_half(uint16_t bits) { return __half2float(__ushort_as_half(bits)); }
 DEVICE inline int lowest_bit(uint64_t bits) { return __ffsll(bits) - 1; }
 #else
 #define DEVICE
-struct float4 { float x, y, z, w; };
+struct float4 {
+    float x, y, z, w;
+};
 
-template <class Body> void for_each(long count, void*, Body body) {
-  for (long index = 0; index < count; index++) body(index);
+template <class Body> void for_each(long count, void *, Body body)
+{
+    for (long index = 0; index < count; index++) body(index);
 }
-inline void accumulate(float* sum, float value) { *sum += value; }
+inline void accumulate(float *sum, float value) { *sum += value; }
 inline int lowest_bit(uint64_t bits) { return __builtin_ctzll(bits); }
-inline float from_half(uint16_t bits) {
-  _Float16 value;
-  std::memcpy(&value, &bits, sizeof value);
-  return value;
+inline float from_half(uint16_t bits)
+{
+    _Float16 value;
+    std::memcpy(&value, &bits, sizeof value);
+    return value;
 }
 #endif
 
