@@ -82,7 +82,7 @@ class Pool:
         scenes = torch.empty(count * library("scenes").scene_bytes(), dtype=torch.uint8, device=DEVICE)
         stored = self.texels, len(self.texels), self.pixels, self.entries, self.counts
         launch("scenes", "render", scenes, seed, *stored, shares, count, height, width, images, flows, sources)
-        copy_blocks(*images.nan_to_num_().chunk(2), sources)
+        copy_blocks(images.nan_to_num_()[:count], images[count:], sources)
         return to_nchw(images), to_nchw(flows), sources
 
 

@@ -37,7 +37,7 @@ def read_clip(file: Path, textures: Path) -> np.ndarray:
 @torch.no_grad()
 def label(pool: Pool, clips: Sequence[np.ndarray], weights: Weights, rng: np.random.Generator, count: int) -> None:
     """Add so many pairs of one of the clips to the pool, labelled both ways by a RAFT of these weights."""
-    frames, gaps = clips[rng.integers(len(clips))], rng.choice(GAPS, count)
+    frames, gaps = clips[int(rng.integers(len(clips)))], rng.choice(GAPS, count)
     starts = rng.integers(len(frames) - gaps)
     images = torch.from_numpy(frames[np.r_[starts, starts + gaps]]).to(DEVICE).float()
     both_ways = to_nchw(torch.cat([images, images.roll(count, 0)])) / 255
