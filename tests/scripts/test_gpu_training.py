@@ -65,8 +65,8 @@ def pool():
 def as_if_full(pool, source):
     """A source with few pairs is seldom drawn."""
     count = int(pool.counts[source])
-    pool.entries[source, : 600 * count] = pool.entries[source, :count].repeat(600, 1)
-    pool.counts[source] *= 600
+    pool.entries[source, : 60 * count] = pool.entries[source, :count].repeat(60, 1)
+    pool.counts[source] *= 60
 
 
 @pytest.mark.parametrize("source", [Source.SCENES, Source.PLANES, Source.WORLDS], ids=lambda one: one.name)

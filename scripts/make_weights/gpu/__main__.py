@@ -2,9 +2,9 @@
 
     python -m scripts.make_weights.gpu OUT --raft FILE --fastflownet FILE --videos CLIP... --minutes 20
 
-Both go on from the given files. OUT gets their weights every half minute, and those of each fifth of the time under
-names of their own. It needs nvcc, about 16 cores, and a GPU with bfloat16 and 80 GB. Without a GPU it takes the same
-steps on two small pairs each, which serves only to try it.
+Both go on from the given files, and without --fastflownet RAFT trains alone. Every half minute OUT gets their weights,
+under a name for each fifth of the time. It needs nvcc, about 16 cores, and a GPU with bfloat16 and 80 GB. Without a GPU
+it takes the same steps on small batches.
 """
 
 import argparse
@@ -48,7 +48,9 @@ RECIPES = {
     ),
 }
 PROCEDURAL = 320  # textures, beside two squares of each frame that `read_clip` writes
-LABEL_SECONDS, LABEL_PAIRS, REPORT_SECONDS = 1.2, 4, 30
+LABEL_STEPS, LABEL_PAIRS = 30, 4 if CUDA else 1  # RAFT labels so many pairs of video after so many of its steps
+REPORT_SECONDS = 30
+CPU_SIZES, CPU_RATE = {(2, 192, 288): 6, (2, 128, 416): 2, (2, 288, 160): 1}, 0.25  # the rate as a share of the GPU's
 
 
 def parse(words: Sequence[str] | None) -> argparse.Namespace:
@@ -56,7 +58,7 @@ def parse(words: Sequence[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("out", type=Path)
     for name in RECIPES:
-        parser.add_argument(f"--{name}", type=Path, required=True, metavar="FILE")
+        parser.add_argument(f"--{name}", type=Path, required=name == "raft", metavar="FILE")
     parser.add_argument("--videos", type=Path, nargs="+", required=True, metavar="CLIP")
     parser.add_argument("--minutes", type=float, required=True, help="of training, after minutes of compiling")
     parser.add_argument("--decay", type=float, default=0.7, help="the last share of the time, in which the rate falls")
@@ -68,7 +70,7 @@ def parse(words: Sequence[str] | None) -> argparse.Namespace:
 def start_workers(textures: Path, seed: int) -> Queue:
     """The queue into which most cores render: two thirds of them drives, and the others the remaining scenes."""
     context = multiprocessing.get_context("spawn")
-    queue = context.Queue(2000)
+    queue = context.Queue(2000 if CUDA else 2)
     for number in range(max(len(os.sched_getaffinity(0)) - 3, 2)):
         source = Source.SCENES if number % 3 == 1 else Source.DRIVES
         context.Process(target=workers.fill, args=(queue, source, textures, 100 * seed + number), daemon=True).start()
@@ -80,17 +82,16 @@ def make_pool(textures: Path, seed: int) -> Pool:
     files = image_files(textures) * 2
     with ThreadPoolExecutor() as threads:
         photos = threads.map(photograph_texture, np.random.default_rng(seed).spawn(len(files)), files)
-        made = threads.map(
-            partial(make_textures, 4), range(1000 * seed, 1000 * seed + (PROCEDURAL // 4 if CUDA else 1))
-        )
-    return Pool([*photos, *chain(*made)], torch.cuda.mem_get_info()[0] / 2 if CUDA else 1e8)
+        made = threads.map(partial(make_textures, 4), range(1000 * seed, 1000 * seed + PROCEDURAL // 4))
+    return Pool([*photos, *chain(*made)], torch.cuda.mem_get_info()[0] / 2 if CUDA else 3e9)
 
 
 def make_learner(name: str, start: Path, pool: Pool, seed: int) -> Learner:
     """A network's learner, whose steps are recorded on a GPU."""
+    recipe = RECIPES[name]
     if not CUDA:
-        return Learner(RECIPES[name]._replace(sizes={(2, 64, 96): 1}), start, pool, seed)
-    learner = Learner(RECIPES[name], start, pool, seed)
+        return Learner(recipe._replace(sizes=CPU_SIZES, rate=CPU_RATE * recipe.rate), start, pool, seed)
+    learner = Learner(recipe, start, pool, seed)
     for size, share in learner.recipe.sizes.items():
         learner.record(size, compiled=share > 5)
     return learner
@@ -99,7 +100,8 @@ def make_learner(name: str, start: Path, pool: Pool, seed: int) -> Learner:
 def train(learners: dict[str, Learner], queue: Queue, clips: list[np.ndarray], arguments: argparse.Namespace) -> None:
     """Keep both networks' streams busy and the pool fresh, until the time is up."""
     student, rng = learners["raft"], np.random.default_rng(arguments.seed)
-    start = labelled = reported = time.monotonic()
+    start = reported = time.monotonic()
+    labelled = 0
     while (progress := ((now := time.monotonic()) - start) / 60 / arguments.minutes) < 1:
         for learner in learners.values():
             learner.queue_step(min(1, 0.01 + (1 - progress) / arguments.decay))
@@ -108,9 +110,9 @@ def train(learners: dict[str, Learner], queue: Queue, clips: list[np.ndarray], a
         else:
             source, maps = queue.get()
             student.pool.add(source, torch.from_numpy(maps))
-        if progress > arguments.label_from and now > labelled + LABEL_SECONDS:
+        if progress > arguments.label_from and student.steps >= labelled + LABEL_STEPS:
             videos.label(student.pool, clips, student.tensors(student.weights.average), rng, LABEL_PAIRS)
-            labelled = now
+            labelled = student.steps
         if now > reported + REPORT_SECONDS:
             save(learners, arguments.out, now - start, f"_{int(5 * progress) + 1}")
             reported = now
@@ -139,8 +141,11 @@ def main(words: Sequence[str] | None = None) -> None:
     with ThreadPoolExecutor() as threads:
         clips = list(threads.map(partial(videos.read_clip, textures=textures), arguments.videos))
     queue, pool = start_workers(textures, arguments.seed), make_pool(textures, arguments.seed)
-    seeds = {name: len(RECIPES) * arguments.seed + place for place, name in enumerate(RECIPES)}
-    learners = {name: make_learner(name, vars(arguments)[name], pool, seed) for name, seed in seeds.items()}
+    learners = {
+        name: make_learner(name, start, pool, len(RECIPES) * arguments.seed + place)
+        for place, name in enumerate(RECIPES)
+        if (start := vars(arguments)[name])
+    }
     train(learners, queue, clips, arguments)
 
 

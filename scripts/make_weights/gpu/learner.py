@@ -18,7 +18,7 @@ from scripts.make_weights.gpu.pool import Pool, Source
 from scripts.make_weights.gpu.workers import choose
 
 Size = tuple[int, int, int]  # a batch's pairs, height and width
-WARM_UP_STEPS, QUEUED_STEPS = 150, 5
+WARM_UP_STEPS, QUEUED_STEPS = 150 if CUDA else 30, 5
 
 
 class Recipe(NamedTuple):

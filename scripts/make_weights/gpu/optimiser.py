@@ -10,10 +10,10 @@ import torch
 from torch import Tensor
 
 from scripts.make_weights.gpu.layers import Weights
-from scripts.make_weights.gpu.native import DEVICE, PRECISION
+from scripts.make_weights.gpu.native import CUDA, DEVICE, PRECISION
 
 NEWTON_SCHULZ = 3.4445, -4.775, 2.0315  # Muon's quintic
-MOMENTUM, SQUARES, AVERAGE = 0.94, 0.98, 0.997  # what a step keeps of each running mean
+MOMENTUM, SQUARES, AVERAGE = 0.94, 0.98, 0.997 if CUDA else 0.98  # what a step keeps of each running mean
 ADAM_RATE, FLOW_RATE = 0.6, 0.12  # shares of the learning rate: of Adam's tensors, and of those that give a flow
 
 

@@ -4,7 +4,7 @@
 #include "recording.h"
 
 constexpr int MOST_LAYERS = 12, MOST_SAMPLES = 8;
-constexpr float FULL_POOL = 600;  // a source with fewer pairs than these is drawn less often than its share
+constexpr float FULL_POOL = 60;  // a source with fewer pairs than these is drawn less often than its share
 
 // A pixel while it is rendered from front to back. `open` has a bit for each sample that no layer has covered yet.
 struct Pixel {
