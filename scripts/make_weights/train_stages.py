@@ -1,15 +1,16 @@
-"""Train what follows the default's FastFlowNet: the candidate fusion, the head, and the last step with the confidence.
+"""Train what follows the default's FastFlowNet: the candidate fusion, the head, the last step, and the confidence.
 
 python -m scripts.make_weights.train_stages FOLDER --network FILE --videos CLIP... [--minutes FUSION HEAD LAST]
 
 Each learns from what the stages before it make of a pair, and goes on from its shipped weights. FOLDER gets
 fastflownet_default.safetensors and stages.safetensors, which replace the shipped files of those names. It keeps the
 scenes and what was learned, so after a stop give 0 minutes to the stages that are done.
+The confidence is fitted last, and always.
 """
 
 import argparse
 from collections.abc import Iterator, Sequence
-from itertools import cycle
+from itertools import chain, cycle
 from pathlib import Path
 from typing import NamedTuple, cast
 
@@ -35,7 +36,7 @@ from mdflow.system.storage import write_whole
 from mdflow.training.devices import to_device
 from mdflow.training.head import head_loss
 from scripts.make_weights import video_textures
-from scripts.make_weights.stages import fusion, last_step
+from scripts.make_weights.stages import confidence, fusion, last_step
 from scripts.make_weights.stages.inputs import StageInputs, shrink_truth
 from scripts.make_weights.students import Stage
 from scripts.make_weights.students.descent import Losses, descend, soap
@@ -123,8 +124,8 @@ def train_head(head: Head, inputs: Inputs, stage: Stage) -> None:
     head.half().float().requires_grad_(False)
 
 
-def train_last_step(step: LastStep, inputs: Inputs, confidence: np.ndarray, stage: Stage) -> np.ndarray:
-    """Train the last step, and return the weights of its layer for the confidence.
+def train_last_step(step: LastStep, inputs: Inputs, confidence_weights: np.ndarray, stage: Stage) -> None:
+    """Train the last step. A layer for the confidence learns along with it, so that its features serve that too.
 
     The step keeps a mix of its new and old weights. The new ones alone let noise move, and blur particles.
     """
@@ -133,7 +134,7 @@ def train_last_step(step: LastStep, inputs: Inputs, confidence: np.ndarray, stag
         for grids, truth, weight in inputs
     ]
     rng, layer = np.random.default_rng(stage.seed), Layer(WIDTHS[0], CONFIDENCES, slope=1)
-    torch.nn.utils.vector_to_parameters(torch.tensor(confidence).float(), layer.parameters())
+    torch.nn.utils.vector_to_parameters(torch.tensor(confidence_weights).float(), layer.parameters())
 
     def loss_of(example: last_step.Example, logit: int) -> Tensor:
         example = example.mirrored() if rng.random() < 0.5 else example
@@ -146,7 +147,6 @@ def train_last_step(step: LastStep, inputs: Inputs, confidence: np.ndarray, stag
     old = step.packed().copy()
     descend(losses, [soap(step, layer)], stage)
     step.unpack(last_step.rounded(NEW_LAST * step.packed() + (1 - NEW_LAST) * old)).requires_grad_(False)
-    return torch.cat([one.detach().flatten() for one in layer.parameters()]).half().numpy()
 
 
 def main(words: Sequence[str] | None = None) -> None:
@@ -169,9 +169,12 @@ def main(words: Sequence[str] | None = None) -> None:
     network._set_head(True, head)
     network.options["head"] = True
 
-    def compute_inputs(name: str) -> Inputs:
+    def make_inputs(name: str) -> StageInputs:
         weights = stage_weights(head, stored[FUSION], np.concatenate([last.packed(), stored[CONFIDENCE]]))
-        inputs_of = StageInputs(network, weights, name)
+        return StageInputs(network, weights, name)
+
+    def compute_inputs(name: str) -> Inputs:
+        inputs_of = make_inputs(name)
         return ((inputs_of(speed, images), truth, weight) for speed, images, truth, weight in lessons)
 
     def stage(minutes: float) -> Stage:
@@ -194,7 +197,11 @@ def main(words: Sequence[str] | None = None) -> None:
         train_head(head, compute_inputs("head/0"), stage(head_minutes))
         write()
     if last_minutes:
-        stored[CONFIDENCE] = train_last_step(last, compute_inputs(LAST), stored[CONFIDENCE], stage(last_minutes))
+        train_last_step(last, compute_inputs(LAST), stored[CONFIDENCE], stage(last_minutes))
+        write()
+    sample = confidence.Sampler(last, make_inputs(LAST), rng)
+    examples = (sample(images, truth.astype(np.float32), weight > 0) for _, images, truth, weight in lessons)
+    stored[CONFIDENCE] = confidence.fit_layer([*chain(*examples)])
     write()
     print(f"Wrote {model_file} and {stages_file}.")
 

@@ -5,9 +5,13 @@ from functools import cached_property
 from pathlib import Path
 
 import numpy as np
+import torch
 
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.synthetic.drives.chance import Chance
+from scripts.make_weights.gpu.layers import to_nhwc
+from scripts.make_weights.gpu.native import DEVICE
+from scripts.make_weights.gpu.pool import Pool
 from scripts.make_weights.scenes.additions import ADDED, INTRUDED
 from scripts.make_weights.scenes.missed_objects import with_intruder
 from scripts.make_weights.scenes.noisy_pairs import dots_in_eddies
@@ -33,9 +37,10 @@ from scripts.make_weights.students.drives import Drives, Pair
 # The kinds of pairs, and how many of each come in turn. A "general" one is a synthetic scene or real video.
 KINDS = {"general": 24, "layers": 56, "blank": 14, "drive": 22, "waiting": 5, "clouds": 7, "speaker": 5, "birds": 4}
 KINDS |= {"fast": 6, "convoy": 4, "swaying": 8, "upright": 7, "sprites": 9, "flat": 4, "flying": 1, "swing": 5}
-KINDS |= {"noisy": 6, "dots": 7, "rain": 5, "flight": 9, "faint": 34}
+KINDS |= {"noisy": 6, "dots": 7, "rain": 5, "flight": 9, "faint": 34, "world": 70}
 DRAWN = {"clouds": far_clouds, "birds": birds, "fast": fast_things, "swing": fast_camera, "convoy": convoy}
 DRAWN |= {"swaying": swaying, "speaker": speaker, "sprites": sprites, "faint": faint_scene, "noisy": noisy_motion}
+WORLD_SIZE = 360, 512
 LARGE = 0.2  # share of the drives that are enlarged, to 720p at most
 
 
@@ -97,6 +102,18 @@ class Makers:
     def rain(self) -> Pair:
         """A scene behind streaks, none of which is in both frames."""
         return with_streaks(self.chance, self.general() if self.chance.odds(0.5) else noisy_motion(self.chance))
+
+    @cached_property
+    def pool(self) -> Pool:
+        """The renderer of the worlds."""
+        return Pool(self.drives.bank, 0)
+
+    def world(self) -> Pair:
+        """A ray-traced room or landscape. Many of its walls are blank, and move with the camera."""
+        seed, shares = torch.tensor([self.drives.rng.integers(2**31)]), torch.tensor([0.0, 0, 0, 1])
+        images, truth, _ = self.pool.render(seed.to(DEVICE), shares.to(DEVICE), 1, *WORLD_SIZE)
+        (image1, image2), maps = (255 * to_nhwc(images)).round().byte().cpu().numpy(), to_nhwc(truth)[0].cpu().numpy()
+        return Pair(image1, image2, maps[..., :2], maps[..., 2], np.zeros(WORLD_SIZE, np.uint8))
 
     def flight(self) -> Pair:
         """A camera that flies through a scene, by up to 250 pixels a frame."""
