@@ -393,7 +393,7 @@ class PretrainConfig(RunConfig):
 
 
 class DistillConfig(RunConfig):
-    """`mdflow distill`: a small teacher and a larger student teach each other without labels (MDFlow)."""
+    """`mdflow distill`: a fast teacher and a slower student teach each other without labels (MDFlow)."""
 
     teacher: PartnerConfig = PartnerConfig(name="fastflownet")
     student: PartnerConfig = PartnerConfig(name="raft_small")

@@ -72,7 +72,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     """The flags of `mdflow distill`."""
     parser.add_argument("--teacher", metavar="NAME", help="the small network that you keep (default fastflownet)")
     parser.add_argument(
-        "--student", metavar="NAME", help="the larger network, used only in training (default raft_small)"
+        "--student", metavar="NAME", help="the slower network, used only in training (default raft_small)"
     )
     parser.add_argument(
         "--student-init",

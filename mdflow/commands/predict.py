@@ -2,8 +2,8 @@
 
 Other weights:
     The file of --network NAME=FILE or --checkpoint is a run's .safetensors, a released .pth, or an exported .onnx or
-    .mdflow. An exported file runs as it was exported, and the others without the refiner, unless you add --speed or
-    --review.
+    .mdflow. An exported file runs as it was exported, a result of `mdflow distill` in its preset, and the others
+    without the refiner, unless you add --speed or --review.
 
 Presets:
     A preset runs in the C library. With --option, --fit, --size, --precision or --compile its network runs in PyTorch.
