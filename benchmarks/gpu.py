@@ -64,7 +64,7 @@ def main() -> None:
     losses(device, arguments.runs)
     inference(device, arguments.runs)
     sizes = head_ways(random_images(1, INFERENCE, device))
-    print_times("Predictor, as shipped and with the head", sizes, arguments.runs, next(iter(sizes)))
+    print_times("Predictor, without the head and with it", sizes, arguments.runs, next(iter(sizes)))
     steps = training_steps(random_batch(arguments.batch, TRAINING, device), device)
     print_times(f"A training step of FastFlowNet, {arguments.batch} pairs on the GPU", steps, arguments.runs, "plain")
     print(f"GPU busy in mdflow's: {100 * busy_share(steps['mdflow, bfloat16']):.0f} %")
@@ -174,10 +174,10 @@ def inference_ways(network: FlowNetwork, images: tuple[Tensor, Tensor]) -> Ways:
 
 
 def head_ways(images: tuple[Tensor, Tensor]) -> Ways:
-    """The shipped FastFlowNet and each input scale with the head, with their operations; on CUDA also compiled."""
+    """FastFlowNet without its head, and with it at each input scale, with their operations; on CUDA also compiled."""
     heads = {f"head, shrink={one}": {"shrink": one, "fine_iterations": 0, "head": True} for one in (1, 2, 4)}
     ways: Ways = {}
-    for name, options in {"shipped": {}, **heads}.items():
+    for name, options in {"no head": {"shrink": 1, "fine_iterations": 1, "head": False}, **heads}.items():
         network = load("fastflownet", **options).to(images[0].device)
         count = count_operations("fastflownet", size_of(network), images[0].shape[-2:])
         ways[f"{name}, {count} operations"] = partial(Predictor(network), *images)

@@ -14,7 +14,7 @@ alone:
     sintel_clean: 4.5833
     sintel_final: 20.676
   sha256:
-    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
+    mdflow/inference/weights/stages.safetensors: d0448cad07b00f0c11244b5ccb9be5a4d79244360faca30fef244bf03c9e357f
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 balanced:
   epe:
@@ -23,33 +23,33 @@ balanced:
     kitti2015: 2.5721
     kitti_stereo: 1.3548
     middlebury: 0.2016
-    middlebury2014: 8.4079
-    oxford: 1.6705
+    middlebury2014: 8.408
+    oxford: 1.6712
     piv: 0.1617
     room_test: 0.3744
     sintel_alley_1: 0.1714
     sintel_clean: 3.6155
-    sintel_final: 17.6094
+    sintel_final: 17.6089
   sha256:
-    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
+    mdflow/inference/weights/stages.safetensors: d0448cad07b00f0c11244b5ccb9be5a4d79244360faca30fef244bf03c9e357f
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 best:
   epe:
-    chairs: 1.9168
-    eth3d: 0.6955
-    kitti2015: 2.7477
+    chairs: 1.9161
+    eth3d: 0.6952
+    kitti2015: 2.7514
     kitti_stereo: 1.3467
     middlebury: 0.1546
-    middlebury2014: 8.2572
-    oxford: 1.7108
+    middlebury2014: 8.2577
+    oxford: 1.76
     piv: 0.1222
     room_test: 0.3771
     sintel_alley_1: 0.146
-    sintel_clean: 3.6358
-    sintel_final: 17.7305
+    sintel_clean: 3.6361
+    sintel_final: 17.7298
   sha256:
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
-    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
+    mdflow/inference/weights/stages.safetensors: d0448cad07b00f0c11244b5ccb9be5a4d79244360faca30fef244bf03c9e357f
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 dis:
   epe:
@@ -70,35 +70,35 @@ fast:
   epe:
     chairs: 2.5574
     eth3d: 0.876
-    kitti2015: 3.3465
+    kitti2015: 3.3469
     kitti_stereo: 1.4817
     middlebury: 0.2161
     middlebury2014: 6.1611
-    oxford: 1.1501
+    oxford: 1.1503
     piv: 0.2257
     room_test: 0.4008
     sintel_alley_1: 0.1957
-    sintel_clean: 3.6222
-    sintel_final: 18.1862
+    sintel_clean: 3.6221
+    sintel_final: 18.1861
   sha256:
-    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
+    mdflow/inference/weights/stages.safetensors: d0448cad07b00f0c11244b5ccb9be5a4d79244360faca30fef244bf03c9e357f
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 fastest:
   epe:
     chairs: 2.3889
-    eth3d: 0.9596
+    eth3d: 0.9595
     kitti2015: 4.3235
     kitti_stereo: 1.6754
     middlebury: 0.3734
-    middlebury2014: 6.7312
-    oxford: 2.3801
+    middlebury2014: 6.7311
+    oxford: 2.3795
     piv: 0.6151
     room_test: 0.447
     sintel_alley_1: 0.3285
-    sintel_clean: 4.2643
-    sintel_final: 19.0225
+    sintel_clean: 4.2641
+    sintel_final: 19.0227
   sha256:
-    mdflow/inference/weights/stages.safetensors: abedab241a28866717c2777d15d77ff8c6d1eda759c8929a146dd51f25332893
+    mdflow/inference/weights/stages.safetensors: d0448cad07b00f0c11244b5ccb9be5a4d79244360faca30fef244bf03c9e357f
     teachers/weights/fastflownet_default.safetensors: 85b87c61516d25790e0693584f00f794500b2e0f290723f67662f37186ba1203
 fastflownet:
   epe:

@@ -117,6 +117,15 @@ def test_more_pixels_are_right_where_the_confidence_is_higher(name):
     assert low < middle < high and low < 0.5 and high > 0.9
 
 
+@pytest.mark.parametrize("speed", ["fastest", "fast", "balanced", "best"])
+@pytest.mark.parametrize(("level", "noise"), [(6, 0), (6, 2), (180, 0), (180, 1)])
+def test_frames_that_show_nothing_get_no_high_confidence(speed, level, noise):
+    predict, pair = Predictor(speed=speed), open_dataset(ROOT / "data" / "room_test")[0]
+    blank = np.random.default_rng(0).normal(level, noise, (2, *pair.image1.shape)).round().clip(0, 255).astype(np.uint8)
+    (blind,), (seeing,) = predict.video(blank), predict.video([pair.image1, pair.image2])
+    assert (blind.confidence > 0.9).mean() < 0.02 and (seeing.confidence > 0.9).mean() > 0.3
+
+
 def test_the_confidence_is_the_same_by_every_way(tmp_path):
     sample, frames = open_dataset(ROOT / "data" / "drive_test")[0], [tmp_path / name for name in ("1.png", "2.png")]
     pair = sample.image1, sample.image2

@@ -1,4 +1,4 @@
-"""The training that makes the shipped RAFT and the default's FastFlowNet, on a CPU. Its kernels have one source."""
+"""The GPU's training of RAFT and FastFlowNet, on a CPU. Its kernels have one source for both devices."""
 
 import numpy as np
 import pytest

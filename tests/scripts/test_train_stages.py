@@ -19,8 +19,10 @@ DATA = Path(__file__).parents[2] / "data"
 @pytest.mark.skipif(not has_core(), reason="needs a compiler")
 def test_each_stage_goes_on_from_its_shipped_weights(tmp_path, monkeypatch):
     monkeypatch.setattr("scripts.make_weights.students.drives.TEXTURES", 4)
-    monkeypatch.setattr("scripts.make_weights.students.last_step_scenes.KINDS", {"noisy": 1, "flight": 1, "dots": 1})
-    flags = f"--network {PRESET_NETWORK} --videos {DATA / 'room.mp4'} --pairs 3 --minutes 0.002 0.005 0.005"
+    monkeypatch.setattr(
+        "scripts.make_weights.students.last_step_scenes.KINDS", {"noisy": 1, "flight": 1, "dots": 1, "world": 1}
+    )
+    flags = f"--network {PRESET_NETWORK} --videos {DATA / 'room.mp4'} --pairs 4 --minutes 0.002 0.005 0.005"
     train_stages.main([str(tmp_path), *flags.split()])
     old, new = (load("fastflownet", file).state_dict() for file in (PRESET_NETWORK, tmp_path / PRESET_NETWORK.name))
     changed = {key: float((old[key] - new[key]).abs().max()) for key in old if not old[key].equal(new[key])}

@@ -4,7 +4,7 @@
 
 Both go on from the given files, and without --fastflownet RAFT trains alone. Every half minute OUT gets their weights,
 under a name for each fifth of the time. It needs nvcc, about 16 cores, and a GPU with bfloat16 and 80 GB. Without a GPU
-it takes the same steps on small batches.
+it takes the same steps on small batches. Only that has been run, and no shipped weights come from this command.
 """
 
 import argparse
@@ -60,9 +60,10 @@ def parse(words: Sequence[str] | None) -> argparse.Namespace:
     for name in RECIPES:
         parser.add_argument(f"--{name}", type=Path, required=name == "raft", metavar="FILE")
     parser.add_argument("--videos", type=Path, nargs="+", required=True, metavar="CLIP")
-    parser.add_argument("--minutes", type=float, required=True, help="of training, after minutes of compiling")
+    parser.add_argument("--minutes", type=float, required=True, help="of training, without the time to start")
     parser.add_argument("--decay", type=float, default=0.7, help="the last share of the time, in which the rate falls")
     parser.add_argument("--label-from", type=float, default=0.3, help="the share of the time before RAFT labels video")
+    parser.add_argument("--compile", action="store_true", help="fuse kernels by torch.compile, once for each size")
     parser.add_argument("--seed", type=int, default=0)
     return parser.parse_args(words)
 
@@ -86,14 +87,14 @@ def make_pool(textures: Path, seed: int) -> Pool:
     return Pool([*photos, *chain(*made)], torch.cuda.mem_get_info()[0] / 2 if CUDA else 3e9)
 
 
-def make_learner(name: str, start: Path, pool: Pool, seed: int) -> Learner:
-    """A network's learner, whose steps are recorded on a GPU."""
+def make_learner(name: str, start: Path, pool: Pool, seed: int, compiles: bool = False) -> Learner:
+    """A network's learner, whose steps are recorded on a GPU. Rare sizes are never compiled."""
     recipe = RECIPES[name]
     if not CUDA:
         return Learner(recipe._replace(sizes=CPU_SIZES, rate=CPU_RATE * recipe.rate), start, pool, seed)
     learner = Learner(recipe, start, pool, seed)
     for size, share in learner.recipe.sizes.items():
-        learner.record(size, compiled=share > 5)
+        learner.record(size, compiled=compiles and share > 5)
     return learner
 
 
@@ -142,7 +143,7 @@ def main(words: Sequence[str] | None = None) -> None:
         clips = list(threads.map(partial(videos.read_clip, textures=textures), arguments.videos))
     queue, pool = start_workers(textures, arguments.seed), make_pool(textures, arguments.seed)
     learners = {
-        name: make_learner(name, start, pool, len(RECIPES) * arguments.seed + place)
+        name: make_learner(name, start, pool, len(RECIPES) * arguments.seed + place, arguments.compile)
         for place, name in enumerate(RECIPES)
         if (start := vars(arguments)[name])
     }

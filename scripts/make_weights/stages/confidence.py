@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+import cv2
 import numpy as np
 import torch
 import torch.nn.functional as F
@@ -17,6 +18,8 @@ from scripts.make_weights.stages.inputs import StageInputs, shrink
 
 PRESETS = "balanced", "fast", "fastest"  # by their last step's cells of 8, 16 and 32 pixels, each of which has a logit
 BLIND = 0.25  # the share of the pairs that are also shown with next to no contrast
+# An area of one colour looks the same whether it moves or not, so a right vector there counts only by this share.
+FLAT_SHARE, FLAT_SIDE, FLAT_LEVELS = 0.5, 65, 1  # the area's side in pixels, and the gray levels within it
 CELLS = 300  # that are drawn of a pair, so that small and large frames count alike
 
 
@@ -36,6 +39,12 @@ def remove_contrast(images: Sequence[np.ndarray], rng: np.random.Generator) -> l
     return [image.round().clip(0, 255).astype(np.uint8) for image in faint]
 
 
+def find_flat(image: np.ndarray) -> np.ndarray:
+    """The mask (H,W) of the pixels in the middle of an area of one colour."""
+    levels = cv2.morphologyEx(np.ascontiguousarray(image), cv2.MORPH_GRADIENT, np.ones((FLAT_SIDE,) * 2, np.uint8))
+    return np.asarray(levels.max(2) <= FLAT_LEVELS)
+
+
 class Sampler:
     """Runs each preset on a pair, and draws cells of which the truth is known."""
 
@@ -45,14 +54,15 @@ class Sampler:
 
     def __call__(self, images: Sequence[np.ndarray], truth: np.ndarray, known: np.ndarray) -> Iterator[Examples]:
         for shown in [images, remove_contrast(images, self.rng)] if self.rng.random() < BLIND else [images]:
-            yield from (self.draw(speed, shown, truth, known) for speed in PRESETS)
+            credit = known * np.where(find_flat(shown[0]), FLAT_SHARE, 1)
+            yield from (self.draw(speed, shown, truth, credit) for speed in PRESETS)
 
     @torch.no_grad()
-    def draw(self, speed: str, images: Sequence[np.ndarray], truth: np.ndarray, known: np.ndarray) -> Examples:
-        """For one preset, from two frames (H,W,3), their true flow (H,W,2) and the mask of where that is known."""
+    def draw(self, speed: str, images: Sequence[np.ndarray], truth: np.ndarray, credit: np.ndarray) -> Examples:
+        """For one preset, from two frames (H,W,3), their true flow, and what a right vector counts; 0 if unknown."""
         (flow,), (evidence, *_) = self.contexts[speed].compute(images, False), self.inputs_of(speed, images)
         features = self.step.features(torch.from_numpy(evidence.flows)[None])
-        masks = known & (length(flow - truth) < RIGHT_WITHIN), known
+        masks = credit * (length(flow - truth) < RIGHT_WITHIN), credit > 0
         right, count = (shrink(mask, evidence.cell).ravel() for mask in masks)
         chosen = self.rng.permutation(np.flatnonzero(count > 0.5))[:CELLS]
         around = F.unfold(features, 3, padding=1)[0].T[chosen].half()
