@@ -23,6 +23,7 @@ import torch
 import torch._inductor.config
 
 from mdflow.data.texture_bank import image_files, make_textures, photograph_texture
+from mdflow.system.memory import keep_pages
 from scripts.make_weights.gpu import fastflownet, raft, videos, workers
 from scripts.make_weights.gpu.learner import Learner, Recipe
 from scripts.make_weights.gpu.native import CUDA
@@ -50,7 +51,9 @@ RECIPES = {
 PROCEDURAL = 320  # textures, beside two squares of each frame that `read_clip` writes
 LABEL_STEPS, LABEL_PAIRS = 30, 4 if CUDA else 1  # RAFT labels so many pairs of video after so many of its steps
 REPORT_SECONDS = 30
-CPU_SIZES, CPU_RATE = {(2, 192, 288): 6, (2, 128, 416): 2, (2, 288, 160): 1}, 0.25  # the rate as a share of the GPU's
+CPU_SIZES, CPU_RATE = {(2, 192, 288): 6, (2, 128, 416): 2, (2, 288, 160): 1}, 0.5  # the rate as a share of the GPU's
+# RAFT's layers at half the frame's size, whose gradients would take a quarter of a step.
+CPU_FROZEN = "features.conv1", "features.layer1", "context.conv1", "context.norm1", "context.layer1"
 
 
 def parse(words: Sequence[str] | None) -> argparse.Namespace:
@@ -91,7 +94,8 @@ def make_learner(name: str, start: Path, pool: Pool, seed: int, compiles: bool =
     """A network's learner, whose steps are recorded on a GPU. Rare sizes are never compiled."""
     recipe = RECIPES[name]
     if not CUDA:
-        return Learner(recipe._replace(sizes=CPU_SIZES, rate=CPU_RATE * recipe.rate), start, pool, seed)
+        frozen = *recipe.frozen, *CPU_FROZEN
+        return Learner(recipe._replace(sizes=CPU_SIZES, rate=CPU_RATE * recipe.rate, frozen=frozen), start, pool, seed)
     learner = Learner(recipe, start, pool, seed)
     for size, share in learner.recipe.sizes.items():
         learner.record(size, compiled=compiles and share > 5)
@@ -128,8 +132,9 @@ def save(learners: dict[str, Learner], out: Path, seconds: float, ending: str) -
 
 
 def configure_torch() -> None:
-    """TF32 for the cost volume, and one quickly compiled form of each function for each size."""
+    """TF32 for the cost volume, no denormal numbers, and one quickly compiled form of each function for each size."""
     torch.set_float32_matmul_precision("high")
+    torch.set_flush_denormal(True)
     torch._dynamo.config.recompile_limit = 64
     torch._inductor.config.triton.autotune_pointwise = False
 
@@ -138,6 +143,7 @@ def main(words: Sequence[str] | None = None) -> None:
     """Train both networks."""
     arguments = parse(words)
     configure_torch()
+    keep_pages()
     (textures := arguments.out / "textures").mkdir(parents=True, exist_ok=True)
     with ThreadPoolExecutor() as threads:
         clips = list(threads.map(partial(videos.read_clip, textures=textures), arguments.videos))

@@ -21,7 +21,6 @@ from scripts.make_weights.gpu.layers import (
     to_nchw,
     to_nhwc,
 )
-from scripts.make_weights.gpu.native import PRECISION
 
 # For each level from the coarsest on, its share of the loss, and the pixels that are added to its error.
 LEVEL_LOSSES = (0.12, 1.5), (0.17, 0.8), (0.25, 0.4), (0.5, 0.2), (1.0, 0.1)
@@ -41,7 +40,8 @@ def ungroup(weights: Weights, name: str) -> Kernel:
 
 def encode(weights: Weights, images: Tensor) -> dict[int, Tensor]:
     """The features of images (2B,3,H,W) by their level."""
-    maps, levels = pad_to_eight(to_nhwc(images - images.mean((1, 2, 3), keepdim=True))), {}
+    centred = to_nhwc(images - images.mean((1, 2, 3), keepdim=True))
+    maps, levels = pad_to_eight(centred, weights["pconv1_1.0.weight"].dtype), {}
     for level, count in (1, 2), (2, 3), (3, 3):
         for number in range(1, count + 1):
             maps = activate(maps, kernel_of(weights, f"pconv{level}_{number}.0"), 2 if number == 1 else 1)
@@ -60,12 +60,12 @@ def decode(weights: Weights, level: int, features: Tensor, flow: Tensor) -> Tens
     both = both - both.mean((0, 2, 3), keepdim=True)
     squares = both.square().mean(4, keepdim=True)
     both = both * (squares + 0.1 * squares.mean((0, 2, 3), keepdim=True) + 1e-8).rsqrt()
-    costs = to_nchw(F.leaky_relu(correlate(both), 0.1).to(PRECISION))
+    costs = to_nchw(F.leaky_relu(correlate(both), 0.1).to(features.dtype))
     context = activate(features.chunk(2)[0], kernel_of(weights, f"rconv{level}.0"))
     name, listed = f"decoder{level}.conv", len(DISPLACEMENTS)
     of_costs, others = weights[f"{name}1.0.weight"].tensor_split([listed], 1)
     weight = concatenate(F.pad(of_costs, (0, 0, 0, 0, 0, COSTS - listed)), F.pad(others, (0, 0, 0, 0, 0, 6)))
-    maps = concatenate(costs, context, pad_to_eight(flow / FastFlowNet.div_flow))
+    maps = concatenate(costs, context, pad_to_eight(flow / FastFlowNet.div_flow, features.dtype))
     maps = activate(maps, (weight, weights[f"{name}1.0.bias"]))
     for number in range(2, 7):
         maps = activate(maps, (ungroup if number < 5 else kernel_of)(weights, f"{name}{number}.0"))

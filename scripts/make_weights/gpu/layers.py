@@ -6,8 +6,6 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from scripts.make_weights.gpu.native import PRECISION
-
 Weights = Mapping[str, Tensor]  # by the keys of the network's state dict
 Kernel = tuple[Tensor, Tensor | None]  # a convolution's weight and bias
 
@@ -32,9 +30,9 @@ def concatenate(*maps: Tensor) -> Tensor:
     return to_nchw(torch.cat([to_nhwc(one) for one in maps], 3))
 
 
-def pad_to_eight(maps: Tensor) -> Tensor:
+def pad_to_eight(maps: Tensor, dtype: torch.dtype) -> Tensor:
     """Maps (B,H,W,C) of a few channels as the input (B,8,H,W) of a convolution."""
-    return channels_last(to_nchw(F.pad(maps.to(PRECISION), (0, 8 - maps.shape[3]))))
+    return channels_last(to_nchw(F.pad(maps.to(dtype), (0, 8 - maps.shape[3]))))
 
 
 def kernel_of(weights: Weights, name: str) -> Kernel:

@@ -25,7 +25,7 @@ class Recipe(NamedTuple):
     """How a network is trained."""
 
     make_loss: Callable
-    frozen: tuple[str, ...]  # how the keys of the parameters begin that the loss does not reach
+    frozen: tuple[str, ...]  # how the keys of the parameters begin that do not learn
     rate: float
     weight_decay: float
     sizes: dict[Size, int]  # with their share of the steps
@@ -39,7 +39,11 @@ class Learner:
         self.recipe, self.network, self.pool = recipe, load_network(start), pool
         parameters = {key: one for key, one in self.network.named_parameters() if not key.startswith(recipe.frozen)}
         self.weights = FlatWeights(parameters, recipe.weight_decay)
-        self.statistics = {key: one.to(DEVICE) for key, one in self.network.named_buffers() if "running" in key}
+        self.constants = {
+            key: one.to(DEVICE, torch.float32 if "running" in key else PRECISION)
+            for key, one in self.network.state_dict().items()
+            if key not in parameters
+        }
         self.seed, self.rng = torch.tensor([seed << 20], device=DEVICE), np.random.default_rng(seed)
         self.shares = torch.tensor(recipe.shares, device=DEVICE)
         self.sums = torch.zeros(2, len(Source), device=DEVICE)  # for each source, of the errors' logarithms and of 1
@@ -55,7 +59,7 @@ class Learner:
 
     def tensors(self, flat: Tensor) -> dict[str, Tensor]:
         """What the network's functions take, from its present weights or from their average."""
-        return self.weights.split(flat.to(PRECISION)) | self.statistics
+        return self.weights.split(flat.to(PRECISION)) | self.constants
 
     def step(self, loss_of: Callable, size: Size) -> None:
         """Render a batch, and learn from it."""

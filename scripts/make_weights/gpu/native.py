@@ -11,7 +11,8 @@ from torch import Tensor
 
 CUDA = torch.cuda.is_available()
 DEVICE = torch.device("cuda" if CUDA else "cpu")
-PRECISION = torch.bfloat16 if CUDA else torch.float32  # of weights and maps; flows and costs stay in float32
+# Of weights and maps; flows and costs stay in float32.
+PRECISION = torch.bfloat16 if CUDA or torch.cpu._is_avx512_bf16_supported() else torch.float32
 NVCC = "nvcc -x cu -arch=native --use_fast_math --extended-lambda -Xcompiler -fPIC"
 
 
@@ -20,7 +21,7 @@ def library(name: str) -> ctypes.CDLL:
     """The file kernels/NAME.cpp, compiled in a few seconds."""
     source = Path(__file__).with_name("kernels") / f"{name}.cpp"
     with tempfile.TemporaryDirectory() as folder:
-        compiler, built = (NVCC if CUDA else "c++ -fPIC").split(), f"{folder}/{name}.so"
+        compiler, built = (NVCC if CUDA else "c++ -fPIC -march=native -fno-math-errno").split(), f"{folder}/{name}.so"
         subprocess.run([*compiler, "-O3", "-std=c++17", "-shared", source, "-o", built], check=True)
         return ctypes.CDLL(built)
 

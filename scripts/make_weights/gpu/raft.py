@@ -23,7 +23,6 @@ from scripts.make_weights.gpu.layers import (
     to_nchw,
     to_nhwc,
 )
-from scripts.make_weights.gpu.native import PRECISION
 
 ITERATIONS, GAMMA = 7, 0.75  # in training; an iteration's loss is gamma times that of the next
 UPDATE_LAYERS = "motion.cost.0", "motion.cost.1", "motion.flow1", "motion.flow2", "motion.joint", "flow.0", "flow.2"
@@ -35,16 +34,17 @@ def normalize(weights: Weights, maps: Tensor, layer: str, norm: str, stride: int
     weight, bias = kernel_of(weights, layer)
     if layer.startswith("features"):
         maps = convolve(maps, (weight, None), stride).float()
-        variance, mean = torch.var_mean(maps, (2, 3), correction=0, keepdim=True)
-        return ((maps - mean) * (variance + EPSILON).rsqrt()).to(PRECISION)
+        maps = maps - maps.mean((2, 3), keepdim=True)
+        return (maps * (maps.square().mean((2, 3), keepdim=True) + EPSILON).rsqrt()).to(weight.dtype)
     scale = weights[f"{norm}.weight"].float() * (weights[f"{norm}.running_var"] + EPSILON).rsqrt()
     bias = (weights[f"{layer}.bias"] - weights[f"{norm}.running_mean"]) * scale + weights[f"{norm}.bias"]
-    weight = channels_last((weight * scale.view(-1, 1, 1, 1)).to(PRECISION))
-    return convolve(maps, (weight, bias.to(PRECISION)), stride)
+    weight = channels_last((weight * scale.view(-1, 1, 1, 1)).to(weight.dtype))
+    return convolve(maps, (weight, bias.to(weight.dtype)), stride)
 
 
-def run_encoder(weights: Weights, name: str, maps: Tensor) -> Tensor:
+def run_encoder(weights: Weights, name: str, images: Tensor) -> Tensor:
     """The maps at 1/8 of the encoder "features" or "context"."""
+    maps = pad_to_eight(to_nhwc(2 * images - 1), weights[f"{name}.conv1.weight"].dtype)
     maps = normalize(weights, maps, f"{name}.conv1", f"{name}.norm1", 2).relu()
     for stage, place in (1, 0), (1, 1), (2, 0), (2, 1), (3, 0), (3, 1):
         block, stride = f"{name}.layer{stage}.{place}", 2 if stage > 1 and place == 0 else 1
@@ -57,7 +57,7 @@ def run_encoder(weights: Weights, name: str, maps: Tensor) -> Tensor:
 
 def match(weights: Weights, images: Tensor) -> Tensor:
     """The cost volume of `AllPairs` for images (2B,3,H,W), the first frames first."""
-    first, second = run_encoder(weights, "features", pad_to_eight(to_nhwc(2 * images - 1))).float().chunk(2)
+    first, second = run_encoder(weights, "features", images).float().chunk(2)
     levels = [second]
     for _ in range(LEVELS - 1):
         levels.append(F.avg_pool2d(levels[-1], 2))
@@ -67,7 +67,7 @@ def match(weights: Weights, images: Tensor) -> Tensor:
 
 def read_context(weights: Weights, images: Tensor) -> tuple[Tensor, list[Tensor]]:
     """The first hidden state, and what the context adds to the gates and the candidate of each recurrent unit."""
-    hidden, context = run_encoder(weights, "context", pad_to_eight(to_nhwc(2 * images - 1))).chunk(2, 1)
+    hidden, context = run_encoder(weights, "context", images).chunk(2, 1)
     context, terms = channels_last(context.relu()), []
     for unit in "update.grus.0", "update.grus.1":
         parts = kernel_of(weights, f"{unit}.context")[0].split(2 * hidden.shape[1])
@@ -81,10 +81,10 @@ def update(
 ) -> tuple[Tensor, Tensor]:
     """One iteration: the next hidden state, and the next flow (B,h,w,2) in cells."""
     cost1, cost2, flow1, flow2, joint, head1, head2, *of_units = kernels
-    costs = convolve(convolve(to_nchw(costs.to(PRECISION)), cost1).relu(), cost2).relu()
-    motion = convolve(convolve(pad_to_eight(flow), flow1).relu(), flow2).relu()
+    costs = convolve(convolve(to_nchw(costs.to(hidden.dtype)), cost1).relu(), cost2).relu()
+    motion = convolve(convolve(pad_to_eight(flow, hidden.dtype), flow1).relu(), flow2).relu()
     motion = convolve(concatenate(costs, motion), joint).relu()
-    motion = motion + to_nchw(F.pad(flow.to(PRECISION), (motion.shape[1] - 2, 0)))  # in its two channels of padding
+    motion = motion + to_nchw(F.pad(flow.to(hidden.dtype), (motion.shape[1] - 2, 0)))  # in its two channels of padding
     for gates, candidate in (0, 1), (2, 3):
         share, reset = (convolve(concatenate(hidden, motion), of_units[gates]) + terms[gates]).sigmoid().chunk(2, 1)
         proposal = (convolve(concatenate(reset * hidden, motion), of_units[candidate]) + terms[candidate]).tanh()
