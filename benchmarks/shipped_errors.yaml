@@ -24,7 +24,7 @@ balanced:
     kitti_stereo: 1.3548
     middlebury: 0.2016
     middlebury2014: 8.408
-    oxford: 1.6712
+    oxford: 1.6711
     piv: 0.1617
     room_test: 0.3744
     sintel_alley_1: 0.1714
@@ -46,7 +46,7 @@ best:
     room_test: 0.3771
     sintel_alley_1: 0.146
     sintel_clean: 3.6361
-    sintel_final: 17.7298
+    sintel_final: 17.7295
   sha256:
     mdflow/inference/weights/best.safetensors: 30e4183aa72062f6e161293544b43fafbec66e57f12be8658a4549485742f0d1
     mdflow/inference/weights/stages.safetensors: d0448cad07b00f0c11244b5ccb9be5a4d79244360faca30fef244bf03c9e357f
