@@ -1,10 +1,12 @@
 """The presets on all kinds of video, in one table. Run it after each change, since mending one kind may harm another.
 
     python -m benchmarks.kinds FOLDER --baseline OLD.mdflow [--speed SPEED ...] [--weights NEW.mdflow]
+    python -m benchmarks.kinds FOLDER --baseline OLD.mdflow --student NAME[=FILE] ...
 
 FOLDER/KIND/SET are sets with ground truth, in any layout; the kind "blank" is made here. The baseline is the file
 core/weights/presets.mdflow of an earlier release. An error is a share of that of the baseline's `balanced`, and a time
-is a multiple of that of the baseline's preset of the same name.
+is a multiple of that of the baseline's preset of the same name. A student's column has its pseudo-labels as
+`distill` makes them, before the mask and without a drive's ground plane; its time is a multiple of `balanced`'s.
 """
 
 import argparse
@@ -18,10 +20,14 @@ import cv2
 import numpy as np
 
 from benchmarks.errors import error, pairs_at
+from mdflow.commands.predictor import name_and_checkpoint
 from mdflow.data.sample import Sample
 from mdflow.kernels.core_library import open_context
+from mdflow.labels.default_flow import WithDefault
+from mdflow.labels.sources import RefinedFlow
 from mdflow.reports.tables import text_table
 from mdflow.synthetic.recording import after_h264
+from teachers import load
 
 ROOT = Path(__file__).parents[1]
 SPEEDS = "fastest", "fast", "balanced", "best"
@@ -79,6 +85,12 @@ def preset_in(file: Path, speed: str) -> Way:
     return lambda pair: context.compute([pair.image1, pair.image2], False)[0]
 
 
+def labels_by(student: str) -> Way:
+    """The pseudo-labels of a network, which is given as NAME[=FILE]."""
+    flow_of, default = RefinedFlow(load(*name_and_checkpoint(student, None)), refiner=True), WithDefault()
+    return lambda pair: default.both_flows(pair.image1, pair.image2, flow_of(pair.image1, pair.image2))[1]
+
+
 def error_rows(sets: Sets, baseline: Way, ways: Sequence[Way]) -> Iterator[list[str]]:
     """For each set the baseline's error in pixels and each way's as a share of it; then the kind's geometric means."""
     for kind, own in sets.items():
@@ -106,14 +118,17 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("--baseline", type=Path, required=True, metavar="FILE")
     parser.add_argument("--weights", type=Path, default=ROOT / "core" / "weights" / "presets.mdflow", metavar="FILE")
     parser.add_argument("--speed", action="append", choices=SPEEDS, help="may be repeated (default: all)")
+    parser.add_argument("--student", action="append", default=[], metavar="NAME[=FILE]", help="may be repeated")
     arguments = parser.parse_args(words)
     old, new = partial(preset_in, arguments.baseline), partial(preset_in, arguments.weights)
-    speeds, pair = arguments.speed or SPEEDS, pairs_at(str(ROOT / "data" / "room_test"))[0]
-    rows = list(error_rows(sets_in(arguments.folder), old("balanced"), [*map(new, speeds)]))
+    ways = {speed: new(speed) for speed in arguments.speed or (() if arguments.student else SPEEDS)}
+    ways |= {student: labels_by(student) for student in arguments.student}
+    rows = list(error_rows(sets_in(arguments.folder), old("balanced"), [*ways.values()]))
+    pair = pairs_at(str(ROOT / "data" / "room_test"))[0]
     for size in TIMED_SIZES:
-        ratios = (time_ratio(pair, size, (old(speed), new(speed))) for speed in speeds)
+        ratios = (time_ratio(pair, size, (old(name if name in SPEEDS else "balanced"), ways[name])) for name in ways)
         rows.append(["time", f"{size[1]}x{size[0]}", "", *(f"{ratio:.2f}" for ratio in ratios)])
-    print(text_table(["kind", "set", "baseline, px", *speeds], rows, 2))
+    print(text_table(["kind", "set", "baseline, px", *ways], rows, 2))
 
 
 if __name__ == "__main__":
