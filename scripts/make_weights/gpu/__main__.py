@@ -36,7 +36,7 @@ RECIPES = {
         rate=8e-4,
         weight_decay=0.08,
         sizes={(16, 256, 384): 36, (24, 192, 320): 20, (12, 192, 640): 13, (24, 320, 192): 9, (8, 352, 640): 22},
-        shares=(0.19, 0.1, 0.04, 0.6),
+        shares=(0.4, 0.1, 0.04, 0.6),  # with a fifth of drives, it forgot real lanes within 500 steps on a CPU
     ),
     "fastflownet": Recipe(
         fastflownet.make_loss,
@@ -51,7 +51,7 @@ RECIPES = {
 PROCEDURAL = 320  # textures, beside two squares of each frame that `read_clip` writes
 LABEL_STEPS, LABEL_PAIRS = 30, 4 if CUDA else 1  # RAFT labels so many pairs of video after so many of its steps
 REPORT_SECONDS = 30
-CPU_SIZES, CPU_RATE = {(2, 192, 288): 6, (2, 128, 416): 2, (2, 288, 160): 1}, 0.5  # the rate as a share of the GPU's
+CPU_SIZES, CPU_RATE = {(2, 192, 288): 6, (2, 128, 416): 2, (2, 288, 160): 1}, 0.3  # the rate as a share of the GPU's
 # RAFT's layers at half the frame's size, whose gradients would take a quarter of a step.
 CPU_FROZEN = "features.conv1", "features.layer1", "context.conv1", "context.norm1", "context.layer1"
 
