@@ -38,7 +38,7 @@ WEIGHTS = Path(__file__).parent / "weights"
 FURTHER_WEIGHTS = {  # the shipped files that a word names in place of a checkpoint, by word and network
     ROADS: {"fastflownet": PRESET_NETWORK, "raft": WEIGHTS / "raft_roads.safetensors"},
     DEFAULT_MODEL: {"fastflownet": PRESET_NETWORK},
-    OLDER: {"fastflownet": WEIGHTS / "fastflownet_older.safetensors"},
+    OLDER: {"fastflownet": WEIGHTS / "older_fastflownet.safetensors"},
 }
 _HARMLESS = "iterations", "fine_training", "correlation", "uncertainty", "border", "head"  # how such options end
 _HARMLESS_SOLVING = "solver", "tolerance", "relative", "gradient", "gradient_steps", "damping", "corrections"

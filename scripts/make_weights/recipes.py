@@ -1,6 +1,6 @@
 """Train the weights that ship with mdflow by a recipe in configs/shipped/: all of its stages, one after the other.
 
-python -m scripts.make_weights configs/shipped/fastflownet_older.yaml --videos CLIPS [-o OUT] [--only STAGE ...]
+python -m scripts.make_weights configs/shipped/older_fastflownet.yaml --videos CLIPS [-o OUT] [--only STAGE ...]
     [--set KEY=VALUE ...] [--dry-run]
 
 The same command continues after a stop. Finished stages are skipped: remove the result of one to make it again. The

@@ -78,7 +78,7 @@ def test_the_review_can_be_left_out(frames, tmp_path, capsys, flags, review):
 
 
 def test_weights_that_are_given_at_fast_are_fastflownets(frames, tmp_path):
-    flags = ["--checkpoint", str(WEIGHTS / "fastflownet_older.safetensors")]
+    flags = ["--checkpoint", str(WEIGHTS / "older_fastflownet.safetensors")]
     assert main(["predict", frames, "--speed", "fast", *flags, "-o", str(tmp_path / "out")]) == 0
     predict = Predictor(load("fastflownet", "older"), speed="fast", review=has_core())
     expected = predict(*(read_image(f"{frames}/{number}.png") for number in (0, 1)))

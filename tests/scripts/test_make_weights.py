@@ -46,11 +46,11 @@ def make(monkeypatch):
     return call
 
 
-@pytest.mark.parametrize("name", ["fastflownet_older", "ladderflow", "raft_small"])
+@pytest.mark.parametrize("name", ["older_fastflownet", "ladderflow", "raft_small"])
 def test_a_shipped_recipe_is_valid_and_ends_with_its_network(name, make, capsys):
     assert make(ROOT / "configs" / "shipped" / f"{name}.yaml", "--dry-run", "--out", "OUT") == 0
     commands = capsys.readouterr().out.splitlines()
-    assert f"--set network.name={name.removesuffix('_older')}" in commands[1]
+    assert f"--set network.name={name.removeprefix('older_')}" in commands[1]
     assert "OUT/stage1/network.safetensors" in commands[2]
     assert commands[-1].endswith(f"-o OUT/{name}.safetensors")
 

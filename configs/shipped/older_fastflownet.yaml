@@ -1,5 +1,5 @@
-# The weights teachers/weights/fastflownet_older.safetensors, from synthetic scenes with exact flow:
-# python -m scripts.make_weights configs/shipped/fastflownet_older.yaml --videos CLIPS
+# The weights teachers/weights/older_fastflownet.safetensors, from synthetic scenes with exact flow:
+# python -m scripts.make_weights configs/shipped/older_fastflownet.yaml --videos CLIPS
 # 17 hours on one core of a server processor (AVX-512 or AMX).
 network: fastflownet
 # The first four are from github.com/facebookresearch/sam2 (Apache-2.0), car-detection from
@@ -52,4 +52,4 @@ stages:
   stage10: {seed: 137, data.synthetic.seed: 137, steps: 2000, optimiser.learning_rate: 2.0e-4, optimiser.constant: 0.3,
             data.synthetic.length: 1400, data.synthetic.motion: [0.5, 96], data.synthetic.regular: 0.05,
             data.synthetic.camera: 0.6}
-  fastflownet_older: {mean: [stage10], options: {fine_iterations: 1}}
+  older_fastflownet: {mean: [stage10], options: {fine_iterations: 1}}
