@@ -4,11 +4,12 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from mdflow.data.datasets.files import FileDataset
+from mdflow.data.datasets.folders import folders_below
 from mdflow.data.datasets.frames import Frames
 from mdflow.data.datasets.inner_folders import keep_under
 from mdflow.data.datasets.known import DATASETS, found_with, inner_folder, place_of
 from mdflow.data.datasets.labelled import labelled_only
-from mdflow.data.datasets.left_out import say_left_out, say_written
+from mdflow.data.datasets.left_out import DEEPEST, say_left_out, say_written
 from mdflow.data.datasets.options import build
 from mdflow.data.datasets.sources import read_source, split_options, split_weight
 from mdflow.data.mixture import Mixture
@@ -39,6 +40,8 @@ def open_dataset(source: Path | str, **options) -> Dataset:
     dataset = built_at(path, name, found | ({"frames": True} if name == "video" and path.is_dir() else {}) | options)
     if isinstance(dataset, Frames):
         say_left_out(path, [path, *dataset.sequences, *dataset.beside])
+    elif name == "pairs":  # which has taken the frames of every folder, but no video
+        say_left_out(path, [path, *folders_below(path, DEEPEST)])
     return dataset
 
 

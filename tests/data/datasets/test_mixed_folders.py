@@ -1,10 +1,12 @@
 """Videos and folders of frames side by side: each is taken, or named."""
 
+import numpy as np
 import pytest
 from films import counted, encode, write_moving
 
 from mdflow.commands import main
 from mdflow.data import open_dataset
+from mdflow.data.io import read_image, write_flow
 from mdflow.data.reading.clips import clips_of
 from mdflow.data.reading.footage import open_footage
 
@@ -26,6 +28,13 @@ def test_frames_beside_a_video_are_clips_too(mixed, caplog):
     assert names(open_dataset(mixed, step=2)) == ["clip/000000", "walk/000000"]
     assert len(open_dataset(f"video={mixed}")) == 2
     assert not caplog.records
+
+
+def test_a_video_beside_labelled_frames_is_named(mixed, caplog):
+    first, _, _ = sorted((mixed / "walk").iterdir())
+    write_flow(first.with_suffix(".flo"), np.zeros((*read_image(first).shape[:2], 2), np.float32))
+    assert open_dataset(mixed).name == "pairs"
+    assert "left out clip.mp4, beside" in caplog.text
 
 
 def test_a_video_among_frames_does_not_hide_them(mixed, caplog):
