@@ -65,7 +65,7 @@ class Sampler:
         masks = credit * (length(flow - truth) < RIGHT_WITHIN), credit > 0
         right, count = (shrink(mask, evidence.cell).ravel() for mask in masks)
         chosen = self.rng.permutation(np.flatnonzero(count > 0.5))[:CELLS]
-        around = F.unfold(features, 3, padding=1)[0].T[chosen].half()
+        around = F.unfold(features, 3, padding=1)[0].T[torch.from_numpy(chosen)].half()
         logit = min(evidence.cell // (2 * CELL), len(PRESETS) - 1)
         return Examples(around, torch.from_numpy(right[chosen] / count[chosen]), logit)
 

@@ -62,8 +62,7 @@ STEP step_inputs(const uint8_t *file, const uint8_t *image1, const uint8_t *imag
         auto lit = evenly_lit(one, two);
         const auto network = [&](Frame &from, Frame &to) { return initial_flow(model, from, to); };
         const Step &step = model.steps.at(place);
-        Refiner refiner =
-            follow(model.steps, lit[0] ? *lit[0] : one, lit[1] ? *lit[1] : two, network, false, &step);
+        Refiner refiner = follow(model.steps, lit[0] ? *lit[0] : one, lit[1] ? *lit[1] : two, network, false, &step);
         const StepInputs inputs{refiner, step};
         for (const Grid &grid : step.kind == VOTE     ? inputs.of_fusion()
                                 : step.kind == SETTLE ? inputs.of_head()
