@@ -99,6 +99,13 @@ def choose(page, where: str, name: str) -> None:
     page.locator(f'[role="option"]:has-text("{name}")').first.click()
 
 
+def unfold(page, title: str, where: str) -> None:
+    """Open a folded group. Gradio makes its controls only then, and resets what is typed in their first moment."""
+    page.click(f"text={title}")
+    page.wait_for_selector(f"#{where}")
+    page.wait_for_timeout(1000)
+
+
 def show_flow(page, paths: list[str]) -> None:
     drop(page, paths)
     wait_for_message(page, "frames of")
@@ -170,7 +177,7 @@ def test_two_networks_stand_side_by_side(page, images, tmp_path):
 def test_weights_can_be_brought(page, images, tmp_path):
     save_network(tmp_path / "mine.safetensors", create("fastflownet"))
     (tmp_path / "mine.pth").write_bytes(b"no matter what")
-    page.click("text=Your own weights")
+    unfold(page, "Your own weights", "weights")
     drop(page, str(tmp_path / "mine.pth"), "weights")
     wait_for_message(page, "mine.pth is not a .safetensors file")
     drop(page, str(tmp_path / "mine.safetensors"), "weights")
@@ -226,7 +233,7 @@ def test_a_refused_file_leaves_the_input_and_the_result(page, images, tmp_path):
 
 def test_a_refused_run_leaves_the_result_and_a_new_input_starts_afresh(page, images, tmp_path):
     show_flow(page, images)
-    page.click("text=Frames and size")
+    unfold(page, "Frames and size", "first")
     page.fill("#first input", "3")
     page.click("#start")
     wait_for_message(page, "First frame")
@@ -307,7 +314,7 @@ def test_a_phone_shows_every_figure_of_the_table(page, images):
 
 def test_a_brought_result_gives_the_flow_of_its_preset(page, images, tmp_path):
     save_network(file := tmp_path / "mine.safetensors", in_preset(load("fastflownet", "older"), TrainedFor("fast")))
-    page.click("text=Your own weights")
+    unfold(page, "Your own weights", "weights")
     drop(page, str(file), "weights")
     wait_for_message(page, "It runs in its preset fast")
     show_flow(page, images[:2])
