@@ -50,10 +50,11 @@ class Wish:
 
 @dataclass
 class Dropped:
-    """One person's input, and the single image, if any, that waits for its second one."""
+    """One person's input with a sentence on it, and the single image, if any, that waits for its second one."""
 
     paths: list[Path] = field(default_factory=list)
     waiting: list[Path] = field(default_factory=list)
+    sentence: str = field(default="", compare=False)
 
 
 class Desk:
@@ -96,9 +97,9 @@ class Desk:
 
     def take(self, dropped: Dropped, paths: list[Path]) -> str:
         """Make these files the input, and describe them; after an InputError the input is as it was."""
-        sentence = self.describe(paths)
+        dropped.sentence = self.describe(paths)
         dropped.paths, dropped.waiting = paths, []
-        return sentence
+        return dropped.sentence
 
     def describe(self, paths: Sequence[Path]) -> str:
         """A sentence on what was dropped; InputError for what cannot be used."""

@@ -89,7 +89,7 @@ class Page:
         # By default Gradio drops a press while the run before it ends its last pair.
         starts = partial(self.start.click, trigger_mode="multiple"), made_up.then, swapped.then
         result = [self.viewer, self.refusal, self.message, shown]
-        running = [start(self.show_flow, wish, result, **quiet) for start in starts]
+        running = [start(self.show_flow, wish, result, concurrency_id="flow", **quiet) for start in starts]
         self.stop.click(lambda: say("Stopped. Finished pairs are kept."), None, self.message, cancels=running, **quiet)
         self.viewer.too_large(self.refuse_large, None, self.refusal, **quiet)
         changed = [self.weights, self.network, self.other, brought, self.refusal, self.message]
@@ -124,8 +124,7 @@ class Page:
         labels = {1: ["Input"], 2: ["Frame 1", "Frame 2"]}.get(len(paths), ["First", "Last"])
         names = [f"{label}: {path.name}" for label, path in zip(labels, paths[:1] + paths[-1:], strict=False)]
         swap = gradio.update(visible=len(paths) == 2)
-        empty = {"input": time.monotonic()}  # a new value each time, by which the viewer learns of a new input
-        return None, "", message, dropped, None, "".join(map(say, names)), swap, empty, first
+        return None, "", message, dropped, None, "".join(map(say, names)), swap, without_result(), first
 
     def refuse_large(self, event: gradio.EventData) -> str:
         """The refusal when the browser held a file back."""
@@ -170,8 +169,7 @@ class Page:
         try:
             for view in self.desk.look(wish, brought):
                 if dropped.paths is not wish.paths:
-                    yield *[gradio.skip()] * 3, view  # whose files go with the next result
-                    return
+                    break
                 seconds = time.monotonic() - started
                 if view.finished or seconds - told >= SECONDS_BETWEEN_VIEWS:
                     told = seconds
@@ -179,6 +177,14 @@ class Page:
                     self.desk.forget(shown)
         except InputError as error:
             yield address(view) if view else gradio.skip(), say_error(error), "", view or shown
+        if dropped.paths is not wish.paths:
+            # The last pair may have reached the page after the new input did. Its files go with the next result.
+            yield without_result(), gradio.skip(), say(dropped.sentence), view
+
+
+def without_result() -> dict[str, float]:
+    """The viewer's value for a new input. It differs each time, so that the viewer learns of each."""
+    return {"input": time.monotonic()}
 
 
 def make_viewer(megabytes: int) -> gradio.HTML:

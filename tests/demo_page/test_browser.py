@@ -290,6 +290,7 @@ def test_a_press_just_after_new_files_shows_their_flow(page, images, tmp_path, i
     for route in held:
         route.continue_()
     wait_for_message(page, "1 pair(s) in")
+    page.wait_for_timeout(3000)  # an early press may count twice, and the second result replaces the first
     assert saved_motion(page, tmp_path) == pytest.approx(SHIFT, abs=0.3)
 
 
