@@ -21,6 +21,7 @@ import numpy as np
 
 from benchmarks.errors import error, pairs_at
 from mdflow.commands.predictor import name_and_checkpoint
+from mdflow.config import recipe_turns
 from mdflow.data.sample import Sample
 from mdflow.kernels.core_library import open_context
 from mdflow.labels.default_flow import WithDefault
@@ -86,8 +87,10 @@ def preset_in(file: Path, speed: str) -> Way:
 
 
 def labels_by(student: str) -> Way:
-    """The pseudo-labels of a network, which is given as NAME[=FILE]."""
-    flow_of, default = RefinedFlow(load(*name_and_checkpoint(student, None)), refiner=True), WithDefault()
+    """The pseudo-labels of a network, which is given as NAME[=FILE], with the options of a trained student."""
+    name, file = name_and_checkpoint(student, None)
+    options = recipe_turns("distill", "offline")["networks"].get(name, {}).get("trained", {}).get("student_options", {})
+    flow_of, default = RefinedFlow(load(name, file, **options), refiner=True), WithDefault()
     return lambda pair: default.both_flows(pair.image1, pair.image2, flow_of(pair.image1, pair.image2))[1]
 
 

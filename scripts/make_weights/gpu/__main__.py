@@ -4,7 +4,7 @@
 
 Both go on from the given files, and without --fastflownet RAFT trains alone. Every half minute OUT gets their weights,
 under a name for each fifth of the time. It needs nvcc, about 16 cores, and a GPU with bfloat16 and 80 GB. Without a GPU
-it takes the same steps on small batches. Only that has been run, and no shipped weights come from this command.
+it takes the same steps on small batches. Only that has been run; README.md has the RAFT that it has given so far.
 """
 
 import argparse
