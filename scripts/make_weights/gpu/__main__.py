@@ -4,7 +4,7 @@
 
 Both go on from the given files, and without --fastflownet RAFT trains alone. Every half minute OUT gets their weights,
 under a name for each fifth of the time. It needs nvcc, about 16 cores, and a GPU with bfloat16 and 80 GB. Without a GPU
-it takes the same steps on small batches. Only that has been run; README.md has the RAFT that it has given so far.
+it takes the same steps on small batches. It has been run only on a CPU; README.md describes the result.
 """
 
 import argparse
@@ -36,7 +36,7 @@ RECIPES = {
         rate=8e-4,
         weight_decay=0.08,
         sizes={(16, 256, 384): 36, (24, 192, 320): 20, (12, 192, 640): 13, (24, 320, 192): 9, (8, 352, 640): 22},
-        shares=(0.4, 0.1, 0.04, 0.6),  # with a fifth of drives, it forgot real lanes within 500 steps on a CPU
+        shares=(0.4, 0.1, 0.04, 0.6),  # with half as many drives, a short training forgets real lanes
     ),
     "fastflownet": Recipe(
         fastflownet.make_loss,

@@ -50,7 +50,7 @@ def make_mipmaps(textures: Sequence[np.ndarray]) -> Tensor:
 
 
 class Pool:
-    """Each source has a ring of slots in so many `bytes`, where a new pair replaces the oldest."""
+    """Takes `size` bytes. Each source has a ring of slots there, in which a new pair replaces the oldest."""
 
     def __init__(self, textures: Sequence[np.ndarray], size: float) -> None:
         self.texels = torch.cat([make_mipmaps(some) for some in batched(textures, 64)])  # noqa: B911
