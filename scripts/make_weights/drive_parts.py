@@ -6,7 +6,6 @@ FOLDER has frames of video, as `video_textures` writes them. All cores render dr
 """
 
 import argparse
-import tempfile
 from collections import defaultdict
 from collections.abc import Sequence
 from concurrent.futures import ProcessPoolExecutor
@@ -24,19 +23,19 @@ from mdflow.labels.drives.road_network import input_size, run_raft
 from mdflow.networks.checkpoint import load_network
 from mdflow.networks.parts import PartsHead
 from mdflow.networks.raft import RAFT
-from scripts.make_weights.students import Stage
-from scripts.make_weights.students.drives import Drives, Pair
+from scripts.make_weights.scenes.dataset import Scenes
+from scripts.make_weights.scenes.drives import drive
+from scripts.make_weights.scenes.pair import Pair
 
 PAIRS_PER_TASK, BATCH, RATE = 250, 16, 3e-3
+FIRST_SEED = 2_000_000  # of scenes that RAFT has not learned from
 Examples = list[tuple[Tensor, ...]]  # for each size of frame, RAFT's hidden states, its contexts, and the true parts
 
 
 def render(textures: Path, count: int, task: int) -> list[Pair]:
     """So many drives at the size at which the road network sees them."""
-    with tempfile.TemporaryDirectory() as folder:
-        drives = Drives(Stage(textures=textures, drives=Path(folder), known=10**6 + task * count, seed=task), reuse=1)
-        pairs = (drives.pair() for _ in range(count))
-        return [pair.resized(*input_size(pair.image1)[::-1]) for pair in pairs]
+    pairs = map(drive, map(Scenes(textures, FIRST_SEED + task).chance_of, range(count)))
+    return [pair.resized(*input_size(pair.image1)[::-1]) for pair in pairs]
 
 
 def render_all(textures: Path, count: int) -> list[Pair]:

@@ -4,7 +4,8 @@ python -m scripts.make_weights configs/shipped/older_fastflownet.yaml --videos C
     [--set KEY=VALUE ...] [--dry-run]
 
 The same command continues after a stop. Finished stages are skipped: remove the result of one to make it again. The
-last stage gives the weights; copy its file to teachers/weights/ to ship them.
+last stage gives the weights: a mean as STAGE.safetensors, a training as STAGE/network.safetensors.
+`ship_weights` puts them into teachers/weights/.
 """
 
 import argparse
@@ -20,9 +21,10 @@ from pydantic import Field
 
 from mdflow.commands import main as mdflow
 from mdflow.config import AUTO, OLDER, SHIPPED, UNTRAINED, PretrainConfig, RunConfig, SuperviseConfig
+from mdflow.data.datasets.known import DATASETS
 from mdflow.errors import InputError
 from mdflow.system.settings import Settings, build, split_setting
-from scripts.make_weights.students import Stage, check_method
+from scripts.make_weights.scenes.dataset import Scenes
 
 VERBS: dict[str, type[RunConfig]] = {"pretrain": PretrainConfig, "supervise": SuperviseConfig}
 
@@ -33,9 +35,9 @@ class Recipe(Settings):
     textures: videos whose frames become textures of the synthetic scenes. shared: settings of all trainings, written
     as for --set. stages, by name and in order: the settings of a training (and `verb`, by default supervise), or
     {mean: [STAGE, ...], options: {...}}, the mean of earlier weights with options of the network, or {encoder:
-    fastflownet}, the stage before with that network's encoder, or {method: NAME, ...} with the settings of
-    students.Stage, which begins again after a stop. A training starts from the stage before it, or from the one that
-    its network.init names.
+    fastflownet}, the stage before with that network's encoder. A training starts from the stage before it, or from
+    the stage or file that its network.init names. Among its data may be the dataset of scenes/dataset.py, as
+    `scenes={textures}?seed=1`, where {textures} stands for the folder of the videos' frames.
     """
 
     network: str = "fastflownet"
@@ -62,6 +64,7 @@ def main() -> int:
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of every training")
     parser.add_argument("--dry-run", action="store_true", help="print the commands")
     arguments = parser.parse_args()
+    DATASETS[Scenes.name] = Scenes
     try:
         return run_all(list(steps_of(build(Recipe, arguments.recipe), arguments)), arguments)
     except InputError as error:
@@ -121,15 +124,6 @@ def steps_of(recipe: Recipe, arguments: argparse.Namespace) -> Iterator[Step]:
         elif own == {"encoder": "fastflownet"}:
             result = out / f"{stage}.safetensors"
             command = program("borrow_encoder", weights(before, results), "-o", str(result))
-        elif "method" in own:
-            sources = {
-                "textures": str(out / "textures"),
-                "videos": list(map(str, clips)),
-                "drives": str(out / "drives"),
-            }
-            settings = {"network.init": before} | sources | recipe.shared | own | given
-            result = out / f"{stage}.safetensors"
-            command = [*student(recipe.network, settings, results), "-o", str(result)]
         else:
             settings = {"network.init": before} | shared | own | given
             command, result = training(settings, out / stage, results), out / stage / "network.safetensors"
@@ -143,14 +137,9 @@ def training(settings: dict[str, Any], folder: Path, results: dict[str, Path]) -
     if verb not in VERBS:
         raise InputError(f"'{verb}' is not a training of a recipe; expected one of {', '.join(VERBS)}.")
     settings["network.init"] = weights(settings["network.init"], results)
-    return ["mdflow", verb, "-o", str(folder), "--resume", *checked_flags(VERBS[verb], settings)]
-
-
-def student(network: str, settings: dict[str, Any], results: dict[str, Path]) -> list[str]:
-    """The command of a method of train_student.py, without its result."""
-    method, init = settings.pop("method"), weights(settings.pop("network.init"), results)
-    check_method(network, method)
-    return program("train_student", network, method, "--init", init, *checked_flags(Stage, settings))
+    textures = str(settings.get("data.synthetic.textures", "{textures}"))
+    flags = [flag.replace("{textures}", textures) for flag in checked_flags(VERBS[verb], settings)]
+    return ["mdflow", verb, "-o", str(folder), "--resume", *flags]
 
 
 def checked_flags(kind: type[Settings], settings: dict[str, Any]) -> list[str]:
@@ -168,10 +157,10 @@ def mean(network: str, stage: dict[str, Any], results: dict[str, Path]) -> list[
 
 
 def weights(name: str, results: dict[str, Path]) -> str:
-    """The file of a stage's weights; STAGE/FILE is another file in its run folder."""
-    if name in (UNTRAINED, SHIPPED, OLDER, AUTO):
-        return name
+    """The file of a stage's weights; STAGE/FILE is another file in its run folder. Any other file stays as it is."""
     stage, _, file = name.partition("/")
+    if name in (UNTRAINED, SHIPPED, OLDER, AUTO) or (stage not in results and Path(name).is_file()):
+        return name
     if stage not in results:
-        raise InputError(f"'{stage}' is no earlier stage; there are {', '.join(results) or 'none'}.")
+        raise InputError(f"'{name}' is no earlier stage and no file; the stages are {', '.join(results) or 'none'}.")
     return str(results[stage].parent / file if file else results[stage])

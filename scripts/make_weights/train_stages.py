@@ -18,14 +18,12 @@ import numpy as np
 import torch
 from safetensors.numpy import load_file, save
 from torch import Tensor
-from torch.utils.data import default_collate
 
-from mdflow.data.augment.head_crops import Example, crop_of
 from mdflow.inference.core.preset import CONFIDENCE, stage_weights
 from mdflow.inference.refiner.cells import Grid
 from mdflow.inference.stages import FUSION, FUSION_WIDTH, LAST
 from mdflow.networks.checkpoint import save_network
-from mdflow.networks.head import HEAD, STEPS, TREND_CELL, Head, trend_of
+from mdflow.networks.head import HEAD, Head
 from mdflow.networks.last_step import WIDTHS, LastStep, Layer
 from mdflow.networks.mixing import mixed_weights
 from mdflow.networks.scaled_fastflownet import ScaledFastFlowNet
@@ -33,16 +31,14 @@ from mdflow.ops.last_step_evidence import CELL
 from mdflow.stored.shipped import PRESET_NETWORK, PRESET_STAGES
 from mdflow.system.memory import keep_pages
 from mdflow.system.storage import write_whole
-from mdflow.training.devices import to_device
-from mdflow.training.head import head_loss
 from scripts.make_weights import video_textures
+from scripts.make_weights.scenes.dataset import Scenes
+from scripts.make_weights.scenes.pair import Pair
 from scripts.make_weights.stages import confidence, fusion, last_step
-from scripts.make_weights.stages.inputs import StageInputs, shrink_truth
-from scripts.make_weights.students import Stage
-from scripts.make_weights.students.descent import Losses, descend, soap
-from scripts.make_weights.students.drives import Pair
-from scripts.make_weights.students.head import mirrored
-from scripts.make_weights.students.last_step_scenes import list_kinds, scenes
+from scripts.make_weights.stages.descent import descend
+from scripts.make_weights.stages.head import crop_of, head_loss, make_example, mirrored
+from scripts.make_weights.stages.inputs import StageInputs
+from scripts.make_weights.stages.scenes import list_kinds, scenes
 from teachers import load
 
 SHARES = {"balanced": 0.66, "fast": 0.22, "fastest": 0.12}  # of the pairs
@@ -71,9 +67,9 @@ def make_lesson(pair: Pair, rng: np.random.Generator) -> Lesson:
     return Lesson(speed, (pair.image1, pair.image2), truth.astype(np.float16), pair.valid1.astype(np.float16))
 
 
-def train_fusion(inputs: Inputs, old: np.ndarray, stage: Stage) -> np.ndarray:
+def train_fusion(inputs: Inputs, old: np.ndarray, minutes: float, rng: np.random.Generator) -> np.ndarray:
     """A mix of the fusion's new and old weights. The new ones alone take very small things for their background."""
-    rng, parts = np.random.default_rng(stage.seed), []
+    parts = []
     for ((grid,), truth, weight), (kind, _) in zip(inputs, cycle(list_kinds())):
         part = fusion.draw_examples(grid, truth, weight, rng)
         parts.append(part._replace(weights=FUSION_FACTORS.get(kind, 1) * part.weights))
@@ -81,50 +77,34 @@ def train_fusion(inputs: Inputs, old: np.ndarray, stage: Stage) -> np.ndarray:
     scorer = fusion.Scorer(evidence[:: len(evidence) // 10_000 + 1].float(), FUSION_WIDTH)
     scorer.unpack(old)
 
-    def losses() -> Losses:
+    def loss() -> Tensor:
         batch = torch.randint(len(evidence), (fusion.BATCH,))
-        return {FUSION: fusion.fusion_loss(scorer, evidence[batch], errors[batch], counts[batch]).mean()}
+        return fusion.fusion_loss(scorer, evidence[batch], errors[batch], counts[batch]).mean()
 
-    descend(losses, [soap(scorer)], stage)
+    descend(FUSION, loss, scorer, minutes)
     return np.asarray(NEW_FUSION * scorer.packed() + (1 - NEW_FUSION) * old)
 
 
-def make_head_example(grids: Sequence[Grid], truth: np.ndarray, weight: np.ndarray) -> Example:
-    """A pair before the head's first step, shrunk until that step's cells have 8 pixels, as they have in the head."""
-    (flow, *frames), cell = grids, STEPS[0].cell
-    times, (rows, columns) = frames[0].cell, (side // cell for side in frames[0].flows.shape[1:])
-    whole = TREND_CELL // cell
-    padded = torch.from_numpy(
-        np.pad(flow.flows, [(0, 0), *((0, -side % whole) for side in flow.flows.shape[1:])], "edge")
-    )
-    start = torch.cat([padded, trend_of(padded[None], cell)[0]])[:, :rows, :columns]
-    truth, weight = shrink_truth(truth, weight, times)
-    maps = (truth / times).astype(np.float16), weight.astype(np.float16)[..., None]
-    images = (planes.transpose(1, 2, 0).astype(np.uint8) for planes, _ in frames)
-    cut = (one[: rows * cell, : columns * cell].copy() for one in (*maps, *images))
-    return Example(start.permute(1, 2, 0).numpy().copy(), *cut)
-
-
-def train_head(head: Head, inputs: Inputs, stage: Stage) -> None:
+def train_head(head: Head, inputs: Inputs, minutes: float, rng: np.random.Generator) -> None:
     """Train the head's variational steps together, on crops, and keep the mean of their new and old weights.
 
     The new ones alone have learned from still scenes to take faint motion for none.
     """
     old = {name: one.clone() for name, one in head.steps.state_dict().items()}
-    examples = [make_head_example(*one) for one in inputs]
-    rng = np.random.default_rng(stage.seed)
+    examples = [make_example(*one) for one in inputs]
 
-    def losses() -> Losses:
+    def loss() -> Tensor:
         crops = [mirrored(crop_of(examples[index], rng), rng) for index in rng.integers(len(examples), size=CROPS)]
-        batch = to_device(default_collate(crops), torch.device("cpu"))
-        return {HEAD: head_loss(head, {name: one.float() for name, one in batch.items()})}
+        return head_loss(head, crops)
 
-    descend(losses, [soap(head.steps)], stage)
+    descend(HEAD, loss, head.steps, minutes)
     head.steps.load_state_dict(mixed_weights(head.steps.state_dict(), old, 0.5))
     head.half().float().requires_grad_(False)
 
 
-def train_last_step(step: LastStep, inputs: Inputs, confidence_weights: np.ndarray, stage: Stage) -> None:
+def train_last_step(
+    step: LastStep, inputs: Inputs, confidence_weights: np.ndarray, minutes: float, rng: np.random.Generator
+) -> None:
     """Train the last step. A layer for the confidence learns along with it, so that its features serve that too.
 
     The step keeps a mix of its new and old weights. The new ones alone let noise move, and blur particles.
@@ -133,19 +113,19 @@ def train_last_step(step: LastStep, inputs: Inputs, confidence_weights: np.ndarr
         (last_step.make_example(grids, truth, weight), min(grids[0].cell // (2 * CELL), CONFIDENCES - 1))
         for grids, truth, weight in inputs
     ]
-    rng, layer = np.random.default_rng(stage.seed), Layer(WIDTHS[0], CONFIDENCES, slope=1)
+    layer = Layer(WIDTHS[0], CONFIDENCES, slope=1)
     torch.nn.utils.vector_to_parameters(torch.tensor(confidence_weights).float(), layer.parameters())
 
     def loss_of(example: last_step.Example, logit: int) -> Tensor:
         example = example.mirrored() if rng.random() < 0.5 else example
         return last_step.last_step_loss(step, example, lambda features: layer(features)[:, logit, None])
 
-    def losses() -> Losses:
+    def loss() -> Tensor:
         batch = (examples[index] for index in rng.integers(len(examples), size=PAIRS))
-        return {LAST: torch.stack([loss_of(*one) for one in batch]).mean()}
+        return torch.stack([loss_of(*one) for one in batch]).mean()
 
     old = step.packed().copy()
-    descend(losses, [soap(step, layer)], stage)
+    descend(LAST, loss, torch.nn.ModuleList([step, layer]), minutes)
     step.unpack(last_step.rounded(NEW_LAST * step.packed() + (1 - NEW_LAST) * old)).requires_grad_(False)
 
 
@@ -154,7 +134,7 @@ def main(words: Sequence[str] | None = None) -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", type=Path)
     parser.add_argument("--network", type=Path, required=True, metavar="FILE", help="a FastFlowNet for shrunk frames")
-    parser.add_argument("--videos", type=Path, nargs="+", required=True, metavar="CLIP", help="none may be a drive")
+    parser.add_argument("--videos", type=Path, nargs="+", required=True, metavar="CLIP", help="for textures")
     parser.add_argument("--pairs", type=int, default=1936, help="each takes 4 MB of disk and 6 MB of memory")
     parser.add_argument("--minutes", type=float, nargs=3, default=(2, 14, 7), help="of processor time for each stage")
     parser.add_argument("--seed", type=int, default=31)
@@ -177,27 +157,22 @@ def main(words: Sequence[str] | None = None) -> None:
         inputs_of = make_inputs(name)
         return ((inputs_of(speed, images), truth, weight) for speed, images, truth, weight in lessons)
 
-    def stage(minutes: float) -> Stage:
-        return sources.model_copy(update={"minutes": minutes, "learning_rate": 1.5e-3, "decay": 0.9})
-
     def write() -> None:
         save_network(model_file, network, half=True)
         write_whole(stages_file, save(stored))
 
-    # Its drives have other numbers than nearly all of those that the network has learned from.
-    sources = Stage(textures=folder / "textures", drives=folder / "drives", known=8000, seed=arguments.seed)
-    sources = sources.model_copy(update={"videos": arguments.videos})
     torch.manual_seed(arguments.seed)
     rng = np.random.default_rng(arguments.seed)
-    lessons = [make_lesson(pair, rng) for pair in scenes(sources, folder / "scenes", arguments.pairs)]
+    source = Scenes(folder / "textures", arguments.seed, arguments.pairs)
+    lessons = [make_lesson(pair, rng) for pair in scenes(source, folder / "scenes")]
     if fusion_minutes:
-        stored[FUSION] = train_fusion(compute_inputs(FUSION), stored[FUSION], stage(fusion_minutes))
+        stored[FUSION] = train_fusion(compute_inputs(FUSION), stored[FUSION], fusion_minutes, rng)
         write()
     if head_minutes:
-        train_head(head, compute_inputs("head/0"), stage(head_minutes))
+        train_head(head, compute_inputs("head/0"), head_minutes, rng)
         write()
     if last_minutes:
-        train_last_step(last, compute_inputs(LAST), stored[CONFIDENCE], stage(last_minutes))
+        train_last_step(last, compute_inputs(LAST), stored[CONFIDENCE], last_minutes, rng)
         write()
     sample = confidence.Sampler(last, make_inputs(LAST), rng)
     examples = (sample(images, truth.astype(np.float32), weight > 0) for _, images, truth, weight in lessons)

@@ -1,1 +1,1 @@
-"""Rendered pairs with exact flow and many motion boundaries, from which the shipped weights learn."""
+"""Rendered pairs with exact flow, from which the shipped weights learn. dataset.py gathers them."""

@@ -1,15 +1,10 @@
-"""What is added to rendered pairs for the stages behind the network: bends, fences, bands of light and subtitles."""
+"""What is added to rendered pairs: bends, fences, bands of light and subtitles."""
 
 import cv2
 import numpy as np
 
-from mdflow.data.augment.distractors import waves
-from scripts.make_weights.scenes.noisy_pairs import dots_in_eddies
+from scripts.make_weights.scenes.distractors import waves
 from scripts.make_weights.scenes.occluders import Labelled, with_bands, with_fence, with_subtitles
-from scripts.make_weights.scenes.plain_scenes import cells_in_noise, panelled_wall
-
-INTRUDED = 0.3  # the share of pairs with one to three intruders
-DRAWN = (dots_in_eddies, cells_in_noise, dots_in_eddies, panelled_wall)  # by turns
 
 
 def with_bends(pair: Labelled, rng: np.random.Generator) -> Labelled:

@@ -7,8 +7,8 @@ lit unevenly, as cars are.
 import cv2
 import numpy as np
 
-from mdflow.data.augment.copy_paste import pasted_over
 from mdflow.synthetic.scenery import random_direction, shape
+from scripts.make_weights.scenes.distractors import pasted_over
 from scripts.make_weights.scenes.occluders import Labelled
 
 SHINE = 0.5  # the strongest reflections, which do not move with an intruder

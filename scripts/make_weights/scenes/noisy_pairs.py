@@ -3,10 +3,10 @@
 import cv2
 import numpy as np
 
-from mdflow.data.augment.distractors import waves
 from mdflow.ops.arrays import sampled, stays_inside
+from scripts.make_weights.scenes.distractors import waves
+from scripts.make_weights.scenes.layers import SIZE
 from scripts.make_weights.scenes.occluders import Labelled
-from scripts.make_weights.scenes.pairs import SIZE
 
 
 def dots_in_eddies(rng: np.random.Generator) -> Labelled:

@@ -9,11 +9,10 @@ from collections.abc import Sequence
 import cv2
 import numpy as np
 
-from mdflow.data.augment.copy_paste import pasted_over
-from mdflow.data.augment.distractors import add_wall, dimmed, shadowed, vignetted, waves
 from mdflow.ops.arrays import pixel_grid
 from mdflow.synthetic.recording import after_h264
 from mdflow.synthetic.scenery import random_direction
+from scripts.make_weights.scenes.distractors import add_wall, dimmed, pasted_over, shadowed, vignetted, waves
 
 Labelled = tuple[np.ndarray, ...]  # two images (H,W,3) uint8, their flow (2,H,W), and where that is known (H,W)
 Size = tuple[int, ...]

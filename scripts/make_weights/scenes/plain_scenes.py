@@ -3,11 +3,11 @@
 import cv2
 import numpy as np
 
-from mdflow.data.augment.distractors import waves
 from mdflow.ops.arrays import pixel_grid, sampled
 from mdflow.synthetic.scenery import random_direction
+from scripts.make_weights.scenes.distractors import waves
+from scripts.make_weights.scenes.layers import SIZE
 from scripts.make_weights.scenes.occluders import Labelled
-from scripts.make_weights.scenes.pairs import SIZE
 
 SPOT, AROUND_SPOT = 6, 20  # radii: a spot labels the void around it too, or losing it would cost nothing
 MARGIN = 96  # pixels of a wall around the frame

@@ -21,7 +21,7 @@ struct Solid {
     float gloss;
 
     // `time` is in frames from the middle of the exposure.
-    DEVICE Hit intersect(int frame, float time, Vec ray) const
+    Hit intersect(int frame, float time, Vec ray) const
     {
         Vec origin = eye[frame], way = from_camera[frame] * ray;
         if (time)
@@ -35,7 +35,7 @@ struct Solid {
         return is_seen ? hit : Hit{MISSED};
     }
 
-    DEVICE Hit intersect_round(Vec origin, Vec way) const
+    Hit intersect_round(Vec origin, Vec way) const
     {
         Vec axes{1, kind == BALL ? 1.f : 0.f, 1}, from = origin * axes, along = way * axes;
         float square = dot(along, along), nearest = -dot(from, along) / square;
@@ -49,7 +49,7 @@ struct Solid {
     }
 
     // A room is a box that is seen from within.
-    DEVICE Hit intersect_box(Vec origin, Vec way) const
+    Hit intersect_box(Vec origin, Vec way) const
     {
         Vec steps = inverse(way), middle = origin * steps * -1, in = middle - absolute(steps),
             out = middle + absolute(steps);
@@ -64,7 +64,8 @@ struct Solid {
 
 // What is asked of a scene: its size and about how far it moves, in pixels, and the share of blank materials.
 struct Request {
-    int height, width, textures;
+    int height, width, textures, outline_count;
+    const uint8_t *outlines;
     float motion, blank;
     bool is_fixed_camera;
 };
@@ -84,9 +85,9 @@ struct World {
         Vec travel, sun, wind;
     };
 
-    DEVICE Vec ray_at(float x, float y) const { return {(x - middle_x) / focal, (y - middle_y) / focal, 1}; }
+    Vec ray_at(float x, float y) const { return {(x - middle_x) / focal, (y - middle_y) / focal, 1}; }
 
-    DEVICE void draw(Random &random, const Request &request)
+    void draw(Random &random, const Request &request)
     {
         focal = fmaxf(request.height, request.width) * random.log_uniform(.45f, 1.5f);
         middle_x = request.width * random.uniform(.42f, .58f), middle_y = request.height * random.uniform(.4f, .6f);
@@ -113,7 +114,7 @@ struct World {
     }
 
     // Turns the second camera by about `angle`, and gives its travel: ahead, sideways, around a point, or anywhere.
-    DEVICE Vec draw_camera_motion(Random &random, float angle, float height)
+    Vec draw_camera_motion(Random &random, float angle, float height)
     {
         Vec travel, spin = random.normals() * Vec{.5f, .8f, random.log_uniform(.2f, 2.5f)} * angle;
         float choice = random.uniform();
@@ -133,7 +134,7 @@ struct World {
         return {clamp(travel.x, -.6f, .6f), clamp(travel.y, -.5f * height, .5f * height), clamp(travel.z, -.5f, .5f)};
     }
 
-    DEVICE void add_room(Random &random, Request request, const Setting &setting)
+    void add_room(Random &random, Request request, const Setting &setting)
     {
         Vec size{random.uniform(.5f, 1.1f) * setting.far + 1, setting.height * random.uniform(1, 2.5f),
                  random.uniform(.6f, 1.1f) * setting.far + 1};
@@ -144,14 +145,14 @@ struct World {
         place(paint(random, request, setting, Solid::ROOM, size, .6f * setting.far), setting, pose, centre, {}, {});
     }
 
-    DEVICE void add_ground(Random &random, const Request &request, const Setting &setting)
+    void add_ground(Random &random, const Request &request, const Setting &setting)
     {
         Solid &ground =
             paint(random, request, setting, Solid::GROUND, gray(1), (setting.looks_down ? 1.3f : 2.6f) * setting.height);
         place(ground, setting, rotation({0, setting.heading, 0}), {0, .999f * setting.height, 0}, {}, {});
     }
 
-    DEVICE void add_solid(Random &random, const Request &request, const Setting &setting)
+    void add_solid(Random &random, const Request &request, const Setting &setting)
     {
         Vec ray =
             camera[0] * ray_at(request.width * random.uniform(-.15f, 1.15f), request.height * random.uniform(-.1f, 1.1f));
@@ -182,17 +183,17 @@ struct World {
     }
 
     // Appends a solid whose texture suits the depth at which it is seen.
-    DEVICE Solid &paint(Random &random, const Request &request, const Setting &setting, Solid::Kind kind, Vec size,
-                        float depth)
+    Solid &paint(Random &random, const Request &request, const Setting &setting, Solid::Kind kind, Vec size, float depth)
     {
         const Material *like = count && random.odds(setting.alike) ? &solids[random.below(count)].material : nullptr;
         Solid &solid = solids[count++];
         solid.kind = kind, solid.size = size, solid.gloss = random.odds(.2f) ? random.uniform(.05f, .5f) : 0;
-        solid.material.draw(random, request.textures, focal / depth, request.blank, like), solid.outline.draw(random);
+        solid.material.draw(random, request.textures, focal / depth, request.blank, like);
+        solid.outline.mask = request.outlines + random.below(request.outline_count) * OUTLINE_SIDE * OUTLINE_SIDE;
         return solid;
     }
 
-    DEVICE void place(Solid &solid, const Setting &setting, Matrix pose, Vec centre, Vec velocity, Vec spin) const
+    void place(Solid &solid, const Setting &setting, Matrix pose, Vec centre, Vec velocity, Vec spin) const
     {
         for (int frame = 0; frame < 2; frame++) {
             if (frame) pose = rotation(spin) * pose, centre = centre + velocity - setting.travel;
@@ -204,7 +205,7 @@ struct World {
     }
 
     // A bit for each solid whose bounding sphere comes near a pixel during the exposure.
-    DEVICE uint64_t find_candidates(int frame, float x, float y, float shutter) const
+    uint64_t find_candidates(int frame, float x, float y, float shutter) const
     {
         Vec ray = normalized(ray_at(x, y));
         uint64_t found = 0;
@@ -219,12 +220,12 @@ struct World {
     }
 
     // The nearest of the candidates along a ray, or none.
-    DEVICE const Solid *trace(uint64_t candidates, int frame, float time, Vec ray, Hit &nearest) const
+    const Solid *trace(uint64_t candidates, int frame, float time, Vec ray, Hit &nearest) const
     {
         const Solid *found = nullptr;
         nearest.depth = MISSED;
         for (; candidates; candidates &= candidates - 1) {
-            const Solid *solid = solids + lowest_bit(candidates);
+            const Solid *solid = solids + __builtin_ctzll(candidates);
             Hit hit = solid->intersect(frame, time, ray);
             if (hit.depth < nearest.depth) nearest = hit, found = solid;
         }
@@ -232,7 +233,7 @@ struct World {
     }
 
     // The flow of a pixel of frame 1, and as z its weight in the loss.
-    DEVICE Vec flow(uint64_t candidates, float x, float y) const
+    Vec flow(uint64_t candidates, float x, float y) const
     {
         Hit hit;
         const Solid *solid = trace(candidates, 0, 0, ray_at(x, y), hit);
@@ -243,8 +244,7 @@ struct World {
     }
 
     // The colour of a sample that covers `footprint` pixels a side.
-    DEVICE Vec colour(const Textures &textures, uint64_t candidates, int frame, float time, float x, float y,
-                      float footprint) const
+    Vec colour(const Textures &textures, uint64_t candidates, int frame, float time, float x, float y, float footprint) const
     {
         Vec ray = ray_at(x, y);
         Hit hit;
@@ -258,7 +258,7 @@ struct World {
         return lerp(sky.colour(textures, way.x, way.y, footprint / focal), haze, fog ? .7f : 0);
     }
 
-    DEVICE Vec shade(const Textures &textures, const Solid &solid, const Hit &hit, int frame, Vec ray, float footprint) const
+    Vec shade(const Textures &textures, const Solid &solid, const Hit &hit, int frame, Vec ray, float footprint) const
     {
         Vec at = hit.point * solid.size, view = normalized(solid.from_camera[frame] * ray * solid.size);
         Vec normal = normalized(hit.normal * inverse(solid.size)), faces = absolute(hit.normal);

@@ -3,7 +3,7 @@
 import cv2
 import numpy as np
 
-from scripts.make_weights.students.drives import Pair
+from scripts.make_weights.scenes.pair import Pair
 
 
 def _noise(rng: np.random.Generator, height: int, width: int, finest: float, contrast: float) -> np.ndarray:

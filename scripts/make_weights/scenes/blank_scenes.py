@@ -13,9 +13,10 @@ from mdflow.ops.arrays import pixel_grid, sampled
 from mdflow.synthetic.drives.chance import Chance
 from mdflow.synthetic.recording import after_h264
 from mdflow.synthetic.scenery import random_direction
-from scripts.make_weights.students import surfaces
-from scripts.make_weights.students.drives import Pair, with_copied_blocks
-from scripts.make_weights.students.surfaces import Size
+from scripts.make_weights.scenes import surfaces
+from scripts.make_weights.scenes.drives import with_copied_blocks
+from scripts.make_weights.scenes.pair import Pair
+from scripts.make_weights.scenes.surfaces import Size
 
 Surface = Callable[[Chance, Size], np.ndarray]
 SIZES = (360, 640), (360, 640), (400, 532), (480, 640)
