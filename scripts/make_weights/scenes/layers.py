@@ -34,7 +34,7 @@ def layered_pair(chance: Chance) -> Labelled:
     scenes.bank, scenes.appearance = list(chance.bank), chance.odds(0.5) if kind == "featureless" else scenes.appearance
     pair = rendered(scenes, 0, shutter=max(rng.uniform(-0.6, 0.7), 0) if kind in ("featureless", "fast") else 0)
     if kind in ("cluttered", "decoys"):
-        textures = (chance.bank[place] for place in rng.integers(len(chance.bank), size=4))
+        textures = (chance.bank[int(place)] for place in rng.integers(len(chance.bank), size=4))
         surfaces = [cv2.resize(texture, SIZE[::-1], interpolation=cv2.INTER_AREA) for texture in textures]
         pair = cluttered(pair, surfaces, rng) if kind == "cluttered" else with_decoys(pair, surfaces, rng)
     if rng.random() < GRAY:

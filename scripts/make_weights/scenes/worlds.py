@@ -51,7 +51,7 @@ def make_outlines(rng: np.random.Generator) -> np.ndarray:
 def world(chance: Chance, size: tuple[int, int] = (256, 384)) -> Pair:
     """A ray-traced room or landscape of a size (height, width). Many of its walls are blank."""
     textures = np.stack(
-        [make_mipmap(chance.bank[place]) for place in chance.rng.integers(len(chance.bank), size=TEXTURES)]
+        [make_mipmap(chance.bank[int(place)]) for place in chance.rng.integers(len(chance.bank), size=TEXTURES)]
     )
     outlines, light, truth = make_outlines(chance.rng), np.empty((2, *size, 3), "f4"), np.empty((*size, 3), "f4")
     arrays = (ctypes.c_void_p(one.ctypes.data) for one in (textures, outlines, light, truth))

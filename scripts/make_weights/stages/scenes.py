@@ -1,6 +1,6 @@
 """The pairs that the stages behind the network learn from. For each guess, some of them prove it wrong."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 
@@ -10,7 +10,7 @@ from mdflow.data.augment.small_objects import with_small_objects
 from mdflow.data.datasets.synthetic import Synthetic
 from mdflow.synthetic.drives.chance import Chance
 from scripts.make_weights.scenes import cutouts, drives, kinds, worlds
-from scripts.make_weights.scenes.blank_scenes import composed, drawn_size, ground, pan, recorded
+from scripts.make_weights.scenes.blank_scenes import blank_scene, composed, drawn_size, ground, pan, recorded
 from scripts.make_weights.scenes.dataset import Scenes
 from scripts.make_weights.scenes.layers import layered_pair
 from scripts.make_weights.scenes.noisy_pairs import with_grain
@@ -40,6 +40,12 @@ def upright(chance: Chance) -> Pair:
     return Pair(*(one[:, left : left + kept] for one in vars(pair).values())).scaled((120_000, 300_000), chance.rng)
 
 
+def blank(chance: Chance) -> Pair:
+    """A blank scene, or one of faint motion."""
+    pair = blank_scene(chance)
+    return pair.transposed() if chance.odds(0.1) else pair
+
+
 def objects(chance: Chance) -> Pair:
     """Many small objects before a photograph that stands still, or that the camera pans over."""
     size = drawn_size(chance)
@@ -55,7 +61,9 @@ def flight(chance: Chance) -> Pair:
     return Pair.of(scenes[0])
 
 
-MAKERS = kinds.KINDS | {
+MAKERS: dict[str, Callable[[Chance], Pair]] = {
+    **kinds.KINDS,
+    "blank": blank,
     "drive": drive,
     "upright": upright,
     "objects": objects,
