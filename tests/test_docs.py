@@ -12,7 +12,7 @@ from mdflow.commands import VERBS, parser_of
 ROOT = Path(__file__).parents[1]
 PAGES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").glob("*.md")), *sorted(ROOT.glob("teachers/weights/*.md"))]
 PAGES += [ROOT / "data" / "README.md", ROOT / "benchmarks" / "README.md", ROOT / "mdflow/networks/weights/README.md"]
-PAGES += [ROOT / "scripts/make_weights/gpu/README.md"]
+PAGES += [ROOT / "scripts/make_weights/raft_in_training.md"]
 LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
 FLAG = re.compile(r"--[a-z][a-z0-9-]*")
 

@@ -1,5 +1,6 @@
 """The training of the output that tells a drive's parts apart, cut down to seconds."""
 
+from functools import partial
 from pathlib import Path
 
 import torch
@@ -9,7 +10,7 @@ from teachers import load
 
 
 def test_the_output_learns_the_parts_of_the_drives_that_it_is_shown(tmp_path, monkeypatch):
-    monkeypatch.setattr("scripts.make_weights.students.drives.TEXTURES", 4)
+    monkeypatch.setattr(drive_parts, "Scenes", partial(drive_parts.Scenes, texture_count=4))
     monkeypatch.setattr(drive_parts, "BATCH", 2)
     video_textures.main([str(tmp_path), str(Path(__file__).parents[2] / "data" / "room.mp4"), "--frames", "2"])
     torch.manual_seed(0)

@@ -3,7 +3,7 @@
 import numpy as np
 
 from mdflow.ops.directions import warp
-from scripts.make_weights.featureless import WithFeatureless
+from scripts.make_weights.scenes.featureless import WithFeatureless
 
 
 def test_they_have_less_texture_and_move_as_their_labels_say():
